@@ -2,13 +2,13 @@
 //! the columns of their input row.
 //!
 //! An assignment is bound as the expression for the target's whole new value. If that expression only
-//! extends the old value or replaces one element, the step changes the value in place instead.
+//! extends or shortens the old value, or replaces one element, the step changes the value in place instead.
 
 use std::sync::Arc;
 
 use sextant_expr::immutable::constant;
-use sextant_expr::{Call, Expr};
-use sextant_values::{RowShape, SqlError, SqlType, oids, operators};
+use sextant_expr::{Call, Cast, Expr};
+use sextant_values::{Datum, RowField, RowShape, SqlError, SqlType, oids, operators};
 
 use crate::code::{Address, Slot};
 
@@ -36,6 +36,9 @@ pub enum Action {
     /// Replaces an element of an array with this element type.
     SetElement(Place, SqlType),
     AppendElement(Place, SqlType),
+    PrependElement(Place, SqlType),
+    /// Cuts an array down. The value is a row of the upper and the lower bound.
+    KeepSlice(Place),
     AppendArray(Place),
     AppendText(Place),
     Branch {
@@ -46,7 +49,7 @@ pub enum Action {
 }
 
 /// A variable, or a field of a row variable with these columns.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Place {
     pub slot: Slot,
     pub field: Option<(usize, Arc<RowShape>)>,
@@ -74,38 +77,10 @@ impl Step {
     #[must_use]
     pub fn assignment(place: Place, mut new: Expr) -> Step {
         simplify(&mut new);
-        let old = place.expr();
-        let (inner, element_rules) = match &new {
-            // The other elements of an array of a domain have been checked before.
-            Expr::Domain(inner, rules)
-                if rules.checks.is_empty() && !rules.not_null && rules.field_constraints.is_empty() =>
-            {
-                (&**inner, rules.element_constraints.clone())
-            }
-            other => (other, None),
-        };
-        let checked = |element: &Expr| match &element_rules {
-            Some(rules) => Expr::Domain(Box::new(element.clone()), rules.clone()),
-            None => element.clone(),
-        };
-        if let Expr::Call(call) = inner
-            && let [array, operand, subscripts @ ..] = &call.args[..]
-            && *array == old
-            && let Some(element) = call.result_type.element()
-        {
-            let element = SqlType::from_oid_unchecked(element.oid);
-            if call.function.name == "array_set_element" {
-                let (subscripts, value) = (subscripts.to_vec(), checked(operand));
-                return Step { subscripts, value, action: Action::SetElement(place, element) };
-            }
-            if is_append(call, "array_append", oids::ANYCOMPATIBLE) {
-                return Step::new(checked(operand), Action::AppendElement(place, element));
-            }
-            if is_append(call, "array_cat", oids::ANYCOMPATIBLEARRAY) && element_rules.is_none() {
-                return Step::new(operand.clone(), Action::AppendArray(place));
-            }
+        if let Some(step) = array_change(&place, &new) {
+            return step;
         }
-        match appended_text(&new, &old) {
+        match appended_text(&new, &place.expr()) {
             Some(suffix) => Step::new(suffix, Action::AppendText(place)),
             None if place.field.is_some() => Step::new(new, Action::SetField(place)),
             None => Step::new(new, Action::Set(place.slot)),
@@ -118,9 +93,76 @@ impl Step {
     }
 }
 
-fn is_append(call: &Call, name: &str, operand: u32) -> bool {
-    let types = call.function.args.iter().map(|ty| ty.oid);
-    [name, "||"].contains(&call.function.name) && types.eq([oids::ANYCOMPATIBLEARRAY, operand])
+/// Returns the step that changes an array in place, if `new` allows that.
+fn array_change(place: &Place, new: &Expr) -> Option<Step> {
+    // The old elements already satisfy their domain and their length or precision.
+    let (new, rules) = match new {
+        Expr::Domain(inner, rules)
+            if rules.checks.is_empty() && !rules.not_null && rules.field_constraints.is_empty() =>
+        {
+            (&**inner, rules.element_constraints.as_ref())
+        }
+        other => (other, None),
+    };
+    let (new, modifier) = match new {
+        Expr::Cast(cast) if !cast.explicit && cast.source_type.oid == cast.target_type.oid => {
+            (&cast.expr, Some(cast))
+        }
+        other => (other, None),
+    };
+    let Expr::Call(call) = new else { return None };
+    let element = SqlType::from_oid_unchecked(call.result_type.element()?.oid);
+    let fitted = |value: &Expr, source_type: SqlType| match modifier {
+        Some(cast) => {
+            let target_type = SqlType { typmod: cast.target_type.typmod, ..source_type };
+            Expr::Cast(Box::new(Cast { expr: value.clone(), source_type, target_type, ..Cast::clone(cast) }))
+        }
+        None => value.clone(),
+    };
+    let checked = |value: &Expr| match rules {
+        Some(rules) => Expr::Domain(Box::new(fitted(value, element)), rules.clone()),
+        None => fitted(value, element),
+    };
+    let (old, place) = (place.expr(), place.clone());
+    let (one, many) = (oids::ANYCOMPATIBLE, oids::ANYCOMPATIBLEARRAY);
+    Some(match &call.args[..] {
+        [value, array] if *array == old && is_join(call, "array_prepend", [one, many]) => {
+            Step::new(checked(value), Action::PrependElement(place, element))
+        }
+        [array, ..] if *array != old => return None,
+        [_, value, subscripts @ ..] if call.function.name == "array_set_element" => Step {
+            subscripts: subscripts.to_vec(),
+            value: checked(value),
+            action: Action::SetElement(place, element),
+        },
+        [_, value] if is_join(call, "array_append", [many, one]) => {
+            Step::new(checked(value), Action::AppendElement(place, element))
+        }
+        [_, more] if rules.is_none() && is_join(call, "array_cat", [many, many]) => {
+            Step::new(fitted(more, call.result_type), Action::AppendArray(place))
+        }
+        [_, _, _] if call.function.name == "slice" => {
+            Step::new(slice_bounds(call, old)?, Action::KeepSlice(place))
+        }
+        _ => return None,
+    })
+}
+
+fn is_join(call: &Call, name: &str, operands: [u32; 2]) -> bool {
+    [name, "||"].contains(&call.function.name) && call.function.args.iter().map(|ty| ty.oid).eq(operands)
+}
+
+/// Returns the value for [`Action::KeepSlice`]. As in PostgreSQL, a NULL array evaluates no bound.
+fn slice_bounds(call: &Call, array: Expr) -> Option<Expr> {
+    let bound = |n: usize, omitted: i32| match call.arg_types[n].oid {
+        oids::VOID => Some(Expr::Const(Datum::Int4(omitted))),
+        oids::INT4 => Some(call.args[n].clone()),
+        _ => None,
+    };
+    let fields = ["upper", "lower"].map(|name| RowField { name: name.to_owned(), ty: SqlType::INT4 });
+    let shape = Arc::new(RowShape { ty: SqlType::RECORD, fields: fields.into() });
+    let bounds = Expr::Row(shape, vec![bound(2, i32::MAX)?, bound(1, i32::MIN)?]);
+    Some(Expr::Case(vec![(Expr::IsNull(true, Box::new(array)), bounds)], Box::new(Expr::Const(Datum::Null))))
 }
 
 /// Returns `a || b` for `old || a || b`.

@@ -76,8 +76,10 @@ impl Compiler<'_> {
         let is_target_array = match &targets[..] {
             [only] if !only.path.is_empty() => None,
             [only] => {
-                let kind = &self.code.variables[only.slot].kind;
-                Some(matches!(kind, VariableKind::Scalar(ty) if ty.element().is_some()))
+                let Variable { kind, user_type, .. } = &self.code.variables[only.slot];
+                let is_array = matches!(kind, VariableKind::Scalar(ty) if ty.element().is_some());
+                // A domain over an array can hold an element or a slice.
+                (!is_array || user_type.is_none()).then_some(is_array)
             }
             _ => Some(false),
         };

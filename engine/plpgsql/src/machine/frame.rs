@@ -1,6 +1,5 @@
 //! The variables and the other state of one call.
 
-use std::borrow::Cow;
 use std::mem::{forget, replace, take};
 use std::sync::Arc;
 
@@ -89,34 +88,13 @@ pub(super) fn subscript(value: &Datum) -> SqlResult<i32> {
     }
 }
 
-/// Assigns a value, without the call of a destructor for the commonest types that need none.
+/// Assigns a value, without the call of a destructor if the old one needs none.
 #[inline(always)]
 pub(super) fn store(place: &mut Datum, value: Datum) {
-    use Datum as D;
-    match place {
-        D::Null | D::Bool(_) | D::Int4(_) | D::Int8(_) | D::Float8(_) | D::Date(_) => {
-            forget(replace(place, value))
-        }
-        _ => *place = value,
-    }
-}
-
-/// Clones a value, without a call for the commonest types.
-#[inline(always)]
-pub(super) fn copied(value: &Datum) -> Datum {
-    match *value {
-        Datum::Int4(n) => Datum::Int4(n),
-        Datum::Int8(n) => Datum::Int8(n),
-        Datum::Float8(n) => Datum::Float8(n),
-        _ => value.clone(),
-    }
-}
-
-#[inline(always)]
-pub(super) fn owned(value: Cow<'_, Datum>) -> Datum {
-    match value {
-        Cow::Owned(value) => value,
-        Cow::Borrowed(value) => copied(value),
+    if place.is_plain() {
+        forget(replace(place, value));
+    } else {
+        *place = value;
     }
 }
 
@@ -169,6 +147,24 @@ fn set_element(array: &mut Array, subscripts: &[i32], value: Datum) -> SqlResult
         return Ok(());
     }
     array.set(subscripts, value)
+}
+
+/// Replaces an array by a slice of it, in place if it has one dimension and is not shared.
+fn keep_slice(value: &mut Datum, low: i32, high: i32) {
+    let Datum::Array(whole) = value else { return };
+    if let Some(Array { dims, items, .. }) = Arc::get_mut(whole)
+        && let [dimension] = &mut dims[..]
+    {
+        let (low, high) = (low.max(dimension.lower), high.min(dimension.upper()));
+        // A much shorter slice is copied, which frees the memory of the rest.
+        if low <= high && high.abs_diff(low) as usize >= items.capacity() / 8 {
+            items.truncate(high.abs_diff(dimension.lower) as usize + 1);
+            items.drain(..low.abs_diff(dimension.lower) as usize);
+            (dimension.lower, dimension.len) = (1, high - low + 1);
+            return;
+        }
+    }
+    *whole = Arc::new(whole.slice(&[(Some(low), Some(high))]));
 }
 
 impl Frame {
@@ -313,6 +309,21 @@ impl Frame {
             Action::AppendElement(place, element) => {
                 change_array(value_at(slots, place)?, *element, |array| array.push(value))?;
             }
+            Action::PrependElement(place, element) => {
+                let prepend = |array: &mut Array| array.push(value).map(|()| array.items.rotate_right(1));
+                change_array(value_at(slots, place)?, *element, prepend)?;
+            }
+            Action::KeepSlice(place) => match value.as_record().map(|bounds| &bounds.values[..]) {
+                Some([Datum::Int4(high), Datum::Int4(low)]) => {
+                    keep_slice(value_at(slots, place)?, *low, *high)
+                }
+                _ => {
+                    if place.field.is_none() {
+                        check_null(code, place.slot, &Datum::Null)?;
+                    }
+                    *value_at(slots, place)? = Datum::Null;
+                }
+            },
             Action::AppendArray(place) => {
                 let target = value_at(slots, place)?;
                 if let Some(more) = value.as_array() {

@@ -7,7 +7,6 @@ use sextant_session::{Notice, SessionContext};
 use sextant_values::{Array, Datum, RowShape, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::Frame;
-use super::frame::copied;
 use crate::code::{Code, Elements, Range, Slot};
 use crate::options::ExtraCheck;
 
@@ -106,7 +105,7 @@ impl Frame {
         };
         *taken += items.len() as i64;
         let (value, ty) = match elements.slice {
-            0 => (copied(&items[0]), array.element),
+            0 => (items[0].clone(), array.element),
             _ => {
                 let slice = Array::with_dims(array.element, inner.to_vec(), items.to_vec())?;
                 (Datum::array(slice), self.types[elements.array])

@@ -76,7 +76,7 @@ impl Machine {
 
     /// Like [`Machine::start`], for the arguments of a function.
     pub fn start_with(&mut self, arguments: &[Datum]) {
-        self.start(arguments.iter().map(frame::copied));
+        self.start(arguments.iter().cloned());
     }
 
     /// Frees the values of the finished call.
@@ -201,7 +201,7 @@ impl Frame {
                     let subscript = frame::subscript(&*subscript.start(&self.slots, cx)?)?;
                     self.subscripts.push(subscript);
                 }
-                frame::owned(step.value.start(&self.slots, cx)?)
+                step.value.start(&self.slots, cx)?.into_owned()
             }
         };
         Ok(self.apply(code, &step.action, value)?)
@@ -211,7 +211,7 @@ impl Frame {
     #[inline(never)]
     fn run_straight(&mut self, code: &Code, op: &Op, cx: &EvalCx<'_>) -> SqlResult<Option<Exit>> {
         match op {
-            Op::Set(slot, value) => frame::store(&mut self.slots[*slot], frame::copied(value)),
+            Op::Set(slot, value) => frame::store(&mut self.slots[*slot], value.clone()),
             Op::StartElements(elements) => self.start_elements(elements)?,
             Op::CheckWidth(row, width) => {
                 return Ok(self.check_width(*row, *width, cx.ctx)?.map(Exit::Notice));

@@ -60,3 +60,17 @@ end $$;
 --> DO
 --. NOTICE: kept {1,2}
 --. NOTICE: kept (1,x)
+
+do $$ declare a int[] := '[0:1]={1,2}'; b int[]; n numeric(3, 1)[]; v varchar(2)[] not null := '{}'; begin
+  a := 0 || a; b := a; a := array_prepend(-1, a); raise notice '% %', a, b;
+  a := a[1:]; a := a[:2]; b := b[5:]; raise notice '% %', a, b;
+  n := n || 1.26; n := 2.55 || n; n := n || array[3.01]; n[4] := 4.44; raise notice '%', n;
+  begin v := v || 'abc'::varchar; exception when others then raise notice '% %', sqlerrm, v; end;
+  begin v := v[1:b[1]]; exception when others then raise notice '% %', sqlerrm, v; end;
+end $$;
+--> DO
+--. NOTICE: [0:3]={-1,0,1,2} [0:2]={0,1,2}
+--. NOTICE: {0,1} {}
+--. NOTICE: {2.6,1.3,3.0,4.4}
+--. NOTICE: value too long for type character varying(2) {}
+--. NOTICE: null value cannot be assigned to variable "v" declared NOT NULL {}

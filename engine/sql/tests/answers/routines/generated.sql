@@ -84,17 +84,17 @@ begin
   end;
   begin
     raise notice '10: % % %', found, x, n;
-    n := left(n || n, 20);
+    n := n || left(current_setting('app.mode'), 3) || l2.x;
   exception when others then
     raise notice '11: % %', sqlstate, sqlerrm;
   end;
-  raise notice '12: % % %', n, x, found;
-  return ((1 + l2.x) + x);
+  raise notice '12: % % %', n, found, found;
+  return (note(13, (1.24)::numeric) + f1.x);
 end $$;
 --> CREATE FUNCTION
 
-select f1(4), f1(13.18), f1(109::bigint);
---> -|-|-
+select f1(5), f1(4.5), f1(187::bigint);
+--> 6|5.74|188
 --. NOTICE: note 5: it's
 --. NOTICE: note 4: it's
 --. NOTICE: note 3: it's
@@ -103,7 +103,8 @@ select f1(4), f1(13.18), f1(109::bigint);
 --. NOTICE: note 7: 3
 --. NOTICE: 8: f f it's
 --. NOTICE: 10: f <NULL> it's
---. NOTICE: 12: it'sit's <NULL> f
+--. NOTICE: 12: <NULL> f f
+--. NOTICE: note 13: 1.24
 --. NOTICE: note 5: it's
 --. NOTICE: note 4: it's
 --. NOTICE: note 3: it's
@@ -112,7 +113,8 @@ select f1(4), f1(13.18), f1(109::bigint);
 --. NOTICE: note 7: 3
 --. NOTICE: 8: f f it's
 --. NOTICE: 10: f <NULL> it's
---. NOTICE: 12: it'sit's <NULL> f
+--. NOTICE: 12: <NULL> f f
+--. NOTICE: note 13: 1.24
 --. NOTICE: note 5: it's
 --. NOTICE: note 4: it's
 --. NOTICE: note 3: it's
@@ -121,472 +123,483 @@ select f1(4), f1(13.18), f1(109::bigint);
 --. NOTICE: note 7: 3
 --. NOTICE: 8: f f it's
 --. NOTICE: 10: f <NULL> it's
---. NOTICE: 12: it'sit's <NULL> f
+--. NOTICE: 12: <NULL> f f
+--. NOTICE: note 13: 1.24
 
-create procedure f13(a int, inout x int, out b text) language plpgsql as $$
-<<l14>>
+select f1(8::bounded), f1(20.52::amount);
+--> 9|21.7
+--. NOTICE: note 5: it's
+--. NOTICE: note 4: it's
+--. NOTICE: note 3: it's
+--. NOTICE: note 6: (,Bc)
+--. NOTICE: note 7: 2
+--. NOTICE: note 7: 3
+--. NOTICE: 8: f f it's
+--. NOTICE: 10: f <NULL> it's
+--. NOTICE: 12: <NULL> f f
+--. NOTICE: note 13: 1.24
+--. NOTICE: note 5: it's
+--. NOTICE: note 4: it's
+--. NOTICE: note 3: it's
+--. NOTICE: note 6: (,Bc)
+--. NOTICE: note 7: 2
+--. NOTICE: note 7: 3
+--. NOTICE: 8: f f it's
+--. NOTICE: 10: f <NULL> it's
+--. NOTICE: 12: <NULL> f f
+--. NOTICE: note 13: 1.24
+
+create procedure f14(a int, inout x text, out b text) language plpgsql as $$
+<<l15>>
 declare
-  p items%rowtype := row(4, 2, 'it''s', 9.5)::items;
-  line items%rowtype := row(7, 9, '12', 1.5)::items;
+  n varchar(8) := 'Bc';
+  y alias for n;
+  b numeric not null := 9.5;
+  x items;
+  rec sound_pair;
 begin
   if nextval('calls') > 50 then return ; end if;
-  raise notice '15: % % %', x, x, a;
   begin
-    <<l16>> for total in reverse 3 .. 3 loop
-      b := b || left('a', 3) || l14.line.id;
-      delete from items where id = 4 returning qty, label into p.qty, p.label;
-      declare processed bigint; begin
-        get diagnostics processed = row_count;
-        raise notice '17: % %', found, processed;
-      end;
-      declare processed bigint; begin
-        get diagnostics processed = row_count;
-        raise notice '18: % %', found, processed;
-      end;
-    end loop;
-    <<l19>> declare
-      val bounded := cardinality(note(20, (note(21, ((4::int || note(22, (array[1, null])::int[])))::int[]))::int[]));
+    <<l16>> declare
+      x nest := row(rec, note(17, (array[4, null])::int[]));
     begin
-      line.qty := line.qty + line.qty;
-      raise notice '23: % % %', a, p, a;
-      raise notice '24: % % %', b, a, line;
-    end l19;
-    p.label := b;
+      select l15.x.qty::int as id, note(18, (note(19, (n)::text))::text)::text as label into rec.a, rec.b;
+      rec.a := 'né'::text;
+    exception when raise_exception or no_data_found then
+      raise notice '20: % %', sqlstate, sqlerrm;
+    when others or assert_failure then
+      raise notice '21: % %', sqlstate, sqlerrm;
+      select id, label::text from items where id >= a order by id limit 3 into b, rec.b;
+      x.list := x.list || 1::int;
+    end;
+    <<l22>> for x.price, n in select 3::int as id, 'né'::text as label loop
+      x.qty := (((1 * 1.19) / 7) / 6);
+      raise warning '23: % 100%%', array[1, null] using detail = concat('d', x.label), hint = 'h';
+    end loop;
   exception when others then
-    raise notice '25: % %', sqlstate, sqlerrm;
+    raise notice '24: % %', sqlstate, sqlerrm;
   end;
+  x.qty := x.qty + a;
+  <<l25>> declare
+    found text := 'a';
   begin
-    p.price := p.price::int::text;
-  exception when others then
-    raise notice '26: % %', sqlstate, sqlerrm;
+    perform 9.85;
+    insert into items (id, qty) values (1, rec.a) on conflict (id) do update set qty = excluded.qty + 1 returning qty, label into rec.a, n;
+    if (l15.rec.a = any ((note(26, (array(select s.qty from items s order by s.id limit 3))::int[]))::int[])) then
+      x.qty := x.price;
+      rec := row(8.72, (case when exists (select from items s where s.id = 2) then 18 else (note(27, (row(37, found)::pair)::pair)).a end));
+    elsif exists (select from items s where s.id = 5) then
+      select id, label::text from items where id >= 1 order by id limit 3 into rec.a, n;
+    else
+      raise notice '28: % % %', x, b, a;
+    end if;
+    select x.id::int as id, (case when (rec.a >= (a - rec.a)) then 'Bc' else 'né' end)::text as label into strict x.price, rec.b;
+  exception when data_exception then
+    raise notice '29: % %', sqlstate, sqlerrm;
+    perform 16.83;
+    <<l30>> declare
+      found constant boolean := ((x.price > (l15.x.qty * 1.19)) and (x.price = b));
+      x items.price%type := b;
+    begin
+      l15.rec := row((case note(31, (l15.x.id)::int) when 9 then l15.rec.a when 2 then l15.x.price::int else 2 end), sqlstate)::pair;
+      y := y || length(y) || right(y, 1);
+      <<l32>> for x, y in select note(33, id) as id, label::text from items order by items.id desc limit 3 loop
+        raise notice '34: % % %', x, y, b;
+        raise notice '35: % % %', y, n, x;
+      end loop;
+      y := y || 'lost' || 1 / (a * 0);
+    exception when division_by_zero then
+      raise notice '36: % %', sqlstate, sqlerrm;
+    when others or assert_failure then
+      raise notice '37: % %', sqlstate, sqlerrm;
+      <<l38>> declare
+        r items;
+      begin
+        raise notice '39: % %', r.id, l15.rec;
+        raise notice '40: % % %', y, b, b;
+        raise notice '41: % % %', x, r, r;
+        r.qty := 'x y '::text;
+      exception when raise_exception or no_data_found then
+        raise notice '42: % %', sqlstate, sqlerrm;
+      when others or assert_failure then
+        raise notice '43: % %', sqlstate, sqlerrm;
+      end;
+    end;
+  when others or assert_failure then
+    raise notice '44: % %', sqlstate, sqlerrm;
+    x := (select s from items s where s.id = 2);
+    update items set price = price + 1 where id > 1;
+    declare processed bigint; begin
+      get diagnostics processed = row_count;
+      raise notice '45: % %', found, processed;
+    end;
   end;
-  raise notice '27: % %', 2.5, f13.x;
+  raise info '46: % % %', pg_typeof(b), b is null, to_json(b);
   return ;
 end $$;
 --> CREATE PROCEDURE
 
-call f13(5, 9, null);
---> 9|-
---. NOTICE: 15: 9 9 5
---. NOTICE: 17: t 1
---. NOTICE: 18: t 1
---. NOTICE: note 22: {1,NULL}
---. NOTICE: note 21: {4,1,NULL}
---. NOTICE: note 20: {4,1,NULL}
---. NOTICE: 23: 5 (4,8,"item 4",9.50) 5
---. NOTICE: 24: <NULL> 5 (7,18,12,1.50)
---. NOTICE: 27: 2.5 9
+call f14(5, 'Bc', null);
+--> Bc|-
+--. NOTICE: note 17: {4,NULL}
+--. NOTICE: note 19: Bc
+--. NOTICE: note 18: Bc
+--. NOTICE: 21: 22P02 invalid input syntax for type integer: "né"
+--. WARNING: 23: {1,NULL} 100%
+--. DETAIL: d
+--. HINT: h
+--. NOTICE: note 26: {NULL,4,NULL}
+--. NOTICE: 28: (,5,,3.00) 12 5
+--. INFO: 46: numeric f 12
 
-create function f28(x anyelement, y anyelement) returns anyelement language plpgsql as $$
-<<l29>>
+create function f47(a int, b text default 'd') returns pair language plpgsql as $$
+<<l48>>
 declare
-  total char(6) := 'a';
-  a varchar(8) := 'it''s';
-  y pair;
+  y numeric := note(49, (note(50, (7.11)::numeric))::numeric);
+  b int := a;
 begin
-  if nextval('calls') > 50 then return (case when (l29.y.a = l29.y.a) then x else note(30, note(31, x)) end); end if;
-  l29.total := ('' || (note(32, ((select count(*)::int from items))::int) * greatest(y.a, (37 * 7 % 50)) % 50));
-  if (found and note(33, ((note(34, ((y.a = note(35, (((0 + 9) + y.a))::int)))::boolean) is distinct from ((select note(36, (note(37, (((14 + 5) - y.a))::int))::int)) <> 1)))::boolean)) then
-    <<l38>> declare
-      x bigint := 0.5;
-    begin
-      <<l39>> declare
-        found constant boolean := ((x > (l29.y.a * 1.19)) and (x = x));
-        x items.price%type := x;
-      begin
-        raise notice '40: % % %', a, found, x;
-        raise notice '41: % % %', x, a, found;
-        raise notice '42: % % %', total, y, y;
-        assert (y.a > (l29.y).a), 'x y ';
-      exception when sqlstate '23000' then
-        raise notice '43: % %', sqlstate, sqlerrm;
-      when others or assert_failure then
-        raise notice '44: % %', sqlstate, sqlerrm;
-        raise notice '45: % %', left(found::text, 20), l39.found;
+  if nextval('calls') > 50 then return row(9, ('' || restock(b)))::pair; end if;
+  begin
+    if ((((note(51, ((9 + (case when (a = f47.a) then 3 else note(52, (1)::int) end)))::int) < cardinality(note(53, (note(54, (array[b, b]::int[])::int[]))::int[]))) and (a = b)) or (b > (select note(55, (4)::int)))) or (f47.a > coalesce(note(56, ((case when (b > b) then note(57, (14)::int) else b end))::int), 8))) then
+      b := f47.a;
+      perform note(58, id) from items where id < 1 order by id limit 3;
+    elsif (note(59, (note(60, (note(61, ((b::int || array[3, 4, 1]))::int[]))::int[]))::int[]) is distinct from '{}'::int[]) then
+      update items set price = price + 1 where id > 2;
+      declare processed bigint; begin
+        get diagnostics processed = row_count;
+        raise notice '63: % %', found, processed;
       end;
-      raise info '46: % % %', pg_typeof(total), total is null, to_json(total);
-    end l38;
-    select note(47, (((y.a <> 8) or (x is not null)))::boolean) into found;
-  elsif ((total is null) and ((total is null) and (not (note(48, (y.a)::int) >= y.a)))) then
-    <<l49>> declare
-      p pair[];
-      b int[] = array(select s.qty from items s order by s.id limit 3);
+      declare processed bigint; begin
+        get diagnostics processed = row_count;
+        raise notice '64: % %', found, processed;
+      end;
+    else
+      <<l65>> declare
+        line record := row(b, upper(note(66, (note(67, ('it''s')::text))::text)::text))::pair;
+      begin
+        b := b + line.a;
+        assert found, left('it''s' || left('a' || upper('x y '::text), 20), 20);
+      exception when data_exception then
+        declare code text; more text; begin
+          get stacked diagnostics code = returned_sqlstate, more = message_text;
+          raise notice '68: % %', code, more;
+        end;
+        <<l69>> declare
+        begin
+          raise notice '70: % %', note(71, (array[4, f47.a]::int[])::int[]), l48.y;
+          raise notice '72: % % %', b, line, b;
+          insert into items (id) values (nextval('counter')), (1), (1);
+        exception when data_exception then
+          raise notice '73: % %', sqlstate, sqlerrm;
+          raise info '74: % % %', pg_typeof(line), line is null, to_json(line);
+          raise warning '75: % 100%%', length(left(format('%s/%L', (1 - nextval('counter')::int), left(b::text, 20)), 20)) using detail = concat('d', row(7, 0, 'it''s', 5.7)::items), hint = 'h';
+        when others or assert_failure then
+          declare code text; more text; begin
+            get stacked diagnostics code = returned_sqlstate, more = table_name;
+            raise notice '76: % %', code, more;
+          end;
+          raise notice '77: % % %', a, line, found;
+          raise notice '78: % % %', line, a, found;
+        end;
+      when others or assert_failure then
+        raise notice '79: % %', sqlstate, sqlerrm;
+      end;
+    end if;
+    y := note(80, ((((case f47.a when b then 4 when 2 then note(81, (a)::int) else 26 end) * 1.19) - y))::numeric);
+  exception when others then
+    raise notice '82: % %', sqlstate, sqlerrm;
+  end;
+  begin
+    perform cardinality(note(83, (note(84, (array[8, null])::int[]))::int[]));
+    <<l85>> declare
     begin
-      y := row((6.5 - note(50, ((9.5 - 9.53))::numeric)), 8);
-      perform note(52, (total)::text);
-      y.a := note(53, (round(note(54, ((length(left(y::text, 20)) * 1.19))::numeric) * 7.5 % 1000, 1))::numeric)::int / (y.a * 0);
-    exception when raise_exception or no_data_found then
-      raise notice '55: % %', sqlstate, sqlerrm;
-      case l29.y.a % 4 when 0, 1 then
-        raise notice '56: % % %', found, y, p;
-        raise notice '57: % % %', p, a, a;
-      when (p[1].a - note(58, (1)::int)) then
-        raise warning '59: % 100%%', (select s from items s where s.id = 1) using detail = concat('d', 'it''s'), hint = 'h';
-      else
-        raise info '60: % % %', pg_typeof(b), b is null, to_json(b);
-      end case;
+      b := b + (note(86, ((select note(87, (row(a, left(left(format('%s/%L', 5.5, (note(88, (row(2, 'né')::pair)::pair)).b), 20) || (case when ((select note(89, (b)::int)) < note(90, (0)::int)) then 'x y ' else f47.b end), 20))::pair)::pair)))::pair)).a;
+      a := ((b + 9) * 5 % 50) / (a * 0);
+    exception when sqlstate '23000' then
+      raise notice '91: % %', sqlstate, sqlerrm;
     when others or assert_failure then
-      raise notice '61: % %', sqlstate, sqlerrm;
-      if note(62, ((f1((16.14)::numeric) < 5.12))::boolean) then
-        raise notice '63: % %', (b)[coalesce(abs((select count(*)::int from items)) % 4, 1):coalesce(abs(y.a) % 4, 1)], l29.a;
-        raise notice '64: % %', coalesce(y.a, y.a), f28.x;
-        raise notice '65: % % %', found, y, p;
-      elsif ((f1((note(66, (2.5)::numeric))::numeric) > 6.5) and (a::text > '12' collate "C")) then
-        raise warning '67: % 100%%', row(8, 'it''s')::pair using detail = concat('d', ('a' || y.a)), hint = 'h';
-      else
-        raise notice '68: % % %', b, a, found;
-      end if;
+      declare code text; more text; begin
+        get stacked diagnostics code = returned_sqlstate, more = pg_exception_detail;
+        raise notice '92: % %', code, more;
+      end;
     end;
-  else
-    update items set price = price + 1 where id > 1;
-  end if;
-  <<l69>> declare
-    b varchar;
-    p alias for $2;
-    y alias for $2;
+  exception when others then
+    raise notice '93: % %', sqlstate, sqlerrm;
+  end;
   begin
-    p := coalesce(coalesce(note(71, p), (case when (a is not null) then x else p end)), y);
-    x := f28.y;
-    l29.y.a := (l29.y.a / nullif(l29.y.a, 0));
-    raise notice '72: % % %', x, found, x;
-  end l69;
-  <<l73>> declare
-    x int[] := array(select s.qty from items s order by s.id limit 3);
-    a numeric := note(74, (note(75, (9.5)::numeric))::numeric);
+    declare c94 cursor (low int) for select id, label || 38 as label from items where id > low order by id limit 3; begin
+      <<l94>> for x in c94(nextval('counter')::int % 4) loop
+        raise notice '95: % %', note(96, ('it''s')::text), l48.y;
+        perform '12';
+        if (select note(98, ((note(99, (8)::int) <> (select count(*)::int from items)))::boolean)) then
+          raise notice '100: % % %', a, x, found;
+        end if;
+      end loop;
+    end;
+    y := a::text;
+  exception when others then
+    raise notice '101: % %', sqlstate, sqlerrm;
+  end;
+  insert into items (id, qty) select nextval('counter'), note(104, g) from generate_series(2, 3) g;
+  declare processed bigint; begin
+    get diagnostics processed = row_count;
+    raise notice '105: % %', found, processed;
+  end;
+  b := b + nextval('counter')::int;
+  raise notice '106: % % %', y, a, found;
+  return note(107, (row(b, 'né')::pair)::pair);
+end $$;
+--> CREATE FUNCTION
+
+select g, f47(g, note(0, null::text)) from generate_series(1, 2) g;
+--> 1|(27,né)
+--> 2|(33,né)
+--. NOTICE: note 0: <NULL>
+--. NOTICE: note 50: 7.11
+--. NOTICE: note 49: 7.11
+--. NOTICE: note 51: 12
+--. NOTICE: note 54: {1,1}
+--. NOTICE: note 53: {1,1}
+--. NOTICE: note 55: 4
+--. NOTICE: note 56: 1
+--. NOTICE: note 61: {1,3,4,1}
+--. NOTICE: note 60: {1,3,4,1}
+--. NOTICE: note 59: {1,3,4,1}
+--. NOTICE: 63: t 12
+--. NOTICE: 64: t 12
+--. NOTICE: note 80: -2.35
+--. NOTICE: note 84: {8,NULL}
+--. NOTICE: note 83: {8,NULL}
+--. NOTICE: note 88: (2,né)
+--. NOTICE: note 89: 1
+--. NOTICE: note 90: 0
+--. NOTICE: note 87: (1,)
+--. NOTICE: note 86: (1,)
+--. NOTICE: 92: 22012
+--. NOTICE: note 96: it's
+--. NOTICE: 95: it's -2.35
+--. NOTICE: note 99: 8
+--. NOTICE: note 98: t
+--. NOTICE: 100: 1 (3,"item 338") t
+--. NOTICE: note 96: it's
+--. NOTICE: 95: it's -2.35
+--. NOTICE: note 99: 8
+--. NOTICE: note 98: t
+--. NOTICE: 100: 1 (4,"item 438") t
+--. NOTICE: note 96: it's
+--. NOTICE: 95: it's -2.35
+--. NOTICE: note 99: 8
+--. NOTICE: note 98: t
+--. NOTICE: 100: 1 (12,) t
+--. NOTICE: note 104: 2
+--. NOTICE: note 104: 3
+--. NOTICE: 105: t 2
+--. NOTICE: 106: 1 1 t
+--. NOTICE: note 107: (27,né)
+--. NOTICE: note 0: <NULL>
+--. NOTICE: note 50: 7.11
+--. NOTICE: note 49: 7.11
+--. NOTICE: note 51: 12
+--. NOTICE: note 54: {2,2}
+--. NOTICE: note 53: {2,2}
+--. NOTICE: note 55: 4
+--. NOTICE: note 56: 2
+--. NOTICE: note 61: {2,3,4,1}
+--. NOTICE: note 60: {2,3,4,1}
+--. NOTICE: note 59: {2,3,4,1}
+--. NOTICE: 63: t 14
+--. NOTICE: 64: t 14
+--. NOTICE: note 80: -2.35
+--. NOTICE: note 84: {8,NULL}
+--. NOTICE: note 83: {8,NULL}
+--. NOTICE: note 88: (2,né)
+--. NOTICE: note 89: 2
+--. NOTICE: note 90: 0
+--. NOTICE: note 87: (2,)
+--. NOTICE: note 86: (2,)
+--. NOTICE: 92: 22012
+--. NOTICE: note 96: it's
+--. NOTICE: 95: it's -2.35
+--. NOTICE: note 99: 8
+--. NOTICE: note 98: t
+--. NOTICE: 100: 2 (3,"item 338") t
+--. NOTICE: note 96: it's
+--. NOTICE: 95: it's -2.35
+--. NOTICE: note 99: 8
+--. NOTICE: note 98: t
+--. NOTICE: 100: 2 (4,"item 438") t
+--. NOTICE: note 96: it's
+--. NOTICE: 95: it's -2.35
+--. NOTICE: note 99: 8
+--. NOTICE: note 98: t
+--. NOTICE: 100: 2 (12,) t
+--. NOTICE: note 104: 2
+--. NOTICE: note 104: 3
+--. NOTICE: 105: t 2
+--. NOTICE: 106: 2 2 t
+--. NOTICE: note 107: (33,né)
+
+select * from f47(length((case note(108, (note(109, ((case note(110, (1)::int) when 0 then 6 when 2 then 31 else 7 end))::int))::int) when 35 then (case when ((select note(111, ((round(note(112, (4.62)::numeric) * 2.5 % 1000, 1) / 7))::numeric)) >= 18.46) then note(113, ('né')::text) else note(114, ('né')::text) end) when 2 then note(115, (note(116, ('a')::text))::text) else 'x y ' end)), null);
+--> 41|né
+--. NOTICE: note 110: 1
+--. NOTICE: note 109: 7
+--. NOTICE: note 108: 7
+--. NOTICE: note 50: 7.11
+--. NOTICE: note 49: 7.11
+--. NOTICE: note 51: 12
+--. NOTICE: note 54: {4,4}
+--. NOTICE: note 53: {4,4}
+--. NOTICE: note 55: 4
+--. NOTICE: note 56: 4
+--. NOTICE: note 61: {4,3,4,1}
+--. NOTICE: note 60: {4,3,4,1}
+--. NOTICE: note 59: {4,3,4,1}
+--. NOTICE: 63: t 16
+--. NOTICE: 64: t 16
+--. NOTICE: note 80: -2.35
+--. NOTICE: note 84: {8,NULL}
+--. NOTICE: note 83: {8,NULL}
+--. NOTICE: note 88: (2,né)
+--. NOTICE: note 89: 4
+--. NOTICE: note 90: 0
+--. NOTICE: note 87: (4,)
+--. NOTICE: note 86: (4,)
+--. NOTICE: 92: 22012
+--. NOTICE: note 96: it's
+--. NOTICE: 95: it's -2.35
+--. NOTICE: note 99: 8
+--. NOTICE: note 98: t
+--. NOTICE: 100: 4 (3,"item 338") t
+--. NOTICE: note 96: it's
+--. NOTICE: 95: it's -2.35
+--. NOTICE: note 99: 8
+--. NOTICE: note 98: t
+--. NOTICE: 100: 4 (4,"item 438") t
+--. NOTICE: note 96: it's
+--. NOTICE: 95: it's -2.35
+--. NOTICE: note 99: 8
+--. NOTICE: note 98: t
+--. NOTICE: 100: 4 (12,) t
+--. NOTICE: note 104: 2
+--. NOTICE: note 104: 3
+--. NOTICE: 105: t 2
+--. NOTICE: 106: 4 4 t
+--. NOTICE: note 107: (41,né)
+
+create procedure f117(inout x text) language plpgsql as $$
+<<l118>>
+declare
+  found int := note(119, (greatest(3, (5 - 2)))::int);
+  n numeric := 9.5;
+  x pair;
+begin
+  if nextval('calls') > 50 then return ; end if;
   begin
-    raise notice '76: % %', least((case when ((a = 6.5) or (a < 3.48)) then 4 else l29.y.a end), note(77, (y.a)::int)), f28.x;
-    insert into items (id, qty) select nextval('counter'), note(78, g) from generate_series(2, 3) g;
+    insert into items (id, label) values (1, note(120, ('')::text)) on conflict do nothing;
     declare processed bigint; begin
       get diagnostics processed = row_count;
-      raise notice '79: % %', found, processed;
+      raise notice '121: % %', found, processed;
     end;
-    update items set price = price + 1 where id > 1;
-    insert into items (id) values (nextval('counter')), (1), (1);
-  exception when division_by_zero then
-    declare code text; more text; begin
-      get stacked diagnostics code = returned_sqlstate, more = pg_exception_hint;
-      raise notice '80: % %', code, more;
-    end;
-  when others or assert_failure then
-    raise notice '81: % %', sqlstate, sqlerrm;
-  end;
-  raise notice '82: % % %', found, y, found;
-  raise notice '83: % % %', found, y, y;
-  return x;
-end $$;
---> CREATE FUNCTION
-
-select f28((1.78)::numeric, (8.5)::numeric);
---> 8.5
---. NOTICE: note 32: 9
---. NOTICE: note 71: 8.5
---. NOTICE: 72: 8.5 t 8.5
---. NOTICE: note 75: 9.5
---. NOTICE: note 74: 9.5
---. NOTICE: note 77: <NULL>
---. NOTICE: 76: <NULL> 8.5
---. NOTICE: note 78: 2
---. NOTICE: note 78: 3
---. NOTICE: 79: t 2
---. NOTICE: 81: 23505 duplicate key value violates unique constraint "items_pkey"
---. NOTICE: 82: t (,) t
---. NOTICE: 83: t (,) (,)
-
-select g, f28(((note(84, (g)::int) > g))::boolean, ((g = any ((array(select s.qty from items s order by s.id limit 3))::int[])))::boolean) from generate_series(1, 2) g;
---> 1|f
---> 2|t
---. NOTICE: note 84: 1
---. NOTICE: note 32: 9
---. NOTICE: note 71: <NULL>
---. NOTICE: 72: f t f
---. NOTICE: note 75: 9.5
---. NOTICE: note 74: 9.5
---. NOTICE: note 77: <NULL>
---. NOTICE: 76: <NULL> f
---. NOTICE: note 78: 2
---. NOTICE: note 78: 3
---. NOTICE: 79: t 2
---. NOTICE: 81: 23505 duplicate key value violates unique constraint "items_pkey"
---. NOTICE: 82: t (,) t
---. NOTICE: 83: t (,) (,)
---. NOTICE: note 84: 2
---. NOTICE: note 32: 9
---. NOTICE: note 71: t
---. NOTICE: 72: t t t
---. NOTICE: note 75: 9.5
---. NOTICE: note 74: 9.5
---. NOTICE: note 77: <NULL>
---. NOTICE: 76: <NULL> t
---. NOTICE: note 78: 2
---. NOTICE: note 78: 3
---. NOTICE: 79: t 2
---. NOTICE: 81: 23505 duplicate key value violates unique constraint "items_pkey"
---. NOTICE: 82: t (,) t
---. NOTICE: 83: t (,) (,)
-
-select g, f28(((g::int || array[8, null]))::int[], (note(85, (note(86, (array[note(87, ((g / nullif(g, 0)))::int), g]::int[])::int[]))::int[]))::int[]) from generate_series(1, 2) g;
---> 1|{1,1}
---> 2|{1,2}
---. NOTICE: note 87: 1
---. NOTICE: note 86: {1,1}
---. NOTICE: note 85: {1,1}
---. NOTICE: note 32: 9
---. NOTICE: note 71: {1,1}
---. NOTICE: 72: {1,1} t {1,1}
---. NOTICE: note 75: 9.5
---. NOTICE: note 74: 9.5
---. NOTICE: note 77: <NULL>
---. NOTICE: 76: <NULL> {1,1}
---. NOTICE: note 78: 2
---. NOTICE: note 78: 3
---. NOTICE: 79: t 2
---. NOTICE: 81: 23505 duplicate key value violates unique constraint "items_pkey"
---. NOTICE: 82: t (,) t
---. NOTICE: 83: t (,) (,)
---. NOTICE: note 87: 1
---. NOTICE: note 86: {1,2}
---. NOTICE: note 85: {1,2}
---. NOTICE: note 32: 9
---. NOTICE: note 71: {1,2}
---. NOTICE: 72: {1,2} t {1,2}
---. NOTICE: note 75: 9.5
---. NOTICE: note 74: 9.5
---. NOTICE: note 77: <NULL>
---. NOTICE: 76: <NULL> {1,2}
---. NOTICE: note 78: 2
---. NOTICE: note 78: 3
---. NOTICE: 79: t 2
---. NOTICE: 81: 23505 duplicate key value violates unique constraint "items_pkey"
---. NOTICE: 82: t (,) t
---. NOTICE: 83: t (,) (,)
-
-create function f88(x anyelement, y anyelement) returns anyelement language plpgsql as $$
-<<l89>>
-declare
-  y boolean default (found and (((f28((f28(((note(90, (8)::int) / nullif(f28((5)::int, 3::int), 0)))::int, 2::int))::int, 9::int) < 7) or (note(91, (2)::int) >= note(92, (trunc(1.85 * 98765432109876543210.123456789 / 1234567890123456789012, 12))::numeric)::int)) or (not (note(93, (note(94, (note(95, (0)::int))::int))::int) <> note(96, (note(97, ((select note(98, (5)::int)))::int))::int)))));
-  line pair;
-  rec pair;
-  p alias for $0;
-  b text;
-begin
-  if nextval('calls') > 50 then return x; end if;
-  <<l99>> declare
-    r pair := row(1, 'Bc')::pair;
-  begin
-    if (rec.a in (11, 2, 3)) then
-      case greatest(3, line.a) % 4 when 0, 1 then
-        raise notice '100: % %', 8, l89.b;
-      when note(101, (line.a)::int) then
-        raise notice '102: % % %', found, found, x;
-      else
-        raise notice '103: % % %', line, rec, rec;
-      end case;
-      perform note(104, id) from items where id < 2 order by id limit 3;
-      r := row((select note(105, (18.93)::numeric)), ((restock(3) + nextval('counter')::int) + r.a));
-    end if;
-    select restock(rec.a)::int as id, b::text as label into strict rec.a, b;
-  exception when data_exception then
-    raise notice '106: % %', sqlstate, sqlerrm;
-  when others or assert_failure then
-    raise notice '107: % %', sqlstate, sqlerrm;
-  end;
-  begin
-    perform '{}'::int[];
-    if l89.rec.a % 5 = 0 then return x; end if;
+    found := 12.42;
   exception when others then
-    declare code text; more text; begin
-      get stacked diagnostics code = returned_sqlstate, more = pg_exception_detail;
-      raise notice '110: % %', code, more;
+    raise notice '122: % %', sqlstate, sqlerrm;
+  end;
+  if (found > 6) then
+    declare c123 cursor for select id from items where id < 4 order by id for update; begin
+      for locked in c123 loop
+        update items set qty = locked.id + 8 where current of c123;
+      end loop;
     end;
-  end;
-  declare c111 scroll cursor (low int) for select id, label || line.a as label from items where id > low order by id limit 3; begin
-    c111 := null;
-    open c111(low := 3 - 2);
-    fetch relative -1 from c111 into line.a, line.b;
-    raise notice '112: % %', found, row(line.a, line.b);
-    case (1 + (note(113, (6)::int) + l89.rec.a)) % 4 when 0, 1 then
-      rec.b := rec.b || left('', 3) || rec.a;
-      line.a := line.a + line.a;
-      <<l114>> declare
-      begin
-        raise notice '115: % % %', b, line, found;
-        raise notice '116: % % %', rec, found, y;
-        raise notice '117: % %', l89.rec.b, l89.p;
-        line.a := (cardinality(f28(((case rec.a when nextval('counter')::int then note(118, (f28((array[4, 6, 3])::int[], array[9, null]::int[]))::int[]) when 2 then array[9, 2, 8] else array[4, 9, 2] end))::int[], array[8, 9, 2]::int[])) - least(6, rec.a)) / (l89.line.a * 0);
-      exception when raise_exception or no_data_found then
-        raise notice '119: % %', sqlstate, sqlerrm;
-        raise notice '120: % % %', b, found, line;
-        raise notice '121: % %', 'né', f88.x;
-      when others or assert_failure then
-        raise notice '122: % %', sqlstate, sqlerrm;
-        raise notice '123: % % %', p, line, rec;
-        raise notice '124: % % %', found, y, found;
-      end;
-    when rec.a then
-      if line.a % 5 = 0 then return $1; end if;
+    raise notice '124: % % %', found, n, found;
+  end if;
+  begin
+    x.b := note(125, (x.b)::text);
+    if (note(126, (coalesce(x.a, found))::int) <> l118.found) then
+      raise notice '127: % % %', x, x, n;
+    elsif (not exists (select from items s where s.id = 5)) then
+      x.a := (cardinality(note(128, (note(129, (array[9, 9, 5])::int[]))::int[])) / nullif(found, 0));
     else
-      if line.a % 5 = 0 then return p; end if;
-    end case;
-    close c111;
+      perform (x.a::int || '[0:1]={4,5}'::int[]);
+    end if;
+    x.a := (least(found, 40) + restock(3));
+  exception when others then
+    raise notice '131: % %', sqlstate, sqlerrm;
   end;
-  declare y record; begin
-    <<l125>> for y in select id, label::text from items where id >= 2 order by id limit 3 loop
-      declare c126 scroll cursor (low int) for select id, label || 5 as label from items where id > low order by id limit 3; begin
-        c126 := null;
-        open c126(low := line.a - 2);
-        fetch absolute coalesce(abs(5) % 4, 1) from c126 into rec.a, rec.b;
-        raise notice '127: % %', found, row(rec.a, rec.b);
-        perform ((line.a = rec.a) and (rec.a = greatest((select note(129, (((8 * 1.19) / 9))::numeric))::int, ((3 + 19) + restock(4)))));
-        fetch absolute coalesce(abs(7) % 4, 1) from c126 into line.a, line.b;
-        raise notice '130: % %', found, row(line.a, line.b);
-        close c126;
+  <<l132>> declare
+    total int[] := (case when (x is null) then array(select s.qty from items s order by s.id limit 3) else (note(133, (note(134, ('{}'::int[])::int[]))::int[]))[1:coalesce(abs(coalesce(found, x.a)) % 4, 1)] end);
+    v135 found%type := (x.a / nullif(l118.found, 0));
+    r items;
+  begin
+    insert into items values (nextval('counter'), (l118.x).a, ('né' || 5), coalesce(f1(((10.52 / 1))::numeric), (((x).a * 1.19) / 4))) returning qty, label into r.price, r.label;
+    select * into r from items where id = 4;
+    raise notice '136: % % %', found, found, x;
+  end l132;
+  begin
+    x.a := (x).a;
+    <<l137>> declare
+    begin
+      select n.qty as id, n.label::text from items n where n.id = 2 into x.a, x.b;
+      n := f1((2.5)::numeric);
+      found := found + 8;
+      select id, label::text from items where id >= 1 order by id limit 3 into strict x;
+    exception when sqlstate '23000' then
+      declare code text; more text; begin
+        get stacked diagnostics code = returned_sqlstate, more = table_name;
+        raise notice '138: % %', code, more;
       end;
-    end loop;
-    raise notice '131: % % %', rec, x, rec;
+    when others or assert_failure then
+      raise notice '139: % %', sqlstate, sqlerrm;
+    end;
+    x.b := (note(140, ((length(current_setting('app.mode')) * 1.19))::numeric) + note(141, (n)::numeric));
+  exception when others then
+    raise notice '142: % %', sqlstate, sqlerrm;
   end;
-  raise info '132: % % %', pg_typeof(p), p is null, to_json(p);
-  return x;
+  raise notice '143: % %', (select s.qty from items s where s.id = 4), f117.found;
+  return ;
 end $$;
---> CREATE FUNCTION
+--> CREATE PROCEDURE
 
-begin;
---> BEGIN
-
-select f88((f88(((select s.qty from items s where s.id = 1))::int, 6::int))::int, (note(133, (note(134, ((select note(135, (1)::int)))::int))::int))::int);
---> 2
---. NOTICE: 112: f (,)
---. NOTICE: note 113: 6
---. NOTICE: 127: f (,)
---. NOTICE: note 129: 1.05777777777777777778
---. NOTICE: 130: f (,)
---. NOTICE: 127: f (,)
---. NOTICE: note 129: 1.05777777777777777778
---. NOTICE: 130: f (,)
---. NOTICE: 127: f (,)
---. NOTICE: note 129: 1.05777777777777777778
---. NOTICE: 130: f (,)
---. NOTICE: 131: (,) 2 (,)
---. INFO: 132: integer t <NULL>
---. NOTICE: note 135: 1
---. NOTICE: note 134: 1
---. NOTICE: note 133: 1
---. NOTICE: 112: f (,)
---. NOTICE: note 113: 6
---. NOTICE: 127: f (,)
---. NOTICE: note 129: 1.05777777777777777778
---. NOTICE: 130: f (,)
---. NOTICE: 127: f (,)
---. NOTICE: note 129: 1.05777777777777777778
---. NOTICE: 130: f (,)
---. NOTICE: 127: f (,)
---. NOTICE: note 129: 1.05777777777777777778
---. NOTICE: 130: f (,)
---. NOTICE: 131: (,) 2 (,)
---. INFO: 132: integer t <NULL>
-
-commit;
---> COMMIT
-
-begin;
---> BEGIN
-
-select f88((f88((note(136, (note(137, ('x y ')::text))::text))::text, 'né'::text))::text, (left(left(concat_ws('-', note(138, ((select s.qty from items s where s.id = 2))::int), row(0, 'it''s')::pair), 20) || f88((left(format('%s/%L', (note(139, (note(140, (row(((case when ((exists (select from items s where s.id = 1) or (note(141, 5) between 4 and 3)) or ((note(142, 3) between 8 and 4) or (note(143, 22) between 0 and 8))) then 7 else 6 end) * 7 % 50), 'né')::pair)::pair))::pair)).a, 'né'), 20))::text, 'né'::text), 20))::text);
---> x y 
---. NOTICE: note 137: x y
---. NOTICE: note 136: x y
---. NOTICE: 112: f (,)
---. NOTICE: note 113: 6
---. NOTICE: 127: f (,)
---. NOTICE: note 129: 1.05777777777777777778
---. NOTICE: 130: f (,)
---. NOTICE: 127: f (,)
---. NOTICE: note 129: 1.05777777777777777778
---. NOTICE: 130: f (,)
---. NOTICE: 127: f (,)
---. NOTICE: note 129: 1.05777777777777777778
---. NOTICE: 130: f (,)
---. NOTICE: 131: (,) x y  (,)
---. INFO: 132: text t <NULL>
---. NOTICE: note 138: 4
---. NOTICE: note 140: (49,né)
---. NOTICE: note 139: (49,né)
---. NOTICE: 112: f (,)
---. NOTICE: note 113: 6
---. NOTICE: 127: f (,)
---. NOTICE: note 129: 1.05777777777777777778
---. NOTICE: 130: f (,)
---. NOTICE: 127: f (,)
---. NOTICE: note 129: 1.05777777777777777778
---. NOTICE: 130: f (,)
---. NOTICE: 127: f (,)
---. NOTICE: note 129: 1.05777777777777777778
---. NOTICE: 130: f (,)
---. NOTICE: 131: (,) 49/'né' (,)
---. INFO: 132: text t <NULL>
---. NOTICE: 112: f (,)
---. NOTICE: note 113: 6
---. NOTICE: 127: f (,)
---. NOTICE: note 129: 1.05777777777777777778
---. NOTICE: 130: f (,)
---. NOTICE: 127: f (,)
---. NOTICE: note 129: 1.05777777777777777778
---. NOTICE: 130: f (,)
---. NOTICE: 127: f (,)
---. NOTICE: note 129: 1.05777777777777777778
---. NOTICE: 130: f (,)
---. NOTICE: 131: (,) x y  (,)
---. INFO: 132: text t <NULL>
-
-rollback;
---> ROLLBACK
-
-select f88((note(144, (5)::int))::int, (note(145, (f28((f28((19)::int, 7::int))::int, 8::int))::int))::int);
---> 5
---. NOTICE: note 144: 5
---. NOTICE: note 32: 9
---. NOTICE: note 71: 7
---. NOTICE: 72: 7 t 7
---. NOTICE: note 75: 9.5
---. NOTICE: note 74: 9.5
---. NOTICE: note 77: <NULL>
---. NOTICE: 76: <NULL> 7
---. NOTICE: note 78: 2
---. NOTICE: note 78: 3
---. NOTICE: 79: t 2
---. NOTICE: 81: 23505 duplicate key value violates unique constraint "items_pkey"
---. NOTICE: 82: t (,) t
---. NOTICE: 83: t (,) (,)
---. NOTICE: note 32: 9
---. NOTICE: note 71: 8
---. NOTICE: 72: 8 t 8
---. NOTICE: note 75: 9.5
---. NOTICE: note 74: 9.5
---. NOTICE: note 77: <NULL>
---. NOTICE: 76: <NULL> 8
---. NOTICE: note 78: 2
---. NOTICE: note 78: 3
---. NOTICE: 79: t 2
---. NOTICE: 81: 23505 duplicate key value violates unique constraint "items_pkey"
---. NOTICE: 82: t (,) t
---. NOTICE: 83: t (,) (,)
---. NOTICE: note 145: 8
---. NOTICE: 112: f (,)
---. NOTICE: note 113: 6
---. NOTICE: 127: f (,)
---. NOTICE: note 129: 1.05777777777777777778
---. NOTICE: 130: f (,)
---. NOTICE: 127: f (,)
---. NOTICE: note 129: 1.05777777777777777778
---. NOTICE: 130: f (,)
---. NOTICE: 127: f (,)
---. NOTICE: note 129: 1.05777777777777777778
---. NOTICE: 130: f (,)
---. NOTICE: 131: (,) 5 (,)
---. INFO: 132: integer t <NULL>
+call f117('né');
+--> né
+--. NOTICE: note 119: 3
+--. NOTICE: note 120:
+--. NOTICE: 121: 3 0
+--. NOTICE: 124: 12 9.5 12
+--. NOTICE: note 125: <NULL>
+--. NOTICE: note 126: 12
+--. NOTICE: note 129: {9,9,5}
+--. NOTICE: note 128: {9,9,5}
+--. NOTICE: note 134: {}
+--. NOTICE: note 133: {}
+--. NOTICE: note 5: it's
+--. NOTICE: note 4: it's
+--. NOTICE: note 3: it's
+--. NOTICE: note 6: (13,Bc)
+--. NOTICE: note 7: 2
+--. NOTICE: note 7: 3
+--. NOTICE: 8: f f it's
+--. NOTICE: 10: f 13 it's
+--. NOTICE: 12: it'ssta13 f f
+--. NOTICE: note 13: 1.24
+--. NOTICE: 136: 12 12 (24,)
+--. NOTICE: note 5: it's
+--. NOTICE: note 4: it's
+--. NOTICE: note 3: it's
+--. NOTICE: note 6: (14,Bc)
+--. NOTICE: note 7: 2
+--. NOTICE: note 7: 3
+--. NOTICE: 8: f f it's
+--. NOTICE: 10: f 14 it's
+--. NOTICE: 12: it'ssta14 f f
+--. NOTICE: note 13: 1.24
+--. NOTICE: 139: P0003 query returned more than one row
+--. NOTICE: note 140: 5.95
+--. NOTICE: note 141: 3.74
+--. NOTICE: 143: 8 t
 
 select currval('counter'), current_setting('app.mode'), array(select i from items i order by id),
   array(select w from watched w order by id);
---> 38|start|{"(1,2,\"item 1\",1.25)","(2,4,\"item 2\",9.50)","(3,,\"item 3\",10.75)","(12,2,,)","(13,3,,)","(14,2,,)","(15,3,,)","(16,2,,)","(17,3,,)"}|{"(1,2,\"item 1\",1.25)","(2,4,\"item 2\",2.50)","(3,,\"item 3\",3.75)","(4,8,\"item 4\",5.00)"}
+--> 38|start|{"(1,9,\"item 1\",1.25)","(2,10,\"item 2\",2.50)","(3,13,\"item 3\",6.75)","(4,8,\"item 4\",8.00)","(12,2,,)","(13,3,,)","(14,2,,)","(15,3,,)","(16,2,,)","(17,3,,)","(18,2,,)","(19,3,,)","(20,2,,)","(21,3,,)","(23,2,,)","(24,3,,)","(27,2,,)","(28,3,,)","(31,2,,)","(32,3,,)","(34,24,né5,11.76)","(35,2,,)","(36,3,,)"}|{"(1,2,\"item 1\",1.25)","(2,4,\"item 2\",2.50)","(3,,\"item 3\",3.75)","(4,8,\"item 4\",5.00)"}
 
 call start_over();
 --> CALL
@@ -631,321 +644,328 @@ begin
       end case;
     when others or assert_failure then
       raise notice '17: % %', sqlstate, sqlerrm;
-      old.qty := new.id;
+      x := x[2:];
     end;
-  when (note(18, (6)::int) >= length(tg_argv[0])) is not false then
-    raise notice '19: % % %', tg_table_name, x, total;
+  when (new.id >= (31 - x[4])) is not false then
+    perform note(18, (2)::int);
   end case;
-  <<l20>> for total in 1..0 loop
-    declare c21 cursor (low int) for select id, label || tg_nargs as label from items where id > low order by id limit 3; begin
-      <<l21>> for r in c21(new.qty % 4) loop
-        if (new.qty = any ((x)::int[])) then
-          raise notice '22: % % %', r, r, total;
-          raise notice '23: % % %', new, tg_op, old;
-          raise notice '24: % %', trunc(note(25, ((8.5 + 14.98))::numeric) * 98765432109876543210.123456789 / 1234567890123456789012, 12), l2.x;
-        elsif (not (old.qty <> total)) then
-          raise notice '26: % % %', old, total, tg_name;
-        else
-          raise notice '27: % % %', tg_table_name, new, new;
-        end if;
-        x := x || ('{}'::int[])[1:2];
-      end loop;
-    end;
-    update items set qty = length(tg_level), price = price + 1 where id = 2 returning qty, label into old.qty, old.label;
-    raise notice '28: % %', row(4, 0, '12', 7.5)::items, l20.total;
-  end loop;
+  raise notice '19: % % %', found, x, tg_name;
+  select id, label::text from items where id >= 2 order by id limit 3 into new.qty, new.label;
   begin
-    if (((note(29, ((note(30, (note(31, (row(9, current_setting('app.mode'))::pair)::pair))::pair)).a)::int) < ((4 * old.qty % 50) + ((select sum(note(32, h))::int from generate_series(1, 2) h) + currval('counter')::int))) or ((new.id > note(33, (old.qty)::int)) or (old.id > (select count(*)::int from items)))) or found) then
-      new.qty := (x[2] + 1);
-      perform set_config('app.mode', 'mode 34', true);
-      new.qty := 9.5;
-    end if;
-    <<l35>> declare
-      x nest := row(row(0, 'né')::pair, (note(36, (x)::int[]))[2:coalesce(abs(nextval('counter')::int) % 4, 1)]);
-      found int;
-    begin
-      x.p.a := l35.found;
-      <<l37>> declare
-      begin
-        declare v39 int[]; begin
-          <<l38>> foreach v39 slice 1 in array array[[old.id::int, 1], [2, (case when exists (select from items s where s.id = 4) then (old.id + found) else l35.found end)::int]] loop
-            raise notice '40: % %', ((x.p).a * 1.19), l2.x;
-          end loop;
-        end;
-        select count(*), sum(price) into new.qty, new.price from items;
-        declare processed bigint; begin
-          get diagnostics processed = row_count;
-          raise notice '41: % %', found, processed;
-        end;
-        raise exception 'failed with %', tg_when;
-      exception when data_exception then
-        raise notice '42: % %', sqlstate, sqlerrm;
-      when others or assert_failure then
-        raise notice '43: % %', sqlstate, sqlerrm;
-        select id, label::text from items where id >= 2 order by id limit 3 into old.qty, old.label;
-        declare processed bigint; begin
-          get diagnostics processed = row_count;
-          raise notice '44: % %', found, processed;
-        end;
-      end;
-      raise warning '45: % 100%%', row(new.qty, (select note(46, (current_setting('app.mode'))::text)))::pair using detail = concat('d', (note(47, ((old.qty <= tg_nargs))::boolean) or (note(48, ((found >= new.qty))::boolean) and note(49, ((found <> length(note(50, (new.label)::text))))::boolean)))), hint = 'h';
-    end l35;
-    x := x || length(note(51, (left(l2.total || tg_op, 20))::text))::int;
+    update items set price = price + 1 where id > 3;
+    raise notice '20: % % %', tg_op, tg_name, tg_table_name;
   exception when others then
-    raise notice '52: % %', sqlstate, sqlerrm;
+    declare code text; more text; begin
+      get stacked diagnostics code = returned_sqlstate, more = pg_exception_hint;
+      raise notice '21: % %', code, more;
+    end;
   end;
-  perform total;
-  raise notice '53: % %', (old.price - 19.66), l2.total;
+  raise notice '22: % %', ((6 + (old.qty / nullif(note(23, (x[coalesce(abs(9) % 4, 1)])::int), 0))) * 1.19), l2.x;
+  return new;
+end $$;
+--> CREATE FUNCTION
+
+create trigger f1 before insert or update or delete on watched for each row execute function f1('one', 2);
+--> CREATE TRIGGER
+
+insert into watched (id, label) values (5, current_setting('app.mode')) on conflict do nothing returning *;
+--> 5|2|item 2|-
+--. NOTICE: 3: (5,,start,) (5,,start,)
+--. NOTICE: 4: f (5,,start,) watched
+--. NOTICE: note 7: <NULL>
+--. NOTICE: note 18: 2
+--. NOTICE: 19: t <NULL> f1
+--. NOTICE: 20: INSERT f1 watched
+--. NOTICE: note 23: <NULL>
+--. NOTICE: 22: <NULL> <NULL>
+
+insert into watched (id, label) values (6, left(concat_ws('-', note(24, (note(25, (note(26, (7)::int))::int))::int), 18), 20)) on conflict do nothing returning *;
+--> 6|2|item 2|-
+--. NOTICE: note 26: 7
+--. NOTICE: note 25: 7
+--. NOTICE: note 24: 7
+--. NOTICE: 3: (6,,7-18,) (6,,7-18,)
+--. NOTICE: 4: f (6,,7-18,) watched
+--. NOTICE: note 7: <NULL>
+--. NOTICE: note 18: 2
+--. NOTICE: 19: t <NULL> f1
+--. NOTICE: 20: INSERT f1 watched
+--. NOTICE: note 23: <NULL>
+--. NOTICE: 22: <NULL> <NULL>
+
+insert into watched (id, qty) values (6, 1) on conflict (id) do update set qty = excluded.qty + 1 returning *;
+--> 6|2|item 2|-
+--. NOTICE: 3: (6,1,,) (6,1,,)
+--. NOTICE: 4: f (6,1,,) watched
+--. NOTICE: note 7: <NULL>
+--. NOTICE: note 18: 2
+--. NOTICE: 19: t <NULL> f1
+--. NOTICE: 20: INSERT f1 watched
+--. NOTICE: note 23: <NULL>
+--. NOTICE: 22: <NULL> <NULL>
+--. NOTICE: 3: (6,3,"item 2",) (6,3,"item 2",)
+--. NOTICE: 4: f (6,3,"item 2",) watched
+--. NOTICE: note 7: 2
+--. NOTICE: note 18: 2
+--. NOTICE: 19: t <NULL> f1
+--. NOTICE: 20: UPDATE f1 watched
+--. NOTICE: note 23: <NULL>
+--. NOTICE: 22: <NULL> <NULL>
+
+create function f27() returns trigger language plpgsql as $$
+<<l28>>
+declare
+  val text not null := 'Bc';
+  rec pair := note(29, (coalesce(note(30, ((case note(31, ((new.qty + length(current_setting('app.mode'))))::int) when old.id then row(6, 'x y ')::pair when 2 then row(6, '12')::pair else row(4, 'x y ')::pair end))::pair), row(new.qty, tg_op)::pair))::pair);
+  b text := current_setting('app.mode');
+begin
+  if nextval('calls') > 50 then return coalesce(new, old); end if;
+  val := 12.48;
+  select count(*), sum(price) into old.qty, old.price from items;
+  rec.a := 7;
+  begin
+    perform set_config('app.mode', 'mode 32', true);
+  exception when others then
+    raise notice '33: % %', sqlstate, sqlerrm;
+  end;
+  raise notice '34: % % %', b, tg_name, tg_table_name;
   return coalesce(new, old);
 end $$;
 --> CREATE FUNCTION
 
-create trigger f1 before insert or update of qty on watched for each row when (note(0, new.qty) > 2) execute function f1('one', 2);
+create trigger f27 after insert or update or delete on watched for each row execute function f27('one', 2);
 --> CREATE TRIGGER
 
-delete from watched where id = 3 returning *;
---> 3|-|item 3|3.75
-
-insert into watched (id, qty) values (3, 5) on conflict (id) do update set qty = excluded.qty + 1 returning *;
---> 3|4|-|12.50
---. NOTICE: note 0: 5
---. NOTICE: 3: (3,5,,) (3,5,,)
---. NOTICE: 4: f (3,5,,) watched
+insert into watched (id, label) values (3, note(35, (note(36, (('x y ' || 19))::text))::text)) on conflict do nothing returning *;
+--. NOTICE: note 36: x y 19
+--. NOTICE: note 35: x y 19
+--. NOTICE: 3: (3,,"x y 19",) (3,,"x y 19",)
+--. NOTICE: 4: f (3,,"x y 19",) watched
 --. NOTICE: note 7: <NULL>
---. NOTICE: note 18: 6
---. NOTICE: 19: watched <NULL>
---. NOTICE: note 31: (9,start)
---. NOTICE: note 30: (9,start)
---. NOTICE: note 29: 9
---. NOTICE: note 32: 1
---. NOTICE: note 32: 2
---. NOTICE: note 33: <NULL>
---. NOTICE: note 36: <NULL>
---. NOTICE: 40: <NULL> <NULL>
---. NOTICE: 40: <NULL> <NULL>
---. NOTICE: 41: <NULL> 1
---. NOTICE: 43: P0001 failed with BEFORE
---. NOTICE: 44: <NULL> 1
---. NOTICE: note 46: start
---. NOTICE: note 47: t
---. WARNING: 45: (4,start) 100%
---. DETAIL: dt
---. HINT: h
---. NOTICE: note 51: INSERT
---. NOTICE: 53: <NULL>
+--. NOTICE: note 18: 2
+--. NOTICE: 19: t <NULL> f1
+--. NOTICE: 20: INSERT f1 watched
+--. NOTICE: note 23: <NULL>
+--. NOTICE: 22: <NULL> <NULL>
 
-delete from watched where id = 1 returning *;
---> 1|2|item 1|1.25
+update watched set qty = 0, price = price + 1 where id = 3 returning *;
+--> 3|2|item 2|-
+--. NOTICE: 3: (3,0,"item 3",4.75) (3,0,"item 3",4.75)
+--. NOTICE: 4: f (3,0,"item 3",4.75) watched
+--. NOTICE: note 7: <NULL>
+--. NOTICE: note 18: 2
+--. NOTICE: 19: t <NULL> f1
+--. NOTICE: 20: UPDATE f1 watched
+--. NOTICE: note 23: <NULL>
+--. NOTICE: 22: <NULL> <NULL>
+--. NOTICE: note 31: 7
+--. NOTICE: note 30: (4,"x y ")
+--. NOTICE: note 29: (4,"x y ")
+--. NOTICE: 34: start f27 watched
 
-create function f54(a int, b text default 'd') returns setof int
-language plpgsql as $$
-<<l55>>
-declare
-  y text := (note(56, (row(8, '12')::pair)::pair)).b;
-  p record := row((note(57, (row(1, 'Bc')::pair)::pair)).a, note(58, ('a')::text))::pair;
-  a boolean not null := false;
-  n varchar := (note(59, (note(60, (note(61, ((case p.a when 5 then row(0, '')::pair when 2 then row(6, '12')::pair else row(7, '12')::pair end))::pair))::pair))::pair)).b;
+insert into watched values (nextval('counter'), 21, note(37, (note(38, (substr('', coalesce(abs(note(39, (((select count(*)::int from items) + (case when ((exists (select from items s where s.id = 2) or exists (select from items s where s.id = 6)) and (exists (select from items s where s.id = 5) and exists (select from items s where s.id = 5))) then 31 else 34 end)))::int)) % 4, 1), 3))::text))::text), trunc(trunc(note(40, (2.5)::numeric) * 98765432109876543210.123456789 / 1234567890123456789012, 12) * 98765432109876543210.123456789 / 1234567890123456789012, 12)) returning *;
+--> 12|2|item 2|-
+--. NOTICE: note 39: 38
+--. NOTICE: note 38:
+--. NOTICE: note 37:
+--. NOTICE: note 40: 2.5
+--. NOTICE: 3: (12,21,"",0.02) (12,21,"",0.02)
+--. NOTICE: 4: f (12,21,"",0.02) watched
+--. NOTICE: note 7: <NULL>
+--. NOTICE: note 18: 2
+--. NOTICE: 19: t <NULL> f1
+--. NOTICE: 20: INSERT f1 watched
+--. NOTICE: note 23: <NULL>
+--. NOTICE: 22: <NULL> <NULL>
+--. NOTICE: note 31: 7
+--. NOTICE: note 30: (4,"x y ")
+--. NOTICE: note 29: (4,"x y ")
+--. NOTICE: 34: start f27 watched
+
+delete from watched where id = 4 returning *;
+--> 4|8|item 4|5.00
+--. NOTICE: 3: <NULL> <NULL>
+--. NOTICE: 4: f <NULL> watched
+--. NOTICE: note 7: 8
+--. NOTICE: note 18: 2
+--. NOTICE: 19: t <NULL> f1
+--. NOTICE: 20: DELETE f1 watched
+--. NOTICE: note 23: <NULL>
+--. NOTICE: 22: <NULL> <NULL>
+--. NOTICE: note 31: <NULL>
+--. NOTICE: note 30: (4,"x y ")
+--. NOTICE: note 29: (4,"x y ")
+--. NOTICE: 34: start f27 watched
+
+create function f41(x int, depth int default 2) returns int language plpgsql as $$
 begin
-  if nextval('calls') > 50 then return ; end if;
-  n := n || length(n) || right(n, 1);
-  select b into p.b;
-  begin
-    perform set_config('app.mode', 'mode 62', false);
-    b := b;
-  exception when others then
-    raise notice '63: % %', sqlstate, sqlerrm;
-  end;
-  raise notice '64: % % %', found, n, n;
-  return ;
+  insert into watched values (nextval('counter'), f41.x, note(42, (note(43, ('a')::text))::text), ((select note(44, ((6.53 + 13.43))::numeric)) / 4));
+  if depth > 0 then x := x + f41(2, depth - 1) - x % 3; end if;
+  raise notice '45: % %', (x is null), f41.x;
+  return x;
 end $$;
 --> CREATE FUNCTION
 
-select f54(note(65, (((select note(66, (5)::int)) + note(67, ((9.5 / 2))::numeric)::int))::int), note(68, (left(format('%s/%L', note(69, (array[9, 1, 4])::int[]), note(70, ('it''s')::text)), 20))::text)) from items order by id desc limit 2;
---. NOTICE: note 66: 5
---. NOTICE: note 67: 4.7500000000000000
---. NOTICE: note 65: 10
---. NOTICE: note 69: {9,1,4}
---. NOTICE: note 70: it's
---. NOTICE: note 68: {9,1,4}/'it''s'
---. NOTICE: note 56: (8,12)
---. NOTICE: note 57: (1,Bc)
---. NOTICE: note 58: a
---. NOTICE: note 61: (7,12)
---. NOTICE: note 60: (7,12)
---. NOTICE: note 59: (7,12)
---. NOTICE: 64: t 1222 1222
---. NOTICE: note 67: 4.7500000000000000
---. NOTICE: note 65: 10
---. NOTICE: note 69: {9,1,4}
---. NOTICE: note 70: it's
---. NOTICE: note 68: {9,1,4}/'it''s'
---. NOTICE: note 56: (8,12)
---. NOTICE: note 57: (1,Bc)
---. NOTICE: note 58: a
---. NOTICE: note 61: (7,12)
---. NOTICE: note 60: (7,12)
---. NOTICE: note 59: (7,12)
---. NOTICE: 64: t 1222 1222
---. NOTICE: note 67: 4.7500000000000000
---. NOTICE: note 65: 10
---. NOTICE: note 69: {9,1,4}
---. NOTICE: note 70: it's
---. NOTICE: note 68: {9,1,4}/'it''s'
---. NOTICE: note 56: (8,12)
---. NOTICE: note 57: (1,Bc)
---. NOTICE: note 58: a
---. NOTICE: note 61: (7,12)
---. NOTICE: note 60: (7,12)
---. NOTICE: note 59: (7,12)
---. NOTICE: 64: t 1222 1222
---. NOTICE: note 67: 4.7500000000000000
---. NOTICE: note 65: 10
---. NOTICE: note 69: {9,1,4}
---. NOTICE: note 70: it's
---. NOTICE: note 68: {9,1,4}/'it''s'
---. NOTICE: note 56: (8,12)
---. NOTICE: note 57: (1,Bc)
---. NOTICE: note 58: a
---. NOTICE: note 61: (7,12)
---. NOTICE: note 60: (7,12)
---. NOTICE: note 59: (7,12)
---. NOTICE: 64: t 1222 1222
+select f41(6);
+--> 8
+--. NOTICE: note 43: a
+--. NOTICE: note 42: a
+--. NOTICE: note 44: 19.96
+--. NOTICE: 3: (13,6,a,4.99) (13,6,a,4.99)
+--. NOTICE: 4: f (13,6,a,4.99) watched
+--. NOTICE: note 7: <NULL>
+--. NOTICE: note 18: 2
+--. NOTICE: 19: t <NULL> f1
+--. NOTICE: 20: INSERT f1 watched
+--. NOTICE: note 23: <NULL>
+--. NOTICE: 22: <NULL> <NULL>
+--. NOTICE: note 31: 7
+--. NOTICE: note 30: (4,"x y ")
+--. NOTICE: note 29: (4,"x y ")
+--. NOTICE: 34: start f27 watched
+--. NOTICE: note 43: a
+--. NOTICE: note 42: a
+--. NOTICE: note 44: 19.96
+--. NOTICE: 3: (14,2,a,4.99) (14,2,a,4.99)
+--. NOTICE: 4: f (14,2,a,4.99) watched
+--. NOTICE: note 7: <NULL>
+--. NOTICE: note 18: 2
+--. NOTICE: 19: t <NULL> f1
+--. NOTICE: 20: INSERT f1 watched
+--. NOTICE: note 23: <NULL>
+--. NOTICE: 22: <NULL> <NULL>
+--. NOTICE: note 31: 9
+--. NOTICE: note 30: (4,"x y ")
+--. NOTICE: note 29: (4,"x y ")
+--. NOTICE: 34: mode 32 f27 watched
+--. NOTICE: note 43: a
+--. NOTICE: note 42: a
+--. NOTICE: note 44: 19.96
+--. NOTICE: 3: (15,2,a,4.99) (15,2,a,4.99)
+--. NOTICE: 4: f (15,2,a,4.99) watched
+--. NOTICE: note 7: <NULL>
+--. NOTICE: note 18: 2
+--. NOTICE: 19: t <NULL> f1
+--. NOTICE: 20: INSERT f1 watched
+--. NOTICE: note 23: <NULL>
+--. NOTICE: 22: <NULL> <NULL>
+--. NOTICE: note 31: 9
+--. NOTICE: note 30: (4,"x y ")
+--. NOTICE: note 29: (4,"x y ")
+--. NOTICE: 34: mode 32 f27 watched
+--. NOTICE: 45: f 2
+--. NOTICE: 45: f 2
+--. NOTICE: 45: f 8
 
-select * from f54((note(71, ((select s.qty from items s where s.id = 2))::int) / nullif(note(72, (note(73, (8)::int))::int), 0)), note(0, null::text));
---. NOTICE: note 71: 4
---. NOTICE: note 73: 8
---. NOTICE: note 72: 8
---. NOTICE: note 0: <NULL>
---. NOTICE: note 56: (8,12)
---. NOTICE: note 57: (1,Bc)
---. NOTICE: note 58: a
---. NOTICE: note 61: (7,12)
---. NOTICE: note 60: (7,12)
---. NOTICE: note 59: (7,12)
---. NOTICE: 64: t 1222 1222
-
-create function f74(a int, b text default 'd') returns setof items
-language plpgsql strict as $$
-<<l75>>
+create function f46() returns trigger language plpgsql as $$
+<<l47>>
 declare
-  r items;
-  val smallint := 6;
-  a text := r.label;
+  x text := new.label;
+  y text := l47.x;
+  found bounded = new.id;
+  line sound_pair;
 begin
-  if nextval('calls') > 50 then return ; end if;
-  return next r;
-  select * into r from items where id = val;
-  perform 8;
-  begin
-    return next row(8, 1, 'x y ', 10.21)::items;
-    if (not ((note(77, (r.qty)::int) < (select note(78, (r.id)::int))) or (r.price <> 14.37))) then
-      <<l79>> declare
-        n text := upper(left(current_setting('app.mode') || '', 20)::text);
-      begin
-        perform f54(1);
-        raise notice '80: % % %', b, val, r;
-      end l79;
-    elsif ((found or (a is null)) or (r.qty > note(81, (l75.val)::int))) then
-      raise notice '82: % % %', b, r, found;
-    else
-      perform note(83, id) from items where id < 2 order by id limit 3;
-    end if;
-    if r.qty % 5 = 0 then return ; end if;
-  exception when others then
-    declare code text; more text; begin
-      get stacked diagnostics code = returned_sqlstate, more = table_name;
-      raise notice '84: % %', code, more;
+  if nextval('calls') > 50 then return coalesce(new, old); end if;
+  case (line.a * lastval()::int % 50) % 4 when 0, 1 then
+    raise notice '48: % % %', found, found, old;
+    <<l49>> declare
+      x numeric := ((line).a * 1.19);
+      y numeric := x;
+    begin
+      select n.qty as id, n.label::text from items n where n.id = 2 into old.price, line.b;
+      raise exception 'failed with %', (case when ((x = 3.5) or (note(50, ((5 * 1.19))::numeric) < 6.5)) then array[8, 0, 4] else coalesce(note(51, (note(52, (array[6, 9, 3])::int[]))::int[]), array[4, new.id]::int[]) end);
+    exception when sqlstate '23000' then
+      raise notice '53: % %', sqlstate, sqlerrm;
+      perform (select note(54, (note(55, (note(56, (array[9, 1, 4])::int[]))::int[]))::int[]));
+      execute format('select note(57, g), %L::text from generate_series(1, 3) g', left(x::text, 20)) into line;
+      declare processed bigint; begin
+        get diagnostics processed = row_count;
+        raise notice '58: % %', found, processed;
+      end;
+    when others or assert_failure then
+      declare code text; more text; begin
+        get stacked diagnostics code = returned_sqlstate, more = message_text;
+        raise notice '59: % %', code, more;
+      end;
+      select note(60, id) as id, label::text from items order by items.id desc limit 3 into line;
     end;
-  end;
-  raise notice '85: % % %', val, a, found;
-  return ;
+  when found then
+    raise notice '61: % % %', tg_name, old, tg_op;
+  else
+    update items set price = price + 1 where id > found;
+  end case;
+  if (new.qty > l47.found) then
+    select count(*), sum(price) into line.a, old.price from items;
+    declare processed bigint; begin
+      get diagnostics processed = row_count;
+      raise notice '62: % %', found, processed;
+    end;
+  elsif ((new.id > 25) or (found = any ((array[(old.price::int - l47.found), length(new.label)]::int[])::int[]))) then
+    select count(*), sum(price) into old.qty, new.price from items;
+  else
+    perform note(63, ((select note(64, (line)::pair)))::pair);
+  end if;
+  raise notice '65: % % %', tg_table_name, found, old;
+  return old;
 end $$;
 --> CREATE FUNCTION
 
-select f74(note(86, (lastval()::int)::int), left((case qty when restock(qty) then (select note(87, ('it''s')::text)) when 2 then note(88, ('Bc')::text) else 'it''s' end) || 'né', 20)) from items order by id desc limit 2;
---> (,,,)
---> (8,1,"x y ",10.21)
---. NOTICE: note 86: 7
---. NOTICE: note 77: <NULL>
---. NOTICE: note 78: <NULL>
---. NOTICE: 82: it'sné (,,,) t
---. NOTICE: 85: 6 <NULL> t
+create trigger f46 before insert or update or delete on watched for each row execute function f46('one', 2);
+--> CREATE TRIGGER
 
-begin;
---> BEGIN
+delete from watched where id = 2 returning *;
+--> 2|4|item 2|2.50
+--. NOTICE: 3: <NULL> <NULL>
+--. NOTICE: 4: f <NULL> watched
+--. NOTICE: note 7: 4
+--. NOTICE: note 18: 2
+--. NOTICE: 19: t <NULL> f1
+--. NOTICE: 20: DELETE f1 watched
+--. NOTICE: note 23: <NULL>
+--. NOTICE: 22: <NULL> <NULL>
+--. NOTICE: note 64: <NULL>
+--. NOTICE: note 63: <NULL>
+--. NOTICE: 65: watched <NULL> (2,4,"item 2",2.50)
+--. NOTICE: note 31: <NULL>
+--. NOTICE: note 30: (4,"x y ")
+--. NOTICE: note 29: (4,"x y ")
+--. NOTICE: 34: start f27 watched
 
-select f74((select note(89, (1)::int)), note(90, (note(91, (note(92, ('né')::text))::text))::text));
---> (,,,)
---> (8,1,"x y ",10.21)
---. NOTICE: note 89: 1
---. NOTICE: note 92: né
---. NOTICE: note 91: né
---. NOTICE: note 90: né
---. NOTICE: note 77: <NULL>
---. NOTICE: note 78: <NULL>
---. NOTICE: 82: né (,,,) t
---. NOTICE: 85: 6 <NULL> t
+insert into watched (id, qty) values (3, 0) on conflict (id) do update set qty = excluded.qty + 1 returning *;
+--. NOTICE: 3: (3,0,,) (3,0,,)
+--. NOTICE: 4: f (3,0,,) watched
+--. NOTICE: note 7: <NULL>
+--. NOTICE: note 18: 2
+--. NOTICE: 19: t <NULL> f1
+--. NOTICE: 20: INSERT f1 watched
+--. NOTICE: note 23: <NULL>
+--. NOTICE: 22: <NULL> <NULL>
+--. NOTICE: note 64: <NULL>
+--. NOTICE: note 63: <NULL>
+--. NOTICE: 65: watched 3 <NULL>
 
-commit;
---> COMMIT
+insert into watched values (nextval('counter'), ((select note(66, (note(67, (4)::int))::int)) + note(68, (note(69, (37)::int))::int)), '', 6.5) returning *;
+--. NOTICE: note 67: 4
+--. NOTICE: note 66: 4
+--. NOTICE: note 69: 37
+--. NOTICE: note 68: 37
+--. NOTICE: 3: (16,41,"",6.50) (16,41,"",6.50)
+--. NOTICE: 4: f (16,41,"",6.50) watched
+--. NOTICE: note 7: <NULL>
+--. NOTICE: note 18: 2
+--. NOTICE: 19: t <NULL> f1
+--. NOTICE: 20: INSERT f1 watched
+--. NOTICE: note 23: <NULL>
+--. NOTICE: 22: <NULL> <NULL>
+--. NOTICE: note 64: <NULL>
+--. NOTICE: note 63: <NULL>
+--. NOTICE: 65: watched 16 <NULL>
 
-create function f93(a int, b text default 'd') returns pair language plpgsql as $$
-<<l94>>
-declare
-  b boolean := (a >= f93.a);
-  y boolean := ((a < a) and (note(95, ((a - a))::int) > f93.a));
-  val bounded = least(6, length((select note(96, (('it''s' || a))::text))));
-  r pair;
-  n alias for y;
-begin
-  if nextval('calls') > 50 then return r; end if;
-  begin
-    if a % 5 = 0 then return (case l94.r.a when (note(97, (greatest(33, 8))::int) / nullif(val, 0)) then l94.r when 2 then row(5, 'it''s')::pair else row(4, 'x y ')::pair end); end if;
-  exception when others then
-    raise notice '98: % %', sqlstate, sqlerrm;
-  end;
-  perform f54(37);
-  raise notice '99: % %', '[0:1]={4,5}'::int[], l94.n;
-  return row(4, 'x y ')::pair;
-end $$;
---> CREATE FUNCTION
-
-select f93((select note(100, ((select count(*)::int from items))::int)), substr('x y ', 3, 3));
---> (4,"x y ")
---. NOTICE: note 100: 4
---. NOTICE: note 96: it's4
---. NOTICE: note 56: (8,12)
---. NOTICE: note 57: (1,Bc)
---. NOTICE: note 58: a
---. NOTICE: note 61: (7,12)
---. NOTICE: note 60: (7,12)
---. NOTICE: note 59: (7,12)
---. NOTICE: 64: t 1222 1222
---. NOTICE: 99: [0:1]={4,5} f
-
-begin;
---> BEGIN
-
-select f93(b => note(101, ('né')::text), a => note(102, (restock(4))::int));
---> (4,"x y ")
---. NOTICE: note 102: 9
---. NOTICE: note 101: né
---. NOTICE: note 96: it's9
---. NOTICE: note 56: (8,12)
---. NOTICE: note 57: (1,Bc)
---. NOTICE: note 58: a
---. NOTICE: note 61: (7,12)
---. NOTICE: note 60: (7,12)
---. NOTICE: note 59: (7,12)
---. NOTICE: 64: t 1222 1222
---. NOTICE: 99: [0:1]={4,5} f
-
-commit;
---> COMMIT
+delete from watched where id = 2 returning *;
 
 select currval('counter'), current_setting('app.mode'), array(select i from items i order by id),
   array(select w from watched w order by id);
---> 11|mode 62|{"(1,2,\"item 1\",1.25)","(2,4,\"item 2\",2.50)","(3,,\"item 3\",3.75)","(4,9,\"item 4\",5.00)"}|{"(2,4,\"item 2\",2.50)","(3,4,,12.50)","(4,8,\"item 4\",5.00)"}
+--> 16|start|{"(1,2,\"item 1\",1.25)","(2,4,\"item 2\",2.50)","(3,,\"item 3\",3.75)","(4,8,\"item 4\",20.00)"}|{"(1,2,\"item 1\",1.25)","(3,2,\"item 2\",)","(5,2,\"item 2\",)","(6,2,\"item 2\",)","(12,2,\"item 2\",)","(13,2,\"item 2\",)","(14,2,\"item 2\",)","(15,2,\"item 2\",)"}
 
 call start_over();
 --> CALL
@@ -960,931 +980,635 @@ declare
   found bigint := 9.5;
 begin
   if nextval('calls') > 50 then return l2.y.a; end if;
-  y.b := y.b || left(current_setting('app.mode'), 3) || val;
+  n := (select note(3, (3)::int));
+  raise notice '4: % %', coalesce(y.a, (val + 4)), l2.b;
   begin
-    raise notice '3: % % %', found, found, x;
-  exception when others then
-    raise notice '4: % %', sqlstate, sqlerrm;
-  end;
-  begin
-    y.a := y.a + 3;
-    perform set_config('app.mode', 'mode 5', false);
-  exception when others then
-    raise notice '6: % %', sqlstate, sqlerrm;
-  end;
-  insert into items (id, qty) values (5, 9) on conflict (id) do update set qty = excluded.qty + 1;
-  raise info '7: % % %', pg_typeof(n), n is null, to_json(n);
-  return note(8, (found)::numeric);
-end $$;
---> CREATE FUNCTION
-
-select f1(6), f1(9.5), f1(167::bigint);
---> 10|10|10
---. NOTICE: 3: 10 10 6
---. INFO: 7: integer f 4
---. NOTICE: note 8: 10
---. NOTICE: 3: 10 10 9.5
---. INFO: 7: integer f 4
---. NOTICE: note 8: 10
---. NOTICE: 3: 10 10 167
---. INFO: 7: integer f 4
---. NOTICE: note 8: 10
-
-create function f9(x anyelement, y anyelement) returns anyelement language plpgsql as $$
-<<l10>>
-declare
-  y alias for $2;
-  x int[] := note(11, (array[7, 9, 0])::int[]);
-  line pair[];
-  b smallint := ((select note(12, (length(upper(note(13, (note(14, ('né')::text))::text)::text)))::int)) * 3 % 50);
-  val int := (1 + line[coalesce(abs(b) % 4, 1)].a);
-begin
-  if nextval('calls') > 50 then return $1; end if;
-  line[2] := (select note(15, (note(16, (note(17, (row(7, 'it''s')::pair)::pair))::pair))::pair));
-  begin
-    <<l18>> foreach b in array coalesce((note(19, (array[14, x[coalesce(abs(3) % 4, 1)]]::int[])::int[]))[:3], '{}') loop
-      raise info '20: % % %', pg_typeof(x), x is null, to_json(x);
-      x[3] := 7;
-    end loop;
-  exception when others then
-    raise notice '21: % %', sqlstate, sqlerrm;
-  end;
-  raise warning '22: % 100%%', note(23, ('')::text) using detail = concat('d', array[4, 0, 7]), hint = 'h';
-  return $1;
-end $$;
---> CREATE FUNCTION
-
-select * from f9(((coalesce(note(24, (8)::int), (4 - 4)) / nullif(note(25, (note(26, (restock(3))::int))::int), 0)))::int, ((note(27, (note(28, (29)::int))::int) * note(29, ((select count(*)::int from items))::int) % 50))::int);
---> -
---. NOTICE: note 24: 8
---. NOTICE: note 26: <NULL>
---. NOTICE: note 25: <NULL>
---. NOTICE: note 28: 29
---. NOTICE: note 27: 29
---. NOTICE: note 29: 5
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 17: (7,it's)
---. NOTICE: note 16: (7,it's)
---. NOTICE: note 15: (7,it's)
---. NOTICE: note 19: {14,0}
---. INFO: 20: integer[] f [7,9,0]
---. INFO: 20: integer[] f [7,9,7]
---. NOTICE: note 23:
---. WARNING: 22:  100%
---. DETAIL: d{4,0,7}
---. HINT: h
-
-select f9(((qty in (19, 6, 4)))::boolean, ((f9((f9((f9((((qty * 1.19) + trunc(9.5 * 98765432109876543210.123456789 / 1234567890123456789012, 12)))::numeric, 10.34::numeric))::numeric, 5.5::numeric)::int)::int, 3::int) in (3, 1, 23)))::boolean) from items order by id desc limit 2;
---> f
---> f
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 17: (7,it's)
---. NOTICE: note 16: (7,it's)
---. NOTICE: note 15: (7,it's)
---. NOTICE: note 19: {14,0}
---. INFO: 20: integer[] f [7,9,0]
---. INFO: 20: integer[] f [7,9,7]
---. NOTICE: note 23:
---. WARNING: 22:  100%
---. DETAIL: d{4,0,7}
---. HINT: h
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 17: (7,it's)
---. NOTICE: note 16: (7,it's)
---. NOTICE: note 15: (7,it's)
---. NOTICE: note 19: {14,0}
---. INFO: 20: integer[] f [7,9,0]
---. INFO: 20: integer[] f [7,9,7]
---. NOTICE: note 23:
---. WARNING: 22:  100%
---. DETAIL: d{4,0,7}
---. HINT: h
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 17: (7,it's)
---. NOTICE: note 16: (7,it's)
---. NOTICE: note 15: (7,it's)
---. NOTICE: note 19: {14,0}
---. INFO: 20: integer[] f [7,9,0]
---. INFO: 20: integer[] f [7,9,7]
---. NOTICE: note 23:
---. WARNING: 22:  100%
---. DETAIL: d{4,0,7}
---. HINT: h
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 17: (7,it's)
---. NOTICE: note 16: (7,it's)
---. NOTICE: note 15: (7,it's)
---. NOTICE: note 19: {14,0}
---. INFO: 20: integer[] f [7,9,0]
---. INFO: 20: integer[] f [7,9,7]
---. NOTICE: note 23:
---. WARNING: 22:  100%
---. DETAIL: d{4,0,7}
---. HINT: h
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 17: (7,it's)
---. NOTICE: note 16: (7,it's)
---. NOTICE: note 15: (7,it's)
---. NOTICE: note 19: {14,0}
---. INFO: 20: integer[] f [7,9,0]
---. INFO: 20: integer[] f [7,9,7]
---. NOTICE: note 23:
---. WARNING: 22:  100%
---. DETAIL: d{4,0,7}
---. HINT: h
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 17: (7,it's)
---. NOTICE: note 16: (7,it's)
---. NOTICE: note 15: (7,it's)
---. NOTICE: note 19: {14,0}
---. INFO: 20: integer[] f [7,9,0]
---. INFO: 20: integer[] f [7,9,7]
---. NOTICE: note 23:
---. WARNING: 22:  100%
---. DETAIL: d{4,0,7}
---. HINT: h
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 17: (7,it's)
---. NOTICE: note 16: (7,it's)
---. NOTICE: note 15: (7,it's)
---. NOTICE: note 19: {14,0}
---. INFO: 20: integer[] f [7,9,0]
---. INFO: 20: integer[] f [7,9,7]
---. NOTICE: note 23:
---. WARNING: 22:  100%
---. DETAIL: d{4,0,7}
---. HINT: h
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 17: (7,it's)
---. NOTICE: note 16: (7,it's)
---. NOTICE: note 15: (7,it's)
---. NOTICE: note 19: {14,0}
---. INFO: 20: integer[] f [7,9,0]
---. INFO: 20: integer[] f [7,9,7]
---. NOTICE: note 23:
---. WARNING: 22:  100%
---. DETAIL: d{4,0,7}
---. HINT: h
-
-select * from f9((row((length(substr(left(format('%s/%L', (select note(30, (row(note(31, (6)::int), ('né' || 3))::pair)::pair)), f9(('it''s')::text, 'né'::text)), 20), coalesce(abs(note(32, (3)::int)) % 4, 1), 3)) + note(33, (length(note(34, (note(35, (left('12' || 'a', 20))::text))::text)))::int)), left(note(36, (current_setting('app.mode'))::text) || '12', 20))::pair)::pair, (row(cardinality(f9(((f9((note(37, ((0::int || array[9, null]))::int[]))::int[], array[1, 5, 1]::int[]))[1:2])::int[], '{}'::int[]::int[])), ('a' || 1))::pair)::pair);
---> 6|mode 512
---. NOTICE: note 31: 6
---. NOTICE: note 30: (6,né3)
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 17: (7,it's)
---. NOTICE: note 16: (7,it's)
---. NOTICE: note 15: (7,it's)
---. NOTICE: note 19: {14,0}
---. INFO: 20: integer[] f [7,9,0]
---. INFO: 20: integer[] f [7,9,7]
---. NOTICE: note 23:
---. WARNING: 22:  100%
---. DETAIL: d{4,0,7}
---. HINT: h
---. NOTICE: note 32: 3
---. NOTICE: note 35: 12a
---. NOTICE: note 34: 12a
---. NOTICE: note 33: 3
---. NOTICE: note 36: mode 5
---. NOTICE: note 37: {0,9,NULL}
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 17: (7,it's)
---. NOTICE: note 16: (7,it's)
---. NOTICE: note 15: (7,it's)
---. NOTICE: note 19: {14,0}
---. INFO: 20: integer[] f [7,9,0]
---. INFO: 20: integer[] f [7,9,7]
---. NOTICE: note 23:
---. WARNING: 22:  100%
---. DETAIL: d{4,0,7}
---. HINT: h
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 17: (7,it's)
---. NOTICE: note 16: (7,it's)
---. NOTICE: note 15: (7,it's)
---. NOTICE: note 19: {14,0}
---. INFO: 20: integer[] f [7,9,0]
---. INFO: 20: integer[] f [7,9,7]
---. NOTICE: note 23:
---. WARNING: 22:  100%
---. DETAIL: d{4,0,7}
---. HINT: h
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 17: (7,it's)
---. NOTICE: note 16: (7,it's)
---. NOTICE: note 15: (7,it's)
---. NOTICE: note 19: {14,0}
---. INFO: 20: integer[] f [7,9,0]
---. INFO: 20: integer[] f [7,9,7]
---. NOTICE: note 23:
---. WARNING: 22:  100%
---. DETAIL: d{4,0,7}
---. HINT: h
-
-create function f38(x amount) returns amount language plpgsql security definer as $$
-<<l39>>
-declare
-  found constant boolean := (note(40, ((note(41, (2)::int) + least(28, (16 - 2))))::int) = any (('[0:1]={4,5}'::int[])::int[]));
-  y int[] = (note(42, (array(select s.qty from items s order by s.id limit 3))::int[]))[0:1];
-  x constant int := 7;
-  val amount := f9((trunc((14.94 + 15.5) * 98765432109876543210.123456789 / 1234567890123456789012, 12))::numeric, 6.7::numeric);
-begin
-  if nextval('calls') > 50 then return 24; end if;
-  begin
-    insert into items values (nextval('counter'), x, '', (1 * 1.19));
-    update items set qty = x, price = price + 1 where id = 1;
-    declare processed bigint; begin
-      get diagnostics processed = row_count;
-      raise notice '43: % %', found, processed;
-    end;
-  exception when others then
-    declare code text; more text; begin
-      get stacked diagnostics code = returned_sqlstate, more = pg_exception_detail;
-      raise notice '44: % %', code, more;
-    end;
-  end;
-  begin
-    update items set price = price + 1 where id > x;
-    declare processed bigint; begin
-      get diagnostics processed = row_count;
-      raise notice '45: % %', found, processed;
-    end;
-    perform note(46, id) from items where id < 3 order by id limit 3;
-    declare c47 scroll cursor (low int) for select id, label || 24 as label from items where id > low order by id limit 3; begin
-      c47 := null;
-      open c47(low := 1 - 2);
-      y := array_append(y, x::int);
-      y := array[0, 1, 8];
-      close c47;
-    end;
-  exception when others then
-    raise notice '48: % %', sqlstate, sqlerrm;
-  end;
-  raise notice '49: % % %', y, x, found;
-  begin
-    perform note(52, id) from items where id < x order by id limit 3;
-    raise info '53: % % %', pg_typeof(x), x is null, to_json(x);
-    y[1:2] := array[(f9((note(54, (row(4, 'x y ')::pair)::pair))::pair, row(2, 'né')::pair::pair)).a, (2 / nullif(l39.x, 0)), greatest(coalesce(x, 7), 3)];
-  exception when others then
-    raise notice '55: % %', sqlstate, sqlerrm;
-  end;
-  raise notice '56: % % %', val, found, val;
-  return 9.5;
-end $$;
---> CREATE FUNCTION
-
-select g, f38((f9((f38((8.5)::numeric))::numeric, 9.50::numeric))::numeric) from generate_series(1, 2) g;
---> 1|9.5
---> 2|9.5
---. NOTICE: note 41: 2
---. NOTICE: note 40: 16
---. NOTICE: note 42: {2,4,NULL}
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 17: (7,it's)
---. NOTICE: note 16: (7,it's)
---. NOTICE: note 15: (7,it's)
---. NOTICE: note 19: {14,0}
---. INFO: 20: integer[] f [7,9,0]
---. INFO: 20: integer[] f [7,9,7]
---. NOTICE: note 23:
---. WARNING: 22:  100%
---. DETAIL: d{4,0,7}
---. HINT: h
---. NOTICE: 43: f 1
---. NOTICE: 45: f 1
---. NOTICE: note 46: 1
---. NOTICE: note 46: 2
---. NOTICE: 49: {0,1,8} 7 f
---. NOTICE: note 52: 1
---. NOTICE: note 52: 2
---. NOTICE: note 52: 3
---. INFO: 53: integer f 7
---. NOTICE: note 54: (4,"x y ")
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 17: (7,it's)
---. NOTICE: note 16: (7,it's)
---. NOTICE: note 15: (7,it's)
---. NOTICE: note 19: {14,0}
---. INFO: 20: integer[] f [7,9,0]
---. INFO: 20: integer[] f [7,9,7]
---. NOTICE: note 23:
---. WARNING: 22:  100%
---. DETAIL: d{4,0,7}
---. HINT: h
---. NOTICE: 56: 2.4 f 2.4
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 17: (7,it's)
---. NOTICE: note 16: (7,it's)
---. NOTICE: note 15: (7,it's)
---. NOTICE: note 19: {14,0}
---. INFO: 20: integer[] f [7,9,0]
---. INFO: 20: integer[] f [7,9,7]
---. NOTICE: note 23:
---. WARNING: 22:  100%
---. DETAIL: d{4,0,7}
---. HINT: h
---. NOTICE: note 41: 2
---. NOTICE: note 40: 16
---. NOTICE: note 42: {7,4,NULL}
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 17: (7,it's)
---. NOTICE: note 16: (7,it's)
---. NOTICE: note 15: (7,it's)
---. NOTICE: note 19: {14,0}
---. INFO: 20: integer[] f [7,9,0]
---. INFO: 20: integer[] f [7,9,7]
---. NOTICE: note 23:
---. WARNING: 22:  100%
---. DETAIL: d{4,0,7}
---. HINT: h
---. NOTICE: 43: f 1
---. NOTICE: 45: f 2
---. NOTICE: note 46: 1
---. NOTICE: note 46: 2
---. NOTICE: 49: {0,1,8} 7 f
---. NOTICE: note 52: 1
---. NOTICE: note 52: 2
---. NOTICE: note 52: 3
---. INFO: 53: integer f 7
---. NOTICE: note 54: (4,"x y ")
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 17: (7,it's)
---. NOTICE: note 16: (7,it's)
---. NOTICE: note 15: (7,it's)
---. NOTICE: note 19: {14,0}
---. INFO: 20: integer[] f [7,9,0]
---. INFO: 20: integer[] f [7,9,7]
---. NOTICE: note 23:
---. WARNING: 22:  100%
---. DETAIL: d{4,0,7}
---. HINT: h
---. NOTICE: 56: 2.4 f 2.4
---. NOTICE: note 41: 2
---. NOTICE: note 40: 16
---. NOTICE: note 42: {7,4,NULL}
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 17: (7,it's)
---. NOTICE: note 16: (7,it's)
---. NOTICE: note 15: (7,it's)
---. NOTICE: note 19: {14,0}
---. INFO: 20: integer[] f [7,9,0]
---. INFO: 20: integer[] f [7,9,7]
---. NOTICE: note 23:
---. WARNING: 22:  100%
---. DETAIL: d{4,0,7}
---. HINT: h
---. NOTICE: 43: f 1
---. NOTICE: 45: f 3
---. NOTICE: note 46: 1
---. NOTICE: note 46: 2
---. NOTICE: 49: {0,1,8} 7 f
---. NOTICE: note 52: 1
---. NOTICE: note 52: 2
---. NOTICE: note 52: 3
---. INFO: 53: integer f 7
---. NOTICE: note 54: (4,"x y ")
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 17: (7,it's)
---. NOTICE: note 16: (7,it's)
---. NOTICE: note 15: (7,it's)
---. NOTICE: note 19: {14,0}
---. INFO: 20: integer[] f [7,9,0]
---. INFO: 20: integer[] f [7,9,7]
---. NOTICE: note 23:
---. WARNING: 22:  100%
---. DETAIL: d{4,0,7}
---. HINT: h
---. NOTICE: 56: 2.4 f 2.4
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 17: (7,it's)
---. NOTICE: note 16: (7,it's)
---. NOTICE: note 15: (7,it's)
---. NOTICE: note 19: {14,0}
---. INFO: 20: integer[] f [7,9,0]
---. INFO: 20: integer[] f [7,9,7]
---. NOTICE: note 23:
---. WARNING: 22:  100%
---. DETAIL: d{4,0,7}
---. HINT: h
---. NOTICE: note 41: 2
---. NOTICE: note 40: 16
---. NOTICE: note 42: {7,4,NULL}
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 17: (7,it's)
---. NOTICE: note 16: (7,it's)
---. NOTICE: note 15: (7,it's)
---. NOTICE: note 19: {14,0}
---. INFO: 20: integer[] f [7,9,0]
---. INFO: 20: integer[] f [7,9,7]
---. NOTICE: note 23:
---. WARNING: 22:  100%
---. DETAIL: d{4,0,7}
---. HINT: h
---. NOTICE: 43: f 1
---. NOTICE: 45: f 4
---. NOTICE: note 46: 1
---. NOTICE: note 46: 2
---. NOTICE: 49: {0,1,8} 7 f
---. NOTICE: note 52: 1
---. NOTICE: note 52: 2
---. NOTICE: note 52: 3
---. INFO: 53: integer f 7
---. NOTICE: note 54: (4,"x y ")
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 17: (7,it's)
---. NOTICE: note 16: (7,it's)
---. NOTICE: note 15: (7,it's)
---. NOTICE: note 19: {14,0}
---. INFO: 20: integer[] f [7,9,0]
---. INFO: 20: integer[] f [7,9,7]
---. NOTICE: note 23:
---. WARNING: 22:  100%
---. DETAIL: d{4,0,7}
---. HINT: h
---. NOTICE: 56: 2.4 f 2.4
-
-select f38((2.5)::numeric);
---> 9.5
---. NOTICE: note 41: 2
---. NOTICE: note 40: 16
---. NOTICE: note 42: {7,4,NULL}
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 17: (7,it's)
---. NOTICE: note 16: (7,it's)
---. NOTICE: note 15: (7,it's)
---. NOTICE: note 19: {14,0}
---. INFO: 20: integer[] f [7,9,0]
---. INFO: 20: integer[] f [7,9,7]
---. NOTICE: note 23:
---. WARNING: 22:  100%
---. DETAIL: d{4,0,7}
---. HINT: h
---. NOTICE: 43: f 1
---. NOTICE: 45: f 5
---. NOTICE: note 46: 1
---. NOTICE: note 46: 2
---. NOTICE: 49: {0,1,8} 7 f
---. NOTICE: note 52: 1
---. NOTICE: note 52: 2
---. NOTICE: note 52: 3
---. INFO: 53: integer f 7
---. NOTICE: note 54: (4,"x y ")
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 17: (7,it's)
---. NOTICE: note 16: (7,it's)
---. NOTICE: note 15: (7,it's)
---. NOTICE: note 19: {14,0}
---. INFO: 20: integer[] f [7,9,0]
---. INFO: 20: integer[] f [7,9,7]
---. NOTICE: note 23:
---. WARNING: 22:  100%
---. DETAIL: d{4,0,7}
---. HINT: h
---. NOTICE: 56: 2.4 f 2.4
-
-create function f57(a int, b text default 'd') returns int language plpgsql as $$
-<<l58>>
-declare
-  x short_list = note(59, (note(60, ((36::int || array[9, 8, 4]))::int[]))::int[]);
-  b int default ((a * (select s.qty from items s where s.id = 5) % 50) + nextval('counter')::int);
-begin
-  if nextval('calls') > 50 then return 4; end if;
-  begin
-    x := x || 4::int;
-    <<l61>> foreach b in array coalesce((array[nextval('counter')::int, note(62, (((1 - 40) - lastval()::int))::int)]::int[])[:3], '{}') loop
-      f57.b := 'né';
-      x[2] := f38((4.5)::numeric)::int;
-      perform 'né';
-    end loop;
-    case f57.a % 4 when 0, 1 then
-      if (a >= 33) then
-        raise notice '63: % % %', x, b, found;
-      elsif (note(64, (x[2])::int) <> a) then
-        x := x || 7::int;
-      else
-        l58.x[4] := 5;
-      end if;
-      raise info '65: % % %', pg_typeof(x), x is null, to_json(x);
-    when (b - 5) then
-      declare turn66 int := 0; begin
-        <<l66>> loop
-          turn66 := turn66 + 1;
-          exit when turn66 > 2;
-          perform note(67, (row(2, note(68, (note(69, ('Bc')::text))::text))::pair)::pair);
-          perform note(70, id) from items where id < 2 order by id limit 3;
+    declare x record; begin
+      <<l5>> for x in select note(6, g) as id, left(left(concat_ws('-', y, 9), 20) || (l2.y).b, 20)::text as label from generate_series(1, 2) g loop
+        raise notice '7: % % %', found, b, y;
+        declare c8 refcursor; begin
+          open c8 for execute format('select note(9, g), %L::text from generate_series(1, 3) g', b);
+          move next from c8;
+          fetch next from c8 into val, x.label;
+          raise notice '10: % %', found, row(val, x.label);
+          fetch next from c8 into found, b;
+          raise notice '11: % %', found, row(found, b);
+          fetch next from c8 into found, y.b;
+          raise notice '12: % %', found, row(found, y.b);
+          close c8;
+        end;
+        if (note(13, (greatest(16, (lastval()::int - (select note(14, (9)::int)))))::int) = 8) then
+          perform set_config('app.mode', 'mode 15', true);
+          insert into items values (nextval('counter'), note(16, (val)::int), y.b, trunc(trunc((12.9 / 8) * 98765432109876543210.123456789 / 1234567890123456789012, 12) * 98765432109876543210.123456789 / 1234567890123456789012, 12));
           declare processed bigint; begin
             get diagnostics processed = row_count;
-            raise notice '71: % %', found, processed;
+            raise notice '17: % %', found, processed;
           end;
-          select ((f1(((coalesce(note(73, (note(74, (19.7)::numeric))::numeric), f38((7.5)::numeric)) + (8.5 / 8)))::numeric) < round((trunc(20.16 * 98765432109876543210.123456789 / 1234567890123456789012, 12) / 8) * 0.5 % 1000, 2)) and ((note(75, ((select s.qty from items s where s.id = 1))::int) < (5 * 1 % 50)) or found)) into found;
-        end loop;
-      end;
-    else
-      <<l76>> declare
-        found numeric not null := 12.99;
-      begin
-        l58.x[coalesce(abs(b) % 4, 1)] := (f9((coalesce(f9(((select note(77, ((case b when b then row(6, 'x y ')::pair when 2 then row(4, 'x y ')::pair else row(8, 'x y ')::pair end))::pair)))::pair, row(5, 'x y ')::pair::pair), row(((34 * 9 % 50) - a), (case when (x is not null) then upper(left(format('%s/%L', note(78, (row(9, '')::pair)::pair), '12'), 20)::text) else f9((f9(('Bc')::text, 'né'::text))::text, 'Bc'::text) end))::pair))::pair, row(8, 'Bc')::pair::pair)).a;
-        x[1:3] := array[f57.a, 1, (length(note(79, (current_setting('app.mode'))::text)) * 2 % 50)];
-        raise exception 'failed with %', b;
-      exception when raise_exception or no_data_found then
-        raise notice '80: % %', sqlstate, sqlerrm;
-      when others or assert_failure then
-        raise notice '81: % %', sqlstate, sqlerrm;
-      end;
-    end case;
-  exception when others then
-    declare code text; more text; begin
-      get stacked diagnostics code = returned_sqlstate, more = pg_exception_hint;
-      raise notice '82: % %', code, more;
+        elsif f1.found then
+          found := 9.5;
+        else
+          <<l18>> foreach val in array coalesce(((select note(19, (note(20, (array[(l2.n + val), length(note(21, (x.label)::text))]::int[])::int[]))::int[])))[:3], '{}') loop
+            raise notice '22: % %', upper(left(concat_ws('-', x.label, note(23, ((val::int || '{}'::int[]))::int[])), 20)::text), f1.x;
+          end loop;
+        end if;
+      end loop;
+      raise notice '24: % % %', y, found, y;
     end;
+  exception when others then
+    raise notice '25: % %', sqlstate, sqlerrm;
   end;
   begin
-    raise warning '83: % 100%%', round(note(84, (note(85, (1.5)::numeric))::numeric) * 12.95 % 1000, 0) using detail = concat('d', '{}'::int[]), hint = 'h';
-    declare turn86 int := 0; begin
-      <<l86>> loop
-        turn86 := turn86 + 1;
-        exit when turn86 > 2;
-        exit when (a is not null);
-        perform f9((length(left(left((note(87, (note(88, (row((9 / nullif(a, 0)), '')::pair)::pair))::pair)).b || f9(('it''s')::text, ''::text), 20) || 'it''s', 20)))::int, 5::int);
-      end loop;
+    val := x;
+    <<l26>> declare
+      r pair;
+    begin
+      update items set qty = 8, price = price + 1 where id = 3;
+      r.b := r.b || left(y.b, 3) || n;
+      execute format('select note(27, g), %L::text from generate_series(1, 1) g', 'x y ') into y;
+      declare processed bigint; begin
+        get diagnostics processed = row_count;
+        raise notice '28: % %', found, processed;
+      end;
+      declare processed bigint; begin
+        get diagnostics processed = row_count;
+        raise notice '29: % %', found, processed;
+      end;
+      declare processed bigint; begin
+        get diagnostics processed = row_count;
+        raise notice '30: % %', found, processed;
+      end;
+      insert into items (id) values (nextval('counter')), (1), (1);
+    exception when sqlstate '23000' then
+      declare code text; more text; begin
+        get stacked diagnostics code = returned_sqlstate, more = pg_exception_hint;
+        raise notice '31: % %', code, more;
+      end;
+    when others or assert_failure then
+      raise notice '32: % %', sqlstate, sqlerrm;
+      <<l33>> declare
+        found int := restock(1);
+      begin
+        update items set label = note(34, (left(found::text, 20))::text) where id = 3 returning qty, label into found, y.b;
+        r.a := ''::text;
+      exception when data_exception then
+        raise notice '35: % %', sqlstate, sqlerrm;
+        declare x record; begin
+          <<l36>> for x in select note(37, g) as id, left(format('%s/%L', (note(38, (f1.x)::numeric) - (9 * 1.19)), ''), 20)::text as label from generate_series(1, 3) g loop
+            raise warning '39: % 100%%', array[3, null] using detail = concat('d', row(5, 'né')::pair), hint = 'h';
+            raise warning '40: % 100%%', (7.87 / 6) using detail = concat('d', row(7, 2, 'né', 12.11)::items), hint = 'h';
+          end loop;
+          raise notice '41: % % %', found, x, x;
+        end;
+      when others or assert_failure then
+        raise notice '42: % %', sqlstate, sqlerrm;
+        insert into items (id, qty) select nextval('counter'), note(43, g) from generate_series(2, 3) g;
+        exit l33 when (y is not null);
+      end;
     end;
-    declare c89 cursor for select id from items where id < 4 order by id for update; begin
-      for locked in c89 loop
-        update items set qty = locked.id + b where current of c89;
-      end loop;
-    end;
+    found := found;
   exception when others then
-    raise notice '90: % %', sqlstate, sqlerrm;
+    raise notice '44: % %', sqlstate, sqlerrm;
   end;
-  raise notice '91: % % %', found, x, found;
-  return a;
+  raise info '45: % % %', pg_typeof(n), n is null, to_json(n);
+  return (4.5 + 2.5);
 end $$;
 --> CREATE FUNCTION
 
-select g, f57(f57(f9(((select s.qty from items s where s.id = 3))::int, 4::int)), note(0, null::text)) from generate_series(1, 2) g;
---> 1|-
---> 2|4
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 17: (7,it's)
---. NOTICE: note 16: (7,it's)
---. NOTICE: note 15: (7,it's)
---. NOTICE: note 19: {14,0}
---. INFO: 20: integer[] f [7,9,0]
---. INFO: 20: integer[] f [7,9,7]
---. NOTICE: note 23:
---. WARNING: 22:  100%
---. DETAIL: d{4,0,7}
---. HINT: h
---. NOTICE: note 60: {36,9,8,4}
---. NOTICE: note 59: {36,9,8,4}
---. NOTICE: note 62: -57
---. NOTICE: note 41: 2
---. NOTICE: note 40: 16
---. NOTICE: note 42: {7,4,NULL}
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 17: (7,it's)
---. NOTICE: note 16: (7,it's)
---. NOTICE: note 15: (7,it's)
---. NOTICE: note 19: {14,0}
---. INFO: 20: integer[] f [7,9,0]
---. INFO: 20: integer[] f [7,9,7]
---. NOTICE: note 23:
---. WARNING: 22:  100%
---. DETAIL: d{4,0,7}
---. HINT: h
---. NOTICE: 43: f 1
---. NOTICE: 45: f 6
---. NOTICE: note 46: 1
---. NOTICE: note 46: 2
---. NOTICE: 49: {0,1,8} 7 f
---. NOTICE: note 52: 1
---. NOTICE: note 52: 2
---. NOTICE: note 52: 3
---. INFO: 53: integer f 7
---. NOTICE: note 54: (4,"x y ")
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 17: (7,it's)
---. NOTICE: note 16: (7,it's)
---. NOTICE: note 15: (7,it's)
---. NOTICE: note 19: {14,0}
---. INFO: 20: integer[] f [7,9,0]
---. INFO: 20: integer[] f [7,9,7]
---. NOTICE: note 23:
---. WARNING: 22:  100%
---. DETAIL: d{4,0,7}
---. HINT: h
---. NOTICE: 56: 2.4 f 2.4
---. NOTICE: note 41: 2
---. NOTICE: note 40: 16
---. NOTICE: note 42: {7,4,NULL}
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 17: (7,it's)
---. NOTICE: note 16: (7,it's)
---. NOTICE: note 15: (7,it's)
---. NOTICE: note 19: {14,0}
---. INFO: 20: integer[] f [7,9,0]
---. INFO: 20: integer[] f [7,9,7]
---. NOTICE: note 23:
---. WARNING: 22:  100%
---. DETAIL: d{4,0,7}
---. HINT: h
---. NOTICE: 43: f 1
---. NOTICE: 45: f 7
---. NOTICE: note 46: 1
---. NOTICE: note 46: 2
---. NOTICE: 49: {0,1,8} 7 f
---. NOTICE: note 52: 1
---. NOTICE: note 52: 2
---. NOTICE: note 52: 3
---. INFO: 53: integer f 7
---. NOTICE: note 54: (4,"x y ")
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 17: (7,it's)
---. NOTICE: note 16: (7,it's)
---. NOTICE: note 15: (7,it's)
---. NOTICE: note 19: {14,0}
---. INFO: 20: integer[] f [7,9,0]
---. INFO: 20: integer[] f [7,9,7]
---. NOTICE: note 23:
---. WARNING: 22:  100%
---. DETAIL: d{4,0,7}
---. HINT: h
---. NOTICE: 56: 2.4 f 2.4
---. NOTICE: note 77: (6,"x y ")
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 17: (7,it's)
---. NOTICE: note 16: (7,it's)
---. NOTICE: note 15: (7,it's)
---. NOTICE: note 19: {14,0}
---. INFO: 20: integer[] f [7,9,0]
---. INFO: 20: integer[] f [7,9,7]
---. NOTICE: note 23:
---. WARNING: 22:  100%
---. DETAIL: d{4,0,7}
---. HINT: h
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 17: (7,it's)
---. NOTICE: note 16: (7,it's)
---. NOTICE: note 15: (7,it's)
---. NOTICE: note 19: {14,0}
---. INFO: 20: integer[] f [7,9,0]
---. INFO: 20: integer[] f [7,9,7]
---. NOTICE: note 23:
---. WARNING: 22:  100%
---. DETAIL: d{4,0,7}
---. HINT: h
---. NOTICE: note 79: mode 5
---. NOTICE: 80: P0001 failed with -57
---. NOTICE: note 85: 1.5
---. NOTICE: note 84: 1.5
---. WARNING: 83: 19 100%
---. DETAIL: d{}
---. HINT: h
---. NOTICE: note 88: (,"")
---. NOTICE: note 87: (,"")
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 17: (7,it's)
---. NOTICE: note 16: (7,it's)
---. NOTICE: note 15: (7,it's)
---. NOTICE: note 19: {14,0}
---. INFO: 20: integer[] f [7,9,0]
---. INFO: 20: integer[] f [7,9,7]
---. NOTICE: note 23:
---. WARNING: 22:  100%
---. DETAIL: d{4,0,7}
---. HINT: h
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 17: (7,it's)
---. NOTICE: note 16: (7,it's)
---. NOTICE: note 15: (7,it's)
---. NOTICE: note 19: {14,0}
---. INFO: 20: integer[] f [7,9,0]
---. INFO: 20: integer[] f [7,9,7]
---. NOTICE: note 23:
---. WARNING: 22:  100%
---. DETAIL: d{4,0,7}
---. HINT: h
---. NOTICE: note 88: (,"")
---. NOTICE: note 87: (,"")
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 17: (7,it's)
---. NOTICE: note 16: (7,it's)
---. NOTICE: note 15: (7,it's)
---. NOTICE: note 19: {14,0}
---. INFO: 20: integer[] f [7,9,0]
---. INFO: 20: integer[] f [7,9,7]
---. NOTICE: note 23:
---. WARNING: 22:  100%
---. DETAIL: d{4,0,7}
---. HINT: h
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 17: (7,it's)
---. NOTICE: note 16: (7,it's)
---. NOTICE: note 15: (7,it's)
---. NOTICE: note 19: {14,0}
---. INFO: 20: integer[] f [7,9,0]
---. INFO: 20: integer[] f [7,9,7]
---. NOTICE: note 23:
---. WARNING: 22:  100%
---. DETAIL: d{4,0,7}
---. HINT: h
---. NOTICE: 91: t {NULL,1,12,4,4} t
---. NOTICE: note 0: <NULL>
---. NOTICE: note 60: {36,9,8,4}
---. NOTICE: note 59: {36,9,8,4}
---. NOTICE: note 62: -61
---. NOTICE: note 41: 2
---. NOTICE: note 40: 16
---. NOTICE: note 42: {-56,-55,-54}
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 17: (7,it's)
---. NOTICE: note 16: (7,it's)
---. NOTICE: note 15: (7,it's)
---. NOTICE: note 19: {14,0}
---. INFO: 20: integer[] f [7,9,0]
---. INFO: 20: integer[] f [7,9,7]
---. NOTICE: note 23:
---. WARNING: 22:  100%
---. DETAIL: d{4,0,7}
---. HINT: h
---. NOTICE: note 41: 2
---. NOTICE: note 40: 16
---. NOTICE: note 42: {-56,-55,-54}
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 77: (6,"x y ")
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 79: mode 5
---. NOTICE: 80: P0001 failed with -61
---. NOTICE: note 85: 1.5
---. NOTICE: note 84: 1.5
---. WARNING: 83: 19 100%
---. DETAIL: d{}
---. HINT: h
---. NOTICE: note 88: (,"")
---. NOTICE: note 87: (,"")
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 88: (,"")
---. NOTICE: note 87: (,"")
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: 91: t {NULL,1,12,4,4} t
---. NOTICE: note 11: {7,9,0}
---. NOTICE: note 14: né
---. NOTICE: note 13: né
---. NOTICE: note 12: 2
---. NOTICE: note 60: {36,9,8,4}
---. NOTICE: note 59: {36,9,8,4}
---. NOTICE: note 0: <NULL>
---. NOTICE: note 60: {36,9,8,4}
---. NOTICE: note 59: {36,9,8,4}
+select f1(37), f1(0.7), f1(11::bigint);
+--> 7|7.0|7
+--. NOTICE: note 3: 3
+--. NOTICE: 4: 9 it's
+--. NOTICE: note 6: 1
+--. NOTICE: note 6: 2
+--. NOTICE: 7: 10 it's <NULL>
+--. NOTICE: note 9: 1
+--. NOTICE: note 9: 2
+--. NOTICE: 10: 10 (2,it's)
+--. NOTICE: note 9: 3
+--. NOTICE: 11: 3 (3,it's)
+--. NOTICE: 12: <NULL> (,)
+--. NOTICE: note 14: 9
+--. NOTICE: note 13: 16
+--. NOTICE: note 21: it's
+--. NOTICE: note 20: {5,4}
+--. NOTICE: note 19: {5,4}
+--. NOTICE: note 23: {5}
+--. NOTICE: 22: IT'S-{5} 37
+--. NOTICE: note 23: {4}
+--. NOTICE: 22: IT'S-{4} 37
+--. NOTICE: 7: <NULL> it's (,)
+--. NOTICE: note 9: 1
+--. NOTICE: note 9: 2
+--. NOTICE: 10: <NULL> (2,it's)
+--. NOTICE: note 9: 3
+--. NOTICE: 11: 3 (3,it's)
+--. NOTICE: 12: <NULL> (,)
+--. NOTICE: note 14: 9
+--. NOTICE: note 13: 16
+--. NOTICE: note 21: it's
+--. NOTICE: note 20: {5,4}
+--. NOTICE: note 19: {5,4}
+--. NOTICE: note 23: {5}
+--. NOTICE: 22: IT'S-{5} 37
+--. NOTICE: note 23: {4}
+--. NOTICE: 22: IT'S-{4} 37
+--. NOTICE: 24: (,) <NULL> (,)
+--. NOTICE: note 27: 1
+--. NOTICE: 28: <NULL> 1
+--. NOTICE: 29: <NULL> 1
+--. NOTICE: 30: <NULL> 1
+--. NOTICE: 31: 23505
+--. INFO: 45: integer f 3
+--. NOTICE: note 3: 3
+--. NOTICE: 4: 9 it's
+--. NOTICE: note 6: 1
+--. NOTICE: note 6: 2
+--. NOTICE: 7: 10 it's <NULL>
+--. NOTICE: note 9: 1
+--. NOTICE: note 9: 2
+--. NOTICE: 10: 10 (2,it's)
+--. NOTICE: note 9: 3
+--. NOTICE: 11: 3 (3,it's)
+--. NOTICE: 12: <NULL> (,)
+--. NOTICE: note 14: 9
+--. NOTICE: note 13: 16
+--. NOTICE: note 21: it's
+--. NOTICE: note 20: {5,4}
+--. NOTICE: note 19: {5,4}
+--. NOTICE: note 23: {5}
+--. NOTICE: 22: IT'S-{5} 0.7
+--. NOTICE: note 23: {4}
+--. NOTICE: 22: IT'S-{4} 0.7
+--. NOTICE: 7: <NULL> it's (,)
+--. NOTICE: note 9: 1
+--. NOTICE: note 9: 2
+--. NOTICE: 10: <NULL> (2,it's)
+--. NOTICE: note 9: 3
+--. NOTICE: 11: 3 (3,it's)
+--. NOTICE: 12: <NULL> (,)
+--. NOTICE: note 14: 9
+--. NOTICE: note 13: 16
+--. NOTICE: note 21: it's
+--. NOTICE: note 20: {5,4}
+--. NOTICE: note 19: {5,4}
+--. NOTICE: note 23: {5}
+--. NOTICE: 22: IT'S-{5} 0.7
+--. NOTICE: note 23: {4}
+--. NOTICE: 22: IT'S-{4} 0.7
+--. NOTICE: 24: (,) <NULL> (,)
+--. NOTICE: note 27: 1
+--. NOTICE: 28: <NULL> 1
+--. NOTICE: 29: <NULL> 1
+--. NOTICE: 30: <NULL> 1
+--. NOTICE: 31: 23505
+--. INFO: 45: integer f 3
+--. NOTICE: note 3: 3
+--. NOTICE: 4: 9 it's
+--. NOTICE: note 6: 1
+--. NOTICE: note 6: 2
+--. NOTICE: 7: 10 it's <NULL>
+--. NOTICE: note 9: 1
+--. NOTICE: note 9: 2
+--. NOTICE: 10: 10 (2,it's)
+--. NOTICE: note 9: 3
+--. NOTICE: 11: 3 (3,it's)
+--. NOTICE: 12: <NULL> (,)
+--. NOTICE: note 14: 9
+--. NOTICE: note 13: 16
+--. NOTICE: note 21: it's
+--. NOTICE: note 20: {5,4}
+--. NOTICE: note 19: {5,4}
+--. NOTICE: note 23: {5}
+--. NOTICE: 22: IT'S-{5} 11
+--. NOTICE: note 23: {4}
+--. NOTICE: 22: IT'S-{4} 11
+--. NOTICE: 7: <NULL> it's (,)
+--. NOTICE: note 9: 1
+--. NOTICE: note 9: 2
+--. NOTICE: 10: <NULL> (2,it's)
+--. NOTICE: note 9: 3
+--. NOTICE: 11: 3 (3,it's)
+--. NOTICE: 12: <NULL> (,)
+--. NOTICE: note 14: 9
+--. NOTICE: note 13: 16
+--. NOTICE: note 21: it's
+--. NOTICE: note 20: {5,4}
+--. NOTICE: note 19: {5,4}
+--. NOTICE: note 23: {5}
+--. NOTICE: 22: IT'S-{5} 11
+--. NOTICE: note 23: {4}
+--. NOTICE: 22: IT'S-{4} 11
+--. NOTICE: 24: (,) <NULL> (,)
+--. NOTICE: note 27: 1
+--. NOTICE: 28: <NULL> 1
+--. NOTICE: 29: <NULL> 1
+--. NOTICE: 30: <NULL> 1
+--. NOTICE: 31: 23505
+--. INFO: 45: integer f 3
 
-select g, f57(g, note(0, null::text)) from generate_series(1, 2) g;
---> 1|4
---> 2|4
---. NOTICE: note 0: <NULL>
---. NOTICE: note 60: {36,9,8,4}
---. NOTICE: note 59: {36,9,8,4}
---. NOTICE: note 0: <NULL>
---. NOTICE: note 60: {36,9,8,4}
---. NOTICE: note 59: {36,9,8,4}
+select f1(15::bounded), f1(3.5::amount);
+--> 7|7.0
+--. NOTICE: note 3: 3
+--. NOTICE: 4: 9 it's
+--. NOTICE: note 6: 1
+--. NOTICE: note 6: 2
+--. NOTICE: 7: 10 it's <NULL>
+--. NOTICE: note 9: 1
+--. NOTICE: note 9: 2
+--. NOTICE: 10: 10 (2,it's)
+--. NOTICE: note 9: 3
+--. NOTICE: 11: 3 (3,it's)
+--. NOTICE: 12: <NULL> (,)
+--. NOTICE: note 14: 9
+--. NOTICE: note 13: 16
+--. NOTICE: note 21: it's
+--. NOTICE: note 20: {5,4}
+--. NOTICE: note 19: {5,4}
+--. NOTICE: note 23: {5}
+--. NOTICE: 22: IT'S-{5} 15
+--. NOTICE: note 23: {4}
+--. NOTICE: 22: IT'S-{4} 15
+--. NOTICE: 7: <NULL> it's (,)
+--. NOTICE: note 9: 1
+--. NOTICE: note 9: 2
+--. NOTICE: 10: <NULL> (2,it's)
+--. NOTICE: note 9: 3
+--. NOTICE: 11: 3 (3,it's)
+--. NOTICE: 12: <NULL> (,)
+--. NOTICE: note 14: 9
+--. NOTICE: note 13: 16
+--. NOTICE: note 21: it's
+--. NOTICE: note 20: {5,4}
+--. NOTICE: note 19: {5,4}
+--. NOTICE: note 23: {5}
+--. NOTICE: 22: IT'S-{5} 15
+--. NOTICE: note 23: {4}
+--. NOTICE: 22: IT'S-{4} 15
+--. NOTICE: 24: (,) <NULL> (,)
+--. NOTICE: note 27: 1
+--. NOTICE: 28: <NULL> 1
+--. NOTICE: 29: <NULL> 1
+--. NOTICE: 30: <NULL> 1
+--. NOTICE: 31: 23505
+--. INFO: 45: integer f 3
+--. NOTICE: note 3: 3
+--. NOTICE: 4: 9 it's
+--. NOTICE: note 6: 1
+--. NOTICE: note 6: 2
+--. NOTICE: 7: 10 it's <NULL>
+--. NOTICE: note 9: 1
+--. NOTICE: note 9: 2
+--. NOTICE: 10: 10 (2,it's)
+--. NOTICE: note 9: 3
+--. NOTICE: 11: 3 (3,it's)
+--. NOTICE: 12: <NULL> (,)
+--. NOTICE: note 14: 9
+--. NOTICE: note 13: 16
+--. NOTICE: note 21: it's
+--. NOTICE: note 20: {5,4}
+--. NOTICE: note 19: {5,4}
+--. NOTICE: note 23: {5}
+--. NOTICE: 22: IT'S-{5} 3.5
+--. NOTICE: note 23: {4}
+--. NOTICE: 22: IT'S-{4} 3.5
+--. NOTICE: 7: <NULL> it's (,)
+--. NOTICE: note 9: 1
+--. NOTICE: note 9: 2
+--. NOTICE: 10: <NULL> (2,it's)
+--. NOTICE: note 9: 3
+--. NOTICE: 11: 3 (3,it's)
+--. NOTICE: 12: <NULL> (,)
+--. NOTICE: note 14: 9
+--. NOTICE: note 13: 16
+--. NOTICE: note 21: it's
+--. NOTICE: note 20: {5,4}
+--. NOTICE: note 19: {5,4}
+--. NOTICE: note 23: {5}
+--. NOTICE: 22: IT'S-{5} 3.5
+--. NOTICE: note 23: {4}
+--. NOTICE: 22: IT'S-{4} 3.5
+--. NOTICE: 24: (,) <NULL> (,)
+--. NOTICE: note 27: 1
+--. NOTICE: 28: <NULL> 1
+--. NOTICE: 29: <NULL> 1
+--. NOTICE: 30: <NULL> 1
+--. NOTICE: 31: 23505
+--. INFO: 45: integer f 3
+
+create procedure f46(a int, inout x int, out b text) language plpgsql as $$
+<<l47>>
+declare
+  y sound_pair := note(48, (row(cardinality(note(49, (array(select s.qty from items s order by s.id limit 3))::int[])), note(50, (substr(note(51, ('Bc')::text), 0, 3))::text))::pair)::pair);
+  p record := row(note(52, ((6 - f46.x))::int), note(53, (note(54, ('Bc')::text))::text))::pair;
+begin
+  if nextval('calls') > 50 then return ; end if;
+  perform note(55, id) from items where id < x order by id limit 3;
+  declare processed bigint; begin
+    get diagnostics processed = row_count;
+    raise notice '56: % %', found, processed;
+  end;
+  declare processed bigint; begin
+    get diagnostics processed = row_count;
+    raise notice '57: % %', found, processed;
+  end;
+  begin
+    <<l58>> declare
+      y boolean := ((note(59, (a)::int) = any ((array[note(60, ((9 + x))::int), (y).a]::int[])::int[])) and (note(61, (((select note(62, (5.78)::numeric)) - (note(63, (5.5)::numeric) + 7.5)))::numeric) = 2.5));
+    begin
+      p.b := p.b || left(p.b, 3) || 1;
+      raise notice '64: % % %', b, p, a;
+    end l58;
+    perform y;
+    update items set qty = 0, price = price + 1 where id = a returning qty, label into y.a, p.b;
+    declare processed bigint; begin
+      get diagnostics processed = row_count;
+      raise notice '65: % %', found, processed;
+    end;
+  exception when others then
+    raise notice '66: % %', sqlstate, sqlerrm;
+  end;
+  raise notice '67: % % %', found, a, b;
+  return ;
+end $$;
+--> CREATE PROCEDURE
+
+call f46(3, 28, null);
+--> 28|-
+--. NOTICE: note 49: {2,4,NULL}
+--. NOTICE: note 51: Bc
+--. NOTICE: note 50: Bc
+--. NOTICE: note 48: (3,Bc)
+--. NOTICE: note 52: -22
+--. NOTICE: note 54: Bc
+--. NOTICE: note 53: Bc
+--. NOTICE: note 55: 1
+--. NOTICE: note 55: 2
+--. NOTICE: note 55: 3
+--. NOTICE: 56: t 3
+--. NOTICE: 57: t 3
+--. NOTICE: note 59: 3
+--. NOTICE: note 60: 37
+--. NOTICE: note 62: 5.78
+--. NOTICE: note 63: 5.5
+--. NOTICE: note 61: -7.22
+--. NOTICE: 64: <NULL> (-22,BcBc1) 3
+--. NOTICE: 65: t 1
+--. NOTICE: 67: t 3 <NULL>
+
+create function f68(x int[]) returns int[] language plpgsql as $$
+<<l69>>
+declare
+  a int default 5;
+  y int = (a + 9);
+begin
+  if nextval('calls') > 50 then return x; end if;
+  begin
+    if a % 5 = 0 then return array[y, note(70, ((0 * 1.19))::numeric)::int]::int[]; end if;
+  exception when others then
+    raise notice '71: % %', sqlstate, sqlerrm;
+  end;
+  begin
+    a := a + cardinality(x);
+    <<l72>> declare
+      line items%rowtype := row(1, 6, 'Bc', 6.97)::items;
+      total bigint := 7.27;
+    begin
+      raise notice '74: % %', (case l69.y when line.id then (select note(75, (note(76, (row(1, 'né')::pair)::pair))::pair)) when 2 then note(77, (note(78, (row(4, 'x y ')::pair)::pair))::pair) else row(2, 'né')::pair end), l69.a;
+      line.label := 10.92;
+      raise notice '79: % %', left(concat_ws('-', total, 'Bc'), 20), l69.a;
+      raise exception 'failed with %', (x)[coalesce(abs((x[1] - line.id)) % 4, 1):1];
+    exception when raise_exception or no_data_found then
+      raise notice '80: % %', sqlstate, sqlerrm;
+    when others or assert_failure then
+      raise notice '81: % %', sqlstate, sqlerrm;
+      x := x[1:coalesce(abs(line.id) % 4, 1)];
+    end;
+    if ((note(82, (greatest((x[coalesce(abs(7) % 4, 1)] / nullif(y, 0)), (l69.a - 7)))::int) <= y) or (x is null)) then
+      x := x || a::int;
+    end if;
+  exception when others then
+    raise notice '83: % %', sqlstate, sqlerrm;
+  end;
+  begin
+    <<l84>> declare
+    begin
+      x[1:2] := array[lastval()::int, ((select count(*)::int from items) * x[coalesce(abs((select sum(note(85, h))::int from generate_series(1, 2) h)) % 4, 1)] % 50), f1((1.5)::numeric)::int];
+      raise notice '86: % % %', found, x, y;
+      raise notice '87: % %', note(88, ((note(89, ((select s.qty from items s where s.id = 3))::int) * 1.19))::numeric), l69.y;
+      raise unique_violation using message = concat('m', note(90, (left(found::text, 20))::text)), constraint = 'own';
+    exception when sqlstate '23000' then
+      raise notice '91: % %', sqlstate, sqlerrm;
+      x[1] := (select s.qty from items s where s.id = 5);
+      case l69.a % 4 when 0, 1 then
+        if (a >= 33) then
+          raise notice '92: % % %', a, y, found;
+        elsif (note(93, (x[2])::int) <> a) then
+          raise notice '94: % % %', x, a, a;
+        else
+          raise notice '95: % % %', y, y, found;
+        end if;
+        raise info '96: % % %', pg_typeof(found), found is null, to_json(found);
+      when ((select note(97, (note(98, (note(99, (row(0, 'Bc')::pair)::pair))::pair))::pair))).a then
+        perform note(100, id) from items where id < a order by id limit 3;
+      else
+        if f68.found then
+          raise warning '101: % 100%%', note(102, (row(6, '12')::pair)::pair) using detail = concat('d', row(0, substr(current_setting('app.mode'), 2, 3))::pair), hint = 'h';
+        end if;
+      end case;
+    when others or assert_failure then
+      declare code text; more text; begin
+        get stacked diagnostics code = returned_sqlstate, more = table_name;
+        raise notice '103: % %', code, more;
+      end;
+      declare p record; begin
+        <<l104>> for p in select n.qty as id, n.label::text from items n where n.id = 3 loop
+          select y::int as id, upper(left(p.label || left(format('%s/%L', row(x[0], '')::pair, 'a'), 20), 20)::text)::text as label into a, p.label;
+        end loop;
+        raise notice '105: % % %', y, a, y;
+      end;
+    end;
+  exception when others then
+    raise notice '106: % %', sqlstate, sqlerrm;
+  end;
+  begin
+    <<l107>> declare
+    begin
+      perform ('né' || note(109, (trunc(note(110, (trunc(0.5 * 98765432109876543210.123456789 / 1234567890123456789012, 12))::numeric) * 98765432109876543210.123456789 / 1234567890123456789012, 12))::numeric)::int);
+      a := a + 1;
+      y := (note(113, (coalesce((select note(114, (note(115, ((case when exists (select from items s where s.id = 1) then row(4, 'x y ')::pair else row(2, '')::pair end))::pair))::pair)), note(116, (row(((34 * 9 % 50) - a), (case when (x is not null) then upper(left(format('%s/%L', row(3, '12')::pair, 'x y '), 20)::text) else note(117, (('12' || 2))::text) end))::pair)::pair)))::pair)).a / (y * 0);
+    exception when division_by_zero then
+      raise notice '118: % %', sqlstate, sqlerrm;
+      <<l119>> for found in 2 .. 3 loop
+        x := 2::int || x;
+        x[1] := currval('counter')::int;
+      end loop;
+    when others or assert_failure then
+      declare code text; more text; begin
+        get stacked diagnostics code = returned_sqlstate, more = pg_exception_hint;
+        raise notice '120: % %', code, more;
+      end;
+    end;
+    if a % 5 = 0 then return '[0:1]={4,5}'::int[]; end if;
+    x := x[2:];
+  exception when others then
+    raise notice '121: % %', sqlstate, sqlerrm;
+  end;
+  begin
+    if y % 5 = 0 then return (x)[1:4]; end if;
+    <<l122>> declare
+      y constant varchar := 'Bc';
+    begin
+      <<l123>> declare
+        r pair := row(5, 'Bc')::pair;
+        b smallint := length(left(left((note(124, (r)::pair)).b || ('a' || note(125, (r.a)::int)), 20) || r.b, 20));
+      begin
+        raise notice '126: % % %', b, r, x;
+        raise notice '127: % %', row(8, 5, 'it''s', 20.41)::items, f68.found;
+      end l123;
+      raise info '128: % % %', pg_typeof(x), x is null, to_json(x);
+    end l122;
+    <<l129>> declare
+      y boolean := (a <> coalesce(a, ((select s.qty from items s where s.id = 4) / nullif(note(130, (coalesce(a, 8))::int), 0))));
+      b int[] := x;
+    begin
+      l129.b[coalesce(abs(note(131, (a)::int)) % 4, 1)] := (currval('counter')::int / nullif(note(132, (5)::int), 0));
+      raise notice '133: % %', row(3, 8, 'x y ', 3.0)::items, l129.y;
+    end l129;
+  exception when others then
+    raise notice '134: % %', sqlstate, sqlerrm;
+  end;
+  raise notice '135: % % %', found, a, found;
+  return x;
+end $$;
+--> CREATE FUNCTION
+
+select f68(((note(136, ((select s.qty from items s where s.id = 5))::int)::int || (note(137, (f68((array[1, 6, 2])::int[]))::int[]))[4:coalesce(abs(greatest(13, note(138, (note(139, (40)::int))::int))) % 4, 1)]))::int[]);
+--> {14,0}
+--. NOTICE: note 136: <NULL>
+--. NOTICE: note 70: 0.00
+--. NOTICE: note 137: {14,0}
+--. NOTICE: note 139: 40
+--. NOTICE: note 138: 40
+--. NOTICE: note 70: 0.00
+
+select f68((((select note(140, (f68((array(select s.qty from items s order by s.id limit 3))::int[]))::int[])))[3:4])::int[]) from items order by id desc limit 2;
+--> {14,0}
+--> {14,0}
+--. NOTICE: note 70: 0.00
+--. NOTICE: note 140: {14,0}
+--. NOTICE: note 70: 0.00
+--. NOTICE: note 70: 0.00
+
+create procedure f141(inout x text) language plpgsql as $$
+<<l142>>
+declare
+  found numeric := note(143, ((f1((2.5)::numeric) / 6))::numeric);
+  y pair;
+  total boolean default (y.a <> y.a);
+begin
+  if nextval('calls') > 50 then return ; end if;
+  y.a := y.a + 6;
+  <<l144>> for y.a, y.b in select id, label::text from items where id >= 2 order by id limit 3 loop
+    declare c145 cursor for select id from items where id < 4 order by id for update; begin
+      for locked in c145 loop
+        update items set qty = locked.id + 28 where current of c145;
+      end loop;
+    end;
+  end loop;
+  found := 6.65;
+  case lastval()::int % 4 when 0, 1 then
+    select count(*), sum(price) into y.a, found from items;
+    y.a := y.a + l142.y.a;
+    perform ((select count(*)::int from items) - currval('counter')::int);
+  when (found::int * y.a % 50) then
+    <<l146>> declare
+      b numeric := 6.5;
+      y pair[];
+    begin
+      exit l146 when (l142.y.a <= 1);
+      raise notice '147: % % %', b, total, b;
+      found := null;
+      assert (l142.y.a >= l142.y.a), left(concat_ws('-', row(note(148, (((select sum(note(149, h))::int from generate_series(1, 2) h) + least(34, 9)))::int), left(substr('Bc', 1, 3) || upper('12'::text), 20))::pair, (case note(150, ((y[coalesce(abs(25) % 4, 1)].a + 1))::int) when (note(151, (4)::int) + (coalesce(l142.y.a, 7) - (13 + 0))) then trunc((0.5 + 19.92) * 98765432109876543210.123456789 / 1234567890123456789012, 12) when 2 then ((3.5 + 2.5) + found) else 11.30 end)), 20);
+    exception when division_by_zero then
+      raise notice '152: % %', sqlstate, sqlerrm;
+    when others or assert_failure then
+      raise notice '153: % %', sqlstate, sqlerrm;
+      total := (note(154, (l142.y.a)::int) > 8);
+      <<l155>> declare
+        b boolean default (x is null);
+        x sound_pair := l142.y;
+      begin
+        raise notice '156: % % %', y, b, x;
+        raise notice '157: % % %', total, found, found;
+      end l155;
+    end;
+  else
+    <<l158>> declare
+      r pair;
+      x smallint := r.a;
+    begin
+      y.b := y.b || left(r.b, 3) || (6 + 0);
+      raise notice '159: % % %', y, y, r;
+    end l158;
+  end case;
+  l142.y := row(y.a, y.b)::pair;
+  raise notice '160: % % %', y, x, x;
+  return ;
+end $$;
+--> CREATE PROCEDURE
+
+call f141('né');
+--> né
+--. NOTICE: note 3: 3
+--. NOTICE: 4: 9 it's
+--. NOTICE: note 6: 1
+--. NOTICE: note 6: 2
+--. NOTICE: 7: 10 it's <NULL>
+--. NOTICE: note 9: 1
+--. NOTICE: note 9: 2
+--. NOTICE: 10: 10 (2,it's)
+--. NOTICE: note 9: 3
+--. NOTICE: 11: 3 (3,it's)
+--. NOTICE: 12: <NULL> (,)
+--. NOTICE: note 14: 9
+--. NOTICE: note 13: 16
+--. NOTICE: note 21: it's
+--. NOTICE: note 20: {5,4}
+--. NOTICE: note 19: {5,4}
+--. NOTICE: note 23: {5}
+--. NOTICE: 22: IT'S-{5} 2.5
+--. NOTICE: note 23: {4}
+--. NOTICE: 22: IT'S-{4} 2.5
+--. NOTICE: 7: <NULL> it's (,)
+--. NOTICE: note 9: 1
+--. NOTICE: note 9: 2
+--. NOTICE: 10: <NULL> (2,it's)
+--. NOTICE: note 9: 3
+--. NOTICE: 11: 3 (3,it's)
+--. NOTICE: 12: <NULL> (,)
+--. NOTICE: note 14: 9
+--. NOTICE: note 13: 16
+--. NOTICE: note 21: it's
+--. NOTICE: note 20: {5,4}
+--. NOTICE: note 19: {5,4}
+--. NOTICE: note 23: {5}
+--. NOTICE: 22: IT'S-{5} 2.5
+--. NOTICE: note 23: {4}
+--. NOTICE: 22: IT'S-{4} 2.5
+--. NOTICE: 24: (,) <NULL> (,)
+--. NOTICE: note 27: 1
+--. NOTICE: 28: <NULL> 1
+--. NOTICE: 29: <NULL> 1
+--. NOTICE: 30: <NULL> 1
+--. NOTICE: 31: 23505
+--. INFO: 45: integer f 3
+--. NOTICE: note 143: 1.1666666666666667
+--. NOTICE: 159: (4,) (4,) <NULL>
+--. NOTICE: 160: (4,) né né
 
 select currval('counter'), current_setting('app.mode'), array(select i from items i order by id),
   array(select w from watched w order by id);
---> 26|mode 5|{"(1,-60,\"item 1\",8.25)","(2,-59,\"item 2\",2.50)","(3,-58,\"item 3\",3.75)","(4,8,\"item 4\",5.00)","(5,10,,)","(12,7,\"\",8.19)","(13,7,\"\",7.19)","(14,7,\"\",6.19)","(15,7,\"\",5.19)","(16,7,\"\",4.19)","(19,7,\"\",3.19)","(20,7,\"\",2.19)"}|{"(1,2,\"item 1\",1.25)","(2,4,\"item 2\",2.50)","(3,,\"item 3\",3.75)","(4,8,\"item 4\",5.00)"}
+--> 17|start|{"(1,29,\"item 1\",1.25)","(2,30,\"item 2\",2.50)","(3,31,\"item 3\",4.75)","(4,8,\"item 4\",5.00)"}|{"(1,2,\"item 1\",1.25)","(2,4,\"item 2\",2.50)","(3,,\"item 3\",3.75)","(4,8,\"item 4\",5.00)"}
 
 call start_over();
 --> CALL
@@ -1899,76 +1623,34 @@ begin
   if nextval('calls') > 50 then return ; end if;
   if p.a % 5 = 0 then return ; end if;
   if exists (select from items s where s.id = 2) then
-    if (y.a between 8 and p.a) then
-      perform (note(10, (y.a)::int) * 1.19);
+    if (p.a between (select sum(note(10, h))::int from generate_series(1, 2) h) and p.a) then
+      perform (note(11, (y.a)::int) * 1.19);
       select id, label::text from items where id >= y.a order by id limit 3 into p;
-      perform note(11, (note(12, (note(13, (row(2, 8, 'a', 9.62)::items)::items))::items))::items);
+      perform note(12, (note(13, (note(14, (row(2, 8, 'a', 9.62)::items)::items))::items))::items);
     elsif (y.a is distinct from line.list[coalesce(abs(0) % 4, 1)]) then
-      declare c14 cursor for select id from items where id < 4 order by id for update; begin
-        for locked in c14 loop
-          update items set qty = locked.id + y.a where current of c14;
+      declare c15 cursor for select id from items where id < 4 order by id for update; begin
+        for locked in c15 loop
+          update items set qty = locked.id + y.a where current of c15;
         end loop;
       end;
     else
-      p := row((note(15, (note(16, (5.5)::numeric))::numeric) / 2), coalesce(p.a, 4));
+      p := '(4,text)';
     end if;
-    <<l17>> declare
-      r pair := note(18, (l2.p)::pair);
-      x record := row(2, left(format('%s/%L', (nextval('counter')::int * 1.19), left(current_setting('app.mode') || 'it''s', 20)), 20))::pair;
-    begin
-      l2.p.a := note(19, (31)::int);
-      select n.qty as id, n.label::text from items n where n.id = 3 into strict y.a, p.b;
-    exception when division_by_zero then
-      raise notice '20: % %', sqlstate, sqlerrm;
-    when others or assert_failure then
-      raise notice '21: % %', sqlstate, sqlerrm;
-      declare c22 cursor (low int) for select id, label || 25 as label from items where id > low order by id limit 3; begin
-        <<l22>> for r in c22(2 % 4) loop
-          raise notice '23: % %', note(24, (note(25, ((p.a * 1.19))::numeric))::numeric), l2.y;
-          raise notice '26: % % %', line, r, p;
-          raise notice '27: % % %', found, r, line;
-        end loop;
-      end;
-      perform left(r::text, 20);
-    end;
-    declare rec record; begin
-      <<l28>> for rec in select note(29, g) as id, upper('x y '::text)::text as label from generate_series(1, 3) g loop
-        y.a := 5.5;
-      end loop;
-      raise notice '30: % % %', rec, line, line;
-    end;
+    delete from items where id = 3 returning qty, label into p;
+    raise notice '16: % % %', p, y, y;
   end if;
+  select id, label::text from items where id >= 1 order by id limit 3 into y.a, y.b;
   begin
-    <<l31>> declare
-    begin
-      p := row(note(32, (2.5)::numeric), (cardinality(note(33, (array[1, 4, 7])::int[])) / nullif(p.a, 0)));
-      line.list[4] := line.list[3] + cardinality(line.list);
-      assert (l2.y.a = any ((array[1, y.a]::int[])::int[])), y.b;
-    exception when division_by_zero then
-      raise notice '34: % %', sqlstate, sqlerrm;
-      y.b := y.b || length(y.b) || right(y.b, 1);
-      <<l35>> for p in update items set label = 'a' where id = p.a returning qty, label loop
-        select line.list[1]::int as id, p.b::text as label into y.a, y.b;
-        <<l36>> for b in 0 .. coalesce(abs((select s.qty from items s where s.id = 3)) % 4, 1) by 2 loop
-          raise notice '37: % % %', line, b, found;
-          raise warning '38: % 100%%', (select s from items s where s.id = 4) using detail = concat('d', y.a), hint = 'h';
-        end loop;
-      end loop;
-    when others or assert_failure then
-      raise notice '39: % %', sqlstate, sqlerrm;
+    insert into items values (nextval('counter'), 5, left(p.b || p.b, 20), 3.5);
+    raise notice '17: % % %', p, p, y;
+  exception when others then
+    declare code text; more text; begin
+      get stacked diagnostics code = returned_sqlstate, more = pg_exception_detail;
+      raise notice '18: % %', code, more;
     end;
-  exception when others then
-    raise notice '40: % %', sqlstate, sqlerrm;
   end;
-  y.b := '';
-  begin
-    select id, label::text from items where id >= 2 order by id limit 3 into p.a, y.b;
-    y.a := note(41, (round(note(42, (4.72)::numeric) * 6.5 % 1000, 3))::numeric);
-    l2.line.list := array(select s.qty from items s order by s.id limit 3);
-  exception when others then
-    raise notice '43: % %', sqlstate, sqlerrm;
-  end;
-  raise notice '44: % % %', line, y, found;
+  p.b := 18.22;
+  raise notice '19: % % %', p, y, p;
   return ;
 end $$;
 --> DO
@@ -1980,260 +1662,281 @@ end $$;
 --. NOTICE: note 6:
 --. NOTICE: note 9: 4
 
-create procedure f45(a int, inout x int[], out b text) language plpgsql as $$
-<<l46>>
-declare
-  b items.label%type := '12';
-  found amount;
-  r pair;
-  x sound_pair := r;
-  val int := (case when (found <> (trunc(12.70 * 98765432109876543210.123456789 / 1234567890123456789012, 12) / 7)) then a else x.a end);
+create function f20(x int, depth int default 2) returns int language plpgsql as $$
 begin
-  if nextval('calls') > 50 then return ; end if;
-  begin
-    if (val = any ((array[restock(x.a), (3 * 36 % 50)]::int[])::int[])) then
-      f45.x[3] := (val + 4);
-      found := round(note(47, ((note(48, (((r).a / nullif(val, 0)))::int) * 1.19))::numeric) * 10.61 % 1000, 2);
-      l46.found := 1.47;
-    end if;
-  exception when others then
-    declare code text; more text; begin
-      get stacked diagnostics code = returned_sqlstate, more = table_name;
-      raise notice '49: % %', code, more;
-    end;
-  end;
-  insert into items values (nextval('counter'), 32, left(upper('12'::text) || left(found::text, 20), 20), note(50, ((l46.found / 3))::numeric));
-  begin
-    x := '(1,text)';
-  exception when others then
-    raise notice '51: % %', sqlstate, sqlerrm;
-  end;
-  insert into items values (nextval('counter'), a, x.b, 4.28);
-  begin
-    perform note(52, id) from items where id < 4 order by id limit 3;
-  exception when others then
-    raise notice '53: % %', sqlstate, sqlerrm;
-  end;
-  raise notice '54: % %', '[0:1]={4,5}'::int[], l46.r;
-  return ;
-end $$;
---> CREATE PROCEDURE
-
-call f45(4, '{}'::int[], null);
---> {}|-
---. NOTICE: note 50: <NULL>
---. NOTICE: note 52: 1
---. NOTICE: note 52: 2
---. NOTICE: note 52: 3
---. NOTICE: 54: [0:1]={4,5} <NULL>
-
-create procedure f55(a int, inout x int, out b text) language plpgsql as $$
-<<l56>>
-declare
-  b numeric = 17.62;
-  rec nest := row(row(2, left(x::text, 20))::pair, note(57, ((case when (a is null) then note(58, (array[9, 6, 9])::int[]) else note(59, (array[2, null])::int[]) end))::int[]));
-  n smallint := 3;
-begin
-  if nextval('calls') > 50 then return ; end if;
-  rec.p.a := (l56.n + 3);
-  raise notice '60: % %', (not found), f55.b;
-  begin
-    select count(*), sum(price) into n, b from items;
-    rec.p.a := n;
-    rec.list := rec.list || (least((select sum(note(61, h))::int from generate_series(1, 2) h), a) / nullif(x, 0))::int;
-  exception when others then
-    raise notice '62: % %', sqlstate, sqlerrm;
-  end;
-  raise notice '63: % %', rec.list[coalesce(abs(restock(1)) % 4, 1)], f55.b;
-  return ;
-end $$;
---> CREATE PROCEDURE
-
-call f55(34, 10, null);
---> 10|-
---. NOTICE: note 59: {2,NULL}
---. NOTICE: note 57: {2,NULL}
---. NOTICE: 60: t <NULL>
---. NOTICE: note 61: 1
---. NOTICE: note 61: 2
---. NOTICE: 63: 0 <NULL>
-
-create function f64() returns trigger language plpgsql as $$
-<<l65>>
-declare
-  y numeric := 1.5;
-  a int[] := array[cardinality(note(66, (array[0, 6, 6])::int[])), cardinality(note(67, (array[3, 8, 1])::int[]))]::int[];
-  found items.label%type := 'né';
-begin
-  if nextval('calls') > 50 then return coalesce(new, old); end if;
-  begin
-    <<l68>> declare
-    begin
-      <<l69>> declare
-        x items;
-      begin
-        <<l70>> declare
-          x boolean := (new.label::text <= note(71, (new.label)::text) collate "C");
-          b bounded := old.id;
-        begin
-          raise notice '72: % % %', b, x, old;
-          raise notice '73: % % %', new, tg_table_name, x;
-        end l70;
-        raise notice '74: % % %', tg_table_name, tg_op, a;
-      end l69;
-      raise exception 'failed with %', row(6, 'x y ')::pair;
-    exception when raise_exception or no_data_found then
-      raise notice '75: % %', sqlstate, sqlerrm;
-      y := (old.price + trunc(trunc(7.5 * 98765432109876543210.123456789 / 1234567890123456789012, 12) * 98765432109876543210.123456789 / 1234567890123456789012, 12));
-    when others or assert_failure then
-      raise notice '76: % %', sqlstate, sqlerrm;
-      select note(77, id) as id, label::text from items order by items.id desc limit 3 into old.qty, found;
-      declare processed bigint; begin
-        get diagnostics processed = row_count;
-        raise notice '78: % %', found, processed;
-      end;
-      declare processed bigint; begin
-        get diagnostics processed = row_count;
-        raise notice '79: % %', found, processed;
-      end;
-      declare processed bigint; begin
-        get diagnostics processed = row_count;
-        raise notice '80: % %', found, processed;
-      end;
-      a := array_append(a, 9::int);
-    end;
-  exception when others then
-    raise notice '81: % %', sqlstate, sqlerrm;
-  end;
-  a := a || ('{}'::int[])[1:2];
-  begin
-    old.label := old.label || left(('x y ' || note(82, (33)::int)), 3) || new.id;
-    raise notice '83: % % %', y, found, old;
-    perform note(88, (8)::int);
-  exception when others then
-    raise notice '89: % %', sqlstate, sqlerrm;
-  end;
-  <<l90>> declare
-    found text := 'it''s';
-    x items%rowtype := (select s from items s where s.id = 4);
-    n boolean = (not (note(91, (8)::int) = new.id));
-  begin
-    raise notice '92: % % %', x, x, tg_table_name;
-    raise notice '93: % % %', new, n, tg_table_name;
-  end l90;
-  raise notice '94: % %', old.qty, l65.a;
-  return coalesce(new, old);
+  update items set label = left(concat_ws('-', note(21, (note(22, ('it''s')::text))::text), 0), 20) where id = x;
+  if depth > 0 then x := x + f20(5, depth - 1) - x % 3; end if;
+  x := length('Bc');
+  return x;
 end $$;
 --> CREATE FUNCTION
 
-create trigger f64 after insert or update or delete on watched for each statement execute function f64('one', 2);
+select f20(17);
+--> 2
+
+create function f23(x anyelement) returns anyelement language plpgsql as $$
+<<l24>>
+declare
+  n boolean := ((note(25, (f23.x)::numeric) > x) and ((note(26, (note(27, ((select s.qty from items s where s.id = 4))::int))::int) >= (select s.qty from items s where s.id = 5)) or ((select note(28, (lastval()::int)::int)) > restock(4))));
+  found boolean = (note(29, (2)::int) <= cardinality(note(30, (array[1, 4, 7])::int[])));
+  b boolean := (not (note(31, (1)::int) between note(32, (((39 + 8) + greatest(9, 31)))::int) and (8 + least((select s.qty from items s where s.id = 2), length((select note(33, ('x y ')::text)))))));
+  a int[] := note(34, (note(35, (array[4, 0, 0])::int[]))::int[]);
+begin
+  if nextval('calls') > 50 then return note(36, (10)::int); end if;
+  <<l37>> declare
+    b int := 3;
+    v38 x%type := note(39, (round(x * 4.5 % 1000, 2))::numeric);
+  begin
+    insert into items values (nextval('counter'), a[coalesce(abs(b) % 4, 1)], 'né', 5.49);
+    declare processed bigint; begin
+      get diagnostics processed = row_count;
+      raise notice '40: % %', found, processed;
+    end;
+    raise unique_violation using message = concat('m', note(41, (note(42, (row(1, 7, 'x y ', 1.5)::items)::items))::items)), constraint = 'own';
+  exception when raise_exception or no_data_found then
+    raise notice '43: % %', sqlstate, sqlerrm;
+    a := a[2:];
+  when others or assert_failure then
+    raise notice '44: % %', sqlstate, sqlerrm;
+    declare c45 cursor for select id from items where id < 4 order by id for update; begin
+      for locked in c45 loop
+        update items set qty = locked.id + 26 where current of c45;
+      end loop;
+    end;
+    a := a || (a)[1:2];
+  end;
+  a := array_append(a, 9::int);
+  begin
+    a := a || coalesce(note(46, (note(47, (5)::int))::int), note(48, ((13 + 12))::int))::int;
+  exception when others then
+    raise notice '49: % %', sqlstate, sqlerrm;
+  end;
+  raise notice '50: % % %', found, b, b;
+  return (case when ((not note(51, ((note(52, (4)::int) = (1 + (note(53, (note(54, (row(0, 'x y ')::pair)::pair))::pair)).a)))::boolean)) or (note(55, ((note(56, (2)::int) - restock(3)))::int) > (note(57, (15)::int) * 6 % 50))) then note(58, ((2 / nullif((select note(59, (1)::int)), 0)))::int) else (select note(60, (37)::int)) end);
+end $$;
+--> CREATE FUNCTION
+
+select f23(5), f23(11.79), f23(98::bigint);
+--> 2|2|2
+--. NOTICE: note 25: 5
+--. NOTICE: note 29: 2
+--. NOTICE: note 30: {1,4,7}
+--. NOTICE: note 31: 1
+--. NOTICE: note 32: 78
+--. NOTICE: note 35: {4,0,0}
+--. NOTICE: note 34: {4,0,0}
+--. NOTICE: note 39: 22.50
+--. NOTICE: 40: t 1
+--. NOTICE: note 42: (1,7,"x y ",1.50)
+--. NOTICE: note 41: (1,7,"x y ",1.50)
+--. NOTICE: 44: 23505 m(1,7,"x y ",1.50)
+--. NOTICE: note 47: 5
+--. NOTICE: note 46: 5
+--. NOTICE: 50: t t t
+--. NOTICE: note 52: 4
+--. NOTICE: note 54: (0,"x y ")
+--. NOTICE: note 53: (0,"x y ")
+--. NOTICE: note 51: f
+--. NOTICE: note 59: 1
+--. NOTICE: note 58: 2
+--. NOTICE: note 25: 11.79
+--. NOTICE: note 29: 2
+--. NOTICE: note 30: {1,4,7}
+--. NOTICE: note 31: 1
+--. NOTICE: note 32: 78
+--. NOTICE: note 35: {4,0,0}
+--. NOTICE: note 34: {4,0,0}
+--. NOTICE: note 39: 53.06
+--. NOTICE: 40: t 1
+--. NOTICE: note 42: (1,7,"x y ",1.50)
+--. NOTICE: note 41: (1,7,"x y ",1.50)
+--. NOTICE: 44: 23505 m(1,7,"x y ",1.50)
+--. NOTICE: note 47: 5
+--. NOTICE: note 46: 5
+--. NOTICE: 50: t t t
+--. NOTICE: note 52: 4
+--. NOTICE: note 54: (0,"x y ")
+--. NOTICE: note 53: (0,"x y ")
+--. NOTICE: note 51: f
+--. NOTICE: note 59: 1
+--. NOTICE: note 58: 2
+--. NOTICE: note 25: 98
+--. NOTICE: note 29: 2
+--. NOTICE: note 30: {1,4,7}
+--. NOTICE: note 31: 1
+--. NOTICE: note 32: 78
+--. NOTICE: note 35: {4,0,0}
+--. NOTICE: note 34: {4,0,0}
+--. NOTICE: note 39: 441.00
+--. NOTICE: 40: t 1
+--. NOTICE: note 42: (1,7,"x y ",1.50)
+--. NOTICE: note 41: (1,7,"x y ",1.50)
+--. NOTICE: 44: 23505 m(1,7,"x y ",1.50)
+--. NOTICE: note 47: 5
+--. NOTICE: note 46: 5
+--. NOTICE: 50: t t t
+--. NOTICE: note 52: 4
+--. NOTICE: note 54: (0,"x y ")
+--. NOTICE: note 53: (0,"x y ")
+--. NOTICE: note 51: f
+--. NOTICE: note 59: 1
+--. NOTICE: note 58: 2
+
+select f23(1::bounded), f23(9.5::amount);
+--> 2|2.0
+--. NOTICE: note 25: 1
+--. NOTICE: note 29: 2
+--. NOTICE: note 30: {1,4,7}
+--. NOTICE: note 31: 1
+--. NOTICE: note 32: 78
+--. NOTICE: note 35: {4,0,0}
+--. NOTICE: note 34: {4,0,0}
+--. NOTICE: note 39: 4.50
+--. NOTICE: 40: t 1
+--. NOTICE: note 42: (1,7,"x y ",1.50)
+--. NOTICE: note 41: (1,7,"x y ",1.50)
+--. NOTICE: 44: 23505 m(1,7,"x y ",1.50)
+--. NOTICE: note 47: 5
+--. NOTICE: note 46: 5
+--. NOTICE: 50: t t t
+--. NOTICE: note 52: 4
+--. NOTICE: note 54: (0,"x y ")
+--. NOTICE: note 53: (0,"x y ")
+--. NOTICE: note 51: f
+--. NOTICE: note 59: 1
+--. NOTICE: note 58: 2
+--. NOTICE: note 25: 9.5
+--. NOTICE: note 29: 2
+--. NOTICE: note 30: {1,4,7}
+--. NOTICE: note 31: 1
+--. NOTICE: note 32: 78
+--. NOTICE: note 35: {4,0,0}
+--. NOTICE: note 34: {4,0,0}
+--. NOTICE: note 39: 42.75
+--. NOTICE: 40: t 1
+--. NOTICE: note 42: (1,7,"x y ",1.50)
+--. NOTICE: note 41: (1,7,"x y ",1.50)
+--. NOTICE: 44: 23505 m(1,7,"x y ",1.50)
+--. NOTICE: note 47: 5
+--. NOTICE: note 46: 5
+--. NOTICE: 50: t t t
+--. NOTICE: note 52: 4
+--. NOTICE: note 54: (0,"x y ")
+--. NOTICE: note 53: (0,"x y ")
+--. NOTICE: note 51: f
+--. NOTICE: note 59: 1
+--. NOTICE: note 58: 2
+
+create function f61() returns trigger language plpgsql as $$
+<<l62>>
+declare
+  total int default (24 - currval('counter')::int);
+  b numeric = 17.62;
+  rec nest := row(row(2, left(old::text, 20))::pair, note(63, ((case when (tg_table_name is null) then note(64, (array[9, 6, 9])::int[]) else note(65, (array[2, null])::int[]) end))::int[]));
+  n smallint := 3;
+  val boolean := (old.price = l62.b);
+begin
+  if nextval('calls') > 50 then return coalesce(new, old); end if;
+  begin
+    if (total between (note(66, (row(coalesce(old.id, old.id), left(rec::text, 20))::pair)::pair)).a and (rec.p).a) then
+      rec.list := rec.list || (rec.list)[1:2];
+      rec.list := rec.list[2:];
+      rec.p.a := (select sum(note(67, h))::int from generate_series(1, 2) h);
+    end if;
+    declare c68 refcursor; begin
+      open c68 for execute format('select note(69, g), %L::text from generate_series(1, 1) g', upper(new.label::text));
+      fetch relative 2 from c68 into old.price, new.label;
+      raise notice '70: % %', found, row(old.price, new.label);
+      fetch relative 2 from c68 into old.price, new.label;
+      raise notice '71: % %', found, row(old.price, new.label);
+      close c68;
+    end;
+  exception when others then
+    raise notice '72: % %', sqlstate, sqlerrm;
+  end;
+  if (found and (not l62.val)) then
+    perform row(2, '12')::pair;
+    <<l73>> for y in 1..2 loop
+      perform set_config('app.mode', 'mode 74', false);
+    end loop;
+    rec.list := rec.list[2:];
+  elsif note(75, (((note(76, (28)::int) <> coalesce(old.qty, greatest((37 + 4), note(77, (5)::int)))) and ((old.id > length('né')) or (total <> old.id))))::boolean) then
+    if note(78, (new.price::int)::int) % 5 = 0 then return new; end if;
+  else
+    insert into items (id, qty) select nextval('counter'), note(79, g) from generate_series(2, 3) g;
+  end if;
+  raise notice '80: % % %', new, tg_table_name, found;
+  return null;
+end $$;
+--> CREATE FUNCTION
+
+create trigger f61 before insert or update or delete on watched for each row execute function f61('one', 2);
 --> CREATE TRIGGER
 
-insert into watched values (nextval('counter'), 17, ('it''s' || ((select note(95, ((9 / nullif((select note(96, (7)::int)), 0)))::int)) + (cardinality(note(97, (array[3, null])::int[])) + note(98, (27)::int)))), ((note(99, (note(100, (4)::int))::int) * 1.19) - 4.5)) returning *;
---> 14|17|it's30|0.26
---. NOTICE: note 96: 7
---. NOTICE: note 95: 1
---. NOTICE: note 97: {3,NULL}
---. NOTICE: note 98: 27
---. NOTICE: note 100: 4
---. NOTICE: note 99: 4
---. NOTICE: note 66: {0,6,6}
---. NOTICE: note 67: {3,8,1}
---. NOTICE: note 71: <NULL>
---. NOTICE: 72: <NULL> <NULL> <NULL>
---. NOTICE: 73: <NULL> watched <NULL>
---. NOTICE: 74: watched INSERT {3,3}
---. NOTICE: 75: P0001 failed with (6,"x y ")
---. NOTICE: note 82: 33
---. NOTICE: 83: <NULL> né (,,,)
---. NOTICE: note 88: 8
---. NOTICE: note 91: 8
---. NOTICE: 92: (4,8,"item 4",5.00) (4,8,"item 4",5.00) watched
---. NOTICE: 93: <NULL> <NULL> watched
---. NOTICE: 94: <NULL> {3,3}
+insert into watched (id, qty) values (3, 1) on conflict (id) do update set qty = excluded.qty + 1 returning *;
+--. NOTICE: note 65: {2,NULL}
+--. NOTICE: note 63: {2,NULL}
+--. NOTICE: note 66: (,"(""(2,)"",""{2,NULL}"")")
+--. NOTICE: note 69: 1
+--. NOTICE: 70: f (,)
+--. NOTICE: 71: f (,)
+--. NOTICE: note 76: 28
+--. NOTICE: note 77: 5
+--. NOTICE: note 75: <NULL>
+--. NOTICE: note 79: 2
+--. NOTICE: note 79: 3
+--. NOTICE: 80: (3,1,,) watched t
 
-insert into watched (id, qty) values (1, 8) on conflict (id) do update set qty = excluded.qty + 1 returning *;
---> 1|9|item 1|1.25
---. NOTICE: note 66: {0,6,6}
---. NOTICE: note 67: {3,8,1}
---. NOTICE: note 71: <NULL>
---. NOTICE: 72: <NULL> <NULL> <NULL>
---. NOTICE: 73: <NULL> watched <NULL>
---. NOTICE: 74: watched UPDATE {3,3}
---. NOTICE: 75: P0001 failed with (6,"x y ")
---. NOTICE: note 82: 33
---. NOTICE: 83: <NULL> né (,,,)
---. NOTICE: note 88: 8
---. NOTICE: note 91: 8
---. NOTICE: 92: (4,8,"item 4",5.00) (4,8,"item 4",5.00) watched
---. NOTICE: 93: <NULL> <NULL> watched
---. NOTICE: 94: <NULL> {3,3}
---. NOTICE: note 66: {0,6,6}
---. NOTICE: note 67: {3,8,1}
---. NOTICE: note 71: <NULL>
---. NOTICE: 72: <NULL> <NULL> <NULL>
---. NOTICE: 73: <NULL> watched <NULL>
---. NOTICE: 74: watched INSERT {3,3}
---. NOTICE: 75: P0001 failed with (6,"x y ")
---. NOTICE: note 82: 33
---. NOTICE: 83: <NULL> né (,,,)
---. NOTICE: note 88: 8
---. NOTICE: note 91: 8
---. NOTICE: 92: (4,8,"item 4",5.00) (4,8,"item 4",5.00) watched
---. NOTICE: 93: <NULL> <NULL> watched
---. NOTICE: 94: <NULL> {3,3}
+insert into watched (id, label) values (2, upper('Bc'::text)) on conflict do nothing returning *;
+--. NOTICE: note 65: {2,NULL}
+--. NOTICE: note 63: {2,NULL}
+--. NOTICE: note 66: (,"(""(2,)"",""{2,NULL}"")")
+--. NOTICE: note 69: 1
+--. NOTICE: 70: f (,)
+--. NOTICE: 71: f (,)
+--. NOTICE: note 76: 28
+--. NOTICE: note 77: 5
+--. NOTICE: note 75: <NULL>
+--. NOTICE: note 79: 2
+--. NOTICE: note 79: 3
+--. NOTICE: 80: (2,,,) watched t
 
-update watched set qty = least(27, 4), price = price + 1 where id = 4 returning *;
---> 4|4|item 4|6.00
---. NOTICE: note 66: {0,6,6}
---. NOTICE: note 67: {3,8,1}
---. NOTICE: note 71: <NULL>
---. NOTICE: 72: <NULL> <NULL> <NULL>
---. NOTICE: 73: <NULL> watched <NULL>
---. NOTICE: 74: watched UPDATE {3,3}
---. NOTICE: 75: P0001 failed with (6,"x y ")
---. NOTICE: note 82: 33
---. NOTICE: 83: <NULL> né (,,,)
---. NOTICE: note 88: 8
---. NOTICE: note 91: 8
---. NOTICE: 92: (4,8,"item 4",5.00) (4,8,"item 4",5.00) watched
---. NOTICE: 93: <NULL> <NULL> watched
---. NOTICE: 94: <NULL> {3,3}
+update watched set label = 'a' where id = 3 returning *;
+--. NOTICE: note 65: {2,NULL}
+--. NOTICE: note 63: {2,NULL}
+--. NOTICE: note 66: (3,"(""(2,""""(3,,""""""""item ")
+--. NOTICE: note 69: 1
+--. NOTICE: 70: f (,)
+--. NOTICE: 71: f (,)
+--. NOTICE: note 76: 28
+--. NOTICE: note 77: 5
+--. NOTICE: note 75: t
+--. NOTICE: note 78: 4
+--. NOTICE: 80: (3,,,3.75) watched f
 
-insert into watched (id, qty) values (4, 4) on conflict (id) do update set qty = excluded.qty + 1 returning *;
---> 4|5|item 4|6.00
---. NOTICE: note 66: {0,6,6}
---. NOTICE: note 67: {3,8,1}
---. NOTICE: note 71: <NULL>
---. NOTICE: 72: <NULL> <NULL> <NULL>
---. NOTICE: 73: <NULL> watched <NULL>
---. NOTICE: 74: watched UPDATE {3,3}
---. NOTICE: 75: P0001 failed with (6,"x y ")
---. NOTICE: note 82: 33
---. NOTICE: 83: <NULL> né (,,,)
---. NOTICE: note 88: 8
---. NOTICE: note 91: 8
---. NOTICE: 92: (4,8,"item 4",5.00) (4,8,"item 4",5.00) watched
---. NOTICE: 93: <NULL> <NULL> watched
---. NOTICE: 94: <NULL> {3,3}
---. NOTICE: note 66: {0,6,6}
---. NOTICE: note 67: {3,8,1}
---. NOTICE: note 71: <NULL>
---. NOTICE: 72: <NULL> <NULL> <NULL>
---. NOTICE: 73: <NULL> watched <NULL>
---. NOTICE: 74: watched INSERT {3,3}
---. NOTICE: 75: P0001 failed with (6,"x y ")
---. NOTICE: note 82: 33
---. NOTICE: 83: <NULL> né (,,,)
---. NOTICE: note 88: 8
---. NOTICE: note 91: 8
---. NOTICE: 92: (4,8,"item 4",5.00) (4,8,"item 4",5.00) watched
---. NOTICE: 93: <NULL> <NULL> watched
---. NOTICE: 94: <NULL> {3,3}
+update watched set qty = (length(substr(left(concat_ws('-', note(81, ('it''s')::text), (select note(82, (note(83, ((select note(84, (row(6, 0, 'Bc', 8.5)::items)::items)))::items))::items))), 20), coalesce(abs(note(85, (9)::int)) % 4, 1), 3)) / nullif(note(86, (note(87, (7)::int))::int), 0)), price = price + 1 where id = 3 returning *;
+--> 3|0|-|4.75
+--. NOTICE: note 81: it's
+--. NOTICE: note 84: (6,0,Bc,8.50)
+--. NOTICE: note 83: (6,0,Bc,8.50)
+--. NOTICE: note 82: (6,0,Bc,8.50)
+--. NOTICE: note 85: 9
+--. NOTICE: note 87: 7
+--. NOTICE: note 86: 7
+--. NOTICE: note 65: {2,NULL}
+--. NOTICE: note 63: {2,NULL}
+--. NOTICE: note 66: (3,"(""(2,""""(3,,""""""""item ")
+--. NOTICE: note 69: 1
+--. NOTICE: 70: f (,)
+--. NOTICE: 71: f (,)
+--. NOTICE: note 76: 28
+--. NOTICE: note 77: 5
+--. NOTICE: note 75: t
+--. NOTICE: note 78: 5
 
 select currval('counter'), current_setting('app.mode'), array(select i from items i order by id),
   array(select w from watched w order by id);
---> 14|start|{"(1,3,\"item 1\",1.25)","(2,4,\"item 2\",2.50)","(3,,\"item 3\",3.75)","(4,8,\"item 4\",5.00)","(12,32,,)","(13,4,text,4.28)"}|{"(1,9,\"item 1\",1.25)","(2,4,\"item 2\",2.50)","(3,,\"item 3\",3.75)","(4,5,\"item 4\",6.00)","(14,17,it's30,0.26)"}
+--> 20|start|{"(1,27,\"item 1\",1.25)","(2,28,\"item 2\",2.50)","(3,29,\"item 3\",3.75)","(4,8,\"item 4\",5.00)","(17,2,,)","(18,3,,)","(19,2,,)","(20,3,,)"}|{"(1,2,\"item 1\",1.25)","(2,4,\"item 2\",2.50)","(3,0,,4.75)","(4,8,\"item 4\",5.00)"}
 
 call start_over();
 --> CALL
@@ -2274,365 +1977,404 @@ begin
           raise notice '20: % % %', n, a, a;
         end loop;
         b := b || length(b) || right(b, 1);
-        declare c21 refcursor; begin
-          open c21 for select note(22, g) as id, substr(left(format('%s/%L', coalesce(f1.n, f1.n), note(23, ('a')::text)), 20), 1, 3)::text as label from generate_series(1, 3) g;
-          fetch next from c21 into n, b;
-          raise notice '24: % %', found, row(n, b);
-          raise info '25: % % %', pg_typeof(b), b is null, to_json(b);
-          raise notice '26: % % %', b, n, b;
-          close c21;
-        end;
+        b := b || left('12', 3) || (case when (not (total = any ((array[total, (select count(*)::int from items)]::int[])::int[]))) then (note(21, (4)::int) + 18) else (length(coalesce(b, b)) + 3) end);
       end loop l16;
     end;
-    insert into items (id, qty) values (6, a) on conflict (id) do update set qty = excluded.qty + 1 returning qty, label into a, b;
-    <<l27>> declare
-    begin
-      <<l28>> for x in reverse 3 .. coalesce(abs(greatest(greatest(1, restock(total)), greatest(note(29, (6)::int), greatest(4, 3)))) % 4, 1) loop
-        raise notice '30: % % %', x, total, total;
-      end loop;
-      insert into items (id) values (nextval('counter')), (1), (1);
-    exception when raise_exception or no_data_found then
-      raise notice '31: % %', sqlstate, sqlerrm;
-    when others or assert_failure then
-      raise notice '32: % %', sqlstate, sqlerrm;
-    end;
-  when l2.total then
-    raise notice '33: % %', length(b), f1.found;
+    l2.total := total;
+    raise info '22: % % %', pg_typeof(total), total is null, to_json(total);
+  when (l2.total / nullif(total, 0)) then
+    l2.b := 'a';
   else
-    perform 1;
+    b := b || left('a', 3) || note(23, (a)::int);
   end case;
-  raise notice '34: % % %', total, a, a;
+  raise notice '24: % % %', a, b, found;
   return ;
 end $$;
 --> CREATE FUNCTION
 
-select * from f1(note(35, (restock(4))::int), upper(note(36, ('12')::text)::text));
---> 12|-
---. NOTICE: note 35: 9
---. NOTICE: note 36: 12
+select f1(7, left(('Bc' || (case when ((select note(25, (note(26, ((length(note(27, ('it''s')::text)) * 1.19))::numeric)::int)::int)) in (5, 6, 4)) then (6 / nullif(note(28, (coalesce(note(29, (6)::int), 8))::int), 0)) else 5 end)) || ('né' || (select note(30, (7)::int))), 20));
+--> (Bc1né7,)
+--. NOTICE: note 27: it's
+--. NOTICE: note 26: 4.76
+--. NOTICE: note 25: 5
+--. NOTICE: note 29: 6
+--. NOTICE: note 28: 6
+--. NOTICE: note 30: 7
 --. NOTICE: note 3: 2
 --. NOTICE: note 3: 3
 --. NOTICE: 4: t 2
---. NOTICE: 34: <NULL> <NULL> <NULL>
+--. NOTICE: note 23: <NULL>
+--. NOTICE: 24: <NULL> <NULL> f
 
-select * from f1(note(37, ((4 * 7 % 50))::int), upper(left(format('%s/%L', note(38, (array[note(39, ((length(note(40, ('Bc')::text)) + currval('counter')::int))::int), (select note(41, (note(42, ((select count(*)::int from items))::int))::int))]::int[])::int[]), (note(43, (row((case when exists (select from items s where s.id = 5) then cardinality(note(44, (array[note(45, (24)::int), coalesce(note(46, (9)::int), 5)]::int[])::int[])) else (case note(47, (note(48, (6)::int))::int) when note(49, (8)::int) then (case when (note(50, (5)::int) >= 8) then 3 else 1 end) when 2 then coalesce(note(51, (2)::int), 7) else 7 end) end), 'x y ')::pair)::pair)).b), 20)::text));
---> {15,6}/'X Y '|-
---. NOTICE: note 37: 28
---. NOTICE: note 40: Bc
---. NOTICE: note 39: 15
---. NOTICE: note 42: 6
---. NOTICE: note 41: 6
---. NOTICE: note 38: {15,6}
---. NOTICE: note 48: 6
---. NOTICE: note 47: 6
---. NOTICE: note 49: 8
---. NOTICE: note 43: (7,"x y ")
+select f1((select note(31, (note(32, ((8 - 18))::int))::int)), (select note(33, (note(34, ('')::text))::text)));
+--> ("",)
+--. NOTICE: note 32: -10
+--. NOTICE: note 31: -10
+--. NOTICE: note 34:
+--. NOTICE: note 33:
 --. NOTICE: note 3: 2
 --. NOTICE: note 3: 3
 --. NOTICE: 4: t 2
---. NOTICE: 34: <NULL> <NULL> <NULL>
+--. NOTICE: note 23: <NULL>
+--. NOTICE: 24: <NULL> <NULL> f
 
-create procedure f52(a int, inout x int, out b text) language plpgsql as $$
-<<l53>>
-declare
-  y int = (select note(54, (a)::int));
-  x numeric := (9 * 1.19);
-  val amount := x;
-begin
-  if nextval('calls') > 50 then return ; end if;
-  begin
-    declare v56 int[]; begin
-      <<l55>> foreach v56 slice 1 in array array[[0::int, 1], [2, a::int]] loop
-        declare v58 int[]; begin
-          <<l57>> foreach v58 slice 1 in array array[[note(59, (9)::int)::int, 1], [2, 7::int]] loop
-            insert into items values (nextval('counter'), y, (select note(60, ('a')::text)), ((19.10 / 1) - ((6.5 + 4.54) + 9.84))) returning qty, label into a, b;
-            raise notice '61: % %', (case a when (8 * 15 % 50) then note(62, (row(y, current_setting('app.mode'))::pair)::pair) when 2 then note(63, (note(64, (row(7, 'né')::pair)::pair))::pair) else row(3, '12')::pair end), l53.y;
-          end loop;
-        end;
-        if (not exists (select from items s where s.id = 2)) then
-          v56 := v56 || v56[1]::int;
-          <<l65>> declare
-          begin
-            raise warning '66: % 100%%', row(coalesce(a, 31), left(concat_ws('-', note(67, (row(6, 'a')::pair)::pair), row(note(68, (a)::int), 'Bc')::pair), 20))::pair using detail = concat('d', a), hint = 'h';
-            raise notice '69: % %', note(70, (note(71, (note(72, (row(7, 'Bc')::pair)::pair))::pair))::pair), f52.a;
-            raise unique_violation using message = concat('m', note(73, (left('it''s' || b, 20))::text)), constraint = 'own';
-          exception when raise_exception or no_data_found then
-            raise notice '74: % %', sqlstate, sqlerrm;
-          when others or assert_failure then
-            raise notice '75: % %', sqlstate, sqlerrm;
-            raise notice '76: % % %', val, y, a;
-          end;
-        end if;
-      end loop;
-    end;
-  exception when others then
-    raise notice '77: % %', sqlstate, sqlerrm;
-  end;
-  <<l78>> declare
-    r pair;
-  begin
-    raise notice '79: % % %', x, r, y;
-    r.b := (x + 0.5);
-    raise unique_violation using message = concat('m', upper(left(current_setting('app.mode') || 'Bc', 20)::text)), constraint = 'own';
-  exception when data_exception then
-    declare code text; more text; begin
-      get stacked diagnostics code = returned_sqlstate, more = pg_exception_detail;
-      raise notice '80: % %', code, more;
-    end;
-  when others or assert_failure then
-    raise notice '81: % %', sqlstate, sqlerrm;
-    rollback;
-    l53.val := (9 * 1.19);
-  end;
-  declare turn82 int := 0; begin
-    <<l82>> loop
-      turn82 := turn82 + 1;
-      exit when turn82 > 2;
-      commit;
-    end loop;
-  end;
-  begin
-    perform set_config('app.mode', 'mode 83', false);
-    b := b || left(left(y::text, 20), 3) || y;
-  exception when others then
-    raise notice '84: % %', sqlstate, sqlerrm;
-  end;
-  begin
-    declare turn85 int := 0; begin
-      <<l85>> loop
-        turn85 := turn85 + 1;
-        exit when turn85 > 2;
-        y := y;
-        if y % 5 = 0 then return ; end if;
-      end loop;
-    end;
-    b := b || left(b, 3) || a;
-  exception when others then
-    raise notice '86: % %', sqlstate, sqlerrm;
-  end;
-  raise notice '87: % % %', val, a, y;
-  return ;
-end $$;
---> CREATE PROCEDURE
+create function f35(a int, b text default 'd') returns pair language sql as $$
+  select a;
+  select (note(36, (note(37, (note(38, (row(1, '')::pair)::pair))::pair))::pair))::pair $$;
+--> CREATE FUNCTION
 
-call f52(3, 34, null);
---> 34|a33a333
---. NOTICE: note 54: 3
---. NOTICE: note 59: 9
---. NOTICE: note 60: a
---. NOTICE: 61: (3,12) 3
---. NOTICE: note 60: a
---. NOTICE: 61: (3,12) 3
---. NOTICE: note 59: 9
---. NOTICE: note 60: a
---. NOTICE: 61: (3,12) 3
---. NOTICE: note 60: a
---. NOTICE: 61: (3,12) 3
---. NOTICE: 79: 10.71 <NULL> 3
---. NOTICE: 81: 23505 mSTARTBC
---. NOTICE: 87: 10.7 3 3
+begin;
+--> BEGIN
 
-create function f88(a int, b text default 'd') returns table (n int, val text)
+select f35(9, null);
+--> (1,"")
+--. NOTICE: note 38: (1,"")
+--. NOTICE: note 37: (1,"")
+--. NOTICE: note 36: (1,"")
+
+rollback;
+--> ROLLBACK
+
+create function f39(a int, b text default 'd') returns setof pair
 language plpgsql as $$
-<<l89>>
+<<l40>>
 declare
-  y pair := row(a, b)::pair;
-  x pair := note(90, (row(4, '')::pair)::pair);
-  total amount;
-  n int[] := note(91, (note(92, (array[8, 7, 0])::int[]))::int[]);
+  a constant numeric(10, 2) := trunc(note(41, (20.27)::numeric) * 98765432109876543210.123456789 / 1234567890123456789012, 12);
+  x pair[];
+  n int[] = (select note(42, ('{}'::int[])::int[]));
 begin
   if nextval('calls') > 50 then return ; end if;
   begin
-    found := ((select note(93, (val)::text))::text > (y).b collate "C");
-    n[3] := length(left(('it''s' || 4) || 'it''s', 20));
-    <<l94>> declare
-      y boolean := (y.a between n[3] and (note(95, ((case when (x.a = any (('[0:1]={4,5}'::int[])::int[])) then 3 else 5 end))::int) + note(96, (a)::int)));
-      b int[];
+    <<l43>> declare
+      y constant text := 'it''s';
+      n constant text := '12';
+      rec pair[];
     begin
-      select * into x.b, total from f1(restock(1), note(97, ('né')::text));
-      raise info '98: % % %', pg_typeof(x), x is null, to_json(x);
-    end l94;
+      return next row(8, 'x y ')::pair;
+      select rec[1].a into f39.a;
+      perform 'a';
+      raise notice '47: % % %', b, found, found;
+    end l43;
+    raise warning '48: % 100%%', b using detail = concat('d', (n)[3:coalesce(abs(7) % 4, 1)]), hint = 'h';
   exception when others then
-    raise notice '99: % %', sqlstate, sqlerrm;
+    declare code text; more text; begin
+      get stacked diagnostics code = returned_sqlstate, more = constraint_name;
+      raise notice '49: % %', code, more;
+    end;
   end;
-  found := ((note(100, (7.5)::numeric) = ((f1((l89.x).a, substr(y.b, 2, 3))).n - l89.total)) and (y.a >= 2));
+  perform note(51, id) from items where id < 3 order by id limit 3;
+  declare processed bigint; begin
+    get diagnostics processed = row_count;
+    raise notice '52: % %', found, processed;
+  end;
   begin
-    f88.b := left('a' || b, 20);
-    raise notice '101: % % %', found, y, y;
+    raise info '53: % % %', pg_typeof(b), b is null, to_json(b);
+    select (f39.a >= note(62, (x[coalesce(abs(note(63, (3)::int)) % 4, 1)].a)::int)) into found;
+    declare processed bigint; begin
+      get diagnostics processed = row_count;
+      raise notice '64: % %', found, processed;
+    end;
+    if exists (select from items s where s.id = 3) then
+      declare c65 scroll cursor (low int) for select id, label || 4 as label from items where id > low order by id limit 3; begin
+        c65 := null;
+        open c65(low := 1 - 2);
+        move relative 0 from c65;
+        <<l66>> for b in 1..0 loop
+          raise warning '67: % 100%%', upper(left(format('%s/%L', (note(68, (((2 / nullif(b, 0)) / nullif(b, 0)))::int) * 1.19), upper('x y '::text)), 20)::text) using detail = concat('d', array[2, b]::int[]), hint = 'h';
+          raise notice '69: % % %', found, found, found;
+        end loop;
+        close c65;
+      end;
+      raise notice '70: % % %', b, b, found;
+    elsif (f39.a = f39.a) then
+      perform note(71, ((select s from items s where s.id = 1))::items);
+    else
+      update items set price = price + 1 where id > 4;
+      declare processed bigint; begin
+        get diagnostics processed = row_count;
+        raise notice '72: % %', found, processed;
+      end;
+    end if;
   exception when others then
-    raise notice '102: % %', sqlstate, sqlerrm;
+    declare code text; more text; begin
+      get stacked diagnostics code = returned_sqlstate, more = message_text;
+      raise notice '73: % %', code, more;
+    end;
   end;
-  raise notice '103: % % %', b, found, y;
+  begin
+    declare c74 refcursor; begin
+      open c74 for execute format('select note(75, g), %L::text from generate_series(1, 2) g', b);
+      <<l76>> for a in reverse 3 .. 3 loop
+        return next note(77, (row(3, '12')::pair)::pair);
+        a := a + (x[2].a / nullif(a, 0));
+      end loop;
+      move next from c74;
+      perform 0.89;
+      return next coalesce(note(78, (row(6, '')::pair)::pair), row(f39.a, note(79, ((select note(80, (b)::text)))::text))::pair);
+      close c74;
+    end;
+    declare r record; begin
+      <<l81>> for r in select note(82, id) as id, label::text from items order by items.id desc limit 3 loop
+        case 1 % 4 when 0, 1 then
+          <<l83>> for val in reverse 3 .. coalesce(abs(currval('counter')::int) % 4, 1) loop
+            raise notice '84: % % %', b, n, x;
+            raise notice '85: % % %', n, found, b;
+            raise warning '86: % 100%%', 3.81 using detail = concat('d', row(6, 'it''s')::pair), hint = 'h';
+          end loop;
+        when (note(87, (x[1])::pair)).a then
+          perform row(2, 2, 'né', 17.48)::items;
+        else
+          if (note(88, ((case when (r.id = any (('[0:1]={4,5}'::int[])::int[])) then (note(89, (2)::int) / nullif(note(90, (r.id)::int), 0)) else note(91, (3)::int) end))::int) between f39.a and note(92, (length(upper(r.label::text)))::int)) then
+            raise warning '93: % 100%%', (case when found then row(1, 'it''s')::pair else (case when (r.id in (4, 3, 7)) then x[2] else row(9, 'x y ')::pair end) end) using detail = concat('d', a), hint = 'h';
+            raise notice '94: % %', row(2, 8, '', 8.5)::items, l40.n;
+          end if;
+        end case;
+        case r.id % 4 when 0, 1 then
+          update items set qty = 9, price = price + 1 where id = 1;
+          raise notice '95: % % %', r, n, x;
+          perform 8;
+        when r.id then
+          perform array[greatest((r.id - f39.a), ((14 - 18) - r.id)), greatest((case when (r.id <= 5) then r.id else r.id end), (r.id * nextval('counter')::int % 50))]::int[];
+        else
+          b := b || left(left(concat_ws('-', ('12' || n[1]), f35(a::int)), 20), 3) || 5;
+        end case;
+      end loop;
+      raise warning '96: % 100%%', row(9, 6, 'a', 3.5)::items using detail = concat('d', (a is not null)), hint = 'h';
+    end;
+  exception when others then
+    raise notice '97: % %', sqlstate, sqlerrm;
+  end;
+  raise notice '98: % % %', b, n, b;
+  raise notice '99: % %', round(trunc((20.53 + 3.5) * 98765432109876543210.123456789 / 1234567890123456789012, 12) * 14.75 % 1000, 2), l40.x;
   return ;
 end $$;
 --> CREATE FUNCTION
 
-select * from f88((select note(104, (((10 + 11) / nullif(note(105, (note(106, (18)::int))::int), 0)))::int)), '');
---. NOTICE: note 106: 18
---. NOTICE: note 105: 18
---. NOTICE: note 104: 1
---. NOTICE: note 90: (4,"")
---. NOTICE: note 92: {8,7,0}
---. NOTICE: note 91: {8,7,0}
---. NOTICE: note 93: <NULL>
---. NOTICE: note 97: né
---. NOTICE: note 3: 2
---. NOTICE: note 3: 3
---. NOTICE: 4: t 2
---. NOTICE: 34: <NULL> <NULL> <NULL>
---. INFO: 98: pair f {"a":4,"b":"né"}
---. NOTICE: note 100: 7.5
---. NOTICE: note 3: 2
---. NOTICE: note 3: 3
---. NOTICE: 4: t 2
---. NOTICE: 34: <NULL> <NULL> <NULL>
---. NOTICE: 101: f (1,"") (1,"")
---. NOTICE: 103: a f (1,"")
+select f39(24, null);
+--> (8,"x y ")
+--> (3,12)
+--> (6,"")
+--. NOTICE: note 41: 20.27
+--. NOTICE: note 42: {}
+--. NOTICE: 47: <NULL> t t
+--. WARNING: 48: <NULL> 100%
+--. DETAIL: d{}
+--. HINT: h
+--. NOTICE: note 51: 1
+--. NOTICE: note 51: 2
+--. NOTICE: 52: t 2
+--. INFO: 53: text t <NULL>
+--. NOTICE: note 62: <NULL>
+--. NOTICE: 64: <NULL> 1
+--. NOTICE: 70: <NULL> <NULL> f
+--. NOTICE: note 77: (3,12)
+--. NOTICE: note 75: 1
+--. NOTICE: note 78: (6,"")
+--. NOTICE: note 82: 15
+--. NOTICE: note 82: 14
+--. NOTICE: note 82: 13
+--. NOTICE: 84: <NULL> {} <NULL>
+--. NOTICE: 85: {} t <NULL>
+--. WARNING: 86: 3.81 100%
+--. DETAIL: d(6,it's)
+--. HINT: h
+--. NOTICE: note 38: (1,"")
+--. NOTICE: note 37: (1,"")
+--. NOTICE: note 36: (1,"")
+--. NOTICE: 84: <NULL> {} <NULL>
+--. NOTICE: 85: {} t <NULL>
+--. WARNING: 86: 3.81 100%
+--. DETAIL: d(6,it's)
+--. HINT: h
+--. NOTICE: note 38: (1,"")
+--. NOTICE: note 37: (1,"")
+--. NOTICE: note 36: (1,"")
+--. NOTICE: 84: <NULL> {} <NULL>
+--. NOTICE: 85: {} t <NULL>
+--. WARNING: 86: 3.81 100%
+--. DETAIL: d(6,it's)
+--. HINT: h
+--. NOTICE: 95: (13,) {} <NULL>
+--. WARNING: 96: (9,6,a,3.50) 100%
+--. DETAIL: dt
+--. HINT: h
+--. NOTICE: 98: <NULL> {} <NULL>
+--. NOTICE: 99: 28.36 <NULL>
 
-select f88((case when (note(107, (note(108, (note(109, (26)::int))::int))::int) < 12) then 13 else note(110, ((0 * 5 % 50))::int) end), note(111, (note(112, ('12')::text))::text));
---. NOTICE: note 109: 26
---. NOTICE: note 108: 26
---. NOTICE: note 107: 26
---. NOTICE: note 110: 0
---. NOTICE: note 112: 12
---. NOTICE: note 111: 12
---. NOTICE: note 90: (4,"")
---. NOTICE: note 92: {8,7,0}
---. NOTICE: note 91: {8,7,0}
---. NOTICE: note 93: <NULL>
---. NOTICE: note 97: né
---. NOTICE: note 3: 2
---. NOTICE: note 3: 3
---. NOTICE: 4: t 2
---. NOTICE: 34: <NULL> <NULL> <NULL>
---. INFO: 98: pair f {"a":4,"b":"né"}
---. NOTICE: note 100: 7.5
---. NOTICE: note 3: 2
---. NOTICE: note 3: 3
---. NOTICE: 4: t 2
---. NOTICE: 34: <NULL> <NULL> <NULL>
---. NOTICE: 101: f (0,12) (0,12)
---. NOTICE: 103: a12 f (0,12)
+select g, f39(3, note(0, null::text)) from generate_series(1, 2) g;
+--> 1|(8,"x y ")
+--> 1|(3,12)
+--> 1|(6,"")
+--> 2|(8,"x y ")
+--> 2|(3,12)
+--> 2|(6,"")
+--. NOTICE: note 0: <NULL>
+--. NOTICE: note 41: 20.27
+--. NOTICE: note 42: {}
+--. NOTICE: 47: <NULL> t t
+--. WARNING: 48: <NULL> 100%
+--. DETAIL: d{}
+--. HINT: h
+--. NOTICE: note 51: 1
+--. NOTICE: note 51: 2
+--. NOTICE: 52: t 2
+--. INFO: 53: text t <NULL>
+--. NOTICE: note 62: <NULL>
+--. NOTICE: 64: <NULL> 1
+--. NOTICE: 70: <NULL> <NULL> f
+--. NOTICE: note 77: (3,12)
+--. NOTICE: note 75: 1
+--. NOTICE: note 78: (6,"")
+--. NOTICE: note 82: 15
+--. NOTICE: note 82: 14
+--. NOTICE: note 82: 13
+--. NOTICE: 84: <NULL> {} <NULL>
+--. NOTICE: 85: {} t <NULL>
+--. WARNING: 86: 3.81 100%
+--. DETAIL: d(6,it's)
+--. HINT: h
+--. NOTICE: note 38: (1,"")
+--. NOTICE: note 37: (1,"")
+--. NOTICE: note 36: (1,"")
+--. NOTICE: 84: <NULL> {} <NULL>
+--. NOTICE: 85: {} t <NULL>
+--. WARNING: 86: 3.81 100%
+--. DETAIL: d(6,it's)
+--. HINT: h
+--. NOTICE: note 38: (1,"")
+--. NOTICE: note 37: (1,"")
+--. NOTICE: note 36: (1,"")
+--. NOTICE: 84: <NULL> {} <NULL>
+--. NOTICE: 85: {} t <NULL>
+--. WARNING: 86: 3.81 100%
+--. DETAIL: d(6,it's)
+--. HINT: h
+--. NOTICE: 95: (13,) {} <NULL>
+--. WARNING: 96: (9,6,a,3.50) 100%
+--. DETAIL: dt
+--. HINT: h
+--. NOTICE: 98: <NULL> {} <NULL>
+--. NOTICE: 99: 28.36 <NULL>
+--. NOTICE: note 0: <NULL>
+--. NOTICE: note 41: 20.27
+--. NOTICE: note 42: {}
+--. NOTICE: 47: <NULL> t t
+--. WARNING: 48: <NULL> 100%
+--. DETAIL: d{}
+--. HINT: h
+--. NOTICE: note 51: 1
+--. NOTICE: note 51: 2
+--. NOTICE: 52: t 2
+--. INFO: 53: text t <NULL>
+--. NOTICE: note 62: <NULL>
+--. NOTICE: 64: <NULL> 1
+--. NOTICE: 70: <NULL> <NULL> f
+--. NOTICE: note 77: (3,12)
+--. NOTICE: note 75: 1
+--. NOTICE: note 78: (6,"")
+--. NOTICE: note 82: 15
+--. NOTICE: note 82: 14
+--. NOTICE: note 82: 13
+--. NOTICE: 84: <NULL> {} <NULL>
+--. NOTICE: 85: {} t <NULL>
+--. WARNING: 86: 3.81 100%
+--. DETAIL: d(6,it's)
+--. HINT: h
+--. NOTICE: note 38: (1,"")
+--. NOTICE: note 37: (1,"")
+--. NOTICE: note 36: (1,"")
+--. NOTICE: 84: <NULL> {} <NULL>
+--. NOTICE: 85: {} t <NULL>
+--. WARNING: 86: 3.81 100%
+--. DETAIL: d(6,it's)
+--. HINT: h
+--. NOTICE: note 38: (1,"")
+--. NOTICE: note 37: (1,"")
+--. NOTICE: note 36: (1,"")
+--. NOTICE: 84: <NULL> {} <NULL>
+--. NOTICE: 85: {} t <NULL>
+--. WARNING: 86: 3.81 100%
+--. DETAIL: d(6,it's)
+--. HINT: h
+--. NOTICE: 95: (13,) {} <NULL>
+--. WARNING: 96: (9,6,a,3.50) 100%
+--. DETAIL: dt
+--. HINT: h
+--. NOTICE: 98: <NULL> {} <NULL>
+--. NOTICE: 99: 28.36 <NULL>
 
-do $$
-<<l114>>
+create function f100() returns trigger language plpgsql as $$
+<<l101>>
 declare
-  rec record := row(note(115, ((select note(116, (note(117, (4)::int))::int)))::int), current_setting('app.mode'))::pair;
-  p items%rowtype := note(118, (note(119, (note(120, (row(3, 4, 'x y ', 11.95)::items)::items))::items))::items);
-  line record := row((lastval()::int * note(121, ((note(122, (row(6, (note(123, (row(6, left(concat_ws('-', (case p.id when 6 then row(3, 'it''s')::pair when 2 then row(2, 'x y ')::pair else row(0, 'a')::pair end), array[4, null]), 20))::pair)::pair)).b)::pair)::pair)).a)::int) % 50), rec.b)::pair;
-  x text := line.b;
-  y items.price%type := trunc(note(124, ((11.40 + 19.12))::numeric) * 98765432109876543210.123456789 / 1234567890123456789012, 12);
+  p items%rowtype := note(102, (note(103, (row(8, 7, 'a', 3.42)::items)::items))::items);
+  x bounded := 0;
 begin
-  if nextval('calls') > 50 then return ; end if;
-  line.a := line.a + 6;
-  declare c125 cursor (low int) for select id, label || rec.a as label from items where id > low order by id limit 3; begin
-    <<l125>> for x in c125(note(126, (restock(p.qty))::int) % 4) loop
-      if (note(127, (p.qty)::int) in (1, 6, 6)) then
-        l114.y := (note(128, (9)::int) * 1.19);
-        declare turn129 int := 0; begin
-          <<l129>> loop
-            turn129 := turn129 + 1;
-            exit when turn129 > 2;
-            raise notice '130: % % %', x, y, rec;
-            raise notice '131: % % %', p, line, found;
-          end loop;
-        end;
-        insert into items values (nextval('counter'), 1, 'Bc', (note(132, (3)::int) * 1.19));
-      elsif ((found is distinct from (p.id <> 3)) and ((y is null) or ((note(133, (p.qty)::int) <> least(note(134, ((3 + 27))::int), p.id)) or (line.a = currval('counter')::int)))) then
-        if (line.a = 7) then
-          raise notice '135: % %', '12', l114.line;
-          raise notice '136: % %', p.price, l114.y;
-          raise notice '137: % % %', x, found, rec;
-        end if;
-      else
-        <<l138>> declare
-          y varchar = (select note(139, ('né')::text));
-        begin
-          raise notice '140: % %', trunc(8.5 * 98765432109876543210.123456789 / 1234567890123456789012, 12), l114.rec;
-          raise notice '141: % % %', p, found, x;
-          p.qty := ((select note(142, (note(143, (note(144, (row(5, 'né')::pair)::pair))::pair))::pair))).a / (l125.x.id * 0);
-        exception when sqlstate '23000' then
-          raise notice '145: % %', sqlstate, sqlerrm;
-        when others or assert_failure then
-          raise notice '146: % %', sqlstate, sqlerrm;
-          raise notice '147: % % %', found, found, line;
-        end;
-      end if;
-      execute 'select id, label || $2 from items where id > $1 order by id limit 3' using 15, 'né'::text into line.a, line.b;
-    end loop;
-  end;
+  if nextval('calls') > 50 then return null; end if;
+  select n.qty as id, n.label::text from items n where n.id = 3 into new.price, old.label;
+  old.price := (((note(104, (8)::int) + (case when (tg_when::text = note(105, ('a')::text) collate "C") then 4 else 1 end)) - old.qty) * 1.19);
   begin
-    declare v149 int[]; begin
-      <<l148>> foreach v149 slice 1 in array array[[22::int, 1], [2, 2::int]] loop
-        declare v151 int[]; begin
-          <<l150>> foreach v151 slice 1 in array array[[v149[coalesce(abs(l114.p.id) % 4, 1)]::int, 1], [2, 7::int]] loop
-            v149[3] := 33;
-            l114.p.label := 'Bc';
-          end loop;
-        end;
-        insert into items values (nextval('counter'), note(152, (v149[1])::int), (case line.a when (l114.p.qty - rec.a) then rec.b when 2 then 'né' else 'it''s' end), trunc(trunc((f1(rec.a, note(153, (rec.b)::text))).n * 98765432109876543210.123456789 / 1234567890123456789012, 12) * 98765432109876543210.123456789 / 1234567890123456789012, 12)) returning qty, label into p.price, line.b;
-        declare processed bigint; begin
-          get diagnostics processed = row_count;
-          raise notice '154: % %', found, processed;
-        end;
-        raise notice '155: % % %', found, x, v149;
-      end loop;
-    end;
+    new.price := note(106, (restock(p.qty))::int)::text;
   exception when others then
-    raise notice '156: % %', sqlstate, sqlerrm;
+    raise notice '107: % %', sqlstate, sqlerrm;
   end;
-  <<l157>> for y, p.label in select n.qty as id, n.label::text from items n where n.id = 1 loop
-    rec.a := rec.a + p.id;
-    <<l158>> for found in reverse 3 .. 3 loop
-      raise notice '159: % % %', p, x, line;
-    end loop;
-  end loop;
-  raise notice '160: % % %', p, line, p;
-  return ;
+  raise notice '108: % %', note(109, ((note(110, (note(111, (array[0, 9, 7])::int[]))::int[]))[3:coalesce(abs(1) % 4, 1)])::int[]), l101.p;
+  return new;
 end $$;
---> DO
---. NOTICE: note 117: 4
---. NOTICE: note 116: 4
---. NOTICE: note 115: 4
---. NOTICE: note 120: (3,4,"x y ",11.95)
---. NOTICE: note 119: (3,4,"x y ",11.95)
---. NOTICE: note 118: (3,4,"x y ",11.95)
---. NOTICE: note 123: (6,"(0,a)-{4,NULL}")
---. NOTICE: note 122: (6,"(0,a)-{4,NULL}")
---. NOTICE: note 121: 6
---. NOTICE: note 124: 30.52
---. NOTICE: note 126: 10
---. NOTICE: note 127: 4
---. NOTICE: note 133: 4
---. NOTICE: note 134: 30
---. NOTICE: note 127: 4
---. NOTICE: note 133: 4
---. NOTICE: note 134: 30
---. NOTICE: note 127: 4
---. NOTICE: note 133: 4
---. NOTICE: note 134: 30
---. NOTICE: note 152: 22
---. NOTICE: note 153: mode 83
---. NOTICE: note 3: 2
---. NOTICE: note 3: 3
---. NOTICE: 4: t 2
---. NOTICE: 34: <NULL> <NULL> <NULL>
---. NOTICE: 154: t 1
---. NOTICE: 155: t mode 83 {22,1,33}
---. NOTICE: note 152: 2
---. NOTICE: note 153: mode 83
---. NOTICE: note 3: 2
---. NOTICE: note 3: 3
---. NOTICE: 4: t 2
---. NOTICE: 34: <NULL> <NULL> <NULL>
---. NOTICE: 154: t 1
---. NOTICE: 155: t mode 83 {2,2,33}
---. NOTICE: 159: (3,4,"item 1",2.00) mode 83 (20,it's)
---. NOTICE: 160: (3,4,"item 1",2.00) (20,it's) (3,4,"item 1",2.00)
+--> CREATE FUNCTION
+
+create trigger f100 before insert or update or delete on watched for each row execute function f100('one', 2);
+--> CREATE TRIGGER
+
+update watched set qty = 11, price = price + 1 where id = 1 returning *;
+--> 1|11|item 1|-
+--. NOTICE: note 103: (8,7,a,3.42)
+--. NOTICE: note 102: (8,7,a,3.42)
+--. NOTICE: note 104: 8
+--. NOTICE: note 105: a
+--. NOTICE: note 106: <NULL>
+--. NOTICE: note 111: {0,9,7}
+--. NOTICE: note 110: {0,9,7}
+--. NOTICE: note 109: {}
+--. NOTICE: 108: {} (8,7,a,3.42)
+
+update watched set label = note(112, ((note(113, (row(currval('counter')::int, note(114, ('x y ')::text))::pair)::pair)).b)::text) where id = 4 returning *;
+--> 4|8|x y |-
+--. NOTICE: note 114: x y
+--. NOTICE: note 113: (15,"x y ")
+--. NOTICE: note 112: x y
+--. NOTICE: note 103: (8,7,a,3.42)
+--. NOTICE: note 102: (8,7,a,3.42)
+--. NOTICE: note 104: 8
+--. NOTICE: note 105: a
+--. NOTICE: note 106: <NULL>
+--. NOTICE: note 111: {0,9,7}
+--. NOTICE: note 110: {0,9,7}
+--. NOTICE: note 109: {}
+--. NOTICE: 108: {} (8,7,a,3.42)
+
+insert into watched values (nextval('counter'), cardinality(note(115, (array[note(116, (note(117, (9)::int))::int), 38]::int[])::int[])), left(note(118, (note(119, ('')::text))::text) || left(left('Bc' || 'né', 20) || ('Bc' || greatest(greatest((case (select note(120, (34)::int)) when 15 then 1 when 2 then 6 else 4 end), (select sum(note(121, h))::int from generate_series(1, 2) h)), 8)), 20), 20), 2.5) returning *;
+--> 16|2|BcnéBc8|-
+--. NOTICE: note 117: 9
+--. NOTICE: note 116: 9
+--. NOTICE: note 115: {9,38}
+--. NOTICE: note 119:
+--. NOTICE: note 118:
+--. NOTICE: note 120: 34
+--. NOTICE: note 121: 1
+--. NOTICE: note 121: 2
+--. NOTICE: note 103: (8,7,a,3.42)
+--. NOTICE: note 102: (8,7,a,3.42)
+--. NOTICE: note 104: 8
+--. NOTICE: note 105: a
+--. NOTICE: note 106: <NULL>
+--. NOTICE: note 111: {0,9,7}
+--. NOTICE: note 110: {0,9,7}
+--. NOTICE: note 109: {}
+--. NOTICE: 108: {} (8,7,a,3.42)
 
 select currval('counter'), current_setting('app.mode'), array(select i from items i order by id),
   array(select w from watched w order by id);
---> 33|mode 83|{"(1,4,\"item 1\",1.25)","(2,4,\"item 2\",2.50)","(3,,\"item 3\",3.75)","(4,10,\"item 4\",5.00)","(12,2,,)","(13,3,,)","(14,2,,)","(15,3,,)","(20,2,,)","(21,3,,)","(22,2,,)","(23,3,,)","(24,2,,)","(25,3,,)","(26,2,,)","(27,3,,)","(28,22,it's,)","(29,2,,)","(30,3,,)","(31,2,it's,)","(32,2,,)","(33,3,,)"}|{"(1,2,\"item 1\",1.25)","(2,4,\"item 2\",2.50)","(3,,\"item 3\",3.75)","(4,8,\"item 4\",5.00)"}
+--> 16|start|{"(1,9,\"item 1\",4.25)","(2,4,\"item 2\",2.50)","(3,,\"item 3\",3.75)","(4,8,\"item 4\",5.00)","(12,2,,)","(13,3,,)","(14,2,,)","(15,3,,)"}|{"(1,11,\"item 1\",)","(2,4,\"item 2\",2.50)","(3,,\"item 3\",3.75)","(4,8,\"x y \",)","(16,2,BcnéBc8,)"}
 
 call start_over();
 --> CALL
@@ -2653,34 +2395,25 @@ begin
   end loop;
   perform note(9, id) from items where id < 4 order by id limit 3;
   begin
-    b := y;
-  exception when others then
-    raise notice '10: % %', sqlstate, sqlerrm;
-  end;
-  begin
-    <<l11>> declare
-      found int[] := note(12, ('[0:1]={4,5}'::int[])::int[]);
-      b amount = 7.9;
-    begin
-      found := array_append(found, f1.a::int);
-      raise notice '13: % % %', val, val, val;
-    end l11;
-    b := b || length(b) || right(b, 1);
-    raise info '14: % % %', pg_typeof(y), y is null, to_json(y);
+    line.price := line.qty::text;
   exception when others then
     declare code text; more text; begin
-      get stacked diagnostics code = returned_sqlstate, more = pg_exception_hint;
-      raise notice '15: % %', code, more;
+      get stacked diagnostics code = returned_sqlstate, more = message_text;
+      raise notice '10: % %', code, more;
     end;
   end;
-  raise notice '16: % % %', b, rec, rec;
+  return next row(7, 'Bc')::pair;
+  raise notice '11: % % %', rec, b, a;
   return ;
 end $$;
 --> CREATE FUNCTION
 
-select * from f1((note(17, (note(18, (5)::int))::int) - least((3 * 3 % 50), 1)), 'a');
---. NOTICE: note 18: 5
---. NOTICE: note 17: 5
+select f1(note(12, ((case when ((select note(13, (note(14, (6)::int))::int)) <> (3 / nullif(note(15, (7)::int), 0))) then 28 else 35 end))::int), null);
+--> (7,Bc)
+--. NOTICE: note 14: 6
+--. NOTICE: note 13: 6
+--. NOTICE: note 15: 7
+--. NOTICE: note 12: 28
 --. NOTICE: note 3: 0.280000002551
 --. NOTICE: note 6: (3,8,12,5.47)
 --. NOTICE: note 5: (3,8,12,5.47)
@@ -2688,14 +2421,16 @@ select * from f1((note(17, (note(18, (5)::int))::int) - least((3 * 3 % 50), 1)),
 --. NOTICE: note 9: 1
 --. NOTICE: note 9: 2
 --. NOTICE: note 9: 3
---. NOTICE: note 12: [0:1]={4,5}
---. NOTICE: 13: <NULL> <NULL> <NULL>
---. INFO: 14: numeric f 0.05600000051020000000
---. NOTICE: 16: 0.05600000051020000000220 <NULL> <NULL>
+--. NOTICE: 11: <NULL> <NULL> 28
 
-select f1(note(19, (2)::int), note(0, null::text));
---. NOTICE: note 19: 2
---. NOTICE: note 0: <NULL>
+select * from f1(note(16, (note(17, (note(18, (4)::int))::int))::int), upper(('12' || note(19, (cardinality(note(20, ((select note(21, (array[7, 8, 9])::int[])))::int[])))::int))::text));
+--> 7|Bc
+--. NOTICE: note 18: 4
+--. NOTICE: note 17: 4
+--. NOTICE: note 16: 4
+--. NOTICE: note 21: {7,8,9}
+--. NOTICE: note 20: {7,8,9}
+--. NOTICE: note 19: 3
 --. NOTICE: note 3: 0.280000002551
 --. NOTICE: note 6: (3,8,12,5.47)
 --. NOTICE: note 5: (3,8,12,5.47)
@@ -2703,176 +2438,456 @@ select f1(note(19, (2)::int), note(0, null::text));
 --. NOTICE: note 9: 1
 --. NOTICE: note 9: 2
 --. NOTICE: note 9: 3
---. NOTICE: note 12: [0:1]={4,5}
---. NOTICE: 13: <NULL> <NULL> <NULL>
---. INFO: 14: numeric f 0.05600000051020000000
---. NOTICE: 16: 0.05600000051020000000220 <NULL> <NULL>
+--. NOTICE: 11: <NULL> <NULL> 4
 
-do $$
-<<l21>>
+create function f22(a int, b text default 'd') returns setof pair
+language plpgsql as $$
+<<l23>>
 declare
-  val boolean;
-  y amount default ((select note(22, (note(23, (0.5)::numeric))::numeric)) / 1);
+  rec pair := note(24, (note(25, (note(26, (row(7, 'x y ')::pair)::pair))::pair))::pair);
+  total boolean;
+  r items%rowtype := note(27, (note(28, (note(29, (row(8, 7, 'a', 8.5)::items)::items))::items))::items);
+  b amount := l23.r.price;
+  y items.price%type := (15.48 - 8.5);
 begin
   if nextval('calls') > 50 then return ; end if;
-  commit and chain;
   begin
-    insert into items values (nextval('counter'), note(27, (3)::int), note(28, ((note(29, (note(30, (row(7, ('x y ' || 0))::pair)::pair))::pair)).b)::text), (round(9.5 * 0.5 % 1000, 1) - ((1.98 - 9.5) + (case when (note(31, (0.5)::numeric) is distinct from 8.5) then 3.5 else 3.5 end))));
-    if note(32, ((20 * 1 % 50))::int) % 5 = 0 then return ; end if;
-    raise notice '33: % % %', val, val, found;
+    update items set label = upper(('it''s' || 1)::text) where id = 2;
   exception when others then
-    raise notice '34: % %', sqlstate, sqlerrm;
+    raise notice '30: % %', sqlstate, sqlerrm;
   end;
-  y := 23::text;
-  raise notice '35: % % %', found, val, val;
+  if (a in (38, 5, 1)) then
+    declare c31 scroll cursor (low int) for select id, label || rec.a as label from items where id > low order by id limit 3; begin
+      c31 := null;
+      open c31(low := 1 - 2);
+      declare c32 cursor (low int) for select id, label || rec.a as label from items where id > low order by id limit 3; begin
+        <<l32>> for p in c32(l23.r.id % 4) loop
+          raise notice '33: % % %', a, r, p;
+        end loop;
+      end;
+      fetch next from c31 into y, r.label;
+      raise notice '34: % %', found, row(y, r.label);
+      fetch next from c31 into rec;
+      raise notice '35: % %', found, row(rec);
+      close c31;
+    end;
+    <<l36>> declare
+      r items%rowtype := r;
+      n text;
+      a amount := note(37, (((select s.qty from items s where s.id = 5) * 1.19))::numeric);
+    begin
+      select * into r from items where id = 3;
+      return next row(restock(4), current_setting('app.mode'))::pair;
+      raise info '38: % % %', pg_typeof(y), y is null, to_json(y);
+    end l36;
+    rec := row((case when (note(39, ((select s.qty from items s where s.id = 1))::int) < (select sum(note(40, h))::int from generate_series(1, 2) h)) then round(round(0.5 * 8.5 % 1000, 0) * 9.5 % 1000, 0) else 6.5 end), note(41, (r.price)::numeric)::int);
+  end if;
+  begin
+    perform f1(lastval()::int);
+    return next row((a / nullif(r.qty, 0)), left(b::text, 20))::pair;
+    return next rec;
+  exception when others then
+    raise notice '42: % %', sqlstate, sqlerrm;
+  end;
+  begin
+    if total then
+      y := (case r.id when least(8, note(43, ((1 + 4))::int)) then 6.5 when 2 then r.price else 2.5 end);
+      <<l44>> foreach rec.a in array coalesce((note(45, (array[8, 0, 8])::int[]))[:3], '{}') loop
+        r.qty := cardinality(note(46, (note(47, ((select note(48, (array[2, null])::int[])))::int[]))::int[]));
+        return next row(3, '')::pair;
+        return next row(4, 'a')::pair;
+      end loop;
+      b := r.price;
+    end if;
+    r.label := null;
+    if r.id % 5 = 0 then return ; end if;
+  exception when others then
+    raise notice '49: % %', sqlstate, sqlerrm;
+  end;
+  begin
+    perform note(50, (rec)::pair);
+    return query select * from unnest(array[(row(0, (select note(51, (l23.rec.b)::text)))::pair)::pair]);
+    insert into items values (nextval('counter'), note(52, (f22.a)::int), note(53, ((case (select note(54, ((case when (note(55, (rec.a)::int) <> greatest(a, greatest(31, 3))) then note(56, ((rec).a)::int) else 7 end))::int)) when y::int then left(concat_ws('-', row(6, 'né')::pair, cardinality((select note(57, ((8::int || array[note(58, (8)::int), coalesce(r.id, 9)]::int[]))::int[])))), 20) when 2 then 'a' else '12' end))::text), trunc(r.price * 98765432109876543210.123456789 / 1234567890123456789012, 12));
+  exception when others then
+    raise notice '59: % %', sqlstate, sqlerrm;
+  end;
+  raise notice '60: % %', ((select sum(note(61, h))::int from generate_series(1, 2) h)::int || (case a when 5 then array[2, 9, 2] when 2 then (select note(62, ('[0:1]={4,5}'::int[])::int[])) else '{}'::int[] end)), l23.r;
   return ;
 end $$;
---> DO
---. NOTICE: note 23: 0.5
---. NOTICE: note 22: 0.5
---. NOTICE: note 27: 3
---. NOTICE: note 30: (7,"x y 0")
---. NOTICE: note 29: (7,"x y 0")
---. NOTICE: note 28: x y 0
---. NOTICE: note 31: 0.5
---. NOTICE: note 32: 20
+--> CREATE FUNCTION
 
-do $$
-<<l37>>
+select f22(note(63, (((select note(64, (7)::int)) - note(65, (5)::int)))::int), note(66, ((select note(67, (note(68, ('Bc')::text))::text)))::text));
+--> (0,8.5)
+--> (7,"x y ")
+--> (0,"x y ")
+--. NOTICE: note 64: 7
+--. NOTICE: note 65: 5
+--. NOTICE: note 63: 2
+--. NOTICE: note 68: Bc
+--. NOTICE: note 67: Bc
+--. NOTICE: note 66: Bc
+--. NOTICE: note 26: (7,"x y ")
+--. NOTICE: note 25: (7,"x y ")
+--. NOTICE: note 24: (7,"x y ")
+--. NOTICE: note 29: (8,7,a,8.50)
+--. NOTICE: note 28: (8,7,a,8.50)
+--. NOTICE: note 27: (8,7,a,8.50)
+--. NOTICE: note 3: 0.280000002551
+--. NOTICE: note 6: (3,8,12,5.47)
+--. NOTICE: note 5: (3,8,12,5.47)
+--. NOTICE: note 4: (3,8,12,5.47)
+--. NOTICE: note 9: 1
+--. NOTICE: note 9: 2
+--. NOTICE: note 9: 3
+--. NOTICE: 11: <NULL> <NULL> 4
+--. NOTICE: note 50: (7,"x y ")
+--. NOTICE: note 51: x y
+--. NOTICE: note 52: 2
+--. NOTICE: note 55: 7
+--. NOTICE: note 56: 7
+--. NOTICE: note 54: 7
+--. NOTICE: note 58: 8
+--. NOTICE: note 57: {8,8,8}
+--. NOTICE: note 53: (6,né)-3
+--. NOTICE: note 61: 1
+--. NOTICE: note 61: 2
+--. NOTICE: note 62: [0:1]={4,5}
+--. NOTICE: 60: [0:2]={3,4,5} (8,7,,8.50)
+
+select * from f22(note(69, (13)::int), ('x y ' || 7));
+--> 1|8.5
+--> 7|x y 
+--> 0|x y 
+--. NOTICE: note 69: 13
+--. NOTICE: note 26: (7,"x y ")
+--. NOTICE: note 25: (7,"x y ")
+--. NOTICE: note 24: (7,"x y ")
+--. NOTICE: note 29: (8,7,a,8.50)
+--. NOTICE: note 28: (8,7,a,8.50)
+--. NOTICE: note 27: (8,7,a,8.50)
+--. NOTICE: note 3: 0.280000002551
+--. NOTICE: note 6: (3,8,12,5.47)
+--. NOTICE: note 5: (3,8,12,5.47)
+--. NOTICE: note 4: (3,8,12,5.47)
+--. NOTICE: note 9: 1
+--. NOTICE: note 9: 2
+--. NOTICE: note 9: 3
+--. NOTICE: 11: <NULL> <NULL> 6
+--. NOTICE: note 50: (7,"x y ")
+--. NOTICE: note 51: x y
+--. NOTICE: note 52: 13
+--. NOTICE: note 55: 7
+--. NOTICE: note 56: 7
+--. NOTICE: note 54: 7
+--. NOTICE: note 58: 8
+--. NOTICE: note 57: {8,8,8}
+--. NOTICE: note 53: (6,né)-3
+--. NOTICE: note 61: 1
+--. NOTICE: note 61: 2
+--. NOTICE: 60: {3} (8,7,,8.50)
+
+create function f70() returns trigger language plpgsql as $$
+<<l71>>
 declare
-  n boolean := (note(38, (note(39, ((note(40, ((select sum(note(41, h))::int from generate_series(1, 2) h))::int) * 1.19))::numeric))::numeric) <> 8.5);
-  y varchar(8) := '12';
-  r sound_pair := row(8, 'it''s')::pair;
-  x numeric(10, 2) = 1.43;
+  found boolean;
+  x pair := row(6, '12')::pair;
+  p pair := row(((select count(*)::int from items) + note(73, ((1 * 8 % 50))::int)), tg_argv[0])::pair;
 begin
-  if nextval('calls') > 50 then return ; end if;
-  r := '(0,text)';
-  execute format('select note(42, g), %L::text from generate_series(1, 3) g', 'né') into r.a, r.b;
-  declare processed bigint; begin
-    get diagnostics processed = row_count;
-    raise notice '43: % %', found, processed;
-  end;
-  y := r.b;
+  if nextval('calls') > 50 then return coalesce(new, old); end if;
   begin
-    perform row(8, note(44, (left('Bc' || r.b, 20))::text))::pair;
-    raise info '45: % % %', pg_typeof(y), y is null, to_json(y);
-    <<l46>> declare
-      a varchar;
-      y smallint := note(47, (4.88)::numeric)::int;
-    begin
-      declare c48 refcursor; begin
-        open c48 for select note(49, (length(left(note(50, (note(51, ('a')::text))::text) || 'Bc', 20)))::int)::int as id, '12'::text as label;
-        fetch next from c48 into x, r.b;
-        raise notice '52: % %', found, row(x, r.b);
-        fetch next from c48 into x, a;
-        raise notice '53: % %', found, row(x, a);
-        move relative 2 from c48;
-        fetch relative 2 from c48 into x, a;
-        raise notice '54: % %', found, row(x, a);
-        close c48;
+    declare c74 cursor for select id from items where id < 4 order by id for update; begin
+      for locked in c74 loop
+        update items set qty = locked.id + new.qty where current of c74;
+      end loop;
+    end;
+    old.label := old.label || left('Bc', 3) || lastval()::int;
+    p.a := p.a + note(75, ((l71.x).a)::int);
+  exception when others then
+    raise notice '76: % %', sqlstate, sqlerrm;
+  end;
+  begin
+    <<l77>> for found in reverse 3 .. coalesce(abs(7) % 4, 1) loop
+      perform set_config('app.mode', 'mode 78', true);
+      if (note(79, (9)::int) = 20) then
+        old.label := (p).b;
+        perform note(80, (note(81, (note(82, (array[0, 5, 8])::int[]))::int[]))::int[]);
+      elsif note(83, ((p is null))::boolean) then
+        declare c84 refcursor; begin
+          open c84 for select * from f22(((note(85, (note(86, (note(87, (x)::pair))::pair))::pair)).a + old.price::int)) s (id, label) limit 3;
+          fetch next from c84 into p.a, new.label;
+          raise notice '88: % %', found, row(p.a, new.label);
+          fetch next from c84 into p;
+          raise notice '89: % %', found, row(p);
+          move next from c84;
+          move next from c84;
+          close c84;
+        end;
+      else
+        perform row(1, old.label)::pair;
+      end if;
+      declare c90 refcursor; begin
+        open c90 for select note(91, g) as id, 'né'::text as label from generate_series(1, 0) g;
+        fetch relative 2 from c90 into new.price, old.label;
+        raise notice '92: % %', found, row(new.price, old.label);
+        fetch next from c90 into old.price, p.b;
+        raise notice '93: % %', found, row(old.price, p.b);
+        fetch next from c90 into x;
+        raise notice '94: % %', found, row(x);
+        fetch relative 2 from c90 into new.price, x.b;
+        raise notice '95: % %', found, row(new.price, x.b);
+        close c90;
       end;
-      raise exception 'failed with %', coalesce(l37.r, row(2, left(format('%s/%L', 11, (select note(55, (substr('it''s', coalesce(abs((r.a - r.a)) % 4, 1), 3))::text))), 20))::pair);
-    exception when raise_exception or no_data_found then
-      raise notice '56: % %', sqlstate, sqlerrm;
+    end loop;
+    select count(*), sum(price) into old.qty, old.price from items;
+    <<l96>> declare
+      b text;
+    begin
+      raise notice '97: % % %', old, tg_op, b;
+      perform (new.price > (new.price / 7));
+      exit l96 when (tg_op is null);
+      p.a := (greatest(tg_nargs, 5) + 17) / (note(98, (old.qty)::int) * 0);
+    exception when division_by_zero then
+      raise notice '99: % %', sqlstate, sqlerrm;
     when others or assert_failure then
       declare code text; more text; begin
         get stacked diagnostics code = returned_sqlstate, more = table_name;
-        raise notice '57: % %', code, more;
+        raise notice '100: % %', code, more;
       end;
-      insert into items values (nextval('counter'), note(58, (l37.r.a)::int), note(59, ((case (select note(60, ((case when (note(61, (y)::int) <> greatest(r.a, greatest(31, 3))) then note(62, ((r).a)::int) else 7 end))::int)) when x::int then left(concat_ws('-', row(6, 'né')::pair, cardinality((select note(63, ((8::int || array[note(64, (8)::int), coalesce(y, 9)]::int[]))::int[])))), 20) when 2 then 'a' else '12' end))::text), trunc(x * 98765432109876543210.123456789 / 1234567890123456789012, 12));
-      raise notice '65: % %', note(66, (trunc(trunc(6.5 * 98765432109876543210.123456789 / 1234567890123456789012, 12) * 98765432109876543210.123456789 / 1234567890123456789012, 12))::numeric), l37.x;
+      <<l101>> for total in reverse 3 .. coalesce(abs(new.qty) % 4, 1) loop
+        perform note(102, ((select note(103, (l71.x.a)::int)))::int);
+      end loop;
+      x := row(3, left(concat_ws('-', x.a, cardinality((select note(104, ('[0:1]={4,5}'::int[])::int[])))), 20))::pair;
     end;
   exception when others then
-    raise notice '67: % %', sqlstate, sqlerrm;
+    raise notice '105: % %', sqlstate, sqlerrm;
   end;
-  raise notice '68: % %', r, l37.x;
-  return ;
-end $$;
---> DO
---. NOTICE: note 41: 1
---. NOTICE: note 41: 2
---. NOTICE: note 40: 3
---. NOTICE: note 39: 3.57
---. NOTICE: note 38: 3.57
---. NOTICE: note 42: 1
---. NOTICE: note 42: 2
---. NOTICE: note 42: 3
---. NOTICE: 43: f 3
---. NOTICE: note 44: Bcné
---. INFO: 45: character varying f "né"
---. NOTICE: note 47: 4.88
---. NOTICE: note 51: a
---. NOTICE: note 50: a
---. NOTICE: note 49: 3
---. NOTICE: 52: t (3.00,12)
---. NOTICE: 53: f (,)
---. NOTICE: 54: f (,)
---. NOTICE: 56: P0001 failed with (1,12)
---. NOTICE: 68: (1,12) <NULL>
-
-create function f69(x varchar) returns text language plpgsql as $$
-<<l70>>
-declare
-  x int[] := array[5, 6, 4];
-  a varchar := note(71, (note(72, ('x y ')::text))::text);
-  line items%rowtype := (select note(73, (row(1, 7, 'it''s', 0.3)::items)::items));
-  val constant short_list := x;
-begin
-  if nextval('calls') > 50 then return upper(left(substr('', 0, 3) || a, 20)::text); end if;
-  begin
-    execute 'select id, label || $2 from items where id > $1 order by id limit 3' using 6, a::text into line.price, line.label;
-    x[3] := ((select count(*)::int from items) + note(74, ((1 * 8 % 50))::int));
-  exception when others then
-    raise notice '75: % %', sqlstate, sqlerrm;
-  end;
-  begin
-    select id, label::text from items where id >= 4 order by id limit 3 into line.qty, line.label;
-    line.label := 'Bc';
-    raise notice '76: % % %', found, line, found;
-  exception when others then
-    raise notice '77: % %', sqlstate, sqlerrm;
-  end;
-  select 7.58 into line.price;
-  raise notice '78: % %', round(l70.line.price * 20.79 % 1000, 3), f69.x;
-  return val;
+  perform (select note(106, (note(107, ((case when ((not (x is distinct from row(2, '12')::pair)) and (l71.p.a <> old.price::int)) then '{}'::int[] else array[9, null] end))::int[]))::int[]));
+  raise notice '108: % %', (note(109, (note(110, (new.id)::int))::int) = (coalesce(note(111, ((15 + 2))::int), (case (select note(112, (29)::int)) when 6 then 0 when 2 then 1 else 3 end)) + 5)), l71.x;
+  return coalesce(new, old);
 end $$;
 --> CREATE FUNCTION
 
-select f69((left(f69((note(79, ('x y ')::text))::text) || 'Bc', 20))::text);
---> {5,6,4}
---. NOTICE: note 79: x y
---. NOTICE: note 72: x y
---. NOTICE: note 71: x y
---. NOTICE: note 73: (1,7,it's,0.30)
---. NOTICE: note 74: 8
---. NOTICE: 76: t (1,4,Bc,12.00) t
---. NOTICE: 78: 157.588 x y
---. NOTICE: note 72: x y
---. NOTICE: note 71: x y
---. NOTICE: note 73: (1,7,it's,0.30)
---. NOTICE: note 74: 8
---. NOTICE: 76: t (1,4,Bc,12.00) t
---. NOTICE: 78: 157.588 {5,6,4}Bc
+create constraint trigger f70 after insert or update on watched initially deferred for each row execute function f70('one', 2);
+--> CREATE TRIGGER
 
-begin;
---> BEGIN
+update watched set label = 'x y ' where id = 3 returning *;
+--> 3|-|x y |3.75
+--. NOTICE: note 73: 8
+--. NOTICE: note 75: 6
+--. NOTICE: note 79: 9
+--. NOTICE: note 83: f
+--. NOTICE: 92: 3 (,)
+--. NOTICE: 93: 3 (,)
+--. NOTICE: 94: 3 ("(,)")
+--. NOTICE: 95: 3 (,)
+--. NOTICE: 97: (3,6,,13.86) UPDATE <NULL>
+--. NOTICE: note 98: 6
+--. NOTICE: 99: 22012 division by zero
+--. NOTICE: note 107: {9,NULL}
+--. NOTICE: note 106: {9,NULL}
+--. NOTICE: note 110: 3
+--. NOTICE: note 109: 3
+--. NOTICE: note 111: 17
+--. NOTICE: 108: f (,)
 
-select f69((note(80, ('it''s')::text))::text);
---> {5,6,4}
---. NOTICE: note 80: it's
---. NOTICE: note 72: x y
---. NOTICE: note 71: x y
---. NOTICE: note 73: (1,7,it's,0.30)
---. NOTICE: note 74: 8
---. NOTICE: 76: t (1,4,Bc,12.00) t
---. NOTICE: 78: 157.588 it's
+update watched set qty = note(113, (note(114, (5)::int))::int), price = price + 1 where id = 2 returning *;
+--> 2|5|item 2|3.50
+--. NOTICE: note 114: 5
+--. NOTICE: note 113: 5
+--. NOTICE: note 73: 8
+--. NOTICE: note 75: 6
+--. NOTICE: note 79: 9
+--. NOTICE: note 83: f
+--. NOTICE: 92: 3 (,)
+--. NOTICE: 93: 3 (,)
+--. NOTICE: 94: 3 ("(,)")
+--. NOTICE: 95: 3 (,)
+--. NOTICE: 97: (2,6,,13.86) UPDATE <NULL>
+--. NOTICE: note 98: 6
+--. NOTICE: 99: 22012 division by zero
+--. NOTICE: note 107: {9,NULL}
+--. NOTICE: note 106: {9,NULL}
+--. NOTICE: note 110: 2
+--. NOTICE: note 109: 2
+--. NOTICE: note 111: 17
+--. NOTICE: 108: f (,)
 
-commit;
---> COMMIT
+insert into watched values (nextval('counter'), lastval()::int, left(note(115, (('Bc' || 4))::text) || note(116, ((select note(117, ('Bc')::text)))::text), 20), (13.65 / 2)) returning *;
+--> 14|14|Bc4Bc|6.83
+--. NOTICE: note 115: Bc4
+--. NOTICE: note 117: Bc
+--. NOTICE: note 116: Bc
+--. NOTICE: note 73: 8
+--. NOTICE: note 75: 6
+--. NOTICE: note 79: 9
+--. NOTICE: note 83: f
+--. NOTICE: 92: 3 (,)
+--. NOTICE: 93: 3 (,)
+--. NOTICE: 94: 3 ("(,)")
+--. NOTICE: 95: 3 (,)
+--. NOTICE: 97: (,6,,13.86) INSERT <NULL>
+--. NOTICE: note 98: 6
+--. NOTICE: 99: 22012 division by zero
+--. NOTICE: note 107: {9,NULL}
+--. NOTICE: note 106: {9,NULL}
+--. NOTICE: note 110: 14
+--. NOTICE: note 109: 14
+--. NOTICE: note 111: 17
+--. NOTICE: 108: f (,)
+
+insert into watched (id, label) values (5, note(118, ((case when exists (select from items s where s.id = 1) then note(119, ('a')::text) else 'a' end))::text)) on conflict do nothing returning *;
+--> 5|-|a|-
+--. NOTICE: note 119: a
+--. NOTICE: note 118: a
+--. NOTICE: note 73: 8
+--. NOTICE: note 75: 6
+--. NOTICE: note 79: 9
+--. NOTICE: note 83: f
+--. NOTICE: 92: 3 (,)
+--. NOTICE: 93: 3 (,)
+--. NOTICE: 94: 3 ("(,)")
+--. NOTICE: 95: 3 (,)
+--. NOTICE: 97: (,6,,13.86) INSERT <NULL>
+--. NOTICE: note 98: 6
+--. NOTICE: 99: 22012 division by zero
+--. NOTICE: note 107: {9,NULL}
+--. NOTICE: note 106: {9,NULL}
+--. NOTICE: note 110: 5
+--. NOTICE: note 109: 5
+--. NOTICE: note 111: 17
+--. NOTICE: 108: f (,)
+
+create function f120(a int, b text default 'd') returns setof int[]
+language plpgsql as $$
+<<l121>>
+declare
+  y text;
+  b varchar;
+  total short_list;
+  r items;
+  val short_list := coalesce(l121.total, array[9, null]);
+begin
+  if nextval('calls') > 50 then return ; end if;
+  begin
+    declare x record; begin
+      <<l122>> for x in select id, label::text from items where id >= a order by id limit 3 loop
+        <<l123>> declare
+          b required := 'Bc';
+          val short_list default '[0:1]={4,5}'::int[];
+        begin
+          return next array[7, 0, 5];
+          perform row(33, r.label)::pair;
+          val := nextval('counter')::int::int || val;
+          assert note(124, ((found is null))::boolean), left(concat_ws('-', note(125, (r)::items), (r.id * 1.19)), 20);
+        exception when data_exception then
+          raise notice '126: % %', sqlstate, sqlerrm;
+          perform current_setting('app.mode');
+          insert into items (id, label) values (2, x.label) on conflict do nothing returning qty, label into a, b;
+          declare processed bigint; begin
+            get diagnostics processed = row_count;
+            raise notice '127: % %', found, processed;
+          end;
+        when others or assert_failure then
+          raise notice '128: % %', sqlstate, sqlerrm;
+          update items set price = price + 1 where id > 2;
+          return next total;
+        end;
+        if (note(129, (a)::int) = 4) then
+          val := note(130, (total[coalesce(abs((0 - 0)) % 4, 1)])::int)::int || val;
+          raise notice '131: % %', x.label, l121.y;
+        end if;
+        if exists (select from items s where s.id = 4) then
+          val := val[2:2];
+          return next (4::int || (case when (a is not null) then array(select s.qty from items s order by s.id limit 3) else array[1, length(left(('it''s' || coalesce(note(132, (r.id)::int), l121.r.id)) || left(concat_ws('-', (case when (f120.a >= r.price::int) then note(133, (note(134, (row(5, 'x y ')::pair)::pair))::pair) else note(135, (row(a, '')::pair)::pair) end), current_setting('app.mode')), 20), 20))]::int[] end));
+        end if;
+      end loop;
+      raise notice '136: % % %', x, found, total;
+    end;
+  exception when others then
+    declare code text; more text; begin
+      get stacked diagnostics code = returned_sqlstate, more = pg_exception_hint;
+      raise notice '137: % %', code, more;
+    end;
+  end;
+  begin
+    found := ((note(138, ((0 + ((6 + 1) - 2)))::int) in (27, 0, 9)) or note(139, ((r.price < trunc(6.5 * 98765432109876543210.123456789 / 1234567890123456789012, 12)))::boolean));
+    total := total[1:4];
+    declare turn140 int := 0; begin
+      <<l140>> while turn140 < 3 and (select note(141, ((a is distinct from a))::boolean)) is not false loop
+        turn140 := turn140 + 1;
+        case when (not (a is distinct from (39 + l121.r.id))) then
+          l121.total := l121.total;
+        when (note(142, (f120.a)::int) <> greatest(restock(r.qty), 2)) is not false then
+          raise notice '143: % % %', found, found, a;
+        end case;
+        <<l144>> declare
+        begin
+          r.qty := r.qty + r.id;
+          raise exception 'failed with %', (l121.total)[1:coalesce(abs(restock(3)) % 4, 1)];
+        exception when division_by_zero then
+          declare code text; more text; begin
+            get stacked diagnostics code = returned_sqlstate, more = constraint_name;
+            raise notice '145: % %', code, more;
+          end;
+          return query select * from (select (coalesce(val, note(146, (array[2, 8, 0])::int[])))::int[]) s;
+          return next (9::int || array[8, null]);
+        when others or assert_failure then
+          raise notice '147: % %', sqlstate, sqlerrm;
+        end;
+      end loop l140;
+    end;
+  exception when others then
+    declare code text; more text; begin
+      get stacked diagnostics code = returned_sqlstate, more = table_name;
+      raise notice '148: % %', code, more;
+    end;
+  end;
+  raise notice '149: % % %', a, y, found;
+  return ;
+end $$;
+--> CREATE FUNCTION
+
+select f120(note(150, (qty)::int), note(151, ('')::text)) from items order by id desc limit 2;
+--> {7,0,5}
+--> -
+--. NOTICE: note 150: 13
+--. NOTICE: note 151:
+--. NOTICE: note 124: f
+--. NOTICE: note 125: <NULL>
+--. NOTICE: 128: P0004
+--. NOTICE: note 129: 13
+--. NOTICE: 136: (13,"(6,né)-3") t <NULL>
+--. NOTICE: note 138: 5
+--. NOTICE: note 139: <NULL>
+--. NOTICE: note 141: f
+--. NOTICE: 149: 13 <NULL> <NULL>
+
+select f120((((9 / nullif(note(152, (8)::int), 0)) + 5) + 2), left(note(153, ('né')::text) || left(format('%s/%L', array[1, 8, 3], substr('it''s', 2, 3)), 20), 20));
+--> {7,0,5}
+--> -
+--> {4,NULL,NULL,NULL}
+--> {7,0,5}
+--> -
+--> {4,NULL,NULL,NULL}
+--. NOTICE: note 152: 8
+--. NOTICE: note 153: né
+--. NOTICE: note 124: f
+--. NOTICE: note 125: <NULL>
+--. NOTICE: 128: P0004
+--. NOTICE: note 129: 8
+--. NOTICE: note 124: f
+--. NOTICE: note 125: <NULL>
+--. NOTICE: 128: P0004
+--. NOTICE: note 129: 8
+--. NOTICE: 136: (13,"(6,né)-3") t <NULL>
+--. NOTICE: note 138: 5
+--. NOTICE: note 139: <NULL>
+--. NOTICE: note 141: f
+--. NOTICE: 149: 8 <NULL> <NULL>
 
 select currval('counter'), current_setting('app.mode'), array(select i from items i order by id),
   array(select w from watched w order by id);
---> 12|start|{"(1,2,\"item 1\",1.25)","(2,4,\"item 2\",2.50)","(3,,\"item 3\",3.75)","(4,8,\"item 4\",5.00)","(12,3,\"x y 0\",8.82)"}|{"(1,2,\"item 1\",1.25)","(2,4,\"item 2\",2.50)","(3,,\"item 3\",3.75)","(4,8,\"item 4\",5.00)"}
+--> 17|start|{"(1,,\"item 1\",1.25)","(2,,IT'S1,2.50)","(3,,\"item 3\",6.75)","(4,8,\"item 4\",8.00)","(12,2,\"(6,né)-3\",3.68)","(13,13,\"(6,né)-3\",3.68)"}|{"(1,2,\"item 1\",1.25)","(2,5,\"item 2\",3.50)","(3,,\"x y \",3.75)","(4,8,\"item 4\",5.00)","(5,,a,)","(14,14,Bc4Bc,6.83)"}
 
 call start_over();
 --> CALL
@@ -2889,36 +2904,46 @@ begin
     <<l3>> for total in 4 .. 3 loop
       <<l4>> declare
         p record := row(a, line.b)::pair;
-        line sound_pair := row(3, ('Bc' || 0))::pair;
+        rec items%rowtype := row(3, 6, '', 5.5)::items;
       begin
         null;
         null;
         null;
         null;
       end l4;
-      total := (36 + a);
+      <<l5>> declare
+        r sound_pair := row(a, line.b)::pair;
+      begin
+        null;
+        null;
+        null;
+        total := y::text;
+      exception when raise_exception or no_data_found then
+        null;
+      when others or assert_failure then
+        null;
+        null;
+        null;
+      end;
     end loop;
   when line.a then
-    line.b := line.b || left('', 3) || greatest(a, line.a);
+    null;
   else
-    b[2] := b[1] + cardinality(b);
+    y := y || length(y) || right(y, 1);
   end case;
   begin
-    if (line.a in (0, 1, 3)) then
-      l2.b[coalesce(abs(2) % 4, 1)] := (case when (a < line.a) then line.a else 8 end);
-    end if;
-    null;
-    b := array_append(b, 7::int);
+    if f1.a % 5 = 0 then return a; end if;
   exception when others then
     null;
   end;
-  if (line.b::text > left(a::text, 20) collate "C") then
+  null;
+  begin
     null;
-    a := 2;
-  end if;
+  exception when others then
+    null;
+  end;
   null;
-  null;
-  return 8.5;
+  return line.a;
 end $$;
 --> CREATE FUNCTION
 
@@ -2929,297 +2954,176 @@ create table f1_keys (id int, label text, key int generated always as (f1(id, la
 create index on f1_keys (f1(id + 1, label));
 --> CREATE INDEX
 
-insert into f1_keys values (10, 'x y '), (28, null) returning *;
---> 10|x y |9
---> 28|-|9
+insert into f1_keys values (0, 'x y '), (32, null) returning *;
+--> 0|x y |0
+--> 32|-|32
 
-create function f5(x anyelement) returns anyelement language plpgsql as $$
-<<l6>>
+create procedure f6(a int, inout x text, out b text) language plpgsql as $$
+<<l7>>
 declare
-  x boolean := (found and (x is null));
-  n items.price%type := ((note(7, (19.70)::numeric) / 8) - 8.5);
-begin
-  if nextval('calls') > 50 then return note(8, (3)::int); end if;
-  begin
-    raise notice '9: % % %', x, found, n;
-    perform row(note(10, (note(11, (note(12, (2)::int))::int))::int), 'né')::pair;
-  exception when others then
-    raise notice '13: % %', sqlstate, sqlerrm;
-  end;
-  x := ((select note(14, (5)::int)) >= nextval('counter')::int);
-  n := note(15, (4)::int)::text;
-  perform note(16, (note(17, (note(18, (0)::int))::int))::int);
-  begin
-    perform note(19, id) from items where id < 2 order by id limit 3;
-    perform (note(20, (1)::int) = length(left(format('%s/%L', 'a', note(21, (note(22, ('Bc')::text))::text)), 20)));
-  exception when others then
-    declare code text; more text; begin
-      get stacked diagnostics code = returned_sqlstate, more = pg_exception_hint;
-      raise notice '23: % %', code, more;
-    end;
-  end;
-  raise notice '24: % % %', found, n, n;
-  return note(25, ((16 - (6 * 4 % 50)))::int);
-end $$;
---> CREATE FUNCTION
-
-select f5(9), f5(17.67), f5(133::bigint);
---> -8|-8|-8
---. NOTICE: note 7: 19.70
---. NOTICE: 9: f f -6.04
---. NOTICE: note 12: 2
---. NOTICE: note 11: 2
---. NOTICE: note 10: 2
---. NOTICE: note 14: 5
---. NOTICE: note 15: 4
---. NOTICE: note 18: 0
---. NOTICE: note 17: 0
---. NOTICE: note 16: 0
---. NOTICE: note 19: 1
---. NOTICE: note 20: 1
---. NOTICE: note 22: Bc
---. NOTICE: note 21: Bc
---. NOTICE: 24: t 4.00 4.00
---. NOTICE: note 25: -8
---. NOTICE: note 7: 19.70
---. NOTICE: 9: f f -6.04
---. NOTICE: note 12: 2
---. NOTICE: note 11: 2
---. NOTICE: note 10: 2
---. NOTICE: note 14: 5
---. NOTICE: note 15: 4
---. NOTICE: note 18: 0
---. NOTICE: note 17: 0
---. NOTICE: note 16: 0
---. NOTICE: note 19: 1
---. NOTICE: note 20: 1
---. NOTICE: note 22: Bc
---. NOTICE: note 21: Bc
---. NOTICE: 24: t 4.00 4.00
---. NOTICE: note 25: -8
---. NOTICE: note 7: 19.70
---. NOTICE: 9: f f -6.04
---. NOTICE: note 12: 2
---. NOTICE: note 11: 2
---. NOTICE: note 10: 2
---. NOTICE: note 14: 5
---. NOTICE: note 15: 4
---. NOTICE: note 18: 0
---. NOTICE: note 17: 0
---. NOTICE: note 16: 0
---. NOTICE: note 19: 1
---. NOTICE: note 20: 1
---. NOTICE: note 22: Bc
---. NOTICE: note 21: Bc
---. NOTICE: 24: t 4.00 4.00
---. NOTICE: note 25: -8
-
-create procedure f26(inout x int[]) language plpgsql as $$
-<<l27>>
-declare
-  x nest := row(note(28, (note(29, (note(30, (row(4, 'né')::pair)::pair))::pair))::pair), array[2, (select note(31, (note(32, (0)::int))::int))]::int[]);
-  found boolean := (note(33, (note(34, ((28 / nullif(note(35, (x.list[1])::int), 0)))::int))::int) in (3, 22, 3));
+  y text;
+  r items%rowtype := note(8, ((select s from items s where s.id = 4))::items);
 begin
   if nextval('calls') > 50 then return ; end if;
   begin
-    x.p.a := least(note(36, (note(37, (4)::int))::int), note(38, (note(39, (8)::int))::int));
-    raise notice '40: % % %', x, found, found;
+    case when (r.label::text <= f6.x collate "C") then
+      r.qty := r.qty + a;
+    when (r.id >= least(6, a)) is not false then
+      a := (((select note(9, (9.86)::numeric)) / 9) / 6);
+    end case;
+    <<l10>> for found in 0 .. coalesce(abs(note(11, (f6.a)::int)) % 4, 1) by 2 loop
+      raise notice '12: % % %', y, r, b;
+    end loop;
   exception when others then
-    raise notice '41: % %', sqlstate, sqlerrm;
+    raise notice '13: % %', sqlstate, sqlerrm;
   end;
-  select '{}'::int[] into x.list;
-  declare c42 cursor (low int) for select id, label || 2 as label from items where id > low order by id limit 3; begin
-    <<l42>> for y in c42((5 + x.list[coalesce(abs((note(43, ((select note(44, (row(5, 'né')::pair)::pair)))::pair)).a) % 4, 1)]) % 4) loop
-      delete from items where id = 3;
-      perform y.id;
-    end loop;
-  end;
-  x.list := array_append(x.list, (select s.qty from items s where s.id = 3)::int);
-  <<l45>> declare
-    total smallint := note(46, (5)::int);
-    n int := 8;
+  commit and chain;
   begin
-    insert into items (id, qty) select nextval('counter'), note(54, g) from generate_series(2, 3) g;
-    declare processed bigint; begin
-      get diagnostics processed = row_count;
-      raise notice '55: % %', found, processed;
+    x := x || left(left(concat_ws('-', (select note(14, (substr('Bc', 2, 3))::text)), row((select note(15, (r.qty)::int)), '')::pair), 20), 3) || r.qty;
+  exception when others then
+    declare code text; more text; begin
+      get stacked diagnostics code = returned_sqlstate, more = table_name;
+      raise notice '16: % %', code, more;
     end;
-    declare processed bigint; begin
-      get diagnostics processed = row_count;
-      raise notice '56: % %', found, processed;
-    end;
-    update items set qty = f5((note(57, (note(58, (5.93)::numeric))::numeric))::numeric)::int, price = price + 1 where id = 2;
-    assert found, left('a' || left(format('%s/%L', note(59, ((select note(60, (row(7, 'a')::pair)::pair)))::pair), note(61, ('12')::text)), 20), 20);
-  exception when data_exception then
-    raise notice '62: % %', sqlstate, sqlerrm;
-    x.list[coalesce(abs(9) % 4, 1)] := x.list[1] + cardinality(x.list);
-    raise notice '63: % %', cardinality(x.list), l27.x;
-  when others or assert_failure then
-    raise notice '64: % %', sqlstate, sqlerrm;
-    <<l65>> foreach total in array coalesce((x.list)[:3], '{}') loop
-      n := n;
-      declare c66 cursor (low int) for select id, label || 5 as label from items where id > low order by id limit 3; begin
-        <<l66>> for line in c66(n % 4) loop
-          raise notice '67: % % %', line, line, x;
-        end loop;
-      end;
-      raise notice '68: % % %', found, total, n;
-    end loop;
   end;
-  raise notice '69: % %', array[1, 6, 0], f26.found;
+  raise notice '17: % % %', r, x, b;
   return ;
 end $$;
 --> CREATE PROCEDURE
 
-call f26('{}'::int[]);
---> {}
---. NOTICE: note 30: (4,né)
---. NOTICE: note 29: (4,né)
---. NOTICE: note 28: (4,né)
---. NOTICE: note 32: 0
---. NOTICE: note 31: 0
---. NOTICE: note 35: 2
---. NOTICE: note 34: 14
---. NOTICE: note 33: 14
---. NOTICE: note 37: 4
---. NOTICE: note 36: 4
---. NOTICE: note 39: 8
---. NOTICE: note 38: 8
---. NOTICE: 40: ("(4,né)","{2,0}") f f
---. NOTICE: note 44: (5,né)
---. NOTICE: note 43: (5,né)
---. NOTICE: note 46: 5
---. NOTICE: note 54: 2
---. NOTICE: note 54: 3
---. NOTICE: 55: f 2
---. NOTICE: 56: f 2
---. NOTICE: note 58: 5.93
---. NOTICE: note 57: 5.93
---. NOTICE: note 7: 19.70
---. NOTICE: 9: f f -6.04
---. NOTICE: note 12: 2
---. NOTICE: note 11: 2
---. NOTICE: note 10: 2
---. NOTICE: note 14: 5
---. NOTICE: note 15: 4
---. NOTICE: note 18: 0
---. NOTICE: note 17: 0
---. NOTICE: note 16: 0
---. NOTICE: note 19: 1
---. NOTICE: note 20: 1
---. NOTICE: note 22: Bc
---. NOTICE: note 21: Bc
---. NOTICE: 24: t 4.00 4.00
---. NOTICE: note 25: -8
---. NOTICE: note 60: (7,a)
---. NOTICE: note 59: (7,a)
---. NOTICE: note 61: 12
---. NOTICE: 64: P0004 a(7,a)/'12'
---. NOTICE: 67: (1,"item 15") (1,"item 15") ("(4,né)",{NULL})
---. NOTICE: 67: (2,"item 25") (2,"item 25") ("(4,né)",{NULL})
---. NOTICE: 67: (3,"item 35") (3,"item 35") ("(4,né)",{NULL})
---. NOTICE: 68: f <NULL> 8
---. NOTICE: 69: {1,6,0} t
+call f6(23, 'né', null);
+--> néc-(31|-
+--. NOTICE: note 8: (4,8,"item 4",5.00)
+--. NOTICE: note 11: 23
+--. NOTICE: 12: <NULL> (4,31,"item 4",5.00) <NULL>
+--. NOTICE: 12: <NULL> (4,31,"item 4",5.00) <NULL>
+--. NOTICE: note 14: c
+--. NOTICE: note 15: 31
+--. NOTICE: 17: (4,31,"item 4",5.00) néc-(31 <NULL>
 
-create function f70(a int, b text default 'd') returns setof items
-language plpgsql as $$
-<<l71>>
+do $$
+<<l19>>
 declare
-  val int[] := note(72, (((8 * ((9 + 4) / nullif(a, 0)) % 50)::int || '[0:1]={4,5}'::int[]))::int[]);
-  r nest := row(note(73, (note(74, (row(f70.a, (note(75, (row(3, 'a')::pair)::pair)).b)::pair)::pair))::pair), array(select s.qty from items s order by s.id limit 3));
-  y boolean := ((not (note(76, (9.5)::numeric) <= f5((13.43)::numeric))) or (a in (31, 9, 9)));
-  p pair := row(9, 'a')::pair;
-  b alias for y;
+  val boolean := (note(20, ((note(21, (note(22, (22)::int))::int) + (select note(23, ((case when ((select note(24, (5)::int)) > 9) then 6 else 8 end))::int))))::int) >= note(25, (1)::int));
+  a int := length(note(26, (note(27, ('Bc')::text))::text));
+  n varchar not null := 'x y ';
+  x pair[];
+  b alias for n;
 begin
   if nextval('calls') > 50 then return ; end if;
+  select id, label::text from items where id >= a order by id limit 3 into a, n;
+  select note(28, g) as id, note(29, ('né')::text)::text as label from generate_series(1, 2) g into a, b;
   begin
-    execute format('select note(77, g), %L::text from generate_series(1, 1) g', left('12' || note(78, (left(format('%s/%L', 8.40, 'x y '), 20))::text), 20)) into p.a, p.b;
-    p := r.p;
+    <<l30>> declare
+      y int[] := (select note(31, (note(32, ((case when ((not val) and (a < 7)) then '{}'::int[] else '{}'::int[] end))::int[]))::int[]));
+      total smallint := 1;
+      line nest := row(note(33, (note(34, (row(total, n)::pair)::pair))::pair), y);
+    begin
+      select ((note(35, (l19.a)::int) between total and (note(36, (36)::int) * 8 % 50)) or ((line.list is distinct from y) or (total > note(37, (note(38, ((note(39, (16.74)::numeric) - 16.56))::numeric)::int)::int)))) into val;
+      declare processed bigint; begin
+        get diagnostics processed = row_count;
+        raise notice '40: % %', found, processed;
+      end;
+      if (total <> a) then
+        delete from items where id = 3;
+        perform note(42, (row(restock(4), n)::pair)::pair);
+      elsif (l19.a < x[coalesce(abs(coalesce(note(43, (a)::int), total)) % 4, 1)].a) then
+        <<l44>> for a, n in select n.qty as id, n.label::text from items n where n.id = 1 loop
+          raise info '45: % % %', pg_typeof(val), val is null, to_json(val);
+          raise notice '46: % % %', b, total, b;
+          raise notice '47: % % %', found, x, found;
+        end loop;
+      else
+        l19.a := a;
+      end if;
+      raise notice '48: % %', line.list, l19.n;
+    end l30;
   exception when others then
-    declare code text; more text; begin
-      get stacked diagnostics code = returned_sqlstate, more = pg_exception_detail;
-      raise notice '79: % %', code, more;
+    raise notice '49: % %', sqlstate, sqlerrm;
+  end;
+  b := null;
+  begin
+    <<l50>> declare
+      total required := '';
+      b bounded not null := 3;
+    begin
+      insert into items (id, qty) values (4, a) on conflict (id) do update set qty = excluded.qty + 1 returning qty, label into b, n;
+      insert into items (id) values (nextval('counter')), (1), (1);
+    exception when division_by_zero then
+      raise notice '51: % %', sqlstate, sqlerrm;
+    when others or assert_failure then
+      declare code text; more text; begin
+        get stacked diagnostics code = returned_sqlstate, more = message_text;
+        raise notice '52: % %', code, more;
+      end;
+      exit l50 when ((b > 1) or (l19.a in (1, 1, 5)));
+      x[3] := (select note(53, (row(5, 'it''s')::pair)::pair));
     end;
-  end;
-  begin
-    r.list[2] := f70.a;
-    insert into items (id, label) values (6, p.b) on conflict do nothing returning qty, label into a, p.b;
+    update items set qty = 14, price = price + 1 where id = a returning qty, label into a, b;
+    if a % 5 = 0 then return ; end if;
   exception when others then
-    raise notice '80: % %', sqlstate, sqlerrm;
+    raise notice '54: % %', sqlstate, sqlerrm;
   end;
-  raise notice '81: % %', note(82, (note(83, (note(84, (8.5)::numeric))::numeric))::numeric), l71.y;
+  raise notice '55: % % %', val, b, b;
   return ;
 end $$;
---> CREATE FUNCTION
+--! 22004 null value cannot be assigned to variable "n" declared NOT NULL
+--. NOTICE: note 22: 22
+--. NOTICE: note 21: 22
+--. NOTICE: note 24: 5
+--. NOTICE: note 23: 8
+--. NOTICE: note 20: 30
+--. NOTICE: note 25: 1
+--. NOTICE: note 27: Bc
+--. NOTICE: note 26: Bc
+--. NOTICE: note 28: 1
+--. NOTICE: note 29: né
+--. NOTICE: note 32: {}
+--. NOTICE: note 31: {}
+--. NOTICE: note 34: (1,né)
+--. NOTICE: note 33: (1,né)
+--. NOTICE: note 35: 1
+--. NOTICE: note 35: 1
+--. NOTICE: note 36: 36
+--. NOTICE: 40: t 1
+--. NOTICE: 48: {} né
 
-select f70(note(85, ((case when (not note(86, ((note(87, (length(substr('12', coalesce(abs(1) % 4, 1), 3)))::int) < note(88, (8)::int)))::boolean)) then 6 else note(89, (4)::int) end))::int), note(0, null::text));
---. NOTICE: note 87: 2
---. NOTICE: note 88: 8
---. NOTICE: note 86: t
---. NOTICE: note 89: 4
---. NOTICE: note 85: 4
---. NOTICE: note 0: <NULL>
---. NOTICE: note 72: [0:2]={24,4,5}
---. NOTICE: note 75: (3,a)
---. NOTICE: note 74: (4,a)
---. NOTICE: note 73: (4,a)
---. NOTICE: note 76: 9.5
---. NOTICE: note 7: 19.70
---. NOTICE: 9: f f -6.04
---. NOTICE: note 12: 2
---. NOTICE: note 11: 2
---. NOTICE: note 10: 2
---. NOTICE: note 14: 5
---. NOTICE: note 15: 4
---. NOTICE: note 18: 0
---. NOTICE: note 17: 0
---. NOTICE: note 16: 0
---. NOTICE: note 19: 1
---. NOTICE: note 20: 1
---. NOTICE: note 22: Bc
---. NOTICE: note 21: Bc
---. NOTICE: 24: t 4.00 4.00
---. NOTICE: note 25: -8
---. NOTICE: note 78: 8.40/'x y '
---. NOTICE: note 77: 1
---. NOTICE: note 84: 8.5
---. NOTICE: note 83: 8.5
---. NOTICE: note 82: 8.5
---. NOTICE: 81: 8.5 t
+create procedure f56(inout x int[]) language plpgsql as $$
+<<l57>>
+declare
+  x record := row(note(58, (note(59, ((select note(60, (1)::int)))::int))::int), left(concat_ws('-', row(length('né'), note(61, ((select note(62, ('it''s')::text)))::text))::pair, note(63, (note(64, ((select s from items s where s.id = 4))::items))::items)), 20))::pair;
+  a int := l57.x.a;
+  found amount := round((case when (l57.x.a = any (('{}'::int[])::int[])) then (5.5 + 6.5) else (6.5 / 9) end) * 4.5 % 1000, 0);
+  total text := x.b;
+begin
+  if nextval('calls') > 50 then return ; end if;
+  perform x.a;
+  begin
+    if (a is null) then
+      select id, label::text from items where id >= 3 order by id limit 3 into a, total;
+      l57.x.a := 6;
+    end if;
+  exception when others then
+    raise notice '66: % %', sqlstate, sqlerrm;
+  end;
+  raise notice '67: % % %', found, x, x;
+  return ;
+end $$;
+--> CREATE PROCEDURE
 
-select f70(b => note(90, ('Bc')::text), a => 4);
---. NOTICE: note 90: Bc
---. NOTICE: note 72: [0:2]={24,4,5}
---. NOTICE: note 75: (3,a)
---. NOTICE: note 74: (4,a)
---. NOTICE: note 73: (4,a)
---. NOTICE: note 76: 9.5
---. NOTICE: note 7: 19.70
---. NOTICE: 9: f f -6.04
---. NOTICE: note 12: 2
---. NOTICE: note 11: 2
---. NOTICE: note 10: 2
---. NOTICE: note 14: 5
---. NOTICE: note 15: 4
---. NOTICE: note 18: 0
---. NOTICE: note 17: 0
---. NOTICE: note 16: 0
---. NOTICE: note 19: 1
---. NOTICE: note 20: 1
---. NOTICE: note 22: Bc
---. NOTICE: note 21: Bc
---. NOTICE: 24: t 4.00 4.00
---. NOTICE: note 25: -8
---. NOTICE: note 78: 8.40/'x y '
---. NOTICE: note 77: 1
---. NOTICE: note 84: 8.5
---. NOTICE: note 83: 8.5
---. NOTICE: note 82: 8.5
---. NOTICE: 81: 8.5 t
+call f56(array[4, 6, 5]);
+--! 23514 value for domain amount violates check constraint "amount_check"
+--. NOTICE: note 60: 1
+--. NOTICE: note 59: 1
+--. NOTICE: note 58: 1
+--. NOTICE: note 62: it's
+--. NOTICE: note 61: it's
+--. NOTICE: note 64: (4,8,"item 4",5.00)
+--. NOTICE: note 63: (4,8,"item 4",5.00)
 
 select currval('counter'), current_setting('app.mode'), array(select i from items i order by id),
   array(select w from watched w order by id);
---> 19|start|{"(1,2,\"item 1\",1.25)","(2,4,\"item 2\",2.50)","(3,,\"item 3\",3.75)","(4,8,\"item 4\",5.00)","(6,,a,)"}|{"(1,2,\"item 1\",1.25)","(2,4,\"item 2\",2.50)","(3,,\"item 3\",3.75)","(4,8,\"item 4\",5.00)"}
+--> 11|start|{"(1,2,\"item 1\",1.25)","(2,4,\"item 2\",2.50)","(3,,\"item 3\",3.75)","(4,8,\"item 4\",5.00)"}|{"(1,2,\"item 1\",1.25)","(2,4,\"item 2\",2.50)","(3,,\"item 3\",3.75)","(4,8,\"item 4\",5.00)"}
 
 call start_over();
 --> CALL
@@ -3235,397 +3139,2476 @@ declare
 begin
   if nextval('calls') > 50 then return r.a; end if;
   raise notice '11: % % %', n, y, r;
-  b := b;
-  raise warning '12: % 100%%', note(13, (('né' || (r.a + 11)))::text) using detail = concat('d', note(14, ((b)[2:coalesce(abs(coalesce(r.a, 4)) % 4, 1)])::int[])), hint = 'h';
-  return (r.a * r.a % 50);
+  n := n || left(y, 3) || length((select note(12, (note(13, (('né' || (r.a + 11)))::text))::text)));
+  raise warning '14: % 100%%', '[0:1]={4,5}'::int[] using detail = concat('d', (select s from items s where s.id = 4)), hint = 'h';
+  return 11.72;
 end $$;
 --> CREATE FUNCTION
 
-select f1(7), f1(5.5), f1(70::bigint);
---> 14|14|14
+select f1(9), f1(14.1), f1(84::bigint);
+--> 12|11.72|12
 --. NOTICE: note 6: 8
 --. NOTICE: note 5: 8
 --. NOTICE: note 7: (1,né)
 --. NOTICE: note 8: {8,33}
 --. NOTICE: note 10: 8
---. NOTICE: 11: Bc 7 (8,né)
+--. NOTICE: 11: Bc 9 (8,né)
 --. NOTICE: note 13: né19
---. NOTICE: note 14: {}
---. WARNING: 12: né19 100%
---. DETAIL: d{}
+--. NOTICE: note 12: né19
+--. WARNING: 14: [0:1]={4,5} 100%
+--. DETAIL: d(4,8,"item 4",5.00)
 --. HINT: h
 --. NOTICE: note 6: 8
 --. NOTICE: note 5: 8
 --. NOTICE: note 7: (1,né)
 --. NOTICE: note 8: {8,33}
 --. NOTICE: note 10: 8
---. NOTICE: 11: Bc 5.5 (8,né)
+--. NOTICE: 11: Bc 14.1 (8,né)
 --. NOTICE: note 13: né19
---. NOTICE: note 14: {}
---. WARNING: 12: né19 100%
---. DETAIL: d{}
+--. NOTICE: note 12: né19
+--. WARNING: 14: [0:1]={4,5} 100%
+--. DETAIL: d(4,8,"item 4",5.00)
 --. HINT: h
 --. NOTICE: note 6: 8
 --. NOTICE: note 5: 8
 --. NOTICE: note 7: (1,né)
 --. NOTICE: note 8: {8,33}
 --. NOTICE: note 10: 8
---. NOTICE: 11: Bc 70 (8,né)
+--. NOTICE: 11: Bc 84 (8,né)
 --. NOTICE: note 13: né19
---. NOTICE: note 14: {}
---. WARNING: 12: né19 100%
---. DETAIL: d{}
+--. NOTICE: note 12: né19
+--. WARNING: 14: [0:1]={4,5} 100%
+--. DETAIL: d(4,8,"item 4",5.00)
 --. HINT: h
 
-create procedure f15(a int, inout x pair, out b text) language plpgsql as $$
+select f1(8::bounded), f1(4.5::amount);
+--> 12|11.7
+--. NOTICE: note 6: 8
+--. NOTICE: note 5: 8
+--. NOTICE: note 7: (1,né)
+--. NOTICE: note 8: {8,33}
+--. NOTICE: note 10: 8
+--. NOTICE: 11: Bc 8 (8,né)
+--. NOTICE: note 13: né19
+--. NOTICE: note 12: né19
+--. WARNING: 14: [0:1]={4,5} 100%
+--. DETAIL: d(4,8,"item 4",5.00)
+--. HINT: h
+--. NOTICE: note 6: 8
+--. NOTICE: note 5: 8
+--. NOTICE: note 7: (1,né)
+--. NOTICE: note 8: {8,33}
+--. NOTICE: note 10: 8
+--. NOTICE: 11: Bc 4.5 (8,né)
+--. NOTICE: note 13: né19
+--. NOTICE: note 12: né19
+--. WARNING: 14: [0:1]={4,5} 100%
+--. DETAIL: d(4,8,"item 4",5.00)
+--. HINT: h
+
+create function f15() returns trigger language plpgsql as $$
 <<l16>>
 declare
-  val numeric := (select note(17, (note(18, ((16.31 / 8))::numeric))::numeric));
+  x smallint := note(17, ((select note(18, (note(19, (6)::int))::int)))::int);
+  found bounded := (l16.x - 6);
   y varchar(8) := 'it''s';
-  found amount default (case when (a <= 6) then 14.21 else coalesce(note(19, (6.5)::numeric), (0.65 - 15.0)) end);
-  r pair := x;
-  x items%rowtype := row(8, 0, 'a', 8.39)::items;
+  a numeric := (new.price / 5);
+  val items.price%type := coalesce(note(20, (6.5)::numeric), (coalesce(l16.a, 18.48) - (case old.qty when old.qty then 7.5 when 2 then 6.5 else 11.10 end)));
 begin
-  if nextval('calls') > 50 then return ; end if;
+  if nextval('calls') > 50 then return coalesce(new, old); end if;
   begin
-    if (a > x.qty) then
-      f15.x := r;
-      case when (note(20, (l16.x.label)::text)::text <= left(concat_ws('-', 4, (case when note(21, (((l16.r.a <= note(22, ((r.a * l16.x.id % 50))::int)) or ((select note(23, (restock(x.id))::int)) >= (least(note(24, (9)::int), (6 + 9)) - x.id))))::boolean) then r else r end)), 20) collate "C") then
-        a := found;
-      when note(25, ((val <= f1((9.5)::numeric)))::boolean) is not false then
-        if x.id % 5 = 0 then return ; end if;
-      end case;
-      declare rec record; begin
-        <<l26>> for rec in select greatest((x.qty / nullif(x.qty, 0)), 2)::int as id, coalesce(b, upper(left(concat_ws('-', r, x.id), 20)::text))::text as label loop
-          x.price := (((4 + 5) + r.a) + r.a)::text;
-          select 5::int as id, (select note(27, ('')::text))::text as label into val, b;
-          perform coalesce(r, r);
-        end loop;
-        raise notice '28: % %', current_setting('app.mode'), l16.y;
-      end;
-    end if;
-    if (x.id < a) then
-      <<l29>> foreach x.qty in array coalesce((array[8, 9, 8])[:3], '{}') loop
-        <<l30>> declare
-          p pair;
-          total numeric := (((select s.qty from items s where s.id = 2) + a) * 1.19);
+    declare c21 cursor (low int) for select id, label || new.qty as label from items where id > low order by id limit 3; begin
+      <<l21>> for line in c21((select s.qty from items s where s.id = 1) % 4) loop
+        old.qty := old.qty + (note(22, (row(old.id, 'it''s')::pair)::pair)).a;
+        new.label := new.label || length(new.label) || right(new.label, 1);
+        <<l23>> declare
+          r items%rowtype := note(24, (note(25, (row(5, 2, 'it''s', 4.70)::items)::items))::items);
+          y boolean := (not (note(26, (coalesce(old.qty, tg_nargs))::int) <= (found + 9)));
         begin
-          raise warning '31: % 100%%', 15 using detail = concat('d', array[1, null]), hint = 'h';
-          raise warning '32: % 100%%', left(concat_ws('-', note(33, ((case x.qty when l16.x.qty then (x.id::int || array[3, null]) when 2 then (restock(1)::int || array[8, 1, 7]) else '[0:1]={4,5}'::int[] end))::int[]), (case when (note(34, (p.b)::text) is distinct from left(p::text, 20)) then (9.5 + trunc(4.5 * 98765432109876543210.123456789 / 1234567890123456789012, 12)) else found end)), 20) using detail = concat('d', row(note(35, ((select sum(note(36, h))::int from generate_series(1, 2) h))::int), x.label)::pair), hint = 'h';
-          raise exception 'failed with %', '[0:1]={4,5}'::int[];
-        exception when sqlstate '23000' then
-          raise notice '37: % %', sqlstate, sqlerrm;
-          raise notice '38: % % %', r, a, found;
-          raise notice '39: % % %', p, a, found;
-        when others or assert_failure then
-          raise notice '40: % %', sqlstate, sqlerrm;
-          raise notice '41: % %', x.id, l16.val;
-          raise notice '42: % % %', b, a, y;
-        end;
-        perform x.qty;
-        x.qty := ((20 + 32) * 1.19);
+          new.price := a;
+          old.label := old.label || length(old.label) || right(old.label, 1);
+          l16.val := 1.5;
+          raise notice '27: % % %', x, r, val;
+        end l23;
       end loop;
-    elsif ((not (note(43, ((note(44, ((select s.qty from items s where s.id = 3))::int) + 4))::int) = (x.qty + lastval()::int))) and (x.id = 0)) then
-      if (note(45, (note(46, (cardinality((select note(47, (array[2, 6, 8])::int[]))))::int))::int) <= (r).a) then
-        raise info '48: % % %', pg_typeof(y), y is null, to_json(y);
-        declare c49 cursor for select id from items where id < 4 order by id for update; begin
-          for locked in c49 loop
-            update items set qty = locked.id + a where current of c49;
-          end loop;
-        end;
-      end if;
+    end;
+  exception when others then
+    raise notice '28: % %', sqlstate, sqlerrm;
+  end;
+  begin
+    old.label := 6.5;
+  exception when others then
+    raise notice '29: % %', sqlstate, sqlerrm;
+  end;
+  old.qty := (a + 18.46);
+  <<l30>> declare
+  begin
+    if old.id = new.id then new := old; end if;
+    case (((3 + 18) / nullif(note(31, (note(32, (1)::int))::int), 0)) * 25 % 50) % 4 when 0, 1 then
+      y := y || left(new.label, 3) || cardinality(note(33, (note(34, (array[2, null])::int[]))::int[]));
+      l16.x := (select note(35, (tg_nargs)::int));
+    when l16.x then
+      perform note(36, (row(3, 0, '', 3.5)::items)::items);
     else
-      b := b || left(substr(((select note(50, (r)::pair))).b, 3, 3), 3) || restock(1);
-    end if;
-  exception when others then
-    raise notice '51: % %', sqlstate, sqlerrm;
-  end;
-  begin
-    perform a;
-    declare v53 int[]; begin
-      <<l52>> foreach v53 slice 1 in array array[[32::int, 1], [2, (35 + (note(54, (25)::int) - x.qty))::int]] loop
-        case when (l16.x.qty = nextval('counter')::int) then
-          v53 := v53 || (v53)[1:2];
-        when (note(55, (9)::int) > greatest(f15.x.a, r.a)) is not false then
-          <<l56>> declare
-            line items%rowtype := note(57, ((select s from items s where s.id = 4))::items);
-          begin
-            raise notice '58: % % %', v53, r, found;
-            raise notice '59: % % %', val, y, found;
-            raise notice '60: % %', '[0:1]={4,5}'::int[], l16.val;
-            raise notice '61: % % %', b, b, a;
-          end l56;
-        end case;
-        r.a := l16.val;
-      end loop;
-    end;
-    if note(62, (2)::int) % 5 = 0 then return ; end if;
-  exception when others then
-    raise notice '63: % %', sqlstate, sqlerrm;
-  end;
-  begin
-    perform row((note(64, (row(x.id, x.label)::pair)::pair)).a, (select note(65, (current_setting('app.mode'))::text)))::pair;
-    raise notice '66: % % %', y, found, found;
-    select left(format('%s/%L', note(67, (note(68, ('{}'::int[])::int[]))::int[]), (r).b), 20) into b;
-  exception when others then
-    raise notice '69: % %', sqlstate, sqlerrm;
-  end;
-  a := a + l16.found::int;
-  raise notice '70: % % %', y, found, y;
-  return ;
-end $$;
---> CREATE PROCEDURE
-
-call f15(16, row(2, '12')::pair, null);
---> (2,12)|{}/'12'
---. NOTICE: note 18: 2.0387500000000000
---. NOTICE: note 17: 2.0387500000000000
---. NOTICE: note 19: 6.5
---. NOTICE: note 20: a
---. NOTICE: note 22: 16
---. NOTICE: note 21: t
---. NOTICE: note 6: 8
---. NOTICE: note 5: 8
---. NOTICE: note 7: (1,né)
---. NOTICE: note 8: {8,33}
---. NOTICE: note 10: 8
---. NOTICE: 11: Bc 9.5 (8,né)
---. NOTICE: note 13: né19
---. NOTICE: note 14: {}
---. WARNING: 12: né19 100%
---. DETAIL: d{}
---. HINT: h
---. NOTICE: note 25: t
---. NOTICE: note 27:
---. NOTICE: 28: start it's
---. WARNING: 31: 15 100%
---. DETAIL: d{1,NULL}
---. HINT: h
---. NOTICE: note 33: {8,3,NULL}
---. NOTICE: note 34: <NULL>
---. NOTICE: note 36: 1
---. NOTICE: note 36: 2
---. NOTICE: note 35: 3
---. WARNING: 32: {8,3,NULL}-6.5 100%
---. DETAIL: d(3,a)
---. HINT: h
---. NOTICE: 40: P0001 failed with [0:1]={4,5}
---. NOTICE: 41: 8 5
---. NOTICE: 42:  16 it's
---. WARNING: 31: 15 100%
---. DETAIL: d{1,NULL}
---. HINT: h
---. NOTICE: note 33: {8,3,NULL}
---. NOTICE: note 34: <NULL>
---. NOTICE: note 36: 1
---. NOTICE: note 36: 2
---. NOTICE: note 35: 3
---. WARNING: 32: {8,3,NULL}-6.5 100%
---. DETAIL: d(3,a)
---. HINT: h
---. NOTICE: 40: P0001 failed with [0:1]={4,5}
---. NOTICE: 41: 8 5
---. NOTICE: 42:  16 it's
---. WARNING: 31: 15 100%
---. DETAIL: d{1,NULL}
---. HINT: h
---. NOTICE: note 33: {8,3,NULL}
---. NOTICE: note 34: <NULL>
---. NOTICE: note 36: 1
---. NOTICE: note 36: 2
---. NOTICE: note 35: 3
---. WARNING: 32: {8,3,NULL}-6.5 100%
---. DETAIL: d(3,a)
---. HINT: h
---. NOTICE: 40: P0001 failed with [0:1]={4,5}
---. NOTICE: 41: 8 5
---. NOTICE: 42:  16 it's
---. NOTICE: note 54: 25
---. NOTICE: note 55: 9
---. NOTICE: note 57: (4,8,"item 4",5.00)
---. NOTICE: 58: {32,1} (2,12) 6.5
---. NOTICE: 59: 5 it's 6.5
---. NOTICE: 60: [0:1]={4,5} 5
---. NOTICE: 61:   16
---. NOTICE: note 55: 9
---. NOTICE: note 57: (4,8,"item 4",5.00)
---. NOTICE: 58: {2,-2} (5,12) 6.5
---. NOTICE: 59: 5 it's 6.5
---. NOTICE: 60: [0:1]={4,5} 5
---. NOTICE: 61:   16
---. NOTICE: note 62: 2
---. NOTICE: note 64: (8,a)
---. NOTICE: note 65: start
---. NOTICE: 66: it's 6.5 6.5
---. NOTICE: note 68: {}
---. NOTICE: note 67: {}
---. NOTICE: 70: it's 6.5 it's
-
-do $$
-<<l72>>
-declare
-  val numeric := f1((round((7.5 - 13.98) * 7.5 % 1000, 1))::numeric);
-  total items.price%type := val;
-  a constant boolean := ((note(74, (note(75, (4)::int))::int) < (note(76, (note(77, (9)::int))::int) * coalesce((select note(78, (note(79, (3)::int))::int)), 8) % 50)) and note(80, ((note(81, (note(82, ((select s.qty from items s where s.id = 4))::int))::int) = least(note(83, (8)::int), 9)))::boolean));
-begin
-  if nextval('calls') > 50 then return ; end if;
-  begin
-    val := 15::text;
-    if (select note(84, ((select note(85, (((select sum(note(86, h))::int from generate_series(1, 2) h) / nullif((select note(87, ((case when found then 5 else 9 end))::int)), 0)))::int)))::int)) % 5 = 0 then return ; end if;
-  exception when others then
-    raise notice '88: % %', sqlstate, sqlerrm;
-  end;
-  update items set label = note(89, (note(90, ('12')::text))::text) where id = 3;
-  begin
-    <<l91>> for found in reverse 3 .. 3 loop
-      if (found >= found) then
-        <<l92>> declare
-          total boolean;
-        begin
-          raise notice '93: % %', (select s from items s where s.id = 4), l72.total;
-          assert a, 'Bc';
-        exception when data_exception then
-          declare code text; more text; begin
-            get stacked diagnostics code = returned_sqlstate, more = pg_exception_hint;
-            raise notice '94: % %', code, more;
-          end;
-          raise notice '95: % %', note(96, (coalesce(note(97, (note(98, ('[0:1]={4,5}'::int[])::int[]))::int[]), note(99, (array[1, null])::int[])))::int[]), l91.found;
-          raise notice '100: % % %', total, total, val;
-        when others or assert_failure then
-          declare code text; more text; begin
-            get stacked diagnostics code = returned_sqlstate, more = pg_exception_detail;
-            raise notice '101: % %', code, more;
-          end;
-          raise notice '102: % % %', total, a, val;
-        end;
-      elsif ((note(103, (3)::int) <> 9) and (found >= l91.found)) then
-        if (note(104, (((case when exists (select from items s where s.id = 1) then total else f1((0.5)::numeric) end) - 4.5))::numeric) = (round(total * 16.24 % 1000, 1) / 6)) then
-          raise notice '105: % % %', total, a, val;
-          raise info '106: % % %', pg_typeof(a), a is null, to_json(a);
-          raise notice '107: % % %', found, a, found;
-        elsif a then
-          raise notice '108: % % %', a, a, val;
-        else
-          raise notice '109: % % %', total, found, val;
-        end if;
-      else
-        perform note(110, (row(8, 8, 'a', 19.73)::items)::items);
-      end if;
-      perform note(111, id) from items where id < found order by id limit 3;
-    end loop;
-    case when (f1((total)::numeric) <> (8.5 + 4.5)) then
-      insert into items (id, qty) select nextval('counter'), note(112, g) from generate_series(2, 3) g;
-      declare processed bigint; begin
-        get diagnostics processed = row_count;
-        raise notice '113: % %', found, processed;
-      end;
-    when ((select note(114, (5)::int)) in (8, 4, 4)) is not false then
-      perform (select s from items s where s.id = 2);
+      raise notice '37: % % %', x, x, old;
     end case;
-    found := null;
-  exception when others then
-    raise notice '119: % %', sqlstate, sqlerrm;
+    old.label := y;
+    assert (found >= tg_nargs), ((select note(38, (note(39, (row(0, 'x y ')::pair)::pair))::pair))).b;
+  exception when raise_exception or no_data_found then
+    raise notice '40: % %', sqlstate, sqlerrm;
+  when others or assert_failure then
+    raise notice '41: % %', sqlstate, sqlerrm;
   end;
-  raise notice '120: % % %', found, val, total;
-  return ;
-end $$;
---> DO
---. NOTICE: note 6: 8
---. NOTICE: note 5: 8
---. NOTICE: note 7: (1,né)
---. NOTICE: note 8: {8,33}
---. NOTICE: note 10: 8
---. NOTICE: 11: Bc -48.6 (8,né)
---. NOTICE: note 13: né19
---. NOTICE: note 14: {}
---. WARNING: 12: né19 100%
---. DETAIL: d{}
---. HINT: h
---. NOTICE: note 75: 4
---. NOTICE: note 74: 4
---. NOTICE: note 77: 9
---. NOTICE: note 76: 9
---. NOTICE: note 79: 3
---. NOTICE: note 78: 3
---. NOTICE: note 82: 8
---. NOTICE: note 81: 8
---. NOTICE: note 83: 8
---. NOTICE: note 80: t
---. NOTICE: note 86: 1
---. NOTICE: note 86: 2
---. NOTICE: note 87: 9
---. NOTICE: note 85: 0
---. NOTICE: note 84: 0
-
-create function f121(a int, b text default 'd') returns table (n int, val text)
-language plpgsql as $$
-<<l122>>
-declare
-  val boolean default (note(123, (note(124, (note(125, (2.5)::numeric))::numeric)::int)::int) < restock(2));
-  found boolean := (a between n and (nextval('counter')::int + n));
-  x short_list;
-  a bounded default a;
-begin
-  if nextval('calls') > 50 then return ; end if;
-  begin
-    insert into items values (nextval('counter'), 9, 'it''s', 6.5);
-    declare processed bigint; begin
-      get diagnostics processed = row_count;
-      raise notice '126: % %', found, processed;
-    end;
-    declare processed bigint; begin
-      get diagnostics processed = row_count;
-      raise notice '127: % %', found, processed;
-    end;
-  exception when others then
-    raise notice '128: % %', sqlstate, sqlerrm;
-  end;
-  begin
-    raise warning '129: % 100%%', note(130, (n)::int) using detail = concat('d', note(131, (row(2, 8, '', 8.5)::items)::items)), hint = 'h';
-    l122.x[3] := 2;
-  exception when others then
-    raise notice '132: % %', sqlstate, sqlerrm;
-  end;
-  raise notice '133: % % %', b, a, b;
-  return ;
+  raise notice '42: % % %', tg_name, tg_name, tg_op;
+  return new;
 end $$;
 --> CREATE FUNCTION
 
-select f121(note(134, (note(135, ((7 * 9 % 50))::int))::int), 'x y ');
---. NOTICE: note 135: 13
---. NOTICE: note 134: 13
---. NOTICE: note 125: 2.5
---. NOTICE: note 124: 2.5
---. NOTICE: note 123: 3
---. NOTICE: 126: <NULL> 1
---. NOTICE: 127: <NULL> 1
---. NOTICE: note 130: <NULL>
---. NOTICE: note 131: (2,8,"",8.50)
---. WARNING: 129: <NULL> 100%
---. DETAIL: d(2,8,"",8.50)
+create trigger f15 before insert or update of qty on watched for each row when (note(0, new.qty) > 2) execute function f15('one', 2);
+--> CREATE TRIGGER
+
+update watched set label = '12' where id = 3 returning *;
+--> 3|-|12|3.75
+
+insert into watched values (nextval('counter'), (select note(43, (note(44, (note(45, (14.1)::numeric))::numeric)::int)::int)), '12', (note(46, (f1((10.3)::numeric))::numeric) / 4)) returning *;
+--> 12|14|122242|0.59
+--. NOTICE: note 45: 14.1
+--. NOTICE: note 44: 14.1
+--. NOTICE: note 43: 14
+--. NOTICE: note 6: 8
+--. NOTICE: note 5: 8
+--. NOTICE: note 7: (1,né)
+--. NOTICE: note 8: {8,33}
+--. NOTICE: note 10: 8
+--. NOTICE: 11: Bc 10.3 (8,né)
+--. NOTICE: note 13: né19
+--. NOTICE: note 12: né19
+--. WARNING: 14: [0:1]={4,5} 100%
+--. DETAIL: d(4,8,"item 4",5.00)
 --. HINT: h
---. NOTICE: 133: x y  13 x y
+--. NOTICE: note 46: 11.72
+--. NOTICE: note 0: 14
+--. NOTICE: note 19: 6
+--. NOTICE: note 18: 6
+--. NOTICE: note 17: 6
+--. NOTICE: note 20: 6.5
+--. NOTICE: note 22: (,it's)
+--. NOTICE: note 25: (5,2,it's,4.70)
+--. NOTICE: note 24: (5,2,it's,4.70)
+--. NOTICE: note 26: 2
+--. NOTICE: 27: 6 (5,2,it's,4.70) 1.50
+--. NOTICE: note 22: (,it's)
+--. NOTICE: note 25: (5,2,it's,4.70)
+--. NOTICE: note 24: (5,2,it's,4.70)
+--. NOTICE: note 26: 2
+--. NOTICE: 27: 6 (5,2,it's,4.70) 1.50
+--. NOTICE: note 32: 1
+--. NOTICE: note 31: 1
+--. NOTICE: note 34: {2,NULL}
+--. NOTICE: note 33: {2,NULL}
+--. NOTICE: note 35: 2
+--. NOTICE: note 39: (0,"x y ")
+--. NOTICE: note 38: (0,"x y ")
+--. NOTICE: 41: P0004 x y
+--. NOTICE: 42: f15 f15 INSERT
 
-begin;
---> BEGIN
+insert into watched values (nextval('counter'), note(47, (4)::int), left(format('%s/%L', note(48, (note(49, (4)::int))::int), left(left(concat_ws('-', note(50, (coalesce(note(51, (row(9, 'a')::pair)::pair), row(5, '12')::pair))::pair), 23), 20) || note(52, ('it''s')::text), 20)), 20), 4.5) returning *;
+--> 13|4|4/'(9,a)-23it''s'17'20'|0.90
+--. NOTICE: note 47: 4
+--. NOTICE: note 49: 4
+--. NOTICE: note 48: 4
+--. NOTICE: note 51: (9,a)
+--. NOTICE: note 50: (9,a)
+--. NOTICE: note 52: it's
+--. NOTICE: note 0: 4
+--. NOTICE: note 19: 6
+--. NOTICE: note 18: 6
+--. NOTICE: note 17: 6
+--. NOTICE: note 20: 6.5
+--. NOTICE: note 22: (,it's)
+--. NOTICE: note 25: (5,2,it's,4.70)
+--. NOTICE: note 24: (5,2,it's,4.70)
+--. NOTICE: note 26: 2
+--. NOTICE: 27: 6 (5,2,it's,4.70) 1.50
+--. NOTICE: note 22: (,it's)
+--. NOTICE: note 25: (5,2,it's,4.70)
+--. NOTICE: note 24: (5,2,it's,4.70)
+--. NOTICE: note 26: 2
+--. NOTICE: 27: 6 (5,2,it's,4.70) 1.50
+--. NOTICE: note 32: 1
+--. NOTICE: note 31: 1
+--. NOTICE: note 34: {2,NULL}
+--. NOTICE: note 33: {2,NULL}
+--. NOTICE: note 35: 2
+--. NOTICE: note 39: (0,"x y ")
+--. NOTICE: note 38: (0,"x y ")
+--. NOTICE: 41: P0004 x y
+--. NOTICE: 42: f15 f15 INSERT
 
-select f121(2, note(136, ('né')::text));
---. NOTICE: note 136: né
---. NOTICE: note 125: 2.5
---. NOTICE: note 124: 2.5
---. NOTICE: note 123: 3
---. NOTICE: 126: <NULL> 1
---. NOTICE: 127: <NULL> 1
---. NOTICE: note 130: <NULL>
---. NOTICE: note 131: (2,8,"",8.50)
---. WARNING: 129: <NULL> 100%
---. DETAIL: d(2,8,"",8.50)
+create function f53(x anyelement, y anyelement) returns anyelement language plpgsql as $$
+<<l54>>
+declare
+  total int[] := ((select note(55, (restock(1))::int))::int || array[0, note(56, (greatest(6, 6))::int)]::int[]);
+  val boolean = (note(57, (note(58, (11.61)::numeric)::int)::int) <> note(59, (restock(1))::int));
+  x int := cardinality(note(60, (array[((select note(61, (22)::int)) - (0 + 4)), nextval('counter')::int]::int[])::int[]));
+  found short_list := array[8, null];
+begin
+  if nextval('calls') > 50 then return f53.x; end if;
+  begin
+    if x % 5 = 0 then return coalesce(coalesce(coalesce(y, y), y), y); end if;
+    <<l62>> foreach x in array coalesce((array(select s.qty from items s order by s.id limit 3))[:3], '{}') loop
+      <<l63>> for val in 1..3 loop
+        declare c64 scroll cursor (low int) for select id, label || 9 as label from items where id > low order by id limit 3; begin
+          c64 := null;
+          open c64(low := 4 - 2);
+          raise warning '65: % 100%%', coalesce(note(66, (row((val / nullif(val, 0)), 'it''s')::pair)::pair), note(67, (row(coalesce(note(68, (val)::int), x), note(69, ((case when (val < 8) then note(70, ('')::text) else left('12' || 'it''s', 20) end))::text))::pair)::pair)) using detail = concat('d', val), hint = 'h';
+          raise notice '71: % % %', y, x, found;
+          raise notice '72: % %', val, l54.val;
+          close c64;
+        end;
+        raise notice '73: % % %', x, y, x;
+        insert into items (id, qty) values (3, 9) on conflict (id) do update set qty = excluded.qty + 1;
+        declare processed bigint; begin
+          get diagnostics processed = row_count;
+          raise notice '74: % %', found, processed;
+        end;
+      end loop;
+      total := total || ((found)[coalesce(abs(found[coalesce(abs(l54.x) % 4, 1)]) % 4, 1):coalesce(abs(note(75, ((note(76, (note(77, (row(5, 'a')::pair)::pair))::pair)).a)::int)) % 4, 1)])[1:2];
+    end loop;
+  exception when others then
+    declare code text; more text; begin
+      get stacked diagnostics code = returned_sqlstate, more = table_name;
+      raise notice '78: % %', code, more;
+    end;
+  end;
+  begin
+    case total[3] % 4 when 0, 1 then
+      l54.found[4] := 11;
+      total[3] := total[1] + cardinality(total);
+    when x then
+      update items set price = price + 1 where id > 1;
+    else
+      val := (x is not null);
+    end case;
+    x := 0.5;
+  exception when others then
+    raise notice '79: % %', sqlstate, sqlerrm;
+  end;
+  begin
+    <<l80>> foreach x in array coalesce((total)[:3], '{}') loop
+      declare c81 refcursor; begin
+        open c81 for select n.qty as id, n.label::text from items n where n.id = 2;
+        raise notice '82: % % %', x, val, y;
+        move next from c81;
+        l54.found[4] := 3;
+        perform x;
+        close c81;
+      end;
+    end loop;
+  exception when others then
+    raise notice '83: % %', sqlstate, sqlerrm;
+  end;
+  raise notice '84: % % %', found, found, total;
+  return note(85, coalesce((case when (y is null) then y else y end), y));
+end $$;
+--> CREATE FUNCTION
+
+select * from f53(('né')::text, (f53((note(86, (left('it''s' || 'a', 20))::text))::text, 'né'::text))::text);
+--> né
+--. NOTICE: note 86: it'sa
+--. NOTICE: note 55: 3
+--. NOTICE: note 56: 6
+--. NOTICE: note 58: 11.61
+--. NOTICE: note 57: 12
+--. NOTICE: note 59: 4
+--. NOTICE: note 61: 22
+--. NOTICE: note 60: {18,14}
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
 --. HINT: h
---. NOTICE: 133: né 2 né
+--. NOTICE: 71: né 4 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 4 né 4
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: né 4 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 4 né 4
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: né 4 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 4 né 4
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: né 4 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 4 né 4
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: né 4 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 4 né 4
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: né 4 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 4 né 4
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: né <NULL> {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: <NULL> né <NULL>
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: né <NULL> {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: <NULL> né <NULL>
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: né <NULL> {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: <NULL> né <NULL>
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: 82: 3 f né
+--. NOTICE: 82: 0 f né
+--. NOTICE: 82: 6 f né
+--. NOTICE: 84: {8,NULL,NULL,3} {8,NULL,NULL,3} {3,0,6,8,8,8}
+--. NOTICE: note 85: né
+--. NOTICE: note 55: 5
+--. NOTICE: note 56: 6
+--. NOTICE: note 58: 11.61
+--. NOTICE: note 57: 12
+--. NOTICE: note 59: 6
+--. NOTICE: note 61: 22
+--. NOTICE: note 60: {18,15}
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: né 6 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 6 né 6
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: né 6 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 6 né 6
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: né 6 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 6 né 6
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: né 4 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 4 né 4
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: né 4 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 4 né 4
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: né 4 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 4 né 4
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: né 10 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 10 né 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: né 10 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 10 né 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: né 10 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 10 né 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: 82: 5 t né
+--. NOTICE: 82: 0 t né
+--. NOTICE: 82: 6 t né
+--. NOTICE: 84: {8,NULL,NULL,3} {8,NULL,NULL,3} {5,0,6,8,8,8}
+--. NOTICE: note 85: né
 
-rollback;
---> ROLLBACK
+select f53((note(87, (array[4, null])::int[]))::int[], (note(88, (array[8, 4]::int[])::int[]))::int[]);
+--> {8,4}
+--. NOTICE: note 87: {4,NULL}
+--. NOTICE: note 88: {8,4}
+--. NOTICE: note 55: 7
+--. NOTICE: note 56: 6
+--. NOTICE: note 58: 11.61
+--. NOTICE: note 57: 12
+--. NOTICE: note 59: 8
+--. NOTICE: note 61: 22
+--. NOTICE: note 60: {18,16}
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: {8,4} 8 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 8 {8,4} 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: {8,4} 8 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 8 {8,4} 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: {8,4} 8 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 8 {8,4} 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: {8,4} 4 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 4 {8,4} 4
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: {8,4} 4 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 4 {8,4} 4
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: {8,4} 4 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 4 {8,4} 4
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: {8,4} 10 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 10 {8,4} 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: {8,4} 10 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 10 {8,4} 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: {8,4} 10 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 10 {8,4} 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: 82: 7 t {8,4}
+--. NOTICE: 82: 0 t {8,4}
+--. NOTICE: 82: 6 t {8,4}
+--. NOTICE: 84: {8,NULL,NULL,3} {8,NULL,NULL,3} {7,0,6,8,8,8}
+--. NOTICE: note 85: {8,4}
+
+select f53((note(89, ('12')::text))::text, (note(90, (substr(upper(''::text), coalesce(abs(f53(((note(91, (26)::int) - 7))::int, 8::int)) % 4, 1), 3))::text))::text);
+--. NOTICE: note 89: 12
+--. NOTICE: note 91: 26
+--. NOTICE: note 55: 9
+--. NOTICE: note 56: 6
+--. NOTICE: note 58: 11.61
+--. NOTICE: note 57: 12
+--. NOTICE: note 59: 10
+--. NOTICE: note 61: 22
+--. NOTICE: note 60: {18,17}
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: 8 10 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 10 8 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: 8 10 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 10 8 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: 8 10 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 10 8 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: 8 4 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 4 8 4
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: 8 4 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 4 8 4
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: 8 4 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 4 8 4
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: 8 10 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 10 8 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: 8 10 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 10 8 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: 8 10 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 10 8 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: 82: 9 t 8
+--. NOTICE: 82: 0 t 8
+--. NOTICE: 82: 6 t 8
+--. NOTICE: 84: {8,NULL,NULL,3} {8,NULL,NULL,3} {9,0,6,8,8,8}
+--. NOTICE: note 85: 8
+--. NOTICE: note 90:
+--. NOTICE: note 55: 11
+--. NOTICE: note 56: 6
+--. NOTICE: note 58: 11.61
+--. NOTICE: note 57: 12
+--. NOTICE: note 59: 12
+--. NOTICE: note 61: 22
+--. NOTICE: note 60: {18,18}
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71:  12 {8,NULL}
+--. NOTICE: 72: 1 f
+--. NOTICE: 73: 12  12
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71:  12 {8,NULL}
+--. NOTICE: 72: 2 f
+--. NOTICE: 73: 12  12
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71:  12 {8,NULL}
+--. NOTICE: 72: 3 f
+--. NOTICE: 73: 12  12
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71:  4 {8,NULL}
+--. NOTICE: 72: 1 f
+--. NOTICE: 73: 4  4
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71:  4 {8,NULL}
+--. NOTICE: 72: 2 f
+--. NOTICE: 73: 4  4
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71:  4 {8,NULL}
+--. NOTICE: 72: 3 f
+--. NOTICE: 73: 4  4
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71:  10 {8,NULL}
+--. NOTICE: 72: 1 f
+--. NOTICE: 73: 10  10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71:  10 {8,NULL}
+--. NOTICE: 72: 2 f
+--. NOTICE: 73: 10  10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71:  10 {8,NULL}
+--. NOTICE: 72: 3 f
+--. NOTICE: 73: 10  10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: 82: 11 t
+--. NOTICE: 82: 0 t
+--. NOTICE: 82: 6 t
+--. NOTICE: 84: {8,NULL,NULL,3} {8,NULL,NULL,3} {11,0,6,8,8,8}
+--. NOTICE: note 85:
+
+create function f92(a int, b text default 'd') returns text language plpgsql as $$
+<<l93>>
+declare
+  r record := row(((2 / nullif(a, 0)) - a), '12')::pair;
+  val int not null := 4;
+  found items.price%type := (case when (note(94, ((1 + val))::int) between note(95, ((6 - currval('counter')::int))::int) and a) then note(96, (3.5)::numeric) else note(97, (note(98, (18.31)::numeric))::numeric) end);
+  y sound_pair := f53((f53((note(99, (row(7, '12')::pair)::pair))::pair, row(9, '12')::pair::pair))::pair, row(6, '')::pair::pair);
+  x nest := row(row((note(100, (row(l93.y.a, left(concat_ws('-', val, f53(('')::text, '12'::text)), 20))::pair)::pair)).a, '12')::pair, f53((array[1, 4, 2])::int[], '[0:1]={4,5}'::int[]::int[]));
+begin
+  if nextval('calls') > 50 then return r.b; end if;
+  begin
+    case (greatest(25, (3 - 13)) + note(101, (l93.val)::int)) % 4 when 0, 1 then
+      l93.x.list := (x.list)[3:1];
+      delete from items where id = 2;
+    when val then
+      if note(102, (6)::int) % 5 = 0 then return r.b; end if;
+    else
+      val := (4 * 1.19);
+    end case;
+    perform (found = (0.5 - found));
+  exception when others then
+    raise notice '103: % %', sqlstate, sqlerrm;
+  end;
+  begin
+    x.list[2:2] := array[(select count(*)::int from items), a, found::int];
+    <<l104>> for found, r.b in update watched set qty = (2 * ((case l93.val when 7 then 9 when 2 then 3 else 40 end) + (21 / nullif(a, 0))) % 50), price = price + 1 where id = 2 returning qty, label loop
+      exit l104 when (val is not null);
+    end loop;
+  exception when others then
+    declare code text; more text; begin
+      get stacked diagnostics code = returned_sqlstate, more = pg_exception_detail;
+      raise notice '105: % %', code, more;
+    end;
+  end;
+  raise notice '106: % % %', found, val, r;
+  return x;
+end $$;
+--> CREATE FUNCTION
+
+select f92(f53((note(107, (length(left(concat_ws('-', 16.98, f92(5)), 20)))::int))::int, 2::int), ((select note(108, (row(nextval('counter')::int, f92(10, left('x y ' || 'it''s', 20)))::pair)::pair))).b);
+--> ("(6,12)",[2:2]={3})
+--. NOTICE: note 94: 5
+--. NOTICE: note 95: -12
+--. NOTICE: note 94: 5
+--. NOTICE: note 96: 3.5
+--. NOTICE: note 99: (7,12)
+--. NOTICE: note 55: 13
+--. NOTICE: note 56: 6
+--. NOTICE: note 58: 11.61
+--. NOTICE: note 57: 12
+--. NOTICE: note 59: 14
+--. NOTICE: note 61: 22
+--. NOTICE: note 60: {18,19}
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: (9,12) 14 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 14 (9,12) 14
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: (9,12) 14 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 14 (9,12) 14
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: (9,12) 14 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 14 (9,12) 14
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: (9,12) 4 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 4 (9,12) 4
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: (9,12) 4 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 4 (9,12) 4
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: (9,12) 4 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 4 (9,12) 4
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: (9,12) 10 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 10 (9,12) 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: (9,12) 10 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 10 (9,12) 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: (9,12) 10 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 10 (9,12) 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: 82: 13 t (9,12)
+--. NOTICE: 82: 0 t (9,12)
+--. NOTICE: 82: 6 t (9,12)
+--. NOTICE: 84: {8,NULL,NULL,3} {8,NULL,NULL,3} {13,0,6,8,8,8}
+--. NOTICE: note 85: (9,12)
+--. NOTICE: note 55: 15
+--. NOTICE: note 56: 6
+--. NOTICE: note 58: 11.61
+--. NOTICE: note 57: 12
+--. NOTICE: note 59: 16
+--. NOTICE: note 61: 22
+--. NOTICE: note 60: {18,20}
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: (6,"") 16 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 16 (6,"") 16
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: (6,"") 16 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 16 (6,"") 16
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: (6,"") 16 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 16 (6,"") 16
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: (6,"") 4 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 4 (6,"") 4
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: (6,"") 4 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 4 (6,"") 4
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: (6,"") 4 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 4 (6,"") 4
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: (6,"") 10 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 10 (6,"") 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: (6,"") 10 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 10 (6,"") 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: (6,"") 10 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 10 (6,"") 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: 82: 15 t (6,"")
+--. NOTICE: 82: 0 t (6,"")
+--. NOTICE: 82: 6 t (6,"")
+--. NOTICE: 84: {8,NULL,NULL,3} {8,NULL,NULL,3} {15,0,6,8,8,8}
+--. NOTICE: note 85: (6,"")
+--. NOTICE: note 55: 17
+--. NOTICE: note 56: 6
+--. NOTICE: note 58: 11.61
+--. NOTICE: note 57: 12
+--. NOTICE: note 59: 18
+--. NOTICE: note 61: 22
+--. NOTICE: note 60: {18,21}
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: 12 18 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 18 12 18
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: 12 18 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 18 12 18
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: 12 18 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 18 12 18
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: 12 4 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 4 12 4
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: 12 4 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 4 12 4
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: 12 4 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 4 12 4
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: 12 10 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 10 12 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: 12 10 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 10 12 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: 12 10 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 10 12 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: 82: 17 t 12
+--. NOTICE: 82: 0 t 12
+--. NOTICE: 82: 6 t 12
+--. NOTICE: 84: {8,NULL,NULL,3} {8,NULL,NULL,3} {17,0,6,8,8,8}
+--. NOTICE: note 85: 12
+--. NOTICE: note 100: (6,4-12)
+--. NOTICE: note 55: 19
+--. NOTICE: note 56: 6
+--. NOTICE: note 58: 11.61
+--. NOTICE: note 57: 12
+--. NOTICE: note 59: 20
+--. NOTICE: note 61: 22
+--. NOTICE: note 60: {18,22}
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: [0:1]={4,5} 20 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 20 [0:1]={4,5} 20
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: [0:1]={4,5} 20 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 20 [0:1]={4,5} 20
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: [0:1]={4,5} 20 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 20 [0:1]={4,5} 20
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: [0:1]={4,5} 4 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 4 [0:1]={4,5} 4
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: [0:1]={4,5} 4 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 4 [0:1]={4,5} 4
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: [0:1]={4,5} 4 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 4 [0:1]={4,5} 4
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: [0:1]={4,5} 10 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 10 [0:1]={4,5} 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: [0:1]={4,5} 10 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 10 [0:1]={4,5} 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: [0:1]={4,5} 10 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 10 [0:1]={4,5} 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: 82: 19 t [0:1]={4,5}
+--. NOTICE: 82: 0 t [0:1]={4,5}
+--. NOTICE: 82: 6 t [0:1]={4,5}
+--. NOTICE: 84: {8,NULL,NULL,3} {8,NULL,NULL,3} {19,0,6,8,8,8}
+--. NOTICE: note 85: [0:1]={4,5}
+--. NOTICE: note 101: 4
+--. NOTICE: note 0: 38
+--. NOTICE: note 19: 6
+--. NOTICE: note 18: 6
+--. NOTICE: note 17: 6
+--. NOTICE: note 20: 6.5
+--. NOTICE: note 22: (2,it's)
+--. NOTICE: note 25: (5,2,it's,4.70)
+--. NOTICE: note 24: (5,2,it's,4.70)
+--. NOTICE: note 26: 6
+--. NOTICE: 27: 6 (5,2,it's,4.70) 1.50
+--. NOTICE: note 22: (2,it's)
+--. NOTICE: note 25: (5,2,it's,4.70)
+--. NOTICE: note 24: (5,2,it's,4.70)
+--. NOTICE: note 26: 8
+--. NOTICE: 27: 6 (5,2,it's,4.70) 1.50
+--. NOTICE: note 22: (2,it's)
+--. NOTICE: note 25: (5,2,it's,4.70)
+--. NOTICE: note 24: (5,2,it's,4.70)
+--. NOTICE: note 26: 10
+--. NOTICE: 27: 6 (5,2,it's,4.70) 1.50
+--. NOTICE: note 32: 1
+--. NOTICE: note 31: 1
+--. NOTICE: note 34: {2,NULL}
+--. NOTICE: note 33: {2,NULL}
+--. NOTICE: note 35: 2
+--. NOTICE: note 39: (0,"x y ")
+--. NOTICE: note 38: (0,"x y ")
+--. NOTICE: 41: P0004 x y
+--. NOTICE: 42: f15 f15 UPDATE
+--. NOTICE: 106: 19.00 4 (-5,6.5)
+--. NOTICE: note 107: 20
+--. NOTICE: note 55: 21
+--. NOTICE: note 56: 6
+--. NOTICE: note 58: 11.61
+--. NOTICE: note 57: 12
+--. NOTICE: note 59: 22
+--. NOTICE: note 61: 22
+--. NOTICE: note 60: {18,23}
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: 2 22 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 22 2 22
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: 2 22 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 22 2 22
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: 2 22 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 22 2 22
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: 2 10 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 10 2 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: 2 10 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 10 2 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: 2 10 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 10 2 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: 2 8 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 8 2 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: 2 8 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 8 2 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: 2 8 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 8 2 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: 82: 21 t 2
+--. NOTICE: 82: 0 t 2
+--. NOTICE: 82: 6 t 2
+--. NOTICE: 84: {8,NULL,NULL,3} {8,NULL,NULL,3} {21,0,6,8,8,8}
+--. NOTICE: note 85: 2
+--. NOTICE: note 94: 5
+--. NOTICE: note 95: -18
+--. NOTICE: note 94: 5
+--. NOTICE: note 96: 3.5
+--. NOTICE: note 99: (7,12)
+--. NOTICE: note 55: 23
+--. NOTICE: note 56: 6
+--. NOTICE: note 58: 11.61
+--. NOTICE: note 57: 12
+--. NOTICE: note 59: 24
+--. NOTICE: note 61: 22
+--. NOTICE: note 60: {18,25}
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: (9,12) 24 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 24 (9,12) 24
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: (9,12) 24 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 24 (9,12) 24
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: (9,12) 24 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 24 (9,12) 24
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: (9,12) 10 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 10 (9,12) 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: (9,12) 10 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 10 (9,12) 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: (9,12) 10 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 10 (9,12) 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: (9,12) 8 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 8 (9,12) 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: (9,12) 8 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 8 (9,12) 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: (9,12) 8 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 8 (9,12) 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: 82: 23 t (9,12)
+--. NOTICE: 82: 0 t (9,12)
+--. NOTICE: 82: 6 t (9,12)
+--. NOTICE: 84: {8,NULL,NULL,3} {8,NULL,NULL,3} {23,0,6,8,8,8}
+--. NOTICE: note 85: (9,12)
+--. NOTICE: note 55: 25
+--. NOTICE: note 56: 6
+--. NOTICE: note 58: 11.61
+--. NOTICE: note 57: 12
+--. NOTICE: note 59: 26
+--. NOTICE: note 61: 22
+--. NOTICE: note 60: {18,26}
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: (6,"") 26 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 26 (6,"") 26
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: (6,"") 26 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 26 (6,"") 26
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: (6,"") 26 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 26 (6,"") 26
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: (6,"") 10 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 10 (6,"") 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: (6,"") 10 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 10 (6,"") 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: (6,"") 10 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 10 (6,"") 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: (6,"") 8 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 8 (6,"") 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: (6,"") 8 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 8 (6,"") 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: (6,"") 8 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 8 (6,"") 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: 82: 25 t (6,"")
+--. NOTICE: 82: 0 t (6,"")
+--. NOTICE: 82: 6 t (6,"")
+--. NOTICE: 84: {8,NULL,NULL,3} {8,NULL,NULL,3} {25,0,6,8,8,8}
+--. NOTICE: note 85: (6,"")
+--. NOTICE: note 55: 27
+--. NOTICE: note 56: 6
+--. NOTICE: note 58: 11.61
+--. NOTICE: note 57: 12
+--. NOTICE: note 59: 28
+--. NOTICE: note 61: 22
+--. NOTICE: note 60: {18,27}
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: 12 28 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 28 12 28
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: 12 28 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 28 12 28
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: 12 28 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 28 12 28
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: 12 10 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 10 12 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: 12 10 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 10 12 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: 12 10 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 10 12 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: 12 8 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 8 12 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: 12 8 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 8 12 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: 12 8 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 8 12 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: 82: 27 t 12
+--. NOTICE: 82: 0 t 12
+--. NOTICE: 82: 6 t 12
+--. NOTICE: 84: {8,NULL,NULL,3} {8,NULL,NULL,3} {27,0,6,8,8,8}
+--. NOTICE: note 85: 12
+--. NOTICE: note 100: (6,4-12)
+--. NOTICE: note 55: 29
+--. NOTICE: note 56: 6
+--. NOTICE: note 58: 11.61
+--. NOTICE: note 57: 12
+--. NOTICE: note 59: 30
+--. NOTICE: note 61: 22
+--. NOTICE: note 60: {18,28}
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: [0:1]={4,5} 30 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 30 [0:1]={4,5} 30
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: [0:1]={4,5} 30 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 30 [0:1]={4,5} 30
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: [0:1]={4,5} 30 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 30 [0:1]={4,5} 30
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: [0:1]={4,5} 10 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 10 [0:1]={4,5} 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: [0:1]={4,5} 10 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 10 [0:1]={4,5} 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: [0:1]={4,5} 10 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 10 [0:1]={4,5} 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: [0:1]={4,5} 8 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 8 [0:1]={4,5} 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: [0:1]={4,5} 8 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 8 [0:1]={4,5} 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: [0:1]={4,5} 8 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 8 [0:1]={4,5} 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: 82: 29 t [0:1]={4,5}
+--. NOTICE: 82: 0 t [0:1]={4,5}
+--. NOTICE: 82: 6 t [0:1]={4,5}
+--. NOTICE: 84: {8,NULL,NULL,3} {8,NULL,NULL,3} {29,0,6,8,8,8}
+--. NOTICE: note 85: [0:1]={4,5}
+--. NOTICE: note 101: 4
+--. NOTICE: note 0: 34
+--. NOTICE: note 19: 6
+--. NOTICE: note 18: 6
+--. NOTICE: note 17: 6
+--. NOTICE: note 20: 6.5
+--. NOTICE: note 22: (2,it's)
+--. NOTICE: note 25: (5,2,it's,4.70)
+--. NOTICE: note 24: (5,2,it's,4.70)
+--. NOTICE: note 26: 21
+--. NOTICE: 27: 6 (5,2,it's,4.70) 1.50
+--. NOTICE: note 22: (2,it's)
+--. NOTICE: note 25: (5,2,it's,4.70)
+--. NOTICE: note 24: (5,2,it's,4.70)
+--. NOTICE: note 26: 23
+--. NOTICE: 27: 6 (5,2,it's,4.70) 1.50
+--. NOTICE: note 32: 1
+--. NOTICE: note 31: 1
+--. NOTICE: note 34: {2,NULL}
+--. NOTICE: note 33: {2,NULL}
+--. NOTICE: note 35: 2
+--. NOTICE: note 39: (0,"x y ")
+--. NOTICE: note 38: (0,"x y ")
+--. NOTICE: 41: P0004 x y
+--. NOTICE: 42: f15 f15 UPDATE
+--. NOTICE: 106: 19.00 4 (-10,6.5)
+--. NOTICE: note 108: (24,"(""(6,12)"",[2:2]={3})")
+--. NOTICE: note 94: 5
+--. NOTICE: note 95: -22
+--. NOTICE: note 94: 5
+--. NOTICE: note 98: 18.31
+--. NOTICE: note 97: 18.31
+--. NOTICE: note 99: (7,12)
+--. NOTICE: note 55: 31
+--. NOTICE: note 56: 6
+--. NOTICE: note 58: 11.61
+--. NOTICE: note 57: 12
+--. NOTICE: note 59: 32
+--. NOTICE: note 61: 22
+--. NOTICE: note 60: {18,29}
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: (9,12) 32 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 32 (9,12) 32
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: (9,12) 32 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 32 (9,12) 32
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: (9,12) 32 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 32 (9,12) 32
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: (9,12) 10 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 10 (9,12) 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: (9,12) 10 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 10 (9,12) 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: (9,12) 10 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 10 (9,12) 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: (9,12) 8 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 8 (9,12) 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: (9,12) 8 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 8 (9,12) 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: (9,12) 8 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 8 (9,12) 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: 82: 31 t (9,12)
+--. NOTICE: 82: 0 t (9,12)
+--. NOTICE: 82: 6 t (9,12)
+--. NOTICE: 84: {8,NULL,NULL,3} {8,NULL,NULL,3} {31,0,6,8,8,8}
+--. NOTICE: note 85: (9,12)
+--. NOTICE: note 55: 33
+--. NOTICE: note 56: 6
+--. NOTICE: note 58: 11.61
+--. NOTICE: note 57: 12
+--. NOTICE: note 59: 34
+--. NOTICE: note 61: 22
+--. NOTICE: note 60: {18,30}
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: (6,"") 34 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 34 (6,"") 34
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: (6,"") 34 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 34 (6,"") 34
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: (6,"") 34 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 34 (6,"") 34
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: (6,"") 10 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 10 (6,"") 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: (6,"") 10 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 10 (6,"") 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: (6,"") 10 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 10 (6,"") 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: (6,"") 8 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 8 (6,"") 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: (6,"") 8 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 8 (6,"") 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: (6,"") 8 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 8 (6,"") 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: 82: 33 t (6,"")
+--. NOTICE: 82: 0 t (6,"")
+--. NOTICE: 82: 6 t (6,"")
+--. NOTICE: 84: {8,NULL,NULL,3} {8,NULL,NULL,3} {33,0,6,8,8,8}
+--. NOTICE: note 85: (6,"")
+--. NOTICE: note 55: 35
+--. NOTICE: note 56: 6
+--. NOTICE: note 58: 11.61
+--. NOTICE: note 57: 12
+--. NOTICE: note 59: 36
+--. NOTICE: note 61: 22
+--. NOTICE: note 60: {18,31}
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: 12 36 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 36 12 36
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: 12 36 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 36 12 36
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: 12 36 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 36 12 36
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: 12 10 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 10 12 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: 12 10 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 10 12 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: 12 10 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 10 12 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: 12 8 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 8 12 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: 12 8 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 8 12 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: 12 8 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 8 12 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: 82: 35 t 12
+--. NOTICE: 82: 0 t 12
+--. NOTICE: 82: 6 t 12
+--. NOTICE: 84: {8,NULL,NULL,3} {8,NULL,NULL,3} {35,0,6,8,8,8}
+--. NOTICE: note 85: 12
+--. NOTICE: note 100: (6,4-12)
+--. NOTICE: note 55: 37
+--. NOTICE: note 56: 6
+--. NOTICE: note 58: 11.61
+--. NOTICE: note 57: 12
+--. NOTICE: note 59: 38
+--. NOTICE: note 61: 22
+--. NOTICE: note 60: {18,32}
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: [0:1]={4,5} 38 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 38 [0:1]={4,5} 38
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: [0:1]={4,5} 38 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 38 [0:1]={4,5} 38
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: [0:1]={4,5} 38 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 38 [0:1]={4,5} 38
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: [0:1]={4,5} 10 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 10 [0:1]={4,5} 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: [0:1]={4,5} 10 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 10 [0:1]={4,5} 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: [0:1]={4,5} 10 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 10 [0:1]={4,5} 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: [0:1]={4,5} 8 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 8 [0:1]={4,5} 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: [0:1]={4,5} 8 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 8 [0:1]={4,5} 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: [0:1]={4,5} 8 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 8 [0:1]={4,5} 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: 82: 37 t [0:1]={4,5}
+--. NOTICE: 82: 0 t [0:1]={4,5}
+--. NOTICE: 82: 6 t [0:1]={4,5}
+--. NOTICE: 84: {8,NULL,NULL,3} {8,NULL,NULL,3} {37,0,6,8,8,8}
+--. NOTICE: note 85: [0:1]={4,5}
+--. NOTICE: note 101: 4
+--. NOTICE: note 0: 0
+--. NOTICE: 106: 0.00 4 (-1,6.5)
+
+select f92(b => 'né', a => 0);
+--> ("(6,12)",[2:2]={3})
+--. NOTICE: note 94: 5
+--. NOTICE: note 95: -26
+--. NOTICE: note 94: 5
+--. NOTICE: note 98: 18.31
+--. NOTICE: note 97: 18.31
+--. NOTICE: note 99: (7,12)
+--. NOTICE: note 55: 39
+--. NOTICE: note 56: 6
+--. NOTICE: note 58: 11.61
+--. NOTICE: note 57: 12
+--. NOTICE: note 59: 40
+--. NOTICE: note 61: 22
+--. NOTICE: note 60: {18,33}
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: (9,12) 40 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 40 (9,12) 40
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: (9,12) 40 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 40 (9,12) 40
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: (9,12) 40 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 40 (9,12) 40
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: (9,12) 10 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 10 (9,12) 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: (9,12) 10 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 10 (9,12) 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: (9,12) 10 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 10 (9,12) 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: (9,12) 8 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 8 (9,12) 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: (9,12) 8 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 8 (9,12) 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: (9,12) 8 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 8 (9,12) 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: 82: 39 t (9,12)
+--. NOTICE: 82: 0 t (9,12)
+--. NOTICE: 82: 6 t (9,12)
+--. NOTICE: 84: {8,NULL,NULL,3} {8,NULL,NULL,3} {39,0,6,8,8,8}
+--. NOTICE: note 85: (9,12)
+--. NOTICE: note 55: 41
+--. NOTICE: note 56: 6
+--. NOTICE: note 58: 11.61
+--. NOTICE: note 57: 12
+--. NOTICE: note 59: 42
+--. NOTICE: note 61: 22
+--. NOTICE: note 60: {18,34}
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: (6,"") 42 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 42 (6,"") 42
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: (6,"") 42 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 42 (6,"") 42
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: (6,"") 42 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 42 (6,"") 42
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: (6,"") 10 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 10 (6,"") 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: (6,"") 10 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 10 (6,"") 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: (6,"") 10 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 10 (6,"") 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: (6,"") 8 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 8 (6,"") 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: (6,"") 8 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 8 (6,"") 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: (6,"") 8 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 8 (6,"") 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: 82: 41 t (6,"")
+--. NOTICE: 82: 0 t (6,"")
+--. NOTICE: 82: 6 t (6,"")
+--. NOTICE: 84: {8,NULL,NULL,3} {8,NULL,NULL,3} {41,0,6,8,8,8}
+--. NOTICE: note 85: (6,"")
+--. NOTICE: note 55: 43
+--. NOTICE: note 56: 6
+--. NOTICE: note 58: 11.61
+--. NOTICE: note 57: 12
+--. NOTICE: note 59: 44
+--. NOTICE: note 61: 22
+--. NOTICE: note 60: {18,35}
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: 12 44 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 44 12 44
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: 12 44 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 44 12 44
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: 12 44 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 44 12 44
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: 12 10 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 10 12 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: 12 10 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 10 12 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: 12 10 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 10 12 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: 12 8 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 8 12 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: 12 8 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 8 12 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: 12 8 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 8 12 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: 82: 43 t 12
+--. NOTICE: 82: 0 t 12
+--. NOTICE: 82: 6 t 12
+--. NOTICE: 84: {8,NULL,NULL,3} {8,NULL,NULL,3} {43,0,6,8,8,8}
+--. NOTICE: note 85: 12
+--. NOTICE: note 100: (6,4-12)
+--. NOTICE: note 55: 45
+--. NOTICE: note 56: 6
+--. NOTICE: note 58: 11.61
+--. NOTICE: note 57: 12
+--. NOTICE: note 59: 46
+--. NOTICE: note 61: 22
+--. NOTICE: note 60: {18,36}
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: [0:1]={4,5} 46 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 46 [0:1]={4,5} 46
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: [0:1]={4,5} 46 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 46 [0:1]={4,5} 46
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: [0:1]={4,5} 46 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 46 [0:1]={4,5} 46
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: [0:1]={4,5} 10 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 10 [0:1]={4,5} 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: [0:1]={4,5} 10 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 10 [0:1]={4,5} 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: [0:1]={4,5} 10 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 10 [0:1]={4,5} 10
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d1
+--. HINT: h
+--. NOTICE: 71: [0:1]={4,5} 8 {8,NULL}
+--. NOTICE: 72: 1 t
+--. NOTICE: 73: 8 [0:1]={4,5} 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d2
+--. HINT: h
+--. NOTICE: 71: [0:1]={4,5} 8 {8,NULL}
+--. NOTICE: 72: 2 t
+--. NOTICE: 73: 8 [0:1]={4,5} 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 66: (1,it's)
+--. WARNING: 65: (1,it's) 100%
+--. DETAIL: d3
+--. HINT: h
+--. NOTICE: 71: [0:1]={4,5} 8 {8,NULL}
+--. NOTICE: 72: 3 t
+--. NOTICE: 73: 8 [0:1]={4,5} 8
+--. NOTICE: 74: {8,NULL} 1
+--. NOTICE: note 77: (5,a)
+--. NOTICE: note 76: (5,a)
+--. NOTICE: note 75: 5
+--. NOTICE: 82: 45 t [0:1]={4,5}
+--. NOTICE: 82: 0 t [0:1]={4,5}
+--. NOTICE: 82: 6 t [0:1]={4,5}
+--. NOTICE: 84: {8,NULL,NULL,3} {8,NULL,NULL,3} {45,0,6,8,8,8}
+--. NOTICE: note 85: [0:1]={4,5}
+--. NOTICE: note 101: 4
+--. NOTICE: note 0: <NULL>
+--. NOTICE: 106: <NULL> 4 (,6.5)
 
 select currval('counter'), current_setting('app.mode'), array(select i from items i order by id),
   array(select w from watched w order by id);
---> 17|start|{"(1,2,\"item 1\",1.25)","(2,5,\"item 2\",2.50)","(3,,\"item 3\",3.75)","(4,8,\"item 4\",5.00)","(15,9,it's,6.50)"}|{"(1,2,\"item 1\",1.25)","(2,4,\"item 2\",2.50)","(3,,\"item 3\",3.75)","(4,8,\"item 4\",5.00)"}
+--> 36|start|{"(1,46,\"item 1\",1.25)","(3,10,\"item 3\",3.75)","(4,8,\"item 4\",5.00)"}|{"(1,2,\"item 1\",1.25)","(2,,6.5,4.50)","(3,,12,3.75)","(4,8,\"item 4\",5.00)","(12,14,122242,0.59)","(13,4,\"4/'(9,a)-23it''s'17'20'\",0.90)"}
