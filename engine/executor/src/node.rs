@@ -51,6 +51,8 @@ pub enum Node {
         rows: Arc<Vec<Vec<Expr>>>,
         width: usize,
         at: usize,
+        /// Whether a row with side effects is computed only after the earlier ones have been consumed.
+        is_on_demand: bool,
     },
     Functions(Box<FunctionScanNode>),
     ProjectSet(Box<ProjectSetNode>),
@@ -115,7 +117,9 @@ impl Node {
         let node = match plan {
             Plan::One => Node::One(false),
             Plan::Scan(scan) => Node::Scan(Box::new(Scanner::new(scan.clone()))),
-            Plan::Values(rows, width) => Node::Values { rows: rows.clone(), width: *width, at: 0 },
+            Plan::Values(rows, width) => {
+                Node::Values { rows: rows.clone(), width: *width, at: 0, is_on_demand: false }
+            }
             Plan::System(scan) => Node::System { scan: scan.clone(), rows: None },
             Plan::Functions(items, ordinality) => {
                 Node::Functions(Box::new(FunctionScanNode::new(items.clone(), *ordinality)))
@@ -266,6 +270,7 @@ impl Node {
                 projection.is_on_demand = true;
                 projection.input.hint_early_stop(is_one);
             }
+            Node::Values { is_on_demand, .. } => *is_on_demand = true,
             Node::CteScan(scan) => scan.hint_early_stop(),
             Node::ProjectSet(sets) => sets.hint_early_stop(),
             Node::Recursive(recursive) => recursive.hint_early_stop(),
@@ -417,7 +422,9 @@ impl Node {
             }))),
             Node::Scan(scanner) => step!(scanner.next_batch(cx).await),
             Node::Project(projection) => step!(projection.next(cx, None).await),
-            Node::Values { rows, width, at } => step!(values(rows, *width, at, cx).await),
+            Node::Values { rows, width, at, is_on_demand } => {
+                step!(values(rows, *width, at, *is_on_demand, cx).await)
+            }
             Node::Functions(functions) => step!(functions.next(cx).await),
             Node::ProjectSet(sets) => step!(sets.next(cx).await),
             Node::System { scan, rows } => step!(system_rows(scan, rows, cx).await),
@@ -511,6 +518,7 @@ async fn values(
     rows: &[Vec<Expr>],
     width: usize,
     at: &mut usize,
+    is_on_demand: bool,
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<Option<RowBatch>> {
     let part = &rows[*at..];
@@ -518,7 +526,9 @@ async fn values(
     let (eval, mut pace) = (cx.eval_context(), YieldCheck::default());
     while out.len() < part.len().min(BATCH) && bytes < BATCH_BYTES && !pace.should_yield() {
         let exprs = &part[out.len()];
-        if !out.is_empty() && needs_row_at_a_time(exprs) {
+        if !out.is_empty()
+            && (needs_row_at_a_time(exprs) || is_on_demand && exprs.iter().any(Expr::has_side_effects))
+        {
             break;
         }
         if let Err(partial) = start_row(exprs, &[], &eval, &mut out, &mut bytes) {

@@ -25,6 +25,8 @@ pub struct Projection {
     pub(super) done: usize,
     /// Whether the consumer may stop early, so that later rows must neither have side effects nor raise errors yet.
     pub(super) is_on_demand: bool,
+    /// Whether an expression is costly or has side effects, once that has been needed.
+    is_costly: Option<bool>,
     /// The error of the next row, which the consumer has not asked for yet.
     postponed: Option<SqlError>,
 }
@@ -53,6 +55,7 @@ impl Projection {
             batch: RowBatch::new(0),
             done: 0,
             is_on_demand: false,
+            is_costly: None,
             postponed: None,
         }
     }
@@ -87,9 +90,10 @@ impl Projection {
         if let Some(error) = self.postponed.take() {
             return Err(error);
         }
-        let is_single = self.exprs.iter().any(|expr| {
-            expr.has_side_effects() || expr.is_costly() || expr.has_pending_subquery(cx.subquery_results)
-        });
+        let exprs = &self.exprs;
+        let is_costly = || exprs.iter().any(|expr| expr.has_side_effects() || expr.is_costly());
+        let is_single = *self.is_costly.get_or_insert_with(is_costly)
+            || exprs.iter().any(|expr| expr.has_pending_subquery(cx.subquery_results));
         let end = if is_single { self.done + 1 } else { self.batch.len() };
         let mut out = RowBatch::new(self.exprs.len());
         match project_into(&mut out, (&self.batch, &mut self.done, end), &self.exprs, cx).await {

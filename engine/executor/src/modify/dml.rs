@@ -27,7 +27,6 @@ use super::returned::{ReturnedRows, ReturnedRowsBuilder};
 use super::self_modified::check_unchanged;
 use super::target::{Target, TargetRows, TargetVersion, lock_for};
 use super::triggers::FireTriggers;
-use crate::node::Node;
 use crate::projection::project;
 use crate::scan::lookup;
 use crate::{ExecCx, PendingCteEvents};
@@ -213,10 +212,10 @@ impl ModifyTable {
                 }
             }
             ModifyKind::Insert(source, None) => {
-                Box::pin(self.run_insert(Node::instrumented(source, watch), cx, changed))
+                Box::pin(self.run_insert(self.source_node(source, watch), cx, changed))
             }
             ModifyKind::Insert(source, Some(conflict)) => {
-                Box::pin(self.run_insert_or(Node::instrumented(source, watch), conflict, cx, changed))
+                Box::pin(self.run_insert_or(self.source_node(source, watch), conflict, cx, changed))
             }
             ModifyKind::Update(rows, _) | ModifyKind::Delete(rows) => {
                 let found = match rows {

@@ -2,11 +2,12 @@
 
 use sextant_catalog::{RowBatch, TriggerEventSet, TriggerFiringTime, relation};
 use sextant_expr::Expr;
+use sextant_planner::{Instrumentation, Plan};
 use sextant_tables::yielding;
 use sextant_values::{Datum, SqlResult};
 
 use super::bulk_insert;
-use super::dml::{ModifyProgress, ModifyTable, RoutedRow};
+use super::dml::{ModifyKind, ModifyProgress, ModifyTable, OnConflictPlan, RoutedRow};
 use super::triggers::fire_before;
 use crate::ExecCx;
 use crate::node::Node;
@@ -15,8 +16,8 @@ use crate::node::Node;
 const UNBUFFERED_ROWS: u64 = 16;
 
 impl ModifyTable {
-    /// Whether any leaf table has a BEFORE INSERT row trigger. Rows are then inserted one at a time, so that the trigger sees the
-    /// earlier ones.
+    /// Whether any leaf table has a BEFORE INSERT row trigger. Rows are then inserted one at a time, so
+    /// that the trigger sees the earlier ones.
     pub(crate) fn has_before_insert_triggers(&self) -> bool {
         (0..self.leaf_tables.as_slice().len())
             .any(|leaf| self.before_row_triggers(leaf, TriggerEventSet::INSERT).is_some())
@@ -24,6 +25,26 @@ impl ModifyTable {
 
     /// Whether a function that is evaluated for each new row must see the rows that were inserted before it.
     pub(crate) fn sees_earlier_rows(&self) -> bool {
+        self.any_row_expression(Expr::can_see_earlier_row_changes)
+    }
+
+    /// Builds the nodes that produce the new rows. They do not run ahead of a trigger or an expression that
+    /// could notice their effects, for example through `currval`.
+    pub(super) fn source_node(&self, source: &Plan, watch: Option<&Instrumentation>) -> Node {
+        let mut node = Node::instrumented(source, watch);
+        let is_observed =
+            self.has_before_insert_triggers() || self.any_row_expression(Expr::uses_session_state);
+        let update_observes = matches!(&self.kind,
+            ModifyKind::Insert(_, Some(OnConflictPlan { do_update: Some((sets, _)), .. }))
+                if sets.assignments.iter().any(|(_, value)| value.uses_session_state()));
+        if (is_observed || update_observes) && source.has_ordered_effects() {
+            node.hint_early_stop(false);
+        }
+        node
+    }
+
+    /// Whether `test` holds for an expression that is evaluated for each new row.
+    fn any_row_expression(&self, test: fn(&Expr) -> bool) -> bool {
         let checks = self
             .leaf_tables
             .as_slice()
@@ -38,7 +59,7 @@ impl ModifyTable {
             .chain(policies)
             .chain(triggers.filter_map(|trigger| trigger.condition.as_ref()))
             .chain(&self.returning)
-            .any(Expr::can_see_earlier_row_changes)
+            .any(test)
     }
 
     pub(super) async fn run_insert(

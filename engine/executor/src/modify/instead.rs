@@ -51,6 +51,9 @@ impl InsteadOfPlan {
             .fire_statement_triggers(TriggerFiringTime::Before, event, Some(&self.assigned_columns), None, cx)
             .await?;
         let mut node = Node::new(&self.rows);
+        if self.rows.has_ordered_effects() {
+            node.hint_early_stop(false);
+        }
         while let Some(batch) = node.next_boxed(cx).await? {
             for row in batch.rows() {
                 yielding::yield_if_due().await;
