@@ -3,7 +3,7 @@
 //! leader starts from scratch.
 //!
 //! Raising the cluster's feature level ([`Presence::approve_level`]) is irreversible. Invariants:
-//! - An unresponsive process is assumed to support no new features.
+//! - An unresponsive process is assumed to support no new features, unless the cluster has never had data.
 //! - A joining process is recorded before it is admitted, so a concurrent level change either takes it into account or excludes
 //!   it.
 
@@ -210,6 +210,15 @@ impl Presence {
                 Ok(())
             }
         }
+    }
+
+    /// Approves `level` for a cluster without data, unless a process has shown an older build.
+    pub(crate) fn approve_first_level(&mut self, level: FeatureLevel) -> bool {
+        let is_approved = self.nodes.values().chain(self.joining.values()).all(|said| said.level >= level);
+        if is_approved {
+            self.decided = self.decided.max(level);
+        }
+        is_approved
     }
 
     /// Describes a storage node or engine that is not known to support `level`, if there is one. Silent nodes without segments and

@@ -296,6 +296,11 @@ impl MetaState {
         self.level.max(self.members_level)
     }
 
+    /// Whether the cluster has never had any data, because no volume was ever opened.
+    pub(crate) fn is_new_cluster(&self) -> bool {
+        self.dropped.is_empty() && self.volumes.values().all(|volume| volume.epoch == VolumeEpoch(0))
+    }
+
     /// Returns the cluster's id. Fails as unavailable until the first leader has generated it.
     pub fn cluster(&self) -> Result<ClusterId> {
         self.cluster.ok_or_else(|| MetaError::unavailable("the metadata group is still initializing"))

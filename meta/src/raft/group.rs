@@ -169,6 +169,7 @@ impl Group {
             self.store.read(|state| (state.level, state.required_member_feature_level()));
         let known = match command {
             _ if level <= used => Ok(()),
+            Command::RaiseLevel { .. } if self.may_start_at(level) => Ok(()),
             // Only metadata members read this command, so only their feature levels matter.
             _ if command.is_metadata_internal() && level <= by_members => Ok(()),
             _ if command.is_metadata_internal() || matches!(command, Command::RaiseLevel { .. }) => {
@@ -177,6 +178,13 @@ impl Group {
             _ => Err(format!("the cluster is still at feature level {used}")),
         };
         known.map_err(|who| MetaError::NotKnownYet { level, who })
+    }
+
+    /// Whether the cluster is new, and no member is known to run a build below `level`.
+    pub(crate) fn may_start_at(&self, level: FeatureLevel) -> bool {
+        level <= FeatureLevel::CURRENT
+            && !self.levels.has_older(level)
+            && self.store.read(|state| state.is_new_cluster())
     }
 
     /// Checks that every member has recently reported support for `level`. The error names a member that has not, and why.

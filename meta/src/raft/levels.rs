@@ -35,6 +35,11 @@ impl PeerLevels {
         }
     }
 
+    /// Whether any member's last reply, however long ago, was of a build below `level`.
+    pub(super) fn has_older(&self, level: FeatureLevel) -> bool {
+        self.lock().values().any(|(known, _)| *known < level)
+    }
+
     /// Returns the time since `member` last replied, if it ever did.
     pub(super) fn silence(&self, member: u64) -> Option<Duration> {
         self.lock().get(&member).map(|(_, at)| at.elapsed())

@@ -161,6 +161,7 @@ impl Member {
         free: Option<EndedLease<'_>>,
         level: FeatureLevel,
     ) -> Result<Option<LeaseGrant>> {
+        self.set_first_level(group, level).await?;
         let now = self.now();
         self.leases().begin_grant(id, expected, now);
         match group.propose(Command::Acquire { volume: id, expected, writer: writer.clone() }).await {

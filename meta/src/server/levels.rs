@@ -30,6 +30,22 @@ impl Member {
         Ok(Reply::Level(level))
     }
 
+    /// Gives a new cluster the current level before its first epoch is granted to a writer of level `writer`,
+    /// so that no data exists without that level's protections. A silent process does not prevent this: it
+    /// has no data, and is refused if it returns with an older build.
+    pub(super) async fn set_first_level(&self, group: &Group, writer: FeatureLevel) -> Result<()> {
+        let level = FeatureLevel::CURRENT;
+        let is_due = writer >= level
+            && self.store.read(|state| state.level < level)
+            && group.may_start_at(level)
+            && self.presence().approve_first_level(level);
+        if is_due {
+            group.propose(Command::RaiseLevel { to: level }).await?;
+            tracing::info!(%level, "this new cluster starts at the current feature level");
+        }
+        Ok(())
+    }
+
     /// Rejects a storage node or writer whose build is below the cluster's feature level. Read-only clients, such as an older
     /// `sextant status`, are not checked. Call this after a read barrier, because only then is the local level current.
     pub(super) fn admit(&self, who: &str, level: FeatureLevel) -> Result<()> {

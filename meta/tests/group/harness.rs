@@ -6,6 +6,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use sextant_meta::witness::{Verdict, WitnessPoll, WitnessReply};
 use sextant_meta::{MetaClient, MetaConfig, MetaError};
 use sextant_node::testing::reserve_address;
 use sextant_redo::{AzId, ClusterId, NodeId};
@@ -155,6 +156,10 @@ pub(crate) struct HeartbeatTask(tokio::task::JoinHandle<()>);
 impl HeartbeatTask {
     pub(crate) fn start(client: MetaClient, ids: Vec<NodeId>) -> HeartbeatTask {
         HeartbeatTask(tokio::spawn(async move {
+            let mut witnesses = tokio::task::JoinSet::new();
+            for id in &ids {
+                witnesses.spawn(confirm_every_leader(client.clone(), *id));
+            }
             loop {
                 for id in &ids {
                     // Ignore errors, because there is no leader during an election.
@@ -163,6 +168,21 @@ impl HeartbeatTask {
                 sleep(Duration::from_millis(200)).await;
             }
         }))
+    }
+}
+
+/// Plays a storage node that has no objection to any leader's state.
+async fn confirm_every_leader(client: MetaClient, node: NodeId) {
+    let Ok(cluster) = client.cluster().await.map(|view| view.cluster) else { return };
+    let mut verdict = None;
+    loop {
+        let poll = WitnessPoll { cluster, node, verdict: verdict.clone(), wants_changes: false };
+        match client.poll_as_witness(poll).await {
+            Ok(WitnessReply::Backup(leader, backup)) => {
+                verdict = Some(Verdict { leader, index: backup.position.index, objection: None });
+            }
+            _ => sleep(Duration::from_millis(50)).await,
+        }
     }
 }
 

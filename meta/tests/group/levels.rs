@@ -139,6 +139,21 @@ async fn a_feature_is_adopted_once_every_process_knows_it_and_then_older_builds_
     assert!(client.cluster().await.unwrap().level.supports(feature) && client.is_feature_enabled(feature));
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_new_cluster_has_the_current_level_at_its_first_grant_although_processes_are_silent() {
+    let mut cluster = Cluster::started(3).await;
+    let client = cluster.client();
+    let (_, _, beats) = cluster.with_nodes().await;
+    let volume =
+        client.create_volume("v", Geometry { pages_per_pg: 64 }, SegmentLayout::Full).await.unwrap().id;
+    drop(beats);
+    // The next leader hears neither from this member nor from any storage node.
+    cluster.kill(client.cluster().await.unwrap().leader.unwrap()).await;
+    assert_eq!(client.fetch_cluster_level().await.unwrap(), OLD);
+    eventually("a grant", || async { client.acquire_writer(volume, "a", "db:1", "db:2").await.ok() }).await;
+    assert_eq!(client.fetch_cluster_level().await.unwrap(), FeatureLevel::CURRENT);
+}
+
 #[test]
 fn only_the_operators_name_raises_the_level_of_a_plain_request() {
     let plain = Request::Hello { from: 0 };
