@@ -4,7 +4,8 @@
 //! every leader's state with the last one that it saw and with its own segments, and confirms it or objects.
 //!
 //! Invariants:
-//! - One objection stops the group, because it is proof, and because a refusal loses nothing.
+//! - One objection stops the group, because it is proof, and because a refusal loses nothing. It lapses only
+//!   when its node has stopped and is outvoted, so that an operator can get past a faulty node.
 //! - A leader issues an epoch or places a group only after a read quorum of the volume has confirmed its
 //!   state. Every epoch under which anything was written is on a write quorum.
 
@@ -26,6 +27,10 @@ pub(crate) const READ_QUORUM: usize = 3;
 /// How long a leader waits for half of the storage nodes. A cluster that has lost more than that must still
 /// be able to get new nodes and volumes.
 const PATIENCE: Duration = Duration::from_secs(10);
+/// How long an outvoted objection stands after its node last repeated it. A running node does so constantly.
+const OBJECTION_STANDS: Duration = Duration::from_secs(15);
+/// A longer gap between verdicts is the leader's own pause, and counts as only this long.
+const STEP_MAX: Duration = Duration::from_secs(1);
 
 /// What a storage node knows about one of its segments.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -149,7 +154,11 @@ fn forgotten_of_volume(
 pub struct Witnesses {
     since: MonotonicTime,
     confirmed: BTreeSet<NodeId>,
-    objections: BTreeMap<NodeId, String>,
+    /// Each objection, with the time for which its node has not repeated it.
+    objections: BTreeMap<NodeId, (String, Duration)>,
+    /// The arguments of the last call of [`Witnesses::pass_time`].
+    registered: usize,
+    now: MonotonicTime,
 }
 
 impl Witnesses {
@@ -158,23 +167,51 @@ impl Witnesses {
         Witnesses { since: now, ..Witnesses::default() }
     }
 
-    /// Records a node's verdict. An objection stands for the rest of the leadership.
+    /// Records a node's verdict. A confirmation does not withdraw an earlier objection.
     pub fn record(&mut self, node: NodeId, objection: Option<String>) {
         match objection {
-            Some(objection) => _ = self.objections.insert(node, objection),
+            Some(objection) => {
+                self.confirmed.remove(&node);
+                self.objections.insert(node, (objection, Duration::ZERO));
+            }
             None => _ = self.confirmed.insert(node),
         }
     }
 
-    /// Returns the message for the operator if any node has objected.
+    /// Drops the objections of stopped nodes, if enough of the `registered` nodes have confirmed the state.
+    pub fn pass_time(&mut self, registered: usize, now: MonotonicTime) {
+        let step = now.saturating_sub(self.now).min(STEP_MAX);
+        (self.registered, self.now) = (registered, now.max(self.now));
+        let are_outvoted = self.are_objections_outvoted();
+        self.objections.retain(|_, (_, silence)| {
+            *silence += step;
+            !are_outvoted || *silence < OBJECTION_STANDS
+        });
+    }
+
+    fn are_objections_outvoted(&self) -> bool {
+        self.confirmed.len() * 2 >= self.registered && self.confirmed.len() > self.objections.len()
+    }
+
+    /// Returns the message for the operator if any node objects.
     #[must_use]
     pub fn objection(&self) -> Option<String> {
-        let (node, why) = self.objections.first_key_value()?;
-        Some(format!(
+        let (node, (why, _)) = self.objections.first_key_value()?;
+        let message = format!(
             "the metadata is older than what {} of the storage nodes know (node {node} reports that {why}). \
              The group refuses all requests, so that no data is lost. Stop its members and run `sextant meta \
              rebuild`, unless that was already done",
             self.objections.len()
+        );
+        if !self.are_objections_outvoted() {
+            return Some(message);
+        }
+        let nodes: Vec<String> = self.objections.keys().map(ToString::to_string).collect();
+        Some(format!(
+            "{message}. However, {} nodes confirm the metadata. If it is the state that you want, stop \
+             storage node {} instead, and the group resumes",
+            self.confirmed.len(),
+            nodes.join(" and ")
         ))
     }
 

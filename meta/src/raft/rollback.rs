@@ -51,7 +51,11 @@ impl Group {
     }
 
     pub(crate) fn record_verdict(&self, term: u64, node: NodeId, objection: Option<String>) {
-        self.with_witnesses(term, |witnesses| witnesses.record(node, objection));
+        let registered = self.store.read(|state| state.nodes.len());
+        self.with_witnesses(term, |witnesses| {
+            witnesses.record(node, objection);
+            witnesses.pass_time(registered, self.guard.started.elapsed());
+        });
         self.guard.verdict_arrived.notify_waiters();
     }
 

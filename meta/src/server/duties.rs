@@ -33,7 +33,9 @@ pub(super) async fn follow_leadership(member: &Member, group: &Group) {
     let (mut recorder, mut audit) = (EventRecorder::default(), DowngradeWindow::default());
     loop {
         let now = group.leadership();
-        if now.leads {
+        // During an objection, renewals and heartbeats are refused, so their absence must not count later.
+        let is_trusted = group.objection().is_none();
+        if now.leads && is_trusted {
             member.leases().become_leader(now.term, member.now());
         } else {
             member.leases().step_down();
@@ -61,7 +63,7 @@ pub(super) async fn follow_leadership(member: &Member, group: &Group) {
         }
         // A leader without a quorum accepts no heartbeats, so it cannot judge liveness. Its observation period restarts when the
         // quorum returns.
-        listens = listens.or_else(|| Some(member.now())).filter(|_| now.confirmed);
+        listens = listens.or_else(|| Some(member.now())).filter(|_| now.confirmed && is_trusted);
         METRICS.leader.set(i64::from(now.confirmed));
         METRICS.term.set(i64::try_from(now.term).unwrap_or(i64::MAX));
         METRICS.applied.set(i64::try_from(now.applied).unwrap_or(i64::MAX));

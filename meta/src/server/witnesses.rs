@@ -41,6 +41,10 @@ impl Member {
                 conditions::raise_for(Kind::OldMetadata, "", objection.clone(), Duration::from_secs(30));
                 return Err(MetaError::unavailable(objection));
             }
+            if !was_trusted {
+                tracing::warn!("the objecting storage nodes have stopped and are outvoted; resuming");
+                conditions::clear(Kind::OldMetadata, "");
+            }
             if !now.confirmed {
                 // A leader that is cut off must not keep the node from finding the next one.
                 group.read_barrier().await?;

@@ -110,6 +110,25 @@ fn an_epoch_needs_a_read_quorum_and_no_objection() {
 }
 
 #[test]
+fn an_objection_lapses_only_when_its_node_has_stopped_and_is_outvoted() {
+    for (confirming, is_running, stands) in [(5, true, true), (5, false, false), (2, false, true)] {
+        let mut witnesses = Witnesses::new(Duration::ZERO);
+        (1..=confirming).for_each(|node| witnesses.record(NodeId(node), None));
+        for second in 0..60 {
+            if is_running || second == 0 {
+                witnesses.record(NodeId(6), Some("it lacks volume 9".to_owned()));
+            }
+            // The leader itself was paused for the first hour.
+            witnesses.pass_time(6, Duration::from_secs(3600 + second));
+            if second < 10 {
+                assert_eq!(witnesses.objection().unwrap().contains("stop storage node 6"), confirming == 5);
+            }
+        }
+        assert_eq!(witnesses.objection().is_some(), stands);
+    }
+}
+
+#[test]
 fn newer_groups_and_volumes_are_derived_from_the_segments() {
     for layout in [SegmentLayout::Full, SegmentLayout::FullTail] {
         let (old, mut truth) = (backup(&opened(layout, 1), 30), opened(layout, 5));
