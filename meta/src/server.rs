@@ -140,7 +140,7 @@ struct Member {
     /// The processes that this member has heard from.
     presence: Mutex<Presence>,
     /// The backup that was last sent to a storage node.
-    backup: Mutex<Option<crate::backup::MetadataBackup>>,
+    backup: Mutex<Option<(crate::backup::MetadataBackup, MonotonicTime)>>,
     /// A random ID that distinguishes this process from another one running under the same member id.
     process: u64,
     /// Whether this process is currently probing its own advertised addresses to see which process answers there.

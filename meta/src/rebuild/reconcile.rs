@@ -148,6 +148,14 @@ pub fn reconcile(evidence: &Evidence) -> Result<Rebuilt> {
             corrections.push(format!("volume {id} was added, without an endpoint or settings for regions"));
         }
     }
+    // The archive is left out, because it is ahead of every folder after all disks returned to a snapshot.
+    for backup in evidence.node_backups().chain(&evidence.survivor) {
+        for (node, folder) in &backup.state.folders {
+            if state.nodes.contains_key(node) && folder.generation > state.folder(*node).generation {
+                state.folders.insert(*node, *folder);
+            }
+        }
+    }
     let silent = evidence.silent_nodes(&state);
     for (id, mut volume) in std::mem::take(&mut state.volumes) {
         let holders = held.remove(&id).unwrap_or_default();

@@ -16,8 +16,8 @@ use crate::{MetaError, Result};
 
 /// The maximum time that a long poll is held open, so that the node notices an unresponsive leader.
 const HANG: Duration = Duration::from_millis(500);
-/// The number of log entries after which a backup is renewed in any case. A rebuild skips far more IDs.
-const ENTRIES_PER_BACKUP: u64 = 10_000;
+/// The age at which a backup is renewed after mere bookkeeping, which includes the generations of folders.
+const RENEWAL: Duration = Duration::from_secs(2);
 
 impl Member {
     /// Records a node's verdict, and replies with a backup as soon as the node needs one.
@@ -30,7 +30,7 @@ impl Member {
         }
         let leader = LeaderId { process: self.process, term: now.term };
         if let Some(verdict) = poll.verdict.filter(|verdict| verdict.leader == leader) {
-            let was_trusted = group.objection().is_none();
+            let (was_trusted, confirms) = (group.objection().is_none(), verdict.objection.is_none());
             if self.store.read(|state| !state.leaving.removed.contains_key(&poll.node)) {
                 group.record_verdict(now.term, poll.node, verdict.objection);
             }
@@ -39,6 +39,11 @@ impl Member {
                     tracing::error!("{objection}");
                 }
                 conditions::raise_for(Kind::OldMetadata, "", objection.clone(), Duration::from_secs(30));
+                // The node may since have copied an objector's newer log, so it must judge again.
+                if confirms {
+                    tokio::time::sleep(HANG).await;
+                    return self.offer_backup(group).await;
+                }
                 return Err(MetaError::unavailable(objection));
             }
             if !was_trusted {
@@ -56,8 +61,12 @@ impl Member {
                 }
             }
         }
-        let term = group.read_barrier().await?;
-        Ok(Reply::Witness(WitnessReply::Backup(LeaderId { term, ..leader }, Box::new(self.current_backup()))))
+        self.offer_backup(group).await
+    }
+
+    async fn offer_backup(&self, group: &Group) -> Result<Reply> {
+        let leader = LeaderId { process: self.process, term: group.read_barrier().await? };
+        Ok(Reply::Witness(WitnessReply::Backup(leader, Box::new(self.with_backup(MetadataBackup::clone)))))
     }
 
     /// Tells a starting peer of this cluster how far the log is committed.
@@ -69,14 +78,16 @@ impl Member {
     }
 
     fn is_outdated(&self, index: u64) -> bool {
-        let applied = *self.store.progress().borrow();
-        index < self.store.last_change() || applied.saturating_sub(index) >= ENTRIES_PER_BACKUP
+        self.with_backup(|backup| index < backup.position.index)
     }
 
-    fn current_backup(&self) -> MetadataBackup {
+    fn with_backup<T>(&self, read: impl FnOnce(&MetadataBackup) -> T) -> T {
+        let (applied, now) = (*self.store.progress().borrow(), self.now());
         let mut cached = self.backup.lock().unwrap_or_else(PoisonError::into_inner);
-        cached.take_if(|backup| self.is_outdated(backup.position.index));
-        cached.get_or_insert_with(|| self.store.backup()).clone()
+        cached.take_if(|(backup, at)| {
+            backup.position.index < if now >= *at + RENEWAL { applied } else { self.store.last_change() }
+        });
+        read(&cached.get_or_insert_with(|| (self.store.backup(), now)).0)
     }
 
     /// Refuses a request if this leader's state is known to be old. The error makes clients try other

@@ -129,6 +129,17 @@ fn an_objection_lapses_only_when_its_node_has_stopped_and_is_outvoted() {
 }
 
 #[test]
+fn a_rebuild_keeps_the_highest_generation_of_each_folder() {
+    let old = opened(SegmentLayout::Full, 1);
+    let (mut new, mut nodes) = (old.clone(), inventories(&old));
+    let node = nodes[1].node;
+    new.folders.entry(node).or_default().generation = 7;
+    nodes[0].backup = Some(backup(&new, 31));
+    let evidence = Evidence { nodes, survivor: Some(backup(&old, 90)), ..Evidence::default() };
+    assert_eq!(reconcile(&evidence).unwrap().state.folder(node).generation, 7);
+}
+
+#[test]
 fn newer_groups_and_volumes_are_derived_from_the_segments() {
     for layout in [SegmentLayout::Full, SegmentLayout::FullTail] {
         let (old, mut truth) = (backup(&opened(layout, 1), 30), opened(layout, 5));
