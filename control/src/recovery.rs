@@ -148,12 +148,7 @@ pub fn restore<'a>(
             Some(name) => place.of_restore_point((&volume, cluster), name, &view).await?,
             None => {
                 place
-                    .of_archived(
-                        (&volume, cluster, timeline),
-                        at,
-                        &view,
-                        &client.events().await.unwrap_or_default(),
-                    )
+                    .of_archived((&volume, cluster, timeline), at, &view, &client.events_if_recorded().await?)
                     .await?
             }
         };

@@ -111,6 +111,14 @@ impl MetaClient {
         }
     }
 
+    /// Like [`MetaClient::events`], but a leader whose build records no events has none.
+    pub async fn events_if_recorded(&self) -> Result<Vec<Event>> {
+        match self.events().await {
+            Err(MetaError::NotKnownYet { .. }) => Ok(Vec::new()),
+            events => events,
+        }
+    }
+
     /// Enables `feature` for the whole cluster, irreversibly. After success, any process may use the feature in stored data and
     /// messages, and builds without it are rejected. [`MetaError::NotKnownYet`] names a process that lacks the feature or is
     /// unresponsive; the caller must then continue without the feature.

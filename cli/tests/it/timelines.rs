@@ -20,7 +20,7 @@ async fn add(client: &Client, word: &str) {
 }
 
 fn archive_now(cluster: &ClusterHandle) {
-    cluster.sextant(&["history", "keep", "main", "--name", &now()]).expect("archived");
+    wait_for_ok("the log is archived", || cluster.sextant(&["history", "keep", "main", "--name", &now()]));
 }
 
 async fn rows_of(cluster: &ClusterHandle, volume: &str) -> String {
@@ -88,6 +88,8 @@ async fn a_follower_keeps_the_history_that_its_source_has_abandoned() {
     restart(&mut source, false);
     add(&source.connect().await, "abandoned").await;
     let data = source.data().display().to_string();
+    // A new follower waits only 20 s for the archive, whose thread a busy host starves first.
+    archive_now(&source);
     follower.start(&["--follow", &data]);
     until(&any_engine(follower.port()).await, ROWS, "abandoned,base").await;
     restart(&mut source, true);
@@ -96,6 +98,7 @@ async fn a_follower_keeps_the_history_that_its_source_has_abandoned() {
     until(&any_engine(follower.port()).await, ROWS, "abandoned,base").await;
     let mut second = Cluster::new();
     drop(follower);
+    archive_now(&source);
     second.start(&["--follow", &data]);
     add(&source.connect().await, "newer").await;
     until(&any_engine(second.port()).await, ROWS, "base,new,newer").await;

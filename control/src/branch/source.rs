@@ -84,7 +84,7 @@ impl ArchiveLocation {
     ) -> LocalFuture<'a, Result<BranchPoint, BranchError>> {
         Box::pin(async move {
             let at = moment::resolve(client, at).await?;
-            let (view, events) = (client.cluster().await?, client.events().await.unwrap_or_default());
+            let (view, events) = (client.cluster().await?, client.events_if_recorded().await?);
             self.of_live(&view, &events, find(&view, volume)?, at).await
         })
     }

@@ -51,6 +51,9 @@ struct RegionFollower<'a> {
     writer: Arc<Mutex<String>>,
     source: Arc<ReplicationSource>,
     shown: RegionStatus,
+    /// The LSN below which the other region has invalidated snapshots. It takes effect only with further log,
+    /// because it may stem from a history that this volume will never get.
+    void: Mutex<Lsn>,
 }
 
 /// Replicates the log for as long as the volume follows another region, then returns what to do with the volume.
@@ -73,7 +76,19 @@ pub(super) async fn run(
     let source = ReplicationSource::relaying(feed, &writer, &config.meta);
     let other = MetaClient::new(upstream.meta.clone());
     let _shown = probe.publish_region_status(&shown);
-    let life = RegionFollower { config, meta, volume, id, epoch, upstream, other, writer, source, shown };
+    let life = RegionFollower {
+        config,
+        meta,
+        volume,
+        id,
+        epoch,
+        upstream,
+        other,
+        writer,
+        source,
+        shown,
+        void: Mutex::default(),
+    };
     let stop = tokio::select! {
         biased;
         stop = life.watch() => stop,
@@ -208,7 +223,7 @@ self.config.volume)));
                     return Ok(());
                 }
                 Ok((link, write, welcome)) if welcome.goes_on => {
-                    self.source.invalidate_snapshots_below(welcome.void);
+                    self.note_void(welcome.void);
                     self.shown.state("follows");
                     self.shown.problem(None);
                     let why = self.stream(link, write, append).await?;
@@ -216,7 +231,7 @@ self.config.volume)));
                     why
                 }
                 Ok((_, _, welcome)) => {
-                    self.source.invalidate_snapshots_below(welcome.void);
+                    self.note_void(welcome.void);
                     self.shown.state("catches up from the archive");
                     self.archived(append).await?.err()
                 }
@@ -353,6 +368,16 @@ self.config.volume)));
         Ok(link)
     }
 
+    fn note_void(&self, mark: Lsn) {
+        let mut void = self.void.lock();
+        *void = mark.max(*void);
+    }
+
+    /// Prepares for appending log up to `end`, which cannot remove what a snapshot at `end` needs.
+    fn apply_void(&self, end: Lsn) {
+        self.source.invalidate_snapshots_below(end.min(*self.void.lock()));
+    }
+
     fn relay(&self, said: DurablePoint) {
         self.shown.record_upstream_vdl(said);
         self.volume.relay_durable_point(said);
@@ -379,12 +404,15 @@ self.config.volume)));
                             return Ok(Some(error.to_string()));
                         }
                     }
-                    ToReplica::Void(mark) => self.source.invalidate_snapshots_below(mark),
+                    ToReplica::Void(mark) => self.note_void(mark),
                     ToReplica::Durable(said) if said.vdl >= order.last_returned_lsn() => {
                         self.relay(said);
                         loop {
                             match order.next_mtr(said.vdl, &mut mtr) {
-                                Ok(true) => append.log(&mtr).await?,
+                                Ok(true) => {
+                                    self.apply_void(said.vdl);
+                                    append.log(&mtr).await?;
+                                }
                                 Ok(false) => break,
                                 Err(error) => return Ok(Some(error.to_string())),
                             }
@@ -449,6 +477,7 @@ self.config.volume)));
             let Some(last) = log.last().map(|record| record.lsn) else { return Ok(Ok(())) };
             // Any of these records may have changed the catalog, so report the last one as a catalog change.
             self.relay(DurablePoint { vdl: last, catalog: last, at: self.shown.reached(self.volume.vdl()) });
+            self.apply_void(last);
             append.log(&log).await?;
             append.settle().await?;
         }

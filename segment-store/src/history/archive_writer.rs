@@ -86,9 +86,19 @@ pub(crate) enum HistoryError {
     Gone,
     #[error("cannot determine whether the volume is encrypted: {0}")]
     Unsure(#[from] MetaError),
+    #[error("cannot look up the volume in the metadata: {0}")]
+    Undescribed(MetaError),
     /// The volume is encrypted, but this node has no archive key. This has already been logged and recorded in the archive.
     #[error("the volume is encrypted, and this node has no key for its archive")]
     Locked,
+}
+
+/// Turns a failed lookup into `None`, for work that every audit repeats and that archiving does not wait for.
+pub(super) fn unless_undescribed<T>(result: Result<T, HistoryError>) -> Result<Option<T>, HistoryError> {
+    match result {
+        Err(HistoryError::Undescribed(_)) => Ok(None),
+        result => result.map(Some),
+    }
 }
 
 /// The log for one run: a group's consecutive batches, starting after the archived LSN.
@@ -256,9 +266,10 @@ impl ArchiveWriter {
         self.recorded.borrow_mut().remove(&volume);
     }
 
-    /// Returns what the metadata service says of a volume, if it answers.
-    pub(super) async fn described(&self, volume: VolumeId) -> Option<Described> {
-        self.describe.as_ref()?(volume).await
+    /// Returns what the metadata service says of a volume, or `None` if it has no such volume.
+    pub(super) async fn described(&self, volume: VolumeId) -> Result<Option<Described>, HistoryError> {
+        let Some(describe) = &self.describe else { return Ok(None) };
+        describe(volume).await.map_err(HistoryError::Undescribed)
     }
 
     /// Returns a group's newest list, if this node published it.
@@ -492,14 +503,14 @@ impl ArchiveWriter {
     }
 
     /// Returns the clones of dropped volumes that are audited together with `volume`.
-    pub(super) async fn orphaned_clones(&self, volume: VolumeId) -> Vec<OrphanedClone> {
-        self.described(volume).await.map(|described| described.orphaned).unwrap_or_default()
+    pub(super) async fn orphaned_clones(&self, volume: VolumeId) -> Result<Vec<OrphanedClone>, HistoryError> {
+        Ok(self.described(volume).await?.map(|described| described.orphaned).unwrap_or_default())
     }
 
     /// Writes the volume's current name and description to the archive, and the pins that its clones lack. Returns the
     /// same clones as [`ArchiveWriter::orphaned_clones`].
     pub(super) async fn describe(&self, volume: VolumeId) -> Result<Vec<OrphanedClone>, HistoryError> {
-        let Some(Described { about, epoch, swaps, branches, orphaned, .. }) = self.described(volume).await
+        let Some(Described { about, epoch, swaps, branches, orphaned, .. }) = self.described(volume).await?
         else {
             return Ok(Vec::new());
         };
@@ -567,7 +578,7 @@ impl ArchiveWriter {
         let newest = self.lists.borrow().get(&segment).cloned();
         let Some(NewestVersion { number, document: mut list }) = newest else { return Ok(()) };
         let archive = self.archive().await?;
-        self.describe(segment.volume).await?;
+        unless_undescribed(self.describe(segment.volume).await)?;
         if !self.has_chain_to_follow(segment, last) {
             return self.record_groups_once(segment).await;
         }

@@ -19,7 +19,7 @@ use sextant_redo::{Lsn, PageId, PgId, SegmentId};
 
 use super::Archiver;
 use super::archive_schedule::ListSummary;
-use super::archive_writer::{ArchiveWriter, HistoryError, RunLog};
+use super::archive_writer::{ArchiveWriter, HistoryError, RunLog, unless_undescribed};
 use crate::metrics::METRICS;
 
 /// The number of chunks verified per request: at most 4 MiB.
@@ -285,8 +285,10 @@ impl Archiver {
                 .run_job(move |writer| {
                     Box::pin(async move { writer.audit_clones(&writer.describe(id.volume).await?).await })
                 })
-                .await?;
-            self.report().set_lost_origin(id, self.now(), loss);
+                .await;
+            if let Some(loss) = unless_undescribed(loss)? {
+                self.report().set_lost_origin(id, self.now(), loss);
+            }
             self.worker
                 .run_job(move |writer| Box::pin(async move { writer.record_groups_once(id).await }))
                 .await?;

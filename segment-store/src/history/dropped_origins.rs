@@ -82,10 +82,11 @@ impl Archiver {
         let Some(&id) = next else { return };
         self.audited_clone.set(Some(id));
         let loss = self.worker.run_job(move |writer| {
-            Box::pin(async move { writer.audit_clones(&writer.orphaned_clones(id.volume).await).await })
+            Box::pin(async move { writer.audit_clones(&writer.orphaned_clones(id.volume).await?).await })
         });
         match loss.await {
             Ok(loss) => self.report().set_lost_origin(id, self.now(), loss),
+            Err(HistoryError::Undescribed(_)) => {}
             Err(error) => self.warn(&error),
         }
     }

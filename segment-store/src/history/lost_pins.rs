@@ -39,7 +39,9 @@ pub(super) fn dependent_branches(view: &ClusterView, volume: VolumeId) -> Vec<De
 impl ArchiveWriter {
     /// Writes the pin of each branch that has lost it.
     pub(super) async fn restore_lost_pins(&self, branches: &[DependentBranch]) -> Result<(), HistoryError> {
-        for siblings in branches.chunk_by(|one, other| one.origin.volume == other.origin.volume) {
+        for siblings in branches.chunk_by(|one, other| {
+            (one.origin.cluster, one.origin.volume) == (other.origin.cluster, other.origin.volume)
+        }) {
             let (archive, &Origin { cluster, volume, .. }) = (self.archive().await?, &siblings[0].origin);
             let folder = archive.list(&volume_folder(cluster, volume)).await?.objects;
             for branch in siblings {

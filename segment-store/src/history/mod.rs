@@ -157,7 +157,7 @@ pub fn start_archiver_with_clock(
         .with_agreed_clock(agreed);
     let describe = move |volume| describe(volume).map(retention_policy::Described::from);
     let writer =
-        writer.with_describer(Box::new(move |volume| Box::pin(std::future::ready(describe(volume)))));
+        writer.with_describer(Box::new(move |volume| Box::pin(std::future::ready(Ok(describe(volume))))));
     let worker = ArchiveWorker::start_on_node_thread(&*node.context.host, Rc::new(writer));
     Archiver::start(node, worker, Options::holding(hold_bytes));
 }

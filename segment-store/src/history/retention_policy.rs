@@ -67,8 +67,9 @@ impl From<VolumeDescription> for Described {
     }
 }
 
-/// A callback that returns a volume's description, or `None` if it is unavailable.
-pub(crate) type Describer = Box<dyn Fn(VolumeId) -> LocalFuture<'static, Option<Described>>>;
+/// A callback that returns a volume's description, or `None` if there is no such volume.
+pub(crate) type Describer =
+    Box<dyn Fn(VolumeId) -> LocalFuture<'static, Result<Option<Described>, MetaError>>>;
 
 /// Returns a describer that queries the metadata service and reports a retention window of `window_h` hours.
 pub(crate) fn describer(meta: MetaClient, window_h: u32) -> Describer {
@@ -77,16 +78,16 @@ pub(crate) fn describer(meta: MetaClient, window_h: u32) -> Describer {
     Box::new(move |volume| {
         let (meta, renamed) = (meta.clone(), renamed.clone());
         Box::pin(async move {
-            let view = meta.cluster().await.ok()?;
+            let view = meta.cluster().await?;
             let orphaned = OrphanedClone::audited_with(&view, volume);
             let (branches, volumes) = (dependent_branches(&view, volume), view.volumes);
             renamed.borrow_mut().retain(|id, _| volumes.iter().any(|info| info.id == *id));
-            let VolumeInfo { name, geometry, segments, origin, epoch, .. } =
-                volumes.into_iter().find(|info| info.id == volume)?;
+            let Some(info) = volumes.into_iter().find(|info| info.id == volume) else { return Ok(None) };
+            let VolumeInfo { name, geometry, segments, origin, epoch, .. } = info;
             let known = renamed.borrow().get(&volume).cloned().filter(|(of, _)| *of == epoch);
             let swaps = match known {
                 Some((_, swaps)) => swaps,
-                None => name_swaps_of(&meta.events().await.unwrap_or_default(), volume),
+                None => name_swaps_of(&meta.events_if_recorded().await?, volume),
             };
             // Cache the renamings only if they end with the current name. Otherwise the event for the latest
             // one is not recorded yet.
@@ -96,7 +97,7 @@ pub(crate) fn describer(meta: MetaClient, window_h: u32) -> Describer {
             let about =
                 VolumeDescription { format: DESCRIPTION_FORMAT, name, geometry, segments, window_h, origin };
             let records_openings = view.level >= FeatureLevel::DISASTER_RECOVERY;
-            Some(Described { about, epoch, records_openings, swaps, branches, orphaned })
+            Ok(Some(Described { about, epoch, records_openings, swaps, branches, orphaned }))
         })
     })
 }

@@ -13,6 +13,7 @@ use sextant_history::page::{GroupHistory, PastPage, VolumeStart};
 use sextant_history::retention;
 use sextant_history::survey::{nodes_missing_key, verify};
 use sextant_history::volume::VolumeHistory;
+use sextant_redo::wire::Request;
 use sextant_redo::{Geometry, Lsn, NodeId, PageId, PgId, SegmentId, SegmentLayout};
 use sextant_testkit::eventually;
 
@@ -26,6 +27,8 @@ use crate::disk::memory::MemoryDisk;
 use crate::log::LogIdentity;
 use crate::node::Node;
 use crate::testing::{Clock, IDENTITY, SEGMENT, Writer, append, block_on, create, options, submit};
+
+mod timelines;
 
 const GROUP: Group = Group { cluster: IDENTITY.cluster, segment: SEGMENT };
 /// Pages that the writer changes.
@@ -53,6 +56,26 @@ impl Copies {
             nodes.push(node);
         }
         Copies { archive, clock, nodes, writer: Writer::new(1), written: 0 }
+    }
+
+    /// Opens the volume with the next epoch, and keeps all log.
+    async fn reopen(&mut self) {
+        let epoch = self.writer.epoch + 1;
+        let range = self.writer.reopen(epoch, self.writer.last, 1000);
+        let (segment, epochs) = (SEGMENT, crate::testing::epochs(epoch));
+        for node in &self.nodes {
+            let truncate = Request::Truncate { segment, epochs, ranges: vec![range] };
+            submit(node, vec![Request::OpenSegment { segment, epochs }, truncate]).await.expect("opened");
+        }
+    }
+
+    /// Waits until the name of an archived object contains `text`.
+    async fn until_object(&self, text: &str) {
+        let mut turns = 0..100_000;
+        while !self.archive.names().iter().any(|name| name.contains(text)) {
+            assert!(turns.next().is_some(), "no {text} in {:?}", self.archive.names());
+            tokio::task::yield_now().await;
+        }
     }
 
     /// Starts archiving on a node.
@@ -125,7 +148,7 @@ impl Copies {
             let change = |c: u64| ((n * 7 + c) % PAGES, ((n + c) % 200) as u8);
             let batch = self.writer.batch(&(0..30).map(change).collect::<Vec<_>>());
             for node in self.nodes.iter().filter(|node| !node.context.has_failed()) {
-                submit(node, vec![append(1, batch.clone())]).await.expect("written");
+                submit(node, vec![append(self.writer.epoch, batch.clone())]).await.expect("written");
             }
         }
         self.written += count;
@@ -160,17 +183,13 @@ impl Copies {
     }
 }
 
+fn description() -> VolumeDescription {
+    let (name, geometry, segments) = ("main".to_owned(), Geometry::DEFAULT, SegmentLayout::Full);
+    VolumeDescription { format: DESCRIPTION_FORMAT, name, geometry, segments, window_h: 24, origin: None }
+}
+
 /// Returns an archive writer that can describe the volume.
 fn archive_writer_of(archive: &Rc<MemoryArchive>) -> ArchiveWriter {
-    let (name, geometry, segments) = ("main".to_owned(), Geometry::DEFAULT, SegmentLayout::Full);
-    let about = VolumeDescription {
-        format: DESCRIPTION_FORMAT,
-        name,
-        geometry,
-        segments,
-        window_h: 24,
-        origin: None,
-    };
     let opened: Rc<dyn Archive> = archive.clone();
     let archive_writer = ArchiveWriter::new(
         (GROUP.cluster, NodeId(1)),
@@ -178,7 +197,8 @@ fn archive_writer_of(archive: &Rc<MemoryArchive>) -> ArchiveWriter {
         Box::new(|| 0),
         1,
     );
-    archive_writer.with_describer(Box::new(move |_| Box::pin(std::future::ready(Some(about.clone().into())))))
+    archive_writer
+        .with_describer(Box::new(move |_| Box::pin(std::future::ready(Ok(Some(description().into()))))))
 }
 
 /// The archive as a process with these keys sees it.

@@ -62,7 +62,7 @@ impl Archiver {
         let last = self.openings.borrow().get(&id.volume).and_then(|checks| checks.0.get(&opening).copied());
         let lasts = |verdict| match verdict {
             Verdict::Recorded => RECHECK,
-            // A new cluster reaches the feature level just after its first log.
+            // The cluster may just have reached the feature level.
             Verdict::Unrecorded if self.node.log.hold.is_wanted(id) => RETRY / 5,
             Verdict::Unrecorded => 10 * RETRY,
             _ => RETRY,
@@ -92,6 +92,11 @@ impl Archiver {
             self.report().set_failing(Some(id), self.now(), None);
         }
         let verdict = verdict.unwrap_or_else(|error| {
+            // The metadata has said that this opening needs no record, and its outage must not stop backups.
+            let was_unrecorded = last.is_some_and(|last| last.verdict == Verdict::Unrecorded);
+            if was_unrecorded && matches!(error, HistoryError::Undescribed(_)) {
+                return Verdict::Unrecorded;
+            }
             self.conclude(id, ArchiveStep::ReadList, Err(error));
             Verdict::Failed
         });
@@ -135,12 +140,14 @@ impl ArchiveWriter {
             match lineage_of(&*archive, timeline.key, openings).await? {
                 Lineage::Recorded => return Ok(Verdict::Recorded),
                 // The first record must be of the newest opening, because earlier log was archived unrecorded.
-                Lineage::Unknown if timeline.number == 1 => match self.described(volume).await {
+                Lineage::Unknown if timeline.number == 1 => match self.described(volume).await? {
                     Some(now) if now.records_openings && own.epoch >= now.epoch => break,
                     _ => return Ok(Verdict::Unrecorded),
                 },
                 Lineage::Unknown | Lineage::Continues => break,
-                Lineage::Earlier if self.described(volume).await.is_none_or(|now| now.epoch != own.epoch) => {
+                Lineage::Earlier
+                    if self.described(volume).await?.is_none_or(|now| now.epoch != own.epoch) =>
+                {
                     return Ok(Verdict::Refused);
                 }
                 Lineage::Earlier | Lineage::Diverged => {}

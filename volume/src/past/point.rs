@@ -394,14 +394,15 @@ pub async fn restore_point_for_engine(
     micros: u64,
 ) -> Result<RecoveryTarget, PointError> {
     wait_until_by(meta.cluster_time().await, micros).await?;
-    let (address, (view, events)) = (archive.clone(), tokio::join!(meta.cluster(), meta.events()));
-    let find = async move || match view {
-        Ok(view) => {
+    let (address, (view, events)) =
+        (archive.clone(), tokio::join!(meta.cluster(), meta.events_if_recorded()));
+    let find = async move || match view.and_then(|view| Ok((view, events?))) {
+        Ok((view, events)) => {
             let volume = view.volumes.iter().find(|volume| volume.id == of.1);
             let volume = volume.ok_or(MetaError::UnknownVolume { name })?;
             restore_point_of_live_volume(
                 &archive,
-                LiveCluster { view: &view, events: &events.unwrap_or_default(), on_progress: &|_, _| () },
+                LiveCluster { view: &view, events: &events, on_progress: &|_, _| () },
                 volume,
                 Some(micros),
             )
