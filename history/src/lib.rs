@@ -17,6 +17,7 @@
 //! | [`missing`] | detecting groups whose objects are lost |
 //! | [`time`] | mapping a time to an LSN |
 //! | [`timeline`] | keeping apart the histories of a volume whose storage went back in time |
+//! | [`fork`] | proving that a record belongs to another history than the archived one |
 //! | [`catalog`] | resolving a volume name at a given time |
 //! | [`marker`] | the object by which storage nodes recognize their archive |
 //! | [`metadata`] | the backups of a cluster's metadata |
@@ -32,6 +33,7 @@ pub mod archive;
 pub mod catalog;
 mod deprecated;
 pub mod fold;
+pub mod fork;
 mod groups;
 pub mod list;
 pub mod log;

@@ -5,19 +5,22 @@
 //! opening of the same history begins at or above it. An opening that does not, or that has the epoch of a
 //! different one, belongs to another history and starts the next timeline.
 //!
+//! A snapshot that includes the writer's memory continues without an opening. A node that finds its log
+//! [contradicted](crate::fork) closes the timeline, and the next opening starts another.
+//!
 //! A timeline is archived under its own cluster ID, which is derived from the real one. To every other
 //! module it is a volume of its own, and an [`sextant_redo::Origin`] names exactly one history.
 //!
 //! Invariant: a new timeline changes nothing in the earlier ones.
 
 use bytes::Bytes;
-use futures_util::{StreamExt, TryStreamExt, stream};
+use futures_util::{StreamExt, stream};
 use sextant_redo::{ClusterId, Lsn, TruncationRange, VolumeEpoch, VolumeId};
 
 use crate::archive::{Archive, ArchiveError, MAX_CONCURRENT_REQUESTS, ObjectInfo, create_uniquely_named};
 use crate::catalog::Catalog;
 use crate::list::{DocumentError, RunList, read_newest};
-use crate::name::{cluster_of, parse_hex_u64, volume_folder};
+use crate::name::{Group, cluster_of, parse_hex_u64, volume_folder};
 use crate::survey::list_volume_groups;
 
 /// Each timeline adds one to the bits of the cluster ID from this one up.
@@ -25,6 +28,7 @@ const NUMBER_SHIFT: u32 = 96;
 /// The number of recorded openings that a volume retains.
 const OPENINGS_MAX: usize = 16;
 const OPENING: &str = "opening-";
+const CLOSED: &str = "closed-";
 const START: &str = "timeline-";
 
 type VolumeKey = (ClusterId, VolumeId);
@@ -157,32 +161,67 @@ pub enum Lineage {
     Earlier,
     /// The opening belongs to another history.
     Diverged,
+    /// Two histories share the opening, so the timeline takes no more log.
+    Closed,
+}
+
+fn openings_in(objects: &[ObjectInfo], prefix: &str) -> Vec<TruncationRange> {
+    let range = |[epoch, from, to]: [u64; 3]| TruncationRange {
+        epoch: VolumeEpoch(epoch),
+        from: Lsn(from),
+        to: Lsn(to),
+    };
+    objects.iter().filter_map(|object| numbers_in(object, prefix)).map(range).collect()
+}
+
+fn opening_object(key: VolumeKey, prefix: &str, opening: &TruncationRange) -> String {
+    let TruncationRange { epoch, from, to } = opening;
+    format!("{}/{prefix}{:016x}-{:016x}-{:016x}", volume_folder(key.0, key.1), epoch.0, from.0, to.0)
 }
 
 async fn recorded_openings(
     archive: &dyn Archive,
     key: VolumeKey,
 ) -> Result<Vec<TruncationRange>, ArchiveError> {
-    let objects = archive.list(&volume_folder(key.0, key.1)).await?.objects;
-    let range = |[epoch, from, to]: [u64; 3]| TruncationRange {
-        epoch: VolumeEpoch(epoch),
-        from: Lsn(from),
-        to: Lsn(to),
-    };
-    Ok(objects.iter().filter_map(|object| numbers_in(object, OPENING)).map(range).collect())
+    Ok(openings_in(&archive.list(&volume_folder(key.0, key.1)).await?.objects, OPENING))
 }
 
-/// Returns the highest archived LSN of any group. A damaged list proves nothing, and must not block its repair.
-async fn archived_end(archive: &dyn Archive, key: VolumeKey) -> Result<Lsn, DocumentError> {
-    let end_of = |group| async move {
-        match read_newest::<RunList>(archive, &group).await {
-            Err(error) if error.corrupt_version().is_some() => Ok(Lsn::ZERO),
-            list => list.map(|list| list.map_or(Lsn::ZERO, |list| list.document.archived)),
-        }
-    };
-    let ends = stream::iter(list_volume_groups(archive, key).await?).map(end_of);
-    let ends: Vec<Lsn> = ends.buffered(MAX_CONCURRENT_REQUESTS).try_collect().await?;
-    Ok(ends.into_iter().max().unwrap_or(Lsn::ZERO))
+/// Reads a group's newest list. A damaged one proves nothing, and must not block its repair.
+pub(crate) async fn intact_list(
+    archive: &dyn Archive,
+    group: Group,
+) -> Result<Option<RunList>, DocumentError> {
+    match read_newest::<RunList>(archive, &group).await {
+        Err(error) if error.corrupt_version().is_some() => Ok(None),
+        list => Ok(list?.map(|list| list.document)),
+    }
+}
+
+/// Returns the highest archived LSN of any group, and the last archived second as Unix time.
+pub async fn archived_end(archive: &dyn Archive, key: VolumeKey) -> Result<(Lsn, u32), DocumentError> {
+    let lists =
+        stream::iter(list_volume_groups(archive, key).await?).map(|group| intact_list(archive, group));
+    let (mut lists, mut end) = (lists.buffered(MAX_CONCURRENT_REQUESTS), (Lsn::ZERO, 0));
+    while let Some(list) = lists.next().await {
+        let Some(list) = list? else { continue };
+        let seconds = list.runs.iter().filter_map(|run| run.seconds).flatten();
+        end = (end.0.max(list.archived), seconds.fold(end.1, u32::max));
+    }
+    Ok(end)
+}
+
+/// Closes a timeline, because a copy under `opening` has log that contradicts it.
+pub async fn close(
+    archive: &dyn Archive,
+    key: VolumeKey,
+    opening: &TruncationRange,
+) -> Result<(), ArchiveError> {
+    create_uniquely_named(archive, &opening_object(key, CLOSED, opening), Bytes::new()).await
+}
+
+/// Whether a timeline was [closed](close).
+pub async fn is_closed(archive: &dyn Archive, key: VolumeKey) -> Result<bool, ArchiveError> {
+    Ok(!openings_in(&archive.list(&volume_folder(key.0, key.1)).await?.objects, CLOSED).is_empty())
 }
 
 /// Compares a copy's truncation list with the timeline under `key`.
@@ -192,7 +231,17 @@ pub async fn lineage_of(
     openings: &[TruncationRange],
 ) -> Result<Lineage, DocumentError> {
     loop {
-        let recorded = recorded_openings(archive, key).await?;
+        let objects = archive.list(&volume_folder(key.0, key.1)).await?.objects;
+        let (recorded, closed) = (openings_in(&objects, OPENING), openings_in(&objects, CLOSED));
+        if let (Some(last), Some(own)) = (closed.last(), openings.last()) {
+            return Ok(if closed.contains(own) || recorded.contains(own) {
+                Lineage::Closed
+            } else if own.epoch < last.epoch {
+                Lineage::Earlier
+            } else {
+                Lineage::Diverged
+            });
+        }
         let (Some(newest), Some(own)) = (recorded.last(), openings.last()) else {
             return Ok(Lineage::Unknown);
         };
@@ -206,7 +255,7 @@ pub async fn lineage_of(
         }
         let unrecorded = openings.iter().filter(|own| own.epoch > newest.epoch);
         let Some(preserved) = unrecorded.map(|own| own.from).min() else { return Ok(Lineage::Earlier) };
-        if archived_end(archive, key).await? <= preserved {
+        if archived_end(archive, key).await?.0 <= preserved {
             return Ok(Lineage::Continues);
         }
         // Another node may have recorded one of these openings meanwhile, and archived its log.
@@ -222,12 +271,9 @@ pub async fn record_opening(
     key: VolumeKey,
     opening: &TruncationRange,
 ) -> Result<(), ArchiveError> {
-    let object = |TruncationRange { epoch, from, to }: &TruncationRange| {
-        format!("{}/{OPENING}{:016x}-{:016x}-{:016x}", volume_folder(key.0, key.1), epoch.0, from.0, to.0)
-    };
-    create_uniquely_named(archive, &object(opening), Bytes::new()).await?;
+    create_uniquely_named(archive, &opening_object(key, OPENING, opening), Bytes::new()).await?;
     for old in recorded_openings(archive, key).await?.iter().rev().skip(OPENINGS_MAX) {
-        archive.delete(&object(old)).await?;
+        archive.delete(&opening_object(key, OPENING, old)).await?;
     }
     Ok(())
 }

@@ -1,5 +1,7 @@
 //! Tests backups when time or state goes the wrong way: wrong clocks, a return to a snapshot, and lost log.
 
+use std::path::PathBuf;
+
 use sextant_testkit::cluster::{Cluster, ClusterHandle, StandaloneProcess};
 use sextant_testkit::faults::{WrongClock, copy_folder, exchange_paths};
 use sextant_testkit::manual::Procedure;
@@ -40,12 +42,17 @@ fn until_health_has(cluster: &ClusterHandle, kind: &str) {
 
 /// Restarts a cluster after copying all data folders to its snapshot, or back from it.
 fn restart(cluster: &mut Cluster, goes_back: bool) {
+    restart_after(cluster, goes_back, || ());
+}
+
+fn restart_after(cluster: &mut Cluster, goes_back: bool, while_stopped: impl FnOnce()) {
     let processes = [cluster.role("meta"), cluster.role("segment")].concat();
     cluster.stop();
     for process in processes {
         let copy = cluster.folder().join(format!("snapshot-{}", process.name));
         if goes_back { copy_folder(&copy, &process.data) } else { copy_folder(&process.data, &copy) }
     }
+    while_stopped();
     cluster.start(&[]);
 }
 
@@ -102,6 +109,37 @@ async fn a_follower_keeps_the_history_that_its_source_has_abandoned() {
     second.start(&["--follow", &data]);
     add(&source.connect().await, "newer").await;
     until(&any_engine(second.port()).await, ROWS, "base,new,newer").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn a_fork_that_no_opening_shows_is_reported_and_a_restart_ends_it() {
+    let mut cluster = Cluster::started();
+    add(&cluster.connect().await, "base").await;
+    restart(&mut cluster, false);
+    add(&cluster.connect().await, "abandoned").await;
+    archive_now(&cluster);
+    // A test cannot restore memory. Without the recorded openings, too, only the log shows the fork.
+    let archive = cluster.data().join("archive");
+    restart_after(&mut cluster, true, || {
+        let list = |folder: PathBuf| std::fs::read_dir(folder).into_iter().flatten().flatten();
+        for object in list(archive).flat_map(|it| list(it.path())).flat_map(|it| list(it.path())) {
+            if object.file_name().to_string_lossy().starts_with("opening-") {
+                std::fs::remove_file(object.path()).expect("removed");
+            }
+        }
+    });
+    add(&cluster.connect().await, "new").await;
+    // If a node recorded the snapshot's opening before the engine started, the new timeline begins at once.
+    wait_until("health notices", || {
+        let health = cluster.json(&["health"]).to_string();
+        health.contains("\"diverged\"") || health.contains("\"new_timeline\"")
+    });
+    cluster.engine().kill();
+    until_health_has(&cluster, "new_timeline");
+    archive_now(&cluster);
+    assert_eq!(rows_after(&cluster, &["restore", "main"], "newest").await, "base,new");
+    assert_eq!(rows_after(&cluster, &["restore", "main", "--timeline=1"], "old").await, "abandoned,base");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -82,6 +82,8 @@ pub(crate) enum HistoryError {
     Stuck,
     #[error("the new archive run is based on an outdated run list")]
     Superseded,
+    #[error("the archive has another history of the volume; backups resume when its writer is restarted")]
+    Forked,
     #[error("the thread that writes to the archive has ended")]
     Gone,
     #[error("cannot determine whether the volume is encrypted: {0}")]

@@ -11,6 +11,7 @@
 //! | `volume_chain` | advances the LSN up to which a whole volume is archived |
 //! | `audit` | finds and repairs missing or damaged objects |
 //! | `timelines` | starts a new timeline when storage has gone back in time |
+//! | `forks` | closes a timeline whose log differs from that of a segment |
 //! | `gaps` | reports restorable times, and resumes after log was lost |
 //! | `clock` | the agreed time, by which backups expire |
 //! | `lost_pins` | restores the retention marks of clones |
@@ -34,6 +35,7 @@ mod archive_writer;
 mod audit;
 mod clock;
 mod dropped_origins;
+mod forks;
 mod gaps;
 mod gather;
 mod hold;
@@ -105,6 +107,8 @@ pub(crate) struct Archiver {
     /// The first group of the last unarchived volume whose origins were audited.
     audited_clone: Cell<Option<SegmentId>>,
     openings: RefCell<BTreeMap<VolumeId, timelines::OpeningChecks>>,
+    /// The LSN up to which each segment's log is known to be the archived one.
+    compared: RefCell<BTreeMap<SegmentId, Lsn>>,
 }
 
 /// A node's archiving options.
@@ -245,6 +249,7 @@ impl Archiver {
             audited,
             audited_clone: Cell::default(),
             openings: RefCell::default(),
+            compared: RefCell::default(),
         });
         host.spawn(Box::pin(keeper.run()));
         host.spawn(Box::pin(watch_space(node.clone(), has_room)));
@@ -289,6 +294,7 @@ impl Archiver {
         if !schedules.keys().all(|id| segments.any(|segment| segment == id)) {
             let exists = |segment: &SegmentId| store.segments().contains_key(segment);
             schedules.retain(|segment, _| exists(segment));
+            self.compared.borrow_mut().retain(|segment, _| exists(segment));
             self.report().retain(exists);
             let of = |volume, pg| SegmentId { volume, pg: PgId(pg) };
             let has_volume = |id| store.segments().range(of(id, 0)..=of(id, u32::MAX)).next().is_some();
@@ -308,6 +314,7 @@ impl Archiver {
             let schedule = schedules.next_if(|(other, _)| *other == id).map(|(_, schedule)| schedule);
             let is_settled = schedule.is_some_and(|schedule| {
                 schedule.is_settled(slot.segment.chain().log_start(), archivable_lsn(&slot.segment))
+                    && schedule.known().is_none_or(|known| known.archived <= self.compared(*id))
             });
             if !is_settled || hold.is_wanted(*id) {
                 due.push(*id);
@@ -340,7 +347,7 @@ impl Archiver {
         let mut budget = AUDIT_BYTES;
         for id in kept.into_iter().take(AUDIT_GROUPS) {
             self.audited.set(Some(id));
-            if !self.is_on_timeline(id).await {
+            if !self.is_on_timeline(id).await || !self.continues_archive(id).await {
                 continue;
             }
             // For a group that another node archives, `audit` returns `None`. That makes the schedule reread
@@ -364,7 +371,7 @@ impl Archiver {
     async fn run_due_steps(&self, id: SegmentId) -> bool {
         for _ in 0..STEPS {
             let gap_end = self.end_of_certain_gap(id).await;
-            let is_on_timeline = self.is_on_timeline(id).await;
+            let is_on_timeline = self.is_on_timeline(id).await && self.continues_archive(id).await;
             let Some((next, known)) = self.next(id).filter(|_| is_on_timeline) else { return false };
             let next = match (next, gap_end.zip(known)) {
                 (ArchiveStep::Idle, Some((from, _))) => ArchiveStep::Claim { from },
@@ -407,7 +414,9 @@ impl Archiver {
         match outcome {
             Ok(None) if step != ArchiveStep::ReadList => schedule.on_lost_race(),
             Ok(newest) => {
-                newest.iter().for_each(|newest| self.node.log.hold.archived(id, newest.archived));
+                newest
+                    .iter()
+                    .for_each(|newest| self.set_compared(id, newest.archived.min(self.compared(id))));
                 schedule.on_newest(now, newest);
                 if step != ArchiveStep::ReadList {
                     self.report().set_failing(Some(id), now, None);
@@ -416,6 +425,8 @@ impl Archiver {
                     }
                 }
             }
+            // The next check of the opening reports this; the archive itself works.
+            Err(HistoryError::Forked) => schedule.on_failure(now),
             Err(error) => {
                 if !matches!(error, HistoryError::Locked) {
                     self.warn(&error);
@@ -512,6 +523,7 @@ impl Archiver {
         known: Option<ListSummary>,
     ) -> Result<Option<ListSummary>, HistoryError> {
         let (mut known, opening) = (known.ok_or(HistoryError::Superseded)?, self.opening_of(id));
+        self.check_next_run((id, opening), known.archived).await?;
         // The client that waits for this run will also rely on the earlier runs, so audit them first.
         if self.audit_due.get().is_some() && self.node.log.hold.is_wanted(id) {
             let Some(audited) = self.audit(id, &mut 0).await? else { return Ok(None) };
@@ -543,7 +555,7 @@ impl Archiver {
         let is_hurried =
             self.node.log.hold.hurry_flag(log_bytes >= RUN_BYTES || self.node.log.hold.is_wanted(id));
         // Record the progress now, even if the remaining steps fail.
-        self.node.log.hold.archived(id, made.archived);
+        self.set_compared(id, made.archived);
         if log_bytes < RUN_BYTES {
             self.node.log.hold.clear_request(id);
         }

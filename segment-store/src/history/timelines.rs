@@ -6,7 +6,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use sextant_history::timeline::{Lineage, Timeline, lineage_of, record_opening};
+use sextant_history::archive::Archive;
+use sextant_history::run::MICROS_PER_SECOND;
+use sextant_history::timeline::{Lineage, Timeline, archived_end, lineage_of, record_opening};
 use sextant_node::conditions::{self, Kind};
 use sextant_redo::{Lsn, PgId, SegmentId, TruncationRange, VolumeId};
 
@@ -42,6 +44,20 @@ struct Check {
 /// The last checks of one volume's openings. A node's segments learn of a new opening one by one.
 #[derive(Debug, Default)]
 pub(super) struct OpeningChecks(BTreeMap<TruncationRange, Check>);
+
+impl OpeningChecks {
+    /// Withdraws every verdict, so that the openings are compared with the archive again.
+    pub(super) fn expire(&mut self) {
+        self.0.values_mut().for_each(|check| check.verdict = Verdict::Refused);
+    }
+}
+
+/// Tells `sextant health` why a volume is not archived.
+fn refuse(volume: VolumeId, why: &str) -> Verdict {
+    let what = format!("volume {volume} is not archived, because {why}");
+    conditions::raise_for(Kind::Diverged, &volume.to_string(), what, RECHECK);
+    Verdict::Refused
+}
 
 impl Archiver {
     fn openings_of<T>(&self, id: SegmentId, read: impl FnOnce(&[TruncationRange]) -> T) -> T {
@@ -115,6 +131,8 @@ impl Archiver {
         self.openings.borrow_mut().remove(&volume);
         self.schedules.borrow_mut().retain(|id, _| id.volume != volume);
         self.report().retain(|id| id.volume != volume);
+        self.compared.borrow_mut().retain(|id, _| id.volume != volume);
+        conditions::clear(Kind::Diverged, &volume.to_string());
         let (store, id) = (self.node.store(), |pg| SegmentId { volume, pg: PgId(pg) });
         for (id, _) in store.segments().range(id(0)..=id(u32::MAX)) {
             self.node.log.hold.archived(*id, Lsn::ZERO);
@@ -139,6 +157,11 @@ impl ArchiveWriter {
             self.enter(timeline).await?;
             match lineage_of(&*archive, timeline.key, openings).await? {
                 Lineage::Recorded => return Ok(Verdict::Recorded),
+                Lineage::Closed => {
+                    let why =
+                        "its log contradicts the archive, as after a return to a snapshot of running hosts";
+                    return Ok(refuse(volume, why));
+                }
                 // The first record must be of the newest opening, because earlier log was archived unrecorded.
                 Lineage::Unknown if timeline.number == 1 => match self.described(volume).await? {
                     Some(now) if now.records_openings && own.epoch >= now.epoch => break,
@@ -154,15 +177,12 @@ impl ArchiveWriter {
             }
             // Two running clusters would otherwise start timelines in turn, without end.
             if was_recorded {
-                let what = format!(
-                    "a running copy of this cluster has started timeline {} of volume {volume} in the same archive",
-                    timeline.number
-                );
-                conditions::raise_for(Kind::Diverged, &volume.to_string(), what, RECHECK);
-                return Ok(Verdict::Refused);
+                return Ok(refuse(volume, "the archive has a newer timeline than its writer knows"));
             }
-            // The disks went back before this process started, and the new history began after that.
-            let since_micros = self.clock.agreed_micros().await.saturating_sub(uptime.as_micros() as u64);
+            if self.described(volume).await?.is_some_and(|now| !now.records_openings) {
+                return Ok(refuse(volume, "its new timeline needs `sextant finish-upgrade`"));
+            }
+            let since_micros = self.end_of(&*archive, timeline, uptime).await?;
             timeline = timeline.start_next(&*archive, since_micros).await?;
             tracing::warn!(
                 %volume, timeline = timeline.number, opening = ?own,
@@ -172,6 +192,24 @@ impl ArchiveWriter {
         }
         record_opening(&*archive, timeline.key, own).await?;
         Ok(Verdict::Recorded)
+    }
+
+    /// Returns a Unix time in microseconds between an abandoned history and the one that replaces it.
+    async fn end_of(
+        &self,
+        archive: &dyn Archive,
+        abandoned: Timeline,
+        uptime: Duration,
+    ) -> Result<u64, HistoryError> {
+        let now = self.clock.agreed_micros().await;
+        let last_archived = u64::from(archived_end(archive, abandoned.key).await?.1) * MICROS_PER_SECOND;
+        // The disks went back before this process started, unless the snapshot included its memory.
+        let started = now.saturating_sub(uptime.as_micros() as u64);
+        Ok(if (started..now).contains(&last_archived) {
+            now.min(last_archived + MICROS_PER_SECOND)
+        } else {
+            started
+        })
     }
 
     async fn enter(&self, Timeline { key, number, since_micros }: Timeline) -> Result<(), HistoryError> {

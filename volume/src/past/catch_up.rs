@@ -120,7 +120,7 @@ async fn timeline_of(
 ) -> Result<Option<VolumeKey>, PointError> {
     let key = timeline::current(archive, first).await?;
     let lineage = lineage_of(archive, key, newest_openings(states)).await?;
-    Ok((!matches!(lineage, Lineage::Diverged | Lineage::Earlier)).then_some(key))
+    Ok((!matches!(lineage, Lineage::Diverged | Lineage::Earlier | Lineage::Closed)).then_some(key))
 }
 
 /// Fails if a read quorum lacks log that is archived, as after a return to a snapshot and before the next opening.

@@ -1,5 +1,6 @@
 //! Tests that two histories of a volume stay apart in the archive.
 
+use sextant_history::{fork, timeline};
 use sextant_meta::MetaError;
 
 use super::*;
@@ -27,5 +28,52 @@ fn no_log_is_archived_until_the_metadata_says_whether_its_opening_needs_a_record
         start(&copies, writer);
         copies.until_object("/list-").await;
         assert!(copies.archive.names().iter().any(|name| name.contains("/opening-")));
+    });
+}
+
+#[test]
+fn a_history_that_forks_within_an_opening_closes_the_timeline_until_the_next_one() {
+    // The new history is shorter than the abandoned one, about as long, and longer.
+    for batches in [3, 10, 30] {
+        block_on(async {
+            let (mut old, mut new) = (Copies::new(1).await, Copies::new(1).await);
+            for copies in [&mut old, &mut new] {
+                copies.reopen().await;
+                copies.write(10).await;
+            }
+            old.write(10).await;
+            start(&old, archive_writer_of(&old.archive));
+            old.archived().await;
+            old.nodes[0].context.fail(NodeError::Runtime(std::io::Error::other("killed by the test")));
+            (new.archive, new.written) = (old.archive.clone(), 50);
+            new.write(batches).await;
+            start(&new, archive_writer_of(&new.archive));
+            new.until_object("/closed-").await;
+
+            new.reopen().await;
+            new.write(5).await;
+            new.until_object("/timeline-").await;
+            let key = timeline::current(&*new.archive, (GROUP.cluster, SEGMENT.volume)).await.expect("read");
+            new.until_object(&Group { cluster: key.0, ..GROUP }.object("run-")).await;
+            let list = old.archived().await;
+            assert_eq!(list.archived, old.writer.vdl);
+            old.check(list, old.writer.vdl).await;
+        });
+    }
+}
+
+#[test]
+fn a_record_of_another_group_has_no_place_inside_the_archived_chain() {
+    block_on(async {
+        let (archive, segment) = (Rc::new(MemoryArchive::new()), SegmentId { pg: PgId(0), ..SEGMENT });
+        let (archive_writer, mut writer) = (archive_writer_of(&archive), Writer::of(segment, 1));
+        archive_writer.claim(segment, 0, Lsn::ZERO).await.expect("claimed");
+        let batch = writer.batch(&[(1, 1), (2, 2)]);
+        archive_writer.begin(segment, &RunLog { batches: vec![(batch, writer.last)] }).expect("begun");
+        archive_writer.finish(segment, None).await.expect("stored");
+        archive_writer.describe(segment.volume).await.expect("described");
+        for (lsn, is_bypassed) in [(Lsn(2), true), (writer.last, true), (writer.next, false)] {
+            assert_eq!(fork::bypasses(&*archive, GROUP, lsn).await, Ok(is_bypassed));
+        }
     });
 }

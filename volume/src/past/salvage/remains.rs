@@ -48,7 +48,7 @@ impl<'a> Remains<'a> {
             let key = timeline::current(archive, (view.cluster, volume.id)).await;
             let key = key.map_err(VolumeHistoryError::from)?;
             let lineage = lineage_of(archive, key, &openings).await.map_err(VolumeHistoryError::from)?;
-            if lineage == Lineage::Diverged {
+            if matches!(lineage, Lineage::Diverged | Lineage::Closed) {
                 return Err(SalvageError::Diverged);
             }
             history = crate::past::point::open_history(archive, key, &[]).await?;

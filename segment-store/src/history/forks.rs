@@ -1,0 +1,144 @@
+//! Compares a segment's log with the archived one ([`sextant_history::fork`]), and closes the timeline if they
+//! differ.
+//!
+//! Invariant: a segment neither continues nor counts as archived what another process has archived, until it
+//! has compared the end of that log with its own.
+
+use bytes::Bytes;
+use sextant_history::{fork, timeline};
+use sextant_redo::{Batch, Lsn, PageId, SegmentId, TruncationRange};
+
+use super::archive_schedule::ArchiveSchedule;
+use super::archive_writer::HistoryError;
+use super::{Archiver, archivable, archivable_lsn};
+use crate::core::StoredBatch;
+
+impl Archiver {
+    /// Records that the archive has this segment's own log up to `lsn`, which may then be freed.
+    pub(super) fn set_compared(&self, id: SegmentId, lsn: Lsn) {
+        self.compared.borrow_mut().insert(id, lsn);
+        self.node.log.hold.archived(id, lsn);
+    }
+
+    pub(super) fn compared(&self, id: SegmentId) -> Lsn {
+        self.compared.borrow().get(&id).copied().unwrap_or(Lsn::ZERO)
+    }
+
+    /// Whether the segment's log continues the newest list that it knows. A segment that has less log is
+    /// compared too, because it may not be lagging but writing another history.
+    pub(super) async fn continues_archive(&self, id: SegmentId) -> bool {
+        let known = self.schedules.borrow().get(&id).and_then(ArchiveSchedule::known);
+        let archived = known.map_or(Lsn::ZERO, |known| known.archived);
+        if self.compared(id) >= archived {
+            return true;
+        }
+        let opening = self.opening_of(id);
+        let Some((lsn, batch)) = self.last_common(id, archived).filter(|(lsn, _)| *lsn > self.compared(id))
+        else {
+            return false;
+        };
+        match self.compare((id, opening), lsn, batch).await {
+            Ok(()) => {}
+            Err(HistoryError::Forked) => return false,
+            Err(error) => {
+                self.warn(&error);
+                self.report().set_failing(Some(id), self.now(), Some(error.to_string()));
+                return false;
+            }
+        }
+        self.set_compared(id, lsn);
+        lsn == archived && self.opening_of(id) == opening
+    }
+
+    /// Returns the highest LSN that both logs reach, and the batch that should have it unless that is freed.
+    fn last_common(&self, id: SegmentId, archived: Lsn) -> Option<(Lsn, Option<StoredBatch>)> {
+        let store = self.node.store();
+        let segment = &store.segments().get(&id)?.segment;
+        if !segment.has_current_truncations() || segment.copy_in_progress().is_some() {
+            return None;
+        }
+        let (chain, end) = (segment.chain(), archivable_lsn(segment));
+        let reaching = |lsn: Lsn| {
+            let batch = chain.batches_after(Lsn(lsn.0.saturating_sub(1))).next();
+            batch.copied().filter(|batch| chain.log_start().max(batch.prev) < lsn)
+        };
+        let lsn = match reaching(end) {
+            _ if end >= archived => archived,
+            Some(batch) if batch.last > end => batch.prev,
+            _ => end,
+        };
+        Some((lsn, reaching(lsn)))
+    }
+
+    async fn compare(
+        &self,
+        (id, opening): (SegmentId, Option<TruncationRange>),
+        lsn: Lsn,
+        stored: Option<StoredBatch>,
+    ) -> Result<(), HistoryError> {
+        // A damaged log file is repaired only once it counts as archived, so it must not fail the comparison.
+        let Some(batch) = self.read_intact(stored).await else { return Ok(()) };
+        let own = record_at(&batch, lsn);
+        let job = self.worker.run_job(move |writer| {
+            Box::pin(async move {
+                let archive = writer.archive().await?;
+                Ok(fork::differs_at(&*archive, writer.group(id), lsn, own).await?)
+            })
+        });
+        if job.await? { self.close_timeline(id, opening, lsn).await } else { Ok(()) }
+    }
+
+    async fn read_intact(&self, stored: Option<StoredBatch>) -> Option<Batch> {
+        let (stored, _pin) = (stored?, self.node.pages.pins.pin());
+        Batch::decode(&self.node.log.read_batch(stored.at, stored.len).await.ok()?).ok()
+    }
+
+    /// Fails if the timeline has no place for the segment's log after `archived`.
+    pub(super) async fn check_next_run(
+        &self,
+        (id, opening): (SegmentId, Option<TruncationRange>),
+        archived: Lsn,
+    ) -> Result<(), HistoryError> {
+        let next = self
+            .node
+            .store()
+            .segments()
+            .get(&id)
+            .and_then(|slot| archivable(&slot.segment, archived).next().map(|batch| batch.last));
+        let Some(lsn) = next else { return Ok(()) };
+        let job = self.worker.run_job(move |writer| {
+            Box::pin(async move {
+                let archive = writer.archive().await?;
+                Ok(fork::bypasses(&*archive, writer.group(id), lsn).await?)
+            })
+        });
+        if job.await? { self.close_timeline(id, opening, lsn).await } else { Ok(()) }
+    }
+
+    /// Closes the timeline, and fails with the reason why nothing is archived.
+    async fn close_timeline(
+        &self,
+        id: SegmentId,
+        opening: Option<TruncationRange>,
+        lsn: Lsn,
+    ) -> Result<(), HistoryError> {
+        if let Some(opening) = opening {
+            let job = self.worker.run_job(move |writer| {
+                Box::pin(async move {
+                    let archive = writer.archive().await?;
+                    Ok(timeline::close(&*archive, writer.key(id.volume), &opening).await?)
+                })
+            });
+            job.await?;
+            tracing::error!(segment = ?id, %lsn, "{}", HistoryError::Forked);
+            self.openings.borrow_mut().entry(id.volume).or_default().expire();
+        }
+        Err(HistoryError::Forked)
+    }
+}
+
+/// Returns a copy of a record, because the read buffers belong to this thread.
+fn record_at(batch: &Batch, lsn: Lsn) -> Option<(PageId, Bytes)> {
+    let at = batch.record_locations().iter().find(|at| at.lsn == lsn)?;
+    Some((at.page, Bytes::copy_from_slice(&batch.bytes()[at.start as usize..][..at.len as usize])))
+}
