@@ -133,11 +133,7 @@ impl Catalog {
         for same_id in by_id.chunk_by(|one, other| one.volume_key.1 == other.volume_key.1) {
             for (old, new) in same_id.iter().flat_map(|old| same_id.iter().map(move |new| (old, new))) {
                 let (one, other) = (old.volume_key.0, new.volume_key.0);
-                let shares_name = old
-                    .name_history
-                    .iter()
-                    .any(|naming| new.name_history.iter().any(|later| later.name == naming.name));
-                if is_same_cluster(one, other) && distance(one, other) > 0 && shares_name {
+                if is_same_cluster(one, other) && distance(one, other) > 0 && old.shares_name_with(new) {
                     let had_begun = Timeline::read(archive, new.volume_key).await?.had_begun(micros);
                     removed.push(if had_begun { old.volume_key } else { new.volume_key });
                 }

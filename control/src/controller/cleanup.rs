@@ -4,10 +4,9 @@
 //! Nothing expires by the clock of this host alone.
 
 use std::collections::BTreeMap;
-use std::path::Path;
 use std::time::Duration;
 
-use sextant_history::archive::{Archive, ArchiveError};
+use sextant_history::archive::{Archive, remove_folder};
 use sextant_history::name::volume_folder;
 use sextant_history::retention::{delete_expired_marks, marked_lsns};
 use sextant_history::timeline::{self, is_same_cluster};
@@ -148,21 +147,9 @@ async fn remove_archive(
     let is_deleted = |id| volumes.deleted.contains_key(&id);
     pins::release(view, (id, &deleted.name, deleted.origin.as_ref()), &manager.keys, &is_deleted).await?;
     if let Some(place) = &place {
-        remove_folder(place, &folder).await?;
+        let mut unlimited = usize::MAX;
+        remove_folder(&place.archive, &folder, &mut unlimited).await?;
     }
     manager.client.manage_volume(&deleted.name, VolumeChange::Forget(id)).await?;
     Ok(true)
-}
-
-async fn remove_folder(place: &ArchiveLocation, folder: &str) -> Result<(), ArchiveError> {
-    let listing = place.archive.list(folder).await?;
-    for inner in listing.folders {
-        Box::pin(remove_folder(place, &format!("{folder}/{inner}"))).await?;
-    }
-    for object in listing.objects {
-        place.archive.delete(&format!("{folder}/{}", object.name)).await?;
-    }
-    // Only an archive in a file system has a directory, which would otherwise be listed as a volume.
-    let _ = std::fs::remove_dir(Path::new(place.address.trim_start_matches("file://")).join(folder));
-    Ok(())
 }

@@ -88,6 +88,9 @@ pub trait Archive {
         Box::pin(std::future::ready(Ok(0)))
     }
 
+    /// Removes an empty folder from a store that has real directories, where it would still be listed.
+    fn remove_empty_folder(&self, _folder: &str) {}
+
     /// Turns on encryption for all objects that any process writes for the volume from now on. Fails if this archive has no keys.
     fn protect(&self, (cluster, volume): (ClusterId, VolumeId)) -> ArchiveFuture<'_, ()> {
         let folder = volume_folder(cluster, volume);
@@ -120,6 +123,27 @@ pub fn set_keys(keys: Vec<ArchiveKey>) {
 pub fn open(address: &str) -> Result<EncryptedArchive, ArchiveError> {
     let stored = Rc::new(StoredArchive::from_environment(address)?);
     Ok(EncryptedArchive::new(stored, KEYS.get().cloned().unwrap_or_default()))
+}
+
+/// Deletes a folder with its contents, but at most `budget` objects. Returns whether nothing is left.
+pub async fn remove_folder(
+    archive: &dyn Archive,
+    folder: &str,
+    budget: &mut usize,
+) -> Result<bool, ArchiveError> {
+    let listing = archive.list(folder).await?;
+    for inner in listing.folders {
+        if !Box::pin(remove_folder(archive, &format!("{folder}/{inner}"), budget)).await? {
+            return Ok(false);
+        }
+    }
+    for object in listing.objects {
+        let Some(left) = budget.checked_sub(1) else { return Ok(false) };
+        *budget = left;
+        archive.delete(&format!("{folder}/{}", object.name)).await?;
+    }
+    archive.remove_empty_folder(folder);
+    Ok(true)
 }
 
 /// Creates an object whose name no other writer can choose, such as a run. "Already exists" counts as success: it means that an

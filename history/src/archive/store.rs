@@ -264,6 +264,13 @@ impl Archive for StoredArchive {
         Box::pin(self.create_new(object, bytes))
     }
 
+    fn remove_empty_folder(&self, folder: &str) {
+        if let Kind::Folder(root) = &self.kind {
+            // A directory that remains holds no data.
+            let _ = std::fs::remove_dir(root.join(folder));
+        }
+    }
+
     fn discard_uploads<'a>(&'a self, folder: &'a str, before: u64) -> ArchiveFuture<'a, usize> {
         Box::pin(async move {
             match &self.kind {

@@ -45,6 +45,11 @@ impl Entry {
         self.name_history.last().map_or(&self.description.name, |last| &last.name)
     }
 
+    /// Whether both entries ever had the same name, as the timelines of one volume do.
+    pub(crate) fn shares_name_with(&self, other: &Entry) -> bool {
+        self.name_history.iter().any(|own| other.name_history.iter().any(|naming| naming.name == own.name))
+    }
+
     /// Returns each of the volume's names with the time at which it was replaced, or `None` for the most recent name.
     pub fn name_periods(&self) -> impl Iterator<Item = (&VolumeNameRecord, Option<u64>)> {
         self.name_history

@@ -6,12 +6,14 @@
 //! for individual older LSNs: named restore points, branch points, and retention marks. First, a list without the other runs is
 //! published. Unlisted objects are deleted later, when no reader can still be using an old list.
 
+mod abandoned;
 mod clean;
 mod keep;
 mod pins;
 
 use sextant_redo::Lsn;
 
+pub use abandoned::expire_timelines;
 pub use clean::{LIST_RETENTION_SECS, delete_garbage, find_garbage, retained_lists};
 pub use keep::{RetentionMark, create_retention_mark, delete_retention_mark, retention_marks};
 pub use pins::{

@@ -47,7 +47,7 @@ const BUSY_BYTES: usize = 4096;
 /// Seconds between the end of a sweep over all pages and the start of the next.
 const SWEEP_AGAIN_S: u64 = 3600;
 /// Seconds between scans for objects that no list refers to any more.
-const CLEAN_AGAIN_S: u64 = 3600;
+pub(super) const CLEAN_AGAIN_S: u64 = 3600;
 /// The maximum bytes of other groups' runs that one call of `follow_volume_chain` reads. Reading that much takes a few seconds,
 /// during which the node archives nothing.
 const FOLLOWED_BYTES: u64 = 1 << 30;
@@ -188,6 +188,8 @@ pub(crate) struct ArchiveWriter {
     swept: RefCell<BTreeMap<SegmentId, u64>>,
     /// When each group's unreferenced objects were last deleted.
     cleaned: RefCell<BTreeMap<SegmentId, u64>>,
+    /// When each volume last had no expired timeline left.
+    pub(super) timelines_expired: RefCell<BTreeMap<VolumeId, u64>>,
     /// For each clone of a dropped volume, the protection group at which the next audit of its origins begins.
     pub(super) origin_audits: RefCell<BTreeMap<VolumeId, u32>>,
     describe: Option<Describer>,
@@ -227,6 +229,7 @@ impl ArchiveWriter {
             chains: RefCell::default(),
             swept: RefCell::default(),
             cleaned: RefCell::default(),
+            timelines_expired: RefCell::default(),
             origin_audits: RefCell::default(),
             describe: None,
             is_encrypted: None,

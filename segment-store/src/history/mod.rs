@@ -355,6 +355,9 @@ impl Archiver {
             let outcome = self.audit(id, &mut budget).await;
             self.conclude_audit(id, outcome);
             self.report_coverage(id).await;
+            if id.pg == PgId(0) {
+                self.expire_abandoned(id.volume).await;
+            }
             if budget == 0 {
                 break;
             }

@@ -25,7 +25,7 @@ use super::lost_pins::{DependentBranch, dependent_branches};
 
 /// Restore points expire this many seconds after leaving the window, so that a client that just selected one has time to mark it
 /// as retained.
-const GRACE_S: u64 = 3600;
+pub(super) const GRACE_S: u64 = 3600;
 
 /// A callback that looks up whether a volume is encrypted.
 pub(crate) type IsEncrypted = Box<dyn Fn(VolumeId) -> LocalFuture<'static, Result<bool, MetaError>>>;

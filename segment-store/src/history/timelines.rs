@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use sextant_history::archive::Archive;
+use sextant_history::retention::expire_timelines;
 use sextant_history::run::MICROS_PER_SECOND;
 use sextant_history::timeline::{Lineage, Timeline, archived_end, lineage_of, record_opening};
 use sextant_node::conditions::{self, Kind};
@@ -14,7 +15,8 @@ use sextant_redo::{Lsn, PgId, SegmentId, TruncationRange, VolumeId};
 
 use super::Archiver;
 use super::archive_schedule::ArchiveStep;
-use super::archive_writer::{ArchiveWriter, HistoryError};
+use super::archive_writer::{ArchiveWriter, CLEAN_AGAIN_S, HistoryError};
+use super::retention_policy::GRACE_S;
 
 /// An admitted opening is compared again after this time, in case the archive has lost its record.
 const RECHECK: Duration = Duration::from_secs(60);
@@ -22,6 +24,7 @@ const RECHECK: Duration = Duration::from_secs(60);
 const RETRY: Duration = Duration::from_secs(1);
 /// How long `sextant health` mentions a new timeline.
 const MENTIONED_FOR: Duration = Duration::from_secs(24 * 3600);
+const NEEDS_UPGRADE: &str = "it went back in time, and a new timeline first needs `sextant finish-upgrade`";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Verdict {
@@ -126,6 +129,15 @@ impl Archiver {
         verdict
     }
 
+    /// Deletes some of a volume's expired timelines, if that is due. A failure does not concern its backups.
+    pub(super) async fn expire_abandoned(&self, volume: VolumeId) {
+        let job =
+            self.worker.run_job(move |writer| Box::pin(async move { writer.expire_abandoned(volume).await }));
+        if let Err(error) = job.await {
+            tracing::warn!(%volume, %error, "cannot delete expired timelines; the next attempt is in an hour");
+        }
+    }
+
     /// Forgets what the previous timeline had archived of a volume.
     fn archive_anew(&self, volume: VolumeId) {
         self.openings.borrow_mut().remove(&volume);
@@ -142,6 +154,23 @@ impl Archiver {
 }
 
 impl ArchiveWriter {
+    async fn expire_abandoned(&self, volume: VolumeId) -> Result<(), HistoryError> {
+        let (first, last) = ((self.cluster, volume), self.timelines_expired.borrow().get(&volume).copied());
+        if self.key(volume) == first || !self.clock.has_passed(last, CLEAN_AGAIN_S) {
+            return Ok(());
+        }
+        let Some(now) = self.clock.expiry_second().await else { return Ok(()) };
+        self.timelines_expired.borrow_mut().insert(volume, self.now());
+        let Some(described) = self.described(volume).await? else { return Ok(()) };
+        let origins: Vec<_> =
+            described.branches.iter().map(|it| (it.origin.cluster, it.origin.volume)).collect();
+        let archive = self.archive().await?;
+        if !expire_timelines(&*archive, first, &origins, now.saturating_sub(GRACE_S)).await? {
+            self.timelines_expired.borrow_mut().remove(&volume);
+        }
+        Ok(())
+    }
+
     /// Moves to the timeline of the last of `openings`, which is a new one if the history has diverged.
     async fn place_opening(
         &self,
@@ -157,6 +186,9 @@ impl ArchiveWriter {
             self.enter(timeline).await?;
             match lineage_of(&*archive, timeline.key, openings).await? {
                 Lineage::Recorded => return Ok(Verdict::Recorded),
+                Lineage::Closed if self.needs_upgrade(volume).await? => {
+                    return Ok(refuse(volume, NEEDS_UPGRADE));
+                }
                 Lineage::Closed => {
                     let why =
                         "its log contradicts the archive, as after a return to a snapshot of running hosts";
@@ -179,8 +211,8 @@ impl ArchiveWriter {
             if was_recorded {
                 return Ok(refuse(volume, "the archive has a newer timeline than its writer knows"));
             }
-            if self.described(volume).await?.is_some_and(|now| !now.records_openings) {
-                return Ok(refuse(volume, "its new timeline needs `sextant finish-upgrade`"));
+            if self.needs_upgrade(volume).await? {
+                return Ok(refuse(volume, NEEDS_UPGRADE));
             }
             let since_micros = self.end_of(&*archive, timeline, uptime).await?;
             timeline = timeline.start_next(&*archive, since_micros).await?;
@@ -192,6 +224,10 @@ impl ArchiveWriter {
         }
         record_opening(&*archive, timeline.key, own).await?;
         Ok(Verdict::Recorded)
+    }
+
+    async fn needs_upgrade(&self, volume: VolumeId) -> Result<bool, HistoryError> {
+        Ok(self.described(volume).await?.is_some_and(|now| !now.records_openings))
     }
 
     /// Returns a Unix time in microseconds between an abandoned history and the one that replaces it.

@@ -193,6 +193,10 @@ impl Archive for EncryptedArchive {
         self.inner.delete(object)
     }
 
+    fn remove_empty_folder(&self, folder: &str) {
+        self.inner.remove_empty_folder(folder);
+    }
+
     fn discard_uploads<'a>(&'a self, folder: &'a str, before: u64) -> ArchiveFuture<'a, usize> {
         self.inner.discard_uploads(folder, before)
     }

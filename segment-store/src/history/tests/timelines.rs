@@ -2,8 +2,22 @@
 
 use sextant_history::{fork, timeline};
 use sextant_meta::MetaError;
+use sextant_redo::ClusterId;
 
 use super::*;
+
+/// Archives a volume of one group and one batch on the timeline of `cluster`.
+async fn archive_one_batch(archive: &Rc<MemoryArchive>, cluster: ClusterId) -> Writer {
+    let segment = SegmentId { pg: PgId(0), ..SEGMENT };
+    let (archive_writer, mut writer) = (archive_writer_of(archive), Writer::of(segment, 1));
+    archive_writer.set_key((cluster, segment.volume));
+    archive_writer.claim(segment, 0, Lsn::ZERO).await.expect("claimed");
+    let batch = writer.batch(&[(1, 1), (2, 2)]);
+    archive_writer.begin(segment, &RunLog { batches: vec![(batch, writer.last)] }).expect("begun");
+    archive_writer.finish(segment, None).await.expect("stored");
+    archive_writer.describe(segment.volume).await.expect("described");
+    writer
+}
 
 fn start(copies: &Copies, writer: ArchiveWriter) {
     let node = &copies.nodes[0];
@@ -65,15 +79,36 @@ fn a_history_that_forks_within_an_opening_closes_the_timeline_until_the_next_one
 #[test]
 fn a_record_of_another_group_has_no_place_inside_the_archived_chain() {
     block_on(async {
-        let (archive, segment) = (Rc::new(MemoryArchive::new()), SegmentId { pg: PgId(0), ..SEGMENT });
-        let (archive_writer, mut writer) = (archive_writer_of(&archive), Writer::of(segment, 1));
-        archive_writer.claim(segment, 0, Lsn::ZERO).await.expect("claimed");
-        let batch = writer.batch(&[(1, 1), (2, 2)]);
-        archive_writer.begin(segment, &RunLog { batches: vec![(batch, writer.last)] }).expect("begun");
-        archive_writer.finish(segment, None).await.expect("stored");
-        archive_writer.describe(segment.volume).await.expect("described");
+        let archive = Rc::new(MemoryArchive::new());
+        let writer = archive_one_batch(&archive, GROUP.cluster).await;
         for (lsn, is_bypassed) in [(Lsn(2), true), (writer.last, true), (writer.next, false)] {
             assert_eq!(fork::bypasses(&*archive, GROUP, lsn).await, Ok(is_bypassed));
         }
+    });
+}
+
+#[test]
+fn an_abandoned_timeline_expires_after_the_window_unless_it_is_needed() {
+    const LATE: u64 = 1001 + 24 * 3600;
+    block_on(async {
+        let (archive, first) = (Rc::new(MemoryArchive::new()), (GROUP.cluster, SEGMENT.volume));
+        let point = archive_one_batch(&archive, first.0).await.last;
+        archive.set_now(1000);
+        let abandoned = timeline::Timeline::read(&*archive, first).await.expect("read");
+        let second = abandoned.start_next(&*archive, 0).await.expect("started").key;
+        let stays = async |origins: Vec<_>, now| {
+            assert_eq!(retention::expire_timelines(&*archive, first, &origins, now).await, Ok(true));
+            archive.names().iter().any(|name| name.starts_with(&first.0.to_string()))
+        };
+        assert!(stays(vec![], LATE).await, "it is the only backup");
+        archive_one_batch(&archive, second.0).await;
+        assert!(stays(vec![], LATE - 1).await && stays(vec![first], LATE).await);
+        let mark = retention::create_retention_mark(&*archive, first, point, 1, "kept").await.expect("kept");
+        assert!(stays(vec![], LATE).await);
+        retention::delete_retention_mark(&*archive, &mark).await.expect("released");
+        assert!(!stays(vec![], LATE).await);
+        assert_eq!(timeline::current(&*archive, first).await, Ok(second));
+        let history = VolumeHistory::open(&*archive, second).await.expect("it is there");
+        assert_eq!(history.check_restorable(point), Ok(()));
     });
 }
