@@ -55,7 +55,7 @@ fn distance(one: ClusterId, other: ClusterId) -> i32 {
     (other.0.wrapping_sub(one.0) >> NUMBER_SHIFT) as i32
 }
 
-fn numbers_in<const N: usize>(object: &ObjectInfo, prefix: &str) -> Option<[u64; N]> {
+pub(crate) fn numbers_in<const N: usize>(object: &ObjectInfo, prefix: &str) -> Option<[u64; N]> {
     let numbers = object.name.strip_prefix(prefix)?.split('-').map(parse_hex_u64);
     numbers.collect::<Option<Vec<_>>>()?.try_into().ok()
 }
@@ -213,11 +213,6 @@ pub async fn close(
     opening: &TruncationRange,
 ) -> Result<(), ArchiveError> {
     create_uniquely_named(archive, &opening_object(key, CLOSED, opening), Bytes::new()).await
-}
-
-/// Whether a timeline was [closed](close).
-pub async fn is_closed(archive: &dyn Archive, key: VolumeKey) -> Result<bool, ArchiveError> {
-    Ok(!openings_in(&archive.list(&volume_folder(key.0, key.1)).await?.objects, CLOSED).is_empty())
 }
 
 /// Compares a copy's truncation list with the timeline under `key`.

@@ -10,6 +10,7 @@ mod abandoned;
 mod clean;
 mod keep;
 mod pins;
+mod window;
 
 use sextant_redo::Lsn;
 
@@ -19,6 +20,7 @@ pub use keep::{RetentionMark, create_retention_mark, delete_retention_mark, rete
 pub use pins::{
     PIN_TEXT_PREFIX, delete_expired_marks, is_pin_lost, pin_branch_point, pin_text, unpin_branch_point,
 };
+pub use window::{declare_window, longest_window};
 
 use crate::archive::ObjectInfo;
 use crate::list::{RunInfo, RunList, Sweep};

@@ -20,7 +20,8 @@ use sextant_history::list::{
 use sextant_history::marker::ArchiveMarker;
 use sextant_history::name::{Group, volume_folder};
 use sextant_history::retention::{
-    RetentionPolicy, apply_retention_policy, delete_expired_marks, delete_garbage,
+    RetentionPolicy, apply_retention_policy, declare_window, delete_expired_marks, delete_garbage,
+    longest_window,
 };
 use sextant_history::run::{ReadError, RunBuilder, WriteError};
 use sextant_history::survey::{MISSING_KEY_RENEWAL_SECS, clear_key_missing, mark_key_missing};
@@ -193,6 +194,8 @@ pub(crate) struct ArchiveWriter {
     /// For each clone of a dropped volume, the protection group at which the next audit of its origins begins.
     pub(super) origin_audits: RefCell<BTreeMap<VolumeId, u32>>,
     describe: Option<Describer>,
+    /// This node's retention window in hours, and when it was last declared in the archive.
+    window: Cell<Option<(u32, Option<u64>)>>,
     /// Looks up whether a volume is encrypted. `None` on an unencrypted node, which holds no encrypted volumes.
     is_encrypted: Option<IsEncrypted>,
     /// Volumes for which archive encryption has been set up.
@@ -232,6 +235,7 @@ impl ArchiveWriter {
             timelines_expired: RefCell::default(),
             origin_audits: RefCell::default(),
             describe: None,
+            window: Cell::default(),
             is_encrypted: None,
             protected: RefCell::default(),
             recorded: RefCell::default(),
@@ -285,6 +289,22 @@ impl ArchiveWriter {
     /// Sets the source of volume descriptions.
     pub(crate) fn with_describer(self, describe: Describer) -> ArchiveWriter {
         ArchiveWriter { describe: Some(describe), ..self }
+    }
+
+    pub(crate) fn with_window(self, hours: u32) -> ArchiveWriter {
+        ArchiveWriter { window: Cell::new(Some((hours, None))), ..self }
+    }
+
+    /// Checks that the archive is available, and declares this node's retention window in it every hour.
+    pub(super) async fn check_in(&self) -> Result<(), HistoryError> {
+        let archive = self.archive().await?;
+        if let Some((hours, at)) = self.window.get()
+            && self.clock.has_passed(at, CLEAN_AGAIN_S)
+        {
+            declare_window(&*archive, (self.cluster, self.node), hours).await?;
+            self.window.set(Some((hours, Some(self.now()))));
+        }
+        Ok(())
     }
 
     /// Sets the encryption lookup, for a node that may hold encrypted volumes.
@@ -515,16 +535,18 @@ impl ArchiveWriter {
     /// Writes the volume's current name and description to the archive, and the pins that its clones lack. Returns the
     /// same clones as [`ArchiveWriter::orphaned_clones`].
     pub(super) async fn describe(&self, volume: VolumeId) -> Result<Vec<OrphanedClone>, HistoryError> {
-        let Some(Described { about, epoch, swaps, branches, orphaned, .. }) = self.described(volume).await?
+        let Some(Described { mut about, epoch, nodes, swaps, branches, orphaned, .. }) =
+            self.described(volume).await?
         else {
             return Ok(Vec::new());
         };
         self.ensure_encryption(volume).await?;
         self.restore_lost_pins(&branches).await?;
+        let archive = self.archive().await?;
+        about.window_h = about.window_h.max(longest_window(&*archive, self.cluster, &nodes).await?);
         let sighting =
             DescriptionTimestamp { unix_micros: self.clock.agreed_micros().await, epoch, is_new_name: false };
-        list::publish_description(&*self.archive().await?, self.key(volume), &about, sighting, &swaps)
-            .await?;
+        list::publish_description(&*archive, self.key(volume), &about, sighting, &swaps).await?;
         Ok(orphaned)
     }
 

@@ -187,7 +187,8 @@ pub(crate) fn start(node: &Rc<Node>, config: &SegmentConfig, peers: Rc<TcpPeers>
     let writer = move || {
         let writer =
             ArchiveWriter::new(of, opener(address), Box::new(unix_time), random).with_identity(identity);
-        let writer = writer.with_describer(retention_policy::describer(meta.clone(), hours));
+        let writer =
+            writer.with_describer(retention_policy::describer(meta.clone(), hours)).with_window(hours);
         let writer = writer.with_agreed_clock(Some(Box::new(clock::MembersClock::new(meta.clone()))));
         if may_be_encrypted {
             writer.with_encryption_lookup(retention_policy::encryption_lookup(meta))
@@ -327,8 +328,7 @@ impl Archiver {
     /// Checks the archive's marker, then audits a few groups in round-robin order. A group is audited here if
     /// this node archives it or its archiving node is gone.
     async fn audit_some(&self) {
-        let checked =
-            self.worker.run_job(|writer| Box::pin(async move { writer.archive().await.map(drop) })).await;
+        let checked = self.worker.run_job(|writer| Box::pin(async move { writer.check_in().await })).await;
         self.report().set_failing(None, self.now(), checked.as_ref().err().map(ToString::to_string));
         if let Err(error) = checked {
             return self.warn(&error);

@@ -18,7 +18,7 @@ use sextant_history::name::{Group, volume_folder};
 use sextant_history::retention::{RetentionPolicy, marked_lsns};
 use sextant_history::volume::VolumeHistory;
 use sextant_meta::{MetaClient, MetaError, VolumeInfo, name_swaps_of};
-use sextant_redo::{Feature, FeatureLevel, Lsn, PgId, SegmentId, VolumeEpoch, VolumeId};
+use sextant_redo::{Feature, FeatureLevel, Lsn, NodeId, PgId, SegmentId, VolumeEpoch, VolumeId};
 
 use super::dropped_origins::OrphanedClone;
 use super::lost_pins::{DependentBranch, dependent_branches};
@@ -43,6 +43,8 @@ pub(crate) fn encryption_lookup(meta: MetaClient) -> IsEncrypted {
 pub(crate) struct Described {
     pub(crate) about: VolumeDescription,
     pub(crate) epoch: VolumeEpoch,
+    /// The members of the volume's first group, whose longest retention window applies.
+    pub(crate) nodes: Vec<NodeId>,
     /// Whether every storage node records openings in the archive.
     pub(crate) records_openings: bool,
     /// The volume's past renamings (such as by a rewind), as far as the cluster's event history still has
@@ -59,6 +61,7 @@ impl From<VolumeDescription> for Described {
         Described {
             about,
             epoch: VolumeEpoch(0),
+            nodes: Vec::new(),
             records_openings: true,
             swaps: Vec::new(),
             branches: Vec::new(),
@@ -83,6 +86,7 @@ pub(crate) fn describer(meta: MetaClient, window_h: u32) -> Describer {
             let (branches, volumes) = (dependent_branches(&view, volume), view.volumes);
             renamed.borrow_mut().retain(|id, _| volumes.iter().any(|info| info.id == *id));
             let Some(info) = volumes.into_iter().find(|info| info.id == volume) else { return Ok(None) };
+            let nodes = info.pgs.iter().take(1).flat_map(|pg| &pg.members).map(|it| it.node).collect();
             let VolumeInfo { name, geometry, segments, origin, epoch, .. } = info;
             let known = renamed.borrow().get(&volume).cloned().filter(|(of, _)| *of == epoch);
             let swaps = match known {
@@ -97,7 +101,7 @@ pub(crate) fn describer(meta: MetaClient, window_h: u32) -> Describer {
             let about =
                 VolumeDescription { format: DESCRIPTION_FORMAT, name, geometry, segments, window_h, origin };
             let records_openings = view.level >= FeatureLevel::DISASTER_RECOVERY;
-            Ok(Some(Described { about, epoch, records_openings, swaps, branches, orphaned }))
+            Ok(Some(Described { about, epoch, nodes, records_openings, swaps, branches, orphaned }))
         })
     })
 }
@@ -189,7 +193,6 @@ fn floor(first_group: &RunList, oldest: u64) -> Lsn {
 #[cfg(test)]
 mod tests {
     use sextant_history::list::RunInfo;
-    use sextant_redo::NodeId;
 
     use super::*;
 
