@@ -32,7 +32,9 @@ impl RestorableSpan {
             Some([_, last]) if from > Lsn::ZERO => Some(last),
             seconds => seconds.filter(|_| pg == PgId(0)).map(|[first, _]| first),
         };
-        RestorableSpan { from_s, to_s: later().next_back().filter(|_| pg == PgId(0)).map(|[_, last]| last) }
+        // Only group 0 knows how far all groups are archived.
+        let mut complete = list.runs.iter().rev().filter(|run| run.to >= from && Some(run.to) <= list.whole);
+        RestorableSpan { from_s, to_s: complete.find_map(|run| run.seconds).map(|[_, last]| last) }
     }
 }
 
