@@ -54,6 +54,12 @@ impl CommitClock {
         stamp
     }
 
+    /// Whether this clock has a time to compare with, and `micros` is not clearly before it.
+    pub(crate) fn is_plausible(&self, micros: u64, now: HostTime) -> bool {
+        let known = if self.is_confirmed { self.peek(now) } else { self.last_stamp };
+        known > 0 && micros.saturating_add(JUMP_MICROS) >= known
+    }
+
     /// Follows the agreed time. A clock that has never learned one follows the wall clock instead.
     pub(crate) fn follow(&mut self, agreed: Option<u64>, now: HostTime) {
         let Some(wanted) = agreed.or((!self.is_confirmed).then_some(now.wall)) else { return };
@@ -106,6 +112,15 @@ mod tests {
         }
         assert_eq!(stamp(130, 900), at(130, 900).wall);
         assert_eq!([stamp(135, 0), stamp(200, 0)], [at(135, 900).wall; 2]);
+    }
+
+    #[test]
+    fn the_last_stamp_tells_a_clock_that_is_behind_from_a_true_one() {
+        let mut clock = CommitClock::default();
+        assert!(!clock.is_plausible(at(9, 0).wall, at(9, 0)));
+        clock.continue_from(at(0, 0).wall);
+        assert!(clock.is_plausible(at(9, 0).wall, at(9, YEAR_S)));
+        assert!(!clock.is_plausible(at(9, -YEAR_S).wall, at(9, 0)));
     }
 
     #[test]

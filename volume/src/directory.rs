@@ -38,9 +38,10 @@ pub trait MetadataService {
     /// Returns the cluster's ID.
     fn cluster(&self) -> MetaFuture<'_, ClusterId>;
 
-    /// Returns the Unix time in microseconds on which the cluster agrees, if it is known.
-    fn agreed_micros(&self) -> LocalFuture<'_, Option<u64>> {
-        Box::pin(std::future::ready(None))
+    /// Returns the Unix time in microseconds on which the cluster agrees, if it is known, and its
+    /// [earlier rival](sextant_meta::clock::ClusterTime::rival_micros).
+    fn agreed_micros(&self) -> LocalFuture<'_, (Option<u64>, Option<u64>)> {
+        Box::pin(std::future::ready((None, None)))
     }
 
     /// Returns the volume called `name`, creating it if it does not exist.
@@ -166,10 +167,10 @@ pub trait MetadataService {
 }
 
 impl MetadataService for MetaClient {
-    fn agreed_micros(&self) -> LocalFuture<'_, Option<u64>> {
+    fn agreed_micros(&self) -> LocalFuture<'_, (Option<u64>, Option<u64>)> {
         Box::pin(async {
             let time = self.cluster_time().await;
-            time.is_agreed().then(|| time.now_micros())
+            (time.is_agreed().then(|| time.now_micros()), time.rival_micros())
         })
     }
 

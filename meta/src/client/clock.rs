@@ -6,7 +6,7 @@ use tokio::task::JoinSet;
 
 use super::MetaClient;
 use crate::api::{Reply, Request};
-use crate::clock::{ClusterTime, Vote, majority_time, median_time};
+use crate::clock::{ClusterTime, Vote, earlier_rival, majority_time, median_time};
 use crate::{MetaError, Result};
 
 impl MetaClient {
@@ -19,7 +19,9 @@ impl MetaClient {
     /// agreed time, and follows a jump of all clocks only slowly. After an error, delete nothing.
     pub async fn expiry_time_ms(&self) -> Result<u64> {
         match self.compare_clocks().await {
-            (time, bounded_micros) if time.is_agreed() => Ok(time.now_ms().min(bounded_micros / 1000)),
+            (time, bounded_micros) if time.is_agreed() => {
+                Ok(time.rival_micros().unwrap_or(time.now_micros()).min(bounded_micros) / 1000)
+            }
             _ => Err(MetaError::unavailable("too few members agree on the time, so nothing expires")),
         }
     }
@@ -30,14 +32,17 @@ impl MetaClient {
         let elapsed = move || own.at.elapsed().as_micros() as u64;
         let (mut calls, mut asked, mut answered) = (JoinSet::new(), BTreeSet::new(), BTreeSet::new());
         let (mut addrs, mut votes, mut bounded_micros) = (self.pool.known_addresses(), Vec::new(), 0);
-        let agreed = loop {
+        let (agreed, rival_micros) = loop {
             for addr in addrs.drain(..).filter(|addr| asked.insert(*addr)) {
                 let client = self.clone();
                 calls.spawn(async move {
                     (elapsed(), client.call_member(addr, &Request::Clock).await, elapsed())
                 });
             }
-            let Some(call) = calls.join_next().await else { break median_time(own.micros, &votes) };
+            let Some(call) = calls.join_next().await else {
+                let median = median_time(own.micros, &votes);
+                break (median, earlier_rival(median.unwrap_or(own.micros), &votes));
+            };
             let Ok((sent, Ok(Reply::Clock(reading)), received)) = call else { continue };
             // A member may be reachable under several addresses.
             if answered.insert(reading.id) {
@@ -47,11 +52,12 @@ impl MetaClient {
             }
             addrs = reading.members;
             if let Some(micros) = majority_time(own.micros, &votes, addrs.len()) {
-                break Some(micros);
+                break (Some(micros), None);
             }
         };
         // The remaining calls finish in the background, so that their connections return to the pool.
         calls.detach_all();
-        (agreed.map_or(own, |micros| ClusterTime { micros, is_agreed: true, ..own }), bounded_micros)
+        let (micros, is_agreed) = (agreed.unwrap_or(own.micros), agreed.is_some());
+        (ClusterTime { micros, is_agreed, rival_micros, ..own }, bounded_micros)
     }
 }

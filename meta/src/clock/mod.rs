@@ -16,6 +16,7 @@ use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
 pub use bounded::BoundedClock;
 use serde::{Deserialize, Serialize};
+pub(crate) use vote::earlier_rival;
 pub use vote::{Vote, majority_time, median_time};
 
 /// One member's clocks. Times are Unix time in microseconds.
@@ -36,13 +37,15 @@ pub struct ClusterTime {
     pub(crate) at: Instant,
     pub(crate) micros: u64,
     pub(crate) is_agreed: bool,
+    /// An earlier reading that no majority of the members has outvoted.
+    pub(crate) rival_micros: Option<u64>,
 }
 
 impl ClusterTime {
     /// Returns the time of this host's clock, which no member has confirmed.
     #[must_use]
     pub fn local() -> ClusterTime {
-        ClusterTime { micros: wall_micros(), at: Instant::now(), is_agreed: false }
+        ClusterTime { micros: wall_micros(), at: Instant::now(), is_agreed: false, rival_micros: None }
     }
 
     /// Returns the current Unix time in microseconds.
@@ -55,6 +58,13 @@ impl ClusterTime {
     #[must_use]
     pub fn now_ms(&self) -> u64 {
         self.now_micros() / 1000
+    }
+
+    /// Returns an earlier time that may be the true one. Without a majority of the members, this host's clock
+    /// breaks the tie, although it may be the same wrong clock as a member's.
+    #[must_use]
+    pub fn rival_micros(&self) -> Option<u64> {
+        self.rival_micros.map(|micros| micros.saturating_add(self.at.elapsed().as_micros() as u64))
     }
 
     /// Whether enough members answered. Otherwise this is the time of this host's clock.

@@ -52,6 +52,12 @@ pub fn median_time(own: u64, votes: &[Vote]) -> Option<u64> {
     Some(all[votes.len() / 2].or_own(own))
 }
 
+/// Returns the earliest vote that is clearly before `chosen`.
+pub(crate) fn earlier_rival(chosen: u64, votes: &[Vote]) -> Option<u64> {
+    let rivals = votes.iter().filter(|vote| vote.micros < chosen && !vote.agrees_with(Vote::exact(chosen)));
+    rivals.map(|vote| vote.micros).min()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

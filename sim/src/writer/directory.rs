@@ -113,10 +113,11 @@ fn unexpected(reply: &MetaReply) -> MetaError {
 }
 
 impl MetadataService for SimDirectory {
-    fn agreed_micros(&self) -> LocalFuture<'_, Option<u64>> {
+    fn agreed_micros(&self) -> LocalFuture<'_, (Option<u64>, Option<u64>)> {
         Box::pin(async {
-            let (archive, now) = (self.archive.as_ref()?, DriverHost(Rc::clone(&self.machine)).now());
-            archive.clocks.agreed(WallClock::Writer, archive.second(now))
+            let Some(archive) = &self.archive else { return (None, None) };
+            let now = DriverHost(Rc::clone(&self.machine)).now();
+            (archive.clocks.agreed(WallClock::Writer, archive.second(now)), None)
         })
     }
 

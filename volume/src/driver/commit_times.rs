@@ -40,21 +40,25 @@ impl Driver {
         if self.host.unix_micros() == 0 {
             return;
         }
-        let (last_stamp, ()) = join(self.read_stamp(vdl), self.follow_agreed_time()).await;
+        let ask = async { (self.directory.agreed_micros().await, self.host_time()) };
+        let (last_stamp, (times, now)) = join(self.read_stamp(vdl), ask).await;
         self.commit_clock.borrow_mut().continue_from(last_stamp.unwrap_or(0));
+        self.follow_agreed_time(times, now);
 
         let driver = Rc::clone(self);
         self.host.spawn(Box::pin(async move {
             while driver.lost.reason().is_none() {
                 driver.host.sleep(COMPARE_INTERVAL).await;
-                driver.follow_agreed_time().await;
+                let times = driver.directory.agreed_micros().await;
+                driver.follow_agreed_time(times, driver.host_time());
             }
         }));
     }
 
-    async fn follow_agreed_time(&self) {
-        let (agreed, now) = (self.directory.agreed_micros().await, self.host_time());
+    fn follow_agreed_time(&self, (agreed, rival): (Option<u64>, Option<u64>), now: HostTime) {
         let mut clock = self.commit_clock.borrow_mut();
+        // Of two possible times the earlier is safer, because a stamp in the future cannot be taken back.
+        let agreed = rival.filter(|rival| clock.is_plausible(*rival, now)).or(agreed);
         clock.follow(agreed, now);
         let (Some(agreed), own) = (agreed, clock.peek(now)) else { return };
         let skew_s = own.abs_diff(agreed) / MICROS_PER_SECOND;
