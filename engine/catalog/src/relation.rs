@@ -8,6 +8,7 @@ use sextant_pages::buffer::StorageError;
 use sextant_tables::table::{IndexScan, RowBatch, RowId, TableScan};
 use sextant_tables::txn::{LockWait, RowLock, Snapshot, Transaction, TxnError};
 use sextant_tables::yielding;
+use sextant_values::row::has_large_values;
 use sextant_values::{Datum, FormatContext, SqlError, SqlResult, key, sqlstate, to_text};
 
 use super::model::TableInfo;
@@ -279,7 +280,36 @@ pub async fn find_by_key_limited(
     limit: usize,
 ) -> SqlResult<Vec<(RowId, Vec<Datum>)>> {
     let wanted = |n| index.store.reads.contains(&n);
-    find_with(snapshot, table, index, values, limit, wanted).await
+    if index.unique
+        && values.len() == index.columns.len()
+        && let Some(mut found) = find_cached(snapshot, table, index, &key_prefix(index, values))
+    {
+        yielding::yield_if_due_amortized().await;
+        found.truncate(limit);
+        return Ok(found);
+    }
+    Box::pin(find_with(snapshot, table, index, values, limit, wanted)).await
+}
+
+/// Returns the visible rows with a complete key, or `None` if finding them needs a scan.
+fn find_cached(
+    snapshot: &Snapshot,
+    table: &TableInfo,
+    index: &IndexInfo,
+    key: &[u8],
+) -> Option<Vec<(RowId, Vec<Datum>)>> {
+    let mut found = Vec::new();
+    index.store.lookup_cached((&table.store, snapshot), key, &mut |id, bytes| {
+        if has_large_values(bytes) {
+            return None;
+        }
+        let (row, mut own) = (table.layout.decode(bytes).ok()?, Vec::with_capacity(key.len()));
+        if index.encode_key(&row, &mut own).ok()?.is_some() && own == key {
+            found.push((id, row));
+        }
+        Some(())
+    })?;
+    Some(found)
 }
 
 /// Encodes the values of an index's leading columns.
