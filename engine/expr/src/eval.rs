@@ -52,6 +52,7 @@ impl Expr {
     pub fn start<'a>(&'a self, row: &'a [Datum], cx: &EvalCx<'a>) -> Step<Cow<'a, Datum>> {
         match self {
             Expr::Column(n) => Ok(Cow::Borrowed(&row[*n])),
+            Expr::Const(value) => Ok(Cow::Borrowed(value)),
             _ => self.start_tree(row, cx),
         }
     }

@@ -59,6 +59,13 @@ fn matches(
         if !is_match {
             let Some((from, after)) = &mut retry else { return Ok(false) };
             from.next();
+            // Only a position with the next literal character can match.
+            if let Some(Part::Char(wanted)) = next_part(&mut after.clone(), escape) {
+                let rest = from.as_str();
+                let skipped = rest.find(|found: char| is_same(found, wanted)).unwrap_or(rest.len());
+                sextant_resources::checkpoint_after(skipped);
+                *from = rest[skipped..].chars();
+            }
             (text, pattern) = (from.clone(), after.clone());
         }
     }

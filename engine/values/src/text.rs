@@ -62,6 +62,11 @@ pub fn to_text(datum: &Datum, ty: SqlType, f: &FormatContext<'_>) -> String {
         Datum::Float4(n) if f.styles.float_digits > 0 => {
             s = float_text(f64::from(*n), || shortest_digits(*n), 6);
         }
+        Datum::Float8(n) if f.styles.float_digits > 0 && is_displayed_alike(*n) => {
+            s.reserve(24);
+            // Writing to a string cannot fail.
+            let _ = write!(s, "{n}");
+        }
         Datum::Float8(n) if f.styles.float_digits > 0 => s = float_text(*n, || shortest_digits(*n), 15),
         Datum::Float4(n) => s = rounded_text(f64::from(*n), 6 + f.styles.float_digits),
         Datum::Float8(n) => s = rounded_text(*n, 15 + f.styles.float_digits),
@@ -168,6 +173,11 @@ pub(crate) fn char_byte(text: &str) -> u8 {
         [first, ..] => *first,
         [] => 0,
     }
+}
+
+/// Whether Rust displays a double as PostgreSQL does: it needs no exponent, and is no tie for [`shortest_digits`].
+fn is_displayed_alike(n: f64) -> bool {
+    (1e-4..1e15).contains(&n.abs()) && (n.fract() == 0.0 || (n * f64::from(1 << 25)).fract() != 0.0)
 }
 
 /// Returns the shortest scientific notation that reads back as `n`. Of two that are equally near, it has the even last digit, as in

@@ -150,7 +150,9 @@ fn initcap(s: &str) -> String {
     let mut out = String::with_capacity(s.len());
     let mut inside = false;
     for c in s.chars() {
-        if inside {
+        if c.is_ascii() {
+            out.push(if inside { c.to_ascii_lowercase() } else { c.to_ascii_uppercase() });
+        } else if inside {
             out.extend(c.to_lowercase());
         } else {
             out.extend(c.to_uppercase());

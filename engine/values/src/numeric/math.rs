@@ -67,10 +67,13 @@ impl Numeric {
         }
         let Some((unscaled, scale)) = self.parts() else { return Ok(self.clone()) };
         // Estimate the decimal weight of the root from the base-10000 weight of the argument.
-        let weight = (i64::from(self.digits().weight) + 1) * 4 / 2 - 1;
+        let weight = (self.leading().0 + 1) * 4 / 2 - 1;
         let result = scale_for(weight, &[self]);
         // Compute one extra digit so that the last digit is rounded correctly.
         let digits = result as u32 + 1;
+        if let Some(root) = self.small().and_then(|small| small.sqrt(digits)) {
+            return Ok(Numeric::from_small(root).round(result as i32));
+        }
         let square = match i64::from(2 * digits) - i64::from(scale) {
             up @ 0.. => &*unscaled * pow10(up as u32),
             down => &*unscaled / pow10(down.unsigned_abs() as u32),

@@ -156,6 +156,12 @@ impl Small {
         Some(Small { unscaled, scale: digits.max(0).unsigned_abs() })
     }
 
+    /// Returns the square root, truncated to `scale`.
+    pub(super) fn sqrt(self, scale: u32) -> Option<Small> {
+        let square = shifted(self.unscaled, (2 * scale).checked_sub(self.scale)?)?;
+        Some(Small { unscaled: square.checked_isqrt()?, scale })
+    }
+
     pub(super) fn trim_scale(mut self) -> Small {
         while self.scale > 0 && self.unscaled % 10 == 0 {
             self = Small { unscaled: self.unscaled / 10, scale: self.scale - 1 };

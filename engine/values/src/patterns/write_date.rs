@@ -265,13 +265,15 @@ pub(crate) fn write_date(at: &BrokenDownTime, pattern: &str) -> SqlResult<String
                 }
             }
             FieldValue::Word(word, width) => {
-                let word = match field.case {
-                    Case::Upper => word.to_uppercase(),
-                    Case::Title => word.to_owned(),
-                    Case::Lower => word.to_lowercase(),
-                };
+                let start = out.len();
+                out.push_str(word);
+                match field.case {
+                    Case::Upper => out[start..].make_ascii_uppercase(),
+                    Case::Title => {}
+                    Case::Lower => out[start..].make_ascii_lowercase(),
+                }
                 let width = if unfilled { 0 } else { width };
-                out.push_str(&format!("{word:width$}"));
+                (word.len()..width).for_each(|_| out.push(' '));
             }
         }
     }
