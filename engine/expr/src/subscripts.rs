@@ -114,6 +114,12 @@ impl Subscripting {
             None => (0, vec![Datum::Null; call.args.len()]),
         };
         for (position, n) in self.order(args.len()).enumerate().skip(done) {
+            let is_null =
+                |at: usize| args[at].is_null() && call.arg_types[at].oid != sextant_values::oids::VOID;
+            if self.assigns && n == 1 && (2..args.len()).any(is_null) {
+                // The assignment fails, and PostgreSQL does not compute its value.
+                break;
+            }
             match call.args[n].run(row, cx, entry) {
                 Ok(value) => args[n] = value.into_owned(),
                 Err(stop) => return Err(stop.saving(position, args)),

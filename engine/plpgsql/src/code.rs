@@ -106,6 +106,8 @@ pub enum Op {
     /// Computes a value and delivers it. Every expression and conversion is such an instruction.
     Evaluate(Box<Evaluation>),
     Set(Slot, Datum),
+    /// Sets FOUND from ROW_COUNT. FETCH does so only after it has assigned its targets.
+    SetFound,
     Jump(Address),
     /// Enters an integer FOR loop, or jumps to the address if its range is empty.
     StartRange(Range, Address),

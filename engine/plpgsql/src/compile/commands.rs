@@ -204,6 +204,7 @@ impl Compiler<'_> {
         if let Some(row) = into {
             self.assign_row(self.targets(targets)?, row);
         }
+        self.emit(Op::SetFound);
         Ok(())
     }
 }

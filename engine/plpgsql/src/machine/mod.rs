@@ -212,6 +212,7 @@ impl Frame {
     fn run_straight(&mut self, code: &Code, op: &Op, cx: &EvalCx<'_>) -> SqlResult<Option<Exit>> {
         match op {
             Op::Set(slot, value) => frame::store(&mut self.slots[*slot], value.clone()),
+            Op::SetFound => self.set_found(code, self.row_count > 0),
             Op::StartElements(elements) => self.start_elements(elements)?,
             Op::CheckWidth(row, width) => {
                 return Ok(self.check_width(*row, *width, cx.ctx)?.map(Exit::Notice));

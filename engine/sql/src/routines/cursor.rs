@@ -123,7 +123,6 @@ impl Runner<'_> {
         };
         let count = if into.is_some() { u64::from(row.is_some()) } else { count };
         self.frame().row_count = count;
-        self.set_found(count > 0);
         if let Some(slot) = into {
             let values = row.unwrap_or_else(|| vec![Datum::Null; shape.fields.len()]);
             self.frame().set_temporary(slot, checked_row(shape, values)?, SqlType::RECORD);

@@ -74,3 +74,12 @@ end $$;
 --. NOTICE: {2.6,1.3,3.0,4.4}
 --. NOTICE: value too long for type character varying(2) {}
 --. NOTICE: null value cannot be assigned to variable "v" declared NOT NULL {}
+
+do $$ declare a short := '{}'; n int not null := 0; c cursor for select null::int; begin
+  open c;
+  begin fetch c into n; exception when others then raise notice '% %', sqlstate, found; end;
+  begin a[a[1]] := 1 / n; exception when others then raise notice '%', sqlstate; end;
+end $$;
+--> DO
+--. NOTICE: 22004 f
+--. NOTICE: 22004
