@@ -3,11 +3,13 @@
 
 use std::sync::Arc;
 
-use sextant_expr::{DomainConstraints, Expr, InputCollation};
+use sextant_catalog::Language;
+use sextant_expr::{DomainConstraints, Expr, InputCollation, any_evaluated};
 use sextant_parser::ast::{self, IndirectionStep};
 use sextant_plpgsql::code::{Code, Destination, Evaluation, Slot, Source, Target, Variable, VariableKind};
 use sextant_plpgsql::{Action, Place, Step};
 use sextant_session::{ValueDomain, VariableType, VariableUse};
+use sextant_values::functions::Volatility;
 use sextant_values::{Collation, Datum, RowShape, SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::coerce::unless_null;
@@ -45,12 +47,30 @@ pub fn needs_no_conversion(from: SqlType, to: SqlType) -> bool {
 impl Binder<'_> {
     /// Binds `SELECT expression` as an expression. Returns `None` if it must run as a query.
     pub fn bind_simple_value(&mut self, query: &ast::Query) -> SqlResult<Option<TypedExpr>> {
-        let value = self.query_as_expression(query)?;
-        let is_simple = self.subqueries.is_empty()
-            && self.table_locks.is_empty()
-            && self.function_table_locks.is_empty()
-            && self.row_types_to_watch().is_empty();
-        Ok(value.filter(|value| is_simple && !value.expr.has_subquery()))
+        let Some(value) = self.query_as_expression(query)? else { return Ok(None) };
+        let ignores_ddl = self.function_table_locks.is_empty() && self.row_types_to_watch().is_empty()
+            || self.only_passes_rows(&value.expr);
+        let is_simple = self.subqueries.is_empty() && self.table_locks.is_empty() && ignores_ddl;
+        Ok(Some(value).filter(|value| is_simple && !value.expr.has_subquery()))
+    }
+
+    /// Whether an expression only passes the rows of tables to and from PL/pgSQL, which checks their columns
+    /// itself. It then needs no statement that watches for DDL during its calls.
+    fn only_passes_rows(&self, expr: &Expr) -> bool {
+        let (mut calls, mut may_read_tables) = (0, false);
+        let is_exposed = any_evaluated(expr, &mut |part| match part {
+            Expr::Routine(call) if call.callee.inlined_body.is_none() => {
+                let callee = &call.callee;
+                calls += 1;
+                may_read_tables |= callee.routine.volatility != Volatility::Immutable;
+                let returns_row = callee.result_shape.is_some()
+                    || !self.catalog_snapshot.tables_in_type(callee.result_type).is_empty();
+                callee.routine.language != Language::PlPgSql || returns_row && !std::ptr::eq(part, expr)
+            }
+            _ => false,
+        });
+        // After one call has waited behind DDL, another would get an outdated row.
+        !is_exposed && (calls == 1 || !may_read_tables)
     }
 
     /// Binds an instruction. `value` is its bound expression, if its source is one.
