@@ -258,7 +258,7 @@ async fn under_fire(
     storm.report.refused = outcome.error_counts_by_sqlstate();
     storm.report.reads = std::mem::take(&mut outcome.reads);
     if let Some(operator) = operator {
-        operator.finish(storm.report).await;
+        operator.finish(storm.report, is_short).await;
     }
     truth::check_restorable(&mut storm).await;
     let pages = if is_short { "100" } else { "1000" };

@@ -34,6 +34,8 @@ const VOLUME: &str = "ledger";
 const START_LIMIT: Duration = Duration::from_secs(30);
 /// The maximum number of recorded times that the final check queries.
 const FINAL_MOMENTS: usize = 40;
+/// The final check of a short run takes one in this many actions and times.
+const SHORT_RUN_STEP: usize = 4;
 /// Attempts per action after all faults have ended. Processes need a few seconds to reconnect.
 const FINAL_TRIES: usize = 3;
 
@@ -111,8 +113,10 @@ impl Operator {
     }
 
     /// Runs each action once in the recovered cluster, queries the recorded times, and adds the results to the report.
-    pub(crate) async fn finish(mut self, report: &mut Report) {
-        for action in ACTIONS {
+    /// A short run takes a sample of both.
+    pub(crate) async fn finish(mut self, report: &mut Report, is_short: bool) {
+        let step = if is_short { SHORT_RUN_STEP } else { 1 };
+        for action in ACTIONS.into_iter().skip(self.rng.index(step)).step_by(step) {
             let mut outcome = Ok(());
             for _ in 0..FINAL_TRIES {
                 outcome = self.attempt(action).await;
@@ -124,7 +128,9 @@ impl Operator {
                 self.report.finding(format!("{action:?} fails in the healed cluster: {why}"));
             }
         }
-        for moment in self.moments.clone().iter().step_by(self.moments.len().div_ceil(FINAL_MOMENTS).max(1)) {
+        for moment in
+            self.moments.clone().iter().step_by(self.moments.len().div_ceil(FINAL_MOMENTS / step).max(1))
+        {
             if let Err(why) = self.look_back(moment).await {
                 self.report
                     .finding(format!("{} cannot be queried in the healed cluster: {why}", moment.time));
