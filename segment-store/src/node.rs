@@ -12,7 +12,7 @@ use std::cell::{Cell, OnceCell, Ref, RefCell};
 use std::rc::{Rc, Weak};
 
 use sextant_node::disk_watch::{HUNG_AFTER, WriteTimer};
-use sextant_redo::wire::{Request, SegmentError};
+use sextant_redo::wire::{Reply, Request, SegmentError};
 use sextant_redo::{Lsn, Page, PageId, SegmentId};
 use tokio::sync::Notify;
 
@@ -198,6 +198,11 @@ impl Node {
     /// Handles a request. The reply goes to the ticket's connection, immediately or later, in no particular order. Immediate
     /// replies are sent by the next [`Node::flush_replies`], because one socket read may deliver many requests.
     pub fn on_request(&self, ticket: ReplyAddress, request: Request) {
+        // The open files of a deleted folder still take writes, which must count in no quorum.
+        let is_counted = matches!(request, Request::Append(_) | Request::OpenSegment { .. });
+        if is_counted && self.probes.get().is_some_and(WriteTimer::is_hung) {
+            return self.replies.push(ticket, &Reply::Error(SegmentError::Overloaded));
+        }
         if let Request::Archive { segment } = request {
             self.log.hold.request_archiving(segment);
         }

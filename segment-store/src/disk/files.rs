@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::fs::{File, OpenOptions};
 use std::io;
 use std::os::fd::AsRawFd;
-use std::os::unix::fs::{FileExt, OpenOptionsExt};
+use std::os::unix::fs::{FileExt, MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -53,7 +53,14 @@ impl Files {
     }
 
     pub(super) fn open(&self, name: &str) -> io::Result<FileId> {
-        Ok(self.add(open_direct(&self.path(name))?))
+        let file = open_direct(&self.path(name))?;
+        // A backup tool may have restored a log file with holes, and a log write must never need space.
+        if crate::log::file_number(name).is_some()
+            && let Err(error) = fill_holes(&file)
+        {
+            tracing::warn!(name, %error, "cannot allocate the holes of a log file; free disk space");
+        }
+        Ok(self.add(file))
     }
 
     pub(super) fn close(&self, id: FileId) {
@@ -132,6 +139,11 @@ pub(super) fn reserve(file: &File, offset: u64, len: u64) -> io::Result<()> {
     }
 }
 
+fn fill_holes(file: &File) -> io::Result<()> {
+    let size = file.metadata()?;
+    if size.blocks() * 512 < size.len() { reserve(file, 0, size.len()) } else { Ok(()) }
+}
+
 /// Punches a hole in the file without changing its length. Blocks.
 pub(super) fn release(file: &File, offset: u64, len: u64) -> io::Result<()> {
     match fallocate(file, libc::FALLOC_FL_PUNCH_HOLE | libc::FALLOC_FL_KEEP_SIZE, offset, len) {
@@ -161,7 +173,6 @@ mod tests {
 
     #[test]
     fn released_space_is_the_devices_until_it_is_reserved() {
-        use std::os::unix::fs::MetadataExt;
         let dir = tempfile::tempdir().expect("a folder");
         let file = create_zeroed(&dir.path().join("pages.sxp"), 8 << 20, None).expect("made");
         let held = || file.metadata().expect("there").blocks() * 512;
@@ -172,6 +183,15 @@ mod tests {
         reserve(&file, 2 << 20, 4 << 20).expect("reserved");
         assert!(held() >= 8 << 20);
         assert_eq!(file.metadata().expect("there").len(), 8 << 20);
+    }
+
+    #[test]
+    fn a_sparse_log_file_gets_its_space_back() {
+        let (dir, name) = (tempfile::tempdir().expect("a folder"), crate::log::file_name(1));
+        let file = File::create(dir.path().join(&name)).expect("made");
+        file.set_len(1 << 20).expect("a hole");
+        Files::new(dir.path()).open(&name).expect("opened");
+        assert!(file.metadata().expect("there").blocks() * 512 >= 1 << 20);
     }
 
     #[test]
