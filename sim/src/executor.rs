@@ -41,7 +41,7 @@ impl Wake for TaskWaker {
 /// The executor for the tasks of one simulated process.
 #[derive(Default)]
 pub(crate) struct Executor {
-    tasks: RefCell<BTreeMap<u64, (Task, Waker)>>,
+    tasks: RefCell<BTreeMap<u64, Option<(Task, Waker)>>>,
     next: Cell<u64>,
     awake: Arc<Awake>,
 }
@@ -52,17 +52,22 @@ impl Executor {
         let number = self.next.get();
         self.next.set(number + 1);
         let waker = Waker::from(Arc::new(TaskWaker { task: number, awake: self.awake.clone() }));
-        self.tasks.borrow_mut().insert(number, (task, waker));
+        self.tasks.borrow_mut().insert(number, Some((task, waker)));
         self.awake.push(number);
     }
 
     /// Polls tasks until none is runnable.
     pub(crate) fn run(&self) {
         while let Some(number) = self.awake.pop() {
-            // Remove the task from the map while polling it, because it may spawn other tasks.
-            let Some((mut task, waker)) = self.tasks.borrow_mut().remove(&number) else { continue };
+            // Take the task out of its entry while polling it, because it may spawn other tasks.
+            let Some((mut task, waker)) = self.tasks.borrow_mut().get_mut(&number).and_then(Option::take)
+            else {
+                continue;
+            };
             if task.as_mut().poll(&mut Context::from_waker(&waker)).is_pending() {
-                self.tasks.borrow_mut().insert(number, (task, waker));
+                self.tasks.borrow_mut().insert(number, Some((task, waker)));
+            } else {
+                self.tasks.borrow_mut().remove(&number);
             }
         }
     }

@@ -10,6 +10,9 @@ use report::Options;
 use sextant_sim::mutant::Mutant;
 use sextant_sim::scenario::{self, Scenario};
 
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 /// Deterministic simulator of the Sextant protocol.
 #[derive(Parser)]
 #[command(name = "sextant-sim", version)]

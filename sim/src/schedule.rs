@@ -7,7 +7,8 @@ pub use sextant_invariants::time::{MS, SECOND, Time};
 
 struct Entry<E> {
     key: Reverse<(Time, u64)>,
-    event: E,
+    /// Events are large, and the heap moves its entries often.
+    event: Box<E>,
 }
 
 impl<E> PartialEq for Entry<E> {
@@ -53,7 +54,7 @@ impl<E> EventQueue<E> {
     /// Schedules `event` for time `at`, or for now if that is in the past.
     pub fn schedule_at(&mut self, at: Time, event: E) {
         self.created += 1;
-        self.heap.push(Entry { key: Reverse((at.max(self.now), self.created)), event });
+        self.heap.push(Entry { key: Reverse((at.max(self.now), self.created)), event: Box::new(event) });
     }
 
     /// Schedules `event` for `after` from now.
@@ -65,7 +66,7 @@ impl<E> EventQueue<E> {
     pub fn pop(&mut self) -> Option<E> {
         let entry = self.heap.pop()?;
         self.now = entry.key.0.0;
-        Some(entry.event)
+        Some(*entry.event)
     }
 }
 

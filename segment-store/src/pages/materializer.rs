@@ -66,6 +66,8 @@ pub(crate) struct Materializer {
     admit_required_at: Cell<Duration>,
     /// When to next scan all segments for non-urgent work.
     survey_at: Cell<Duration>,
+    /// When to next add up the log of tail segments, which visits each of their batches.
+    measure_tails_at: Cell<Duration>,
     /// Log files below this number are freed even if the log is within its budget.
     pub(super) discard_below: Cell<u32>,
 }
@@ -114,6 +116,7 @@ impl Materializer {
             images_made: Cell::new(0),
             admit_required_at: Cell::new(Duration::ZERO),
             survey_at: Cell::new(Duration::ZERO),
+            measure_tails_at: Cell::default(),
             discard_below: Cell::new(0),
         })
     }
@@ -185,7 +188,8 @@ impl Materializer {
         self.pages.reclaim_freed_space().await?;
         self.pages.return_free_space().await?;
         self.publish_metrics();
-        if surveys {
+        if surveys && now >= self.measure_tails_at.get() {
+            self.measure_tails_at.set(now + 4 * IDLE);
             METRICS.tail_bytes.set(self.segments.borrow().tail_bytes() as i64);
         }
         Ok(())

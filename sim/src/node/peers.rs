@@ -45,7 +45,7 @@ pub(crate) struct MetaSnapshot {
 pub(crate) struct SimPeers {
     host: Rc<SimHost>,
     mutant: Option<Mutant>,
-    told: RefCell<MetaSnapshot>,
+    told: RefCell<Rc<MetaSnapshot>>,
     /// The copies that the node has deleted, with their membership epochs. The simulator reports them to the
     /// metadata service.
     gone: RefCell<Vec<(SegmentId, MembershipEpoch)>>,
@@ -69,7 +69,7 @@ impl SimPeers {
     }
 
     /// Stores an update from the metadata service.
-    pub(crate) fn learn(&self, told: MetaSnapshot) {
+    pub(crate) fn learn(&self, told: Rc<MetaSnapshot>) {
         self.told.replace(told);
     }
 

@@ -2,7 +2,7 @@
 
 use sextant_meta::MetaError;
 use sextant_redo::wire::SegmentState;
-use sextant_redo::{Lsn, NodeId, PageId, SegmentId, VolumeEpoch, VolumeId};
+use sextant_redo::{Lsn, NodeId, PageId, PgId, SegmentId, VolumeEpoch, VolumeId};
 
 use super::phases::Phase;
 use super::{Process, World};
@@ -200,21 +200,20 @@ impl World {
     fn on_a_quorum(&mut self, (volume, epoch): Writing, vdl: Lsn) -> CheckResult {
         let line = self.line_mut(volume);
         line.vdl = line.vdl.max(vdl);
-        let Some(info) = self.meta.info_of(volume) else { return Ok(()) };
-        for pg in &info.pgs {
-            let segment = sextant_redo::SegmentId { volume: info.id, pg: pg.pg };
+        let state = self.meta.state();
+        let Some(record) = state.volumes.get(&volume) else { return Ok(()) };
+        for (pg, group) in (0..).map(PgId).zip(&record.pgs) {
+            let segment = SegmentId { volume, pg };
             let standing = |node: usize| match self.nodes[node].may_have_lost_data() {
                 true => Lsn::MAX,
                 false => self.nodes[node].scl(segment),
             };
-            let copies: Vec<_> = pg.members.iter().map(|m| (m.kind, standing(node_at(m.addr)))).collect();
-            i01_durability::check_vdl_on_write_quorum(
-                &self.lines[&volume].model,
-                epoch,
-                vdl,
-                pg.pg,
-                &copies,
-            )?;
+            let copies: Vec<_> = group
+                .members
+                .iter()
+                .map(|m| (m.kind, standing(node_at(state.nodes[&m.node].addr))))
+                .collect();
+            i01_durability::check_vdl_on_write_quorum(&self.lines[&volume].model, epoch, vdl, pg, &copies)?;
         }
         Ok(())
     }

@@ -37,7 +37,7 @@ pub(super) enum Phase {
 const WORK_AFTER: Time = SECOND / 2;
 /// The deadline for archiving all log. It allows for the minutes that it takes to detect a lost archiver.
 const ARCHIVE_DEADLINE: Time = 900 * SECOND;
-/// The interval between convergence checks.
+/// The shortest interval between convergence checks.
 const POLL_INTERVAL: Time = 50 * MS;
 
 impl World {
@@ -86,6 +86,7 @@ impl World {
             told.groups.insert(segment, Membership { epoch: pg.membership, members, full });
             told.former.insert(segment, pg.former.clone());
         }
+        let told = Rc::new(told);
         let informed = self.nodes.iter().enumerate().filter(|(node, _)| !self.stage.apart.contains(node));
         informed.for_each(|(_, node)| node.peers.learn(told.clone()));
     }
@@ -128,8 +129,9 @@ impl World {
         let now = self.schedule.now();
         let Phase::Healed { at, committed, acked, .. } = self.phase else { return Ok(()) };
         self.take_the_serving_writer();
-        self.schedule.schedule_after(POLL_INTERVAL, Event::Look);
         let since = now - at;
+        // A look is costly, and replacing a lost archiver takes minutes.
+        self.schedule.schedule_after((since / 100).clamp(POLL_INTERVAL, SECOND), Event::Look);
         if self.is_dropped() {
             return self.look_for_leftovers(since);
         }

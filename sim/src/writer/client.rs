@@ -188,7 +188,8 @@ impl Client {
         model: &Model,
         out: &mut Vec<WriterOutput>,
     ) {
-        let after = self.rng.exponential(self.profile.commit_gap) + 1;
+        // An idle client only moves its minimum read point.
+        let after = if working { self.rng.exponential(self.profile.commit_gap) + 1 } else { FLOOR_GAP / 5 };
         out.push(WriterOutput::Timer { after, timer: Timer::Client });
         self.move_floor(now);
         if !working {
