@@ -67,6 +67,7 @@ pub(crate) fn apply<'a>(operator: &'static Binary, a: &Datum, b: &Datum, cx: &Ev
 pub(crate) fn order(a: &Datum, b: &Datum, ty: &SqlType, cx: &EvalCx<'_>) -> SqlResult<Option<Ordering>> {
     match (a, b) {
         (Datum::Int4(a), Datum::Int4(b)) => Ok(Some(a.cmp(b))),
+        (Datum::Int8(a), Datum::Int8(b)) if ty.oid == oids::INT8 => Ok(Some(a.cmp(b))),
         (Datum::Int8(a), Datum::Int4(b)) => Ok(Some(a.cmp(&i64::from(*b)))),
         _ => order_of_any(a, b, *ty, cx),
     }

@@ -67,7 +67,7 @@ fn with_late(width: usize, late: Vec<(usize, Expr)>) -> Vec<Expr> {
 }
 
 /// Moves the late columns of subqueries into the expressions that read them. A column stays if an early
-/// expression reads it, or if it would be computed twice.
+/// expression reads it, or if it is an operand more than once.
 fn merge_subqueries(
     input: &mut Rel,
     exprs: &mut [Expr],
