@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use sextant_node::http_get;
 use sextant_node::net::{self, FrameReader};
-use sextant_redo::wire::{Epochs, PeerKind, Reply, Request, SegmentState};
+use sextant_redo::wire::{Epochs, PeerKind, Reply, Request, SegmentError, SegmentState};
 use sextant_redo::{ClusterId, Lsn, NodeId, PAGE_SIZE, PageId, frame, page};
 use sextant_testkit::cluster::{Cluster, Process, StandaloneProcess};
 use sextant_testkit::{DEADLINE, by_tier, eventually, eventually_ok, signal, wait_until};
@@ -69,8 +69,15 @@ impl Storage {
         let (segment, epochs): (_, Epochs) = (state.segment, state.epochs);
         let (mut numbers, mut from) = (Vec::new(), Some(PageId(0)));
         while let Some(start) = from {
-            let ask = Request::CopyPages { segment, epochs, at: Lsn::ZERO, from: start, max_bytes: 1 << 20 };
-            let Reply::Pages(part) = self.ask(ask).await else { panic!("no pages") };
+            let ask =
+                || Request::CopyPages { segment, epochs, at: Lsn::ZERO, from: start, max_bytes: 1 << 20 };
+            // Unlike a read, a copy does not wait for a repair that is under way.
+            let part = eventually_ok("a part without damage", async || match self.ask(ask()).await {
+                Reply::Pages(part) => Ok(part),
+                Reply::Error(error @ SegmentError::Damaged { .. }) => Err(error),
+                other => panic!("no pages: {other:?}"),
+            })
+            .await;
             for bytes in part.images.chunks_exact(PAGE_SIZE) {
                 numbers.push(page::id(bytes.try_into().expect("a page")));
             }
@@ -211,7 +218,8 @@ async fn nodes_heal_without_an_engine() {
         }
         let repaired = metric(pages_of.http, REPAIRED).await - repaired_before;
         let kept = metric(log_of.http, "sextant_segment_damaged_log_files").await;
-        if repaired >= 2.0 && found >= 1.0 && kept == 0.0 {
+        let are_freed = full_log_files(log_of).await.iter().all(|file| !rotten.contains(file));
+        if repaired >= 2.0 && found >= 1.0 && kept == 0.0 && are_freed {
             return Ok(());
         }
         Err(format!("{repaired} pages are repaired; {found} of {rotten:?} are damaged, {kept} are kept"))

@@ -160,6 +160,7 @@ pub(super) async fn repair_log_file(health: &Rc<Health>, number: u32) -> bool {
     let damage = scan_log_file(health, number, Speed::AtRate).await.unwrap_or_default();
     let Some(first) = damage.first() else { return true };
     if health.log.damage.damaged_files.borrow_mut().insert(number) {
+        METRICS.damaged_files.set(health.log.damage.damaged_files.borrow().len() as i64);
         METRICS.scrub_bad.with_label_values(&["log"]).inc();
         tracing::error!(
             file = %file_name(number), offset = first.start,
