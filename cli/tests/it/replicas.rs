@@ -2,7 +2,7 @@
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use bytes::BytesMut;
 use postgres_protocol::IsNull;
@@ -35,6 +35,23 @@ pub(crate) async fn text(client: &Client, query: &str) -> String {
 
 pub(crate) async fn run(client: &Client, statements: &str) {
     client.batch_execute(statements).await.unwrap_or_else(|error| panic!("{statements}: {error}"));
+}
+
+/// Waits until the writer's background work has ended and the replicas have all its log. A replica that lacks
+/// the last log of a killed writer ends its sessions.
+async fn until_quiet(volume: &Volume) {
+    let http = volume.engine().http.to_string();
+    let shared_end = async || {
+        let health = sextant_node::http_get::health(&http, DEADLINE).await.ok()?;
+        let (vdl, replicas) = (health["detail"]["vdl"].as_u64()?, health["detail"]["replicas"].as_array()?);
+        replicas.iter().all(|replica| replica["visible"] == vdl).then_some(vdl)
+    };
+    eventually("the log stands still", async || {
+        let before = shared_end().await?;
+        tokio::time::sleep(Duration::from_millis(1500)).await;
+        (shared_end().await? == before).then_some(())
+    })
+    .await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -80,6 +97,7 @@ async fn replicas_follow_the_writer_and_outlive_it() {
     until(&one, "select count(*) from t", "4501").await;
 
     // Kill the writer. One replica takes over, and the other follows the new writer without losing its session.
+    until_quiet(&volume).await;
     let engine = volume.engine();
     signal(engine.pid.expect("it runs"), libc::SIGKILL);
     let killed = Instant::now();
