@@ -208,7 +208,7 @@ impl ArchiveLocation {
         };
         let had_name = entry.name_history.iter().any(|naming| naming.name == text);
         let begin = self.begin(found?, if had_name { text } else { entry.name() }, at).await?;
-        Ok(BranchPoint { is_present: false, ..begin })
+        Ok(BranchPoint { is_present: begin.is_present && is_live_needed && begin.time.is_none(), ..begin })
     }
 
     /// Finds the point at time `at`, by default the newest, on one timeline of an archived volume.
