@@ -45,7 +45,8 @@ thread_local! {
 }
 
 /// Returns the newest free block of a class, or null.
-#[inline(never)]
+#[cfg_attr(debug_assertions, inline(never))]
+#[cfg_attr(not(debug_assertions), inline)]
 fn pop(class: usize) -> *mut u8 {
     LISTS.with(|lists| {
         let list = &lists[class % CLASSES];
@@ -63,7 +64,8 @@ fn pop(class: usize) -> *mut u8 {
 ///
 /// # Safety
 /// The block has the layout of `class`, and the caller no longer uses it.
-#[inline(never)]
+#[cfg_attr(debug_assertions, inline(never))]
+#[cfg_attr(not(debug_assertions), inline)]
 unsafe fn push(class: usize, block: *mut u8) -> bool {
     LISTS.with(|lists| {
         let list = &lists[class % CLASSES];

@@ -38,8 +38,9 @@ pub(crate) fn thread_total() -> isize {
 }
 
 // Crates that are optimised less would make a call for each access to a thread-local variable. The same holds for the other
-// functions of this crate that are never inlined.
-#[inline(never)]
+// functions of this crate that are never inlined. A release build inlines into the allocator's crate.
+#[cfg_attr(debug_assertions, inline(never))]
+#[cfg_attr(not(debug_assertions), inline)]
 fn count(bytes: isize) {
     let pending = PENDING.get() + bytes;
     PENDING.set(pending);
