@@ -12,7 +12,7 @@ use crate::numeric::Groups;
 use crate::types::ARRAY_TYPE_OID_OFFSET;
 use crate::xid::PgSnapshot;
 
-const NUMERIC_NEGATIVE: u16 = 0x4000;
+pub(crate) const NUMERIC_NEGATIVE: u16 = 0x4000;
 const NUMERIC_NAN: u16 = 0xC000;
 const NUMERIC_INFINITY: u16 = 0xD000;
 const NUMERIC_MINUS_INFINITY: u16 = 0xF000;

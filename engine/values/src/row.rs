@@ -16,9 +16,9 @@ use super::{
     Datum, FormatContext, Inet, Interval, Jsonb, SqlError, SqlResult, SqlType, TimeTz, TypeCategory,
     UserTypes, decode_binary, encode_binary, nested, oids, text::pad_stored, trim_blanks,
 };
-use crate::TypeCatalog;
 use crate::binary::{decode_numeric, encode_numeric};
 use crate::described_datum;
+use crate::{Numeric, TypeCatalog};
 
 /// The largest column count that the row header can hold. Table creation enforces PostgreSQL's lower limit of 1600.
 const MAX_COLUMNS: usize = !FLAGS_MASK as usize;
@@ -224,23 +224,70 @@ impl RowLayout {
 
     /// Decodes the columns in `wanted` into `out`, NULL for the others.
     pub fn decode_into(&self, bytes: &[u8], wanted: &[bool], out: &mut Vec<Datum>) -> SqlResult<()> {
-        let row = self.read(bytes)?;
-        out.reserve(self.types.len());
-        for n in 0..self.types.len() {
-            if wanted.get(n).copied().unwrap_or(false) {
-                out.push(row.get(n)?);
-            } else {
-                out.push(Datum::Null);
-            }
-        }
-        Ok(())
+        self.decode_columns(bytes, wanted.iter().copied(), out)
     }
 
     /// Decodes every column.
     pub fn decode(&self, bytes: &[u8]) -> SqlResult<Vec<Datum>> {
-        let row = self.read(bytes)?;
-        (0..self.types.len()).map(|n| row.get(n)).collect()
+        let mut row = Vec::with_capacity(self.types.len());
+        self.decode_columns(bytes, std::iter::repeat(true), &mut row)?;
+        Ok(row)
     }
+
+    fn decode_columns(
+        &self,
+        bytes: &[u8],
+        wanted: impl Iterator<Item = bool>,
+        out: &mut Vec<Datum>,
+    ) -> SqlResult<()> {
+        let start = out.len();
+        out.resize_with(start + self.types.len(), || Datum::Null);
+        let places = out[start..].iter_mut().zip(wanted).enumerate();
+        // Most rows have all columns and no flags.
+        if header(bytes).map(usize::from) != Some(self.types.len()) {
+            let row = self.read(bytes)?;
+            for (n, (place, _)) in places.filter(|(_, (_, is_wanted))| *is_wanted) {
+                *place = row.get(n)?;
+            }
+            return Ok(());
+        }
+        for (n, (place, is_wanted)) in places {
+            if !is_wanted || is_null(bytes, n).ok_or_else(corrupt_row_error)? {
+                continue;
+            }
+            let ty = &self.types[n];
+            match self.places.column_locations[n] {
+                ColumnLocation::Fixed { at, .. } => {
+                    let stored = bytes.get(at..).ok_or_else(corrupt_row_error)?;
+                    match ty.oid {
+                        oids::INT4 => fill(place, Datum::Int4(i32::from_le_bytes(head(stored)?))),
+                        oids::INT8 => fill(place, Datum::Int8(i64::from_le_bytes(head(stored)?))),
+                        _ => fill(place, get_fixed(stored, *ty, &self.user_types)?),
+                    }
+                }
+                ColumnLocation::Var { ordinal } => {
+                    let stored =
+                        self.places.var_column_bytes(bytes, ordinal, false).ok_or_else(corrupt_row_error)?;
+                    match ty.oid {
+                        oids::TEXT | oids::VARCHAR if let Ok(text) = std::str::from_utf8(stored) => {
+                            fill(place, Datum::Text(text.into()))
+                        }
+                        oids::NUMERIC if let Some(number) = Numeric::from_short_binary(stored) => {
+                            fill(place, Datum::Numeric(number))
+                        }
+                        _ => fill(place, get_var(stored, *ty, &self.user_types)?),
+                    }
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Replaces a NULL, which needs no destructor.
+#[inline(always)]
+fn fill(null: &mut Datum, value: Datum) {
+    std::mem::forget(std::mem::replace(null, value));
 }
 
 /// A reader that decodes individual columns of one row.
@@ -295,7 +342,7 @@ fn var_size(datum: &Datum, ty: SqlType) -> usize {
         Datum::Jsonb(json) => json.bytes().len(),
         // These sizes are overestimates. At worst, the row uses wider column offsets than it needs.
         described_datum!() => datum.described().map_or(0, |value| value.size_bytes()),
-        Datum::Numeric(n) => 8 + 2 * n.digits().groups.len(),
+        Datum::Numeric(n) => 8 + 2 * n.digit_count(),
         Datum::Range(_) | Datum::Multirange(_) | Datum::Array(_) | Datum::Record(_) => {
             nested::estimated_stored_size(datum)
         }

@@ -6,10 +6,14 @@ use smallvec::SmallVec;
 
 use super::small::{div_rem, power, signed};
 use super::{Numeric, Repr, pow10};
+use crate::binary::NUMERIC_NEGATIVE;
 
 const BASE: u16 = 10_000;
 /// The number of decimal digits in one base-10000 digit.
 const WIDTH: u32 = 4;
+
+/// The number of base-10000 digits that always fit in 64 bits.
+const WORD_GROUPS: usize = 4;
 
 /// Base-10000 digits. Those of a 128-bit integer fit inline at any scale.
 pub(crate) type Groups = SmallVec<[u16; 12]>;
@@ -43,6 +47,47 @@ impl Numeric {
         Digits { weight, groups }
     }
 
+    /// Returns the number of [`Numeric::digits`].
+    pub(crate) fn digit_count(&self) -> usize {
+        let zeros = self.scale().next_multiple_of(WIDTH) - self.scale();
+        let word = self.small().and_then(|small| padded_word(small.unscaled.unsigned_abs(), zeros));
+        let Some(mut word) = word.filter(|word| *word > 0) else { return self.digits().groups.len() };
+        while word.is_multiple_of(u64::from(BASE)) {
+            word /= u64::from(BASE);
+        }
+        (word.ilog10() / WIDTH + 1) as usize
+    }
+
+    /// Decodes the binary form of a finite number with few digits. Returns `None` for any other bytes.
+    #[inline]
+    pub(crate) fn from_short_binary(bytes: &[u8]) -> Option<Numeric> {
+        let ([count, weight, sign, scale, groups @ ..], []) = bytes.as_chunks::<2>() else { return None };
+        let (sign, scale) = (u16::from_be_bytes(*sign), u16::from_be_bytes(*scale));
+        if usize::from(u16::from_be_bytes(*count)) != groups.len()
+            || groups.len() > WORD_GROUPS
+            || scale > 0x3fff
+        {
+            return None;
+        }
+        let mut word = 0u64;
+        for pair in groups {
+            let group = Some(u16::from_be_bytes(*pair)).filter(|group| *group < BASE)?;
+            word = word * u64::from(BASE) + u64::from(group);
+        }
+        let whole_groups = i32::from(i16::from_be_bytes(*weight)) + 1 - groups.len() as i32;
+        let magnitude = i128::from(match whole_groups * WIDTH as i32 + i32::from(scale) {
+            -3 => word / 1000,
+            -2 => word / 100,
+            -1 => word / 10,
+            shift => word.checked_mul(10u64.checked_pow(u32::try_from(shift).ok()?)?)?,
+        });
+        match sign {
+            0 => Some(Numeric::from_parts(magnitude, scale.into())),
+            NUMERIC_NEGATIVE => Some(Numeric::from_parts(-magnitude, scale.into())),
+            _ => None,
+        }
+    }
+
     /// Builds a number from base-10000 digits, the inverse of [`Numeric::digits`].
     pub(crate) fn from_digits(negative: bool, weight: i32, groups: &[u16], scale: u32) -> Numeric {
         // The value is the groups, read as an integer, times 10000^(weight + 1 - group count).
@@ -55,8 +100,21 @@ impl Numeric {
     }
 }
 
+/// Returns `magnitude * 10^zeros` for up to three zeros, if that fits in 64 bits.
+fn padded_word(magnitude: u128, zeros: u32) -> Option<u64> {
+    u64::try_from(magnitude).ok()?.checked_mul([1, 10, 100, 1000][zeros as usize])
+}
+
 /// Returns the base-10000 digits of the positive number `magnitude * 10^zeros`, for up to three zeros.
 fn small_groups(magnitude: u128, zeros: u32) -> Groups {
+    if let Some(mut word) = padded_word(magnitude, zeros) {
+        let (mut groups, count) = ([0u16; 12], (word.max(1).ilog10() / WIDTH + 1) as usize);
+        for group in groups[..count].iter_mut().rev() {
+            *group = (word % u64::from(BASE)) as u16;
+            word /= u64::from(BASE);
+        }
+        return Groups::from_buf_and_len(groups, count);
+    }
     let (mut rest, last) = div_rem(magnitude, 10u16.pow(WIDTH - zeros).into());
     let mut groups = Groups::new();
     groups.push(last as u16 * 10u16.pow(zeros));
@@ -122,6 +180,10 @@ mod tests {
         fn words_and_large_numbers_agree(n: i128, cut in 0..127u32, scale in 0..40u32, shift in -25..25i64) {
             let number = Numeric::from_parts(n >> cut, scale);
             let Digits { weight, groups } = number.digits();
+            prop_assert_eq!(number.digit_count(), groups.len());
+            let mut binary = Vec::<u8>::new();
+            crate::binary::encode_numeric(&number, &mut binary);
+            prop_assert!(Numeric::from_short_binary(&binary).is_none_or(|short| short == number));
             prop_assert_eq!(number.leading(), (i64::from(weight), groups.first().copied().unwrap_or(0)));
             prop_assert_eq!(Numeric::parse(&number.to_string()).unwrap(), number.clone());
             prop_assert_eq!(Numeric::from_digits(n < 0, weight, &groups, scale), number);
