@@ -165,6 +165,15 @@ pub async fn update(
     Ok(())
 }
 
+/// Encodes the new version of a row, if the update involves no index and no out-of-line value.
+pub fn encode_plain_update(table: &TableInfo, old: &[Datum], new: &[Datum]) -> SqlResult<Option<Vec<u8>>> {
+    if index_method::has_indexes(table) || !table.indexes.iter().all(|index| index.has_same_inputs(old, new))
+    {
+        return Ok(None);
+    }
+    Ok(stored::encode_whole(table, new)?.filter(|bytes| !has_large_values(bytes)))
+}
+
 /// Inserts the index entry of a newly inserted or updated row. Fails with 23505 if another row has the same unique key.
 #[allow(clippy::too_many_arguments, reason = "the callers already have these as separate values")]
 pub async fn insert_index_entry(

@@ -44,6 +44,12 @@ impl RowBatch {
         (self.count > 0).then_some(self.data)
     }
 
+    /// Returns the values of a row, and leaves NULLs in their place.
+    #[inline]
+    pub fn take_row(&mut self, n: usize) -> Vec<Datum> {
+        self.data[n * self.width..(n + 1) * self.width].iter_mut().map(std::mem::take).collect()
+    }
+
     /// Allocates memory for `rows` more rows.
     #[inline]
     pub fn reserve(&mut self, rows: usize) {

@@ -105,7 +105,7 @@ async fn encode_with(
 }
 
 /// Encodes a row with all its values inline, or returns `None` if it does not fit in a page.
-fn encode_whole(table: &TableInfo, row: &[Datum]) -> SqlResult<Option<Vec<u8>>> {
+pub(super) fn encode_whole(table: &TableInfo, row: &[Datum]) -> SqlResult<Option<Vec<u8>>> {
     if fits(table, row) { encode(table, row).map(Some) } else { Ok(None) }
 }
 

@@ -109,6 +109,14 @@ impl CursorRows {
         Ok(())
     }
 
+    /// Gives up the values of a row that is never read again, if the next row follows it in memory.
+    pub fn take_passed(&mut self, n: u64) -> Option<Vec<Datum>> {
+        let at = self.chunks.partition_point(|chunk| chunk.first <= n).checked_sub(1)?;
+        let Chunk { first, len, rows: Place::Memory(rows), .. } = &mut self.chunks[at] else { return None };
+        let place = (n - *first) as usize;
+        (place + 1 < *len).then(|| rows.take_row(place))
+    }
+
     /// Returns the row at a zero-based position, or `None` if it has not been added yet or was discarded.
     pub async fn get(&mut self, n: u64) -> SqlResult<Option<&[Datum]>> {
         let at = self.chunks.partition_point(|chunk| chunk.first <= n);

@@ -127,6 +127,10 @@ impl FunctionScanNode {
         FunctionScanNode { items, ordinality, width, running: None, count: 0 }
     }
 
+    pub(super) fn is_exhausted(&self) -> bool {
+        self.running.as_ref().is_some_and(|running| running.0.iter().all(Option::is_none))
+    }
+
     pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         let items = &self.items;
         let running = match &mut self.running {

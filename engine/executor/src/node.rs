@@ -217,6 +217,7 @@ impl Node {
             Node::Values { rows, at, .. } => *at == rows.len(),
             Node::Scan(scanner) => scanner.is_exhausted(),
             Node::Aggregate(aggregate) => aggregate.is_exhausted(),
+            Node::Functions(functions) => functions.is_exhausted(),
             Node::Limit(limit) => limit.is_exhausted(),
             Node::Project(projection) => {
                 projection.done == projection.batch.len() && projection.input.is_exhausted()

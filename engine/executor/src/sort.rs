@@ -59,7 +59,10 @@ impl SortNode {
         };
         let mut out = RowBatch::new(self.width);
         match sorted {
-            InOrder::Few(rows) => rows.take(BATCH).for_each(|(_, row)| out.push(row)),
+            InOrder::Few(rows) => {
+                out.reserve(rows.len().min(BATCH));
+                rows.take(BATCH).for_each(|(_, row)| out.push(row));
+            }
             InOrder::Many(sorted) => {
                 while out.len() < BATCH
                     && let Some((_, Row(row))) = sorted.next().await?

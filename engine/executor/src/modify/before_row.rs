@@ -117,9 +117,20 @@ impl ModifyTable {
         let leaf = self.leaf_tables.get(from.0);
         let own =
             leaf.to_leaf_layout_with_stored_columns(from.1, &old[..self.table.columns.len()], cx).await?;
-        let set = leaf.to_leaf_columns(&self.set_columns());
-        let new = leaf.to_leaf_layout_with_stored_columns(from.1, &new, cx).await?.into_owned();
-        fire_before(triggers, TriggerEventSet::UPDATE, (Some(from.1), Some(&own)), Some(new), Some(&set), cx)
-            .await
+        let names_columns = triggers.in_firing_order.iter().any(|one| !one.update_of_columns.is_empty());
+        let set = names_columns.then(|| leaf.to_leaf_columns(&self.set_columns()));
+        let new = match self.leaf_tables.has_child_tables() {
+            true => leaf.to_leaf_layout_with_stored_columns(from.1, &new, cx).await?.into_owned(),
+            false => new,
+        };
+        fire_before(
+            triggers,
+            TriggerEventSet::UPDATE,
+            (Some(from.1), Some(&own)),
+            Some(new),
+            set.as_deref(),
+            cx,
+        )
+        .await
     }
 }

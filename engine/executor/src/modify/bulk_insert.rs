@@ -1,6 +1,7 @@
 //! Batched index maintenance for multi-row inserts. Rows go into their table at once. Their index keys are buffered and then
 //! inserted in index order, so that adjacent keys reach a leaf together, which saves time and log volume.
 //! Rows that triggers or routines produce one at a time can be buffered too, and are flushed with the keys.
+//! So are the new versions of locked rows that a long UPDATE changes without touching an index.
 //!
 //! Invariants:
 //! - Keys are buffered only while nothing can look them up. They are flushed when the statement ends, when it calls a routine, or
@@ -25,6 +26,8 @@ use sextant_volume_interface::BoxFuture;
 use crate::node::{BATCH, BATCH_BYTES};
 use crate::spill::row_size;
 
+/// Single rows are buffered only after the statement has written this many.
+pub(super) const UNBUFFERED_ROWS: u64 = 16;
 /// The size of the row id that follows the key in an index entry, in bytes.
 const ROW: usize = 8;
 
@@ -33,6 +36,7 @@ const ROW: usize = 8;
 pub(crate) struct PendingIndexKeys {
     tables: Vec<Part>,
     unwritten: Option<UnwrittenRows>,
+    updates: Option<UnwrittenUpdates>,
     /// The number of rows that the statement has inserted so far.
     rows: u64,
     /// The ordinal (position within the statement) of the row that caused the last error.
@@ -44,6 +48,12 @@ struct UnwrittenRows {
     table: Arc<TableInfo>,
     rows: RowBatch,
     bytes: usize,
+}
+
+/// The encoded new versions of locked rows.
+struct UnwrittenUpdates {
+    table: Arc<TableInfo>,
+    rows: Vec<(RowId, Vec<u8>)>,
 }
 
 /// The buffered index keys of one table.
@@ -89,6 +99,7 @@ impl TransactionAttachment for PendingIndexKeys {
     fn rollback_to(&mut self, _: usize) {
         self.tables.clear();
         self.unwritten = None;
+        self.updates = None;
     }
 }
 
@@ -185,6 +196,19 @@ pub(super) async fn insert_later(
     Ok(())
 }
 
+/// Buffers the result of [`relation::encode_plain_update`]. All calls of a statement are for one table.
+pub(super) async fn update_later(
+    txn: &mut Transaction,
+    table: &Arc<TableInfo>,
+    row: (RowId, Vec<u8>),
+) -> SqlResult<()> {
+    let empty = || UnwrittenUpdates { table: table.clone(), rows: Vec::new() };
+    let updates = PendingIndexKeys::of(txn).updates.get_or_insert_with(empty);
+    assert_eq!(updates.table.oid, table.oid, "buffered updates are written before another statement runs");
+    updates.rows.push(row);
+    if updates.rows.len() < BATCH { Ok(()) } else { flush(txn).await }
+}
+
 async fn write_buffered_rows(txn: &mut Transaction, most: usize) -> SqlResult<()> {
     let Some(UnwrittenRows { table, rows, .. }) = PendingIndexKeys::of(txn).unwritten.take() else {
         return Ok(());
@@ -218,8 +242,9 @@ async fn write_rows(
 
 /// Whether the transaction has buffered index keys or rows.
 pub(crate) fn has_pending_keys(txn: &Transaction) -> bool {
-    txn.attached::<PendingIndexKeys>()
-        .is_some_and(|loading| !loading.tables.is_empty() || loading.unwritten.is_some())
+    txn.attached::<PendingIndexKeys>().is_some_and(|loading| {
+        !loading.tables.is_empty() || loading.unwritten.is_some() || loading.updates.is_some()
+    })
 }
 
 /// Inserts all buffered keys into their indexes. Must be called before anything can look them up.
@@ -230,6 +255,9 @@ pub async fn flush_pending_keys(txn: &mut Transaction) -> SqlResult<()> {
 #[inline(never)]
 fn flush(txn: &mut Transaction) -> BoxFuture<'_, SqlResult<()>> {
     Box::pin(async move {
+        if let Some(UnwrittenUpdates { table, rows }) = PendingIndexKeys::of(txn).updates.take() {
+            Box::pin(table.store.update_many(txn, &rows)).await?;
+        }
         let written = write_buffered_rows(txn, usize::MAX).await;
         if has_pending_keys(txn) && written.as_ref().err().is_none_or(is_about_data) {
             Box::pin(enter_all(txn)).await?;

@@ -17,7 +17,7 @@ pub(super) async fn inserted<'r>(
 }
 
 /// Reports that a locked row is about to be deleted or, if `update` has its old and new version, updated.
-async fn changing(
+pub(super) async fn changing(
     table: &TableInfo,
     id: RowId,
     update: Option<(&[Datum], &[Datum])>,

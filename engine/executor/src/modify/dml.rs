@@ -7,7 +7,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{RowBatch, TableInfo, TriggerEventSet};
+use sextant_catalog::{RowBatch, TableInfo, TriggerEventSet, relation};
 use sextant_expr::Expr;
 use sextant_logical::RowAction;
 use sextant_planner::{Instrumentation, Plan, Work};
@@ -17,16 +17,16 @@ use sextant_tables::txn::RowLock;
 use sextant_values::{Datum, SqlResult};
 use sextant_volume_interface::BoxFuture;
 
-use super::capture;
 use super::constraints::check_views;
 use super::foreign_keys::{AfterEventQueue, TriggeringStatement};
 use super::leaves::{LeafTable, TargetLeafTables};
 use super::merge::Merge;
 use super::moving::move_row;
 use super::returned::{ReturnedRows, ReturnedRowsBuilder};
-use super::self_modified::check_unchanged;
+use super::self_modified::{check_unchanged, has_run_others};
 use super::target::{Target, TargetRows, TargetVersion, lock_for};
 use super::triggers::FireTriggers;
+use super::{bulk_insert, capture};
 use crate::projection::project;
 use crate::scan::lookup;
 use crate::{ExecCx, PendingCteEvents};
@@ -227,7 +227,10 @@ impl ModifyTable {
                         self.change_row(rows, ((0, id), &seen[..]), &mut Vec::new(), cx, changed).await
                     }),
                     Some(None) => Box::pin(std::future::ready(Ok(()))),
-                    None => Box::pin(self.change_found_rows(rows, cx, watch, changed)),
+                    None => Box::pin(async move {
+                        let result = self.change_found_rows(rows, cx, watch, changed).await;
+                        bulk_insert::finish(cx.txn, result).await
+                    }),
                 }
             }
             ModifyKind::Merge(merge) => Box::pin(self.run_merge(merge, cx, watch, changed)),
@@ -314,6 +317,14 @@ impl ModifyTable {
         }
     }
 
+    /// Whether this is a long UPDATE of one table that never comes back to a row.
+    fn can_buffer_updates(&self, changed: &ModifyProgress, cx: &ExecCx<'_>) -> bool {
+        changed.count >= bulk_insert::UNBUFFERED_ROWS
+            && matches!(self.kind, ModifyKind::Update(TargetRows::Scan(..), _))
+            && self.returning.is_empty()
+            && !(self.leaf_tables.has_child_tables() || cx.has_modifying_cte || has_run_others(cx))
+    }
+
     /// Updates a locked row, moving it to another partition if necessary. `old` holds the row followed by the joined columns.
     pub async fn update_locked_row(
         &self,
@@ -330,7 +341,14 @@ impl ModifyTable {
         let old = leaf.to_leaf_layout_with_stored_columns(id, before, cx).await?;
         let mut place = None;
         if from == to {
-            capture::update(&leaf.table, id, &old, &new, cx).await?;
+            if self.can_buffer_updates(changed, cx)
+                && let Some(bytes) = relation::encode_plain_update(&leaf.table, &old, &new)?
+            {
+                capture::changing(&leaf.table, id, Some((&old[..], &new[..])), cx).await?;
+                bulk_insert::update_later(cx.txn, &leaf.table, (id, bytes)).await?;
+            } else {
+                capture::update(&leaf.table, id, &old, &new, cx).await?;
+            }
             // Only triggers need the list of assigned columns.
             let is_known = changed.keys.assigned_columns.is_some() && !self.leaf_tables.has_child_tables();
             if !is_known && !self.foreign_key_graph.triggers.is_empty() {

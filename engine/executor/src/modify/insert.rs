@@ -6,14 +6,11 @@ use sextant_planner::{Instrumentation, Plan};
 use sextant_tables::yielding;
 use sextant_values::{Datum, SqlResult};
 
-use super::bulk_insert;
+use super::bulk_insert::{self, UNBUFFERED_ROWS};
 use super::dml::{ModifyKind, ModifyProgress, ModifyTable, OnConflictPlan, RoutedRow};
 use super::triggers::fire_before;
 use crate::ExecCx;
 use crate::node::Node;
-
-/// Single rows are buffered only after the statement has inserted this many.
-const UNBUFFERED_ROWS: u64 = 16;
 
 impl ModifyTable {
     /// Whether any leaf table has a BEFORE INSERT row trigger. Rows are then inserted one at a time, so
@@ -139,11 +136,18 @@ impl ModifyTable {
         if !self.foreign_key_graph.triggers.is_empty() {
             let at = leaves.route_row(&row)?;
             if let Some(triggers) = self.before_row_triggers(at, event) {
-                let own = leaves.get(at).to_leaf_layout(&row).into_owned();
+                let has_bounds =
+                    leaves.has_child_tables() || leaves.get(at).constraints.partition_constraint.is_some();
+                let own = match has_bounds {
+                    true => leaves.get(at).to_leaf_layout(&row).into_owned(),
+                    false => std::mem::take(&mut row),
+                };
                 let Some(new) = fire_before(triggers, event, (None, None), Some(own), None, cx).await? else {
                     return Ok(None);
                 };
-                leaves.check_partition_after_triggers(triggers, at, &row, &new)?;
+                if has_bounds {
+                    leaves.check_partition_after_triggers(triggers, at, &row, &new)?;
+                }
                 row = leaves.get(at).to_target_layout(new);
             }
         }

@@ -2,11 +2,13 @@
 //! disk.
 
 use sextant_catalog::RowBatch;
+use sextant_planner::Plan;
 use sextant_tables::spill::Budget;
 use sextant_values::{Datum, SqlResult};
+use sextant_volume_interface::BoxFuture;
 
 use crate::ExecCx;
-use crate::node::BATCH;
+use crate::node::{BATCH, Node};
 use crate::spill::{SpilledRowReader, Spool, budget, row_size};
 
 /// A buffer that collects result rows and spills them to disk beyond `work_mem`.
@@ -40,6 +42,25 @@ impl ReturnedRowsBuilder {
             }
         }
         Ok(())
+    }
+
+    /// Adds all rows of a query, and returns their number.
+    #[inline(never)]
+    pub fn push_query<'a>(
+        &'a mut self,
+        plan: &'a Plan,
+        cx: &'a mut ExecCx<'_>,
+    ) -> BoxFuture<'a, SqlResult<u64>> {
+        Box::pin(async move {
+            let (mut node, mut count) = (Node::new(plan), 0);
+            while !node.is_exhausted()
+                && let Some(batch) = node.fetch(cx).await?
+            {
+                count += batch.len() as u64;
+                self.push_batch(batch, cx).await?;
+            }
+            Ok(count)
+        })
     }
 
     /// Ends the collection and returns a reader of the rows.

@@ -5,8 +5,8 @@ use sextant_pages::btree::PositionHint;
 use sextant_pages::buffer::PrefetchWindow;
 use sextant_planner::{AccessPath, IndexAccess, Scan};
 use sextant_tables::stats::RelationCounter;
-use sextant_tables::table;
 use sextant_tables::table::{EntryValues, IndexScan, RowId};
+use sextant_tables::{table, yielding};
 use sextant_values::row::has_large_values;
 use sextant_values::{Datum, SqlResult};
 
@@ -39,6 +39,8 @@ pub(super) struct IndexState {
     at: usize,
     /// The position of the last row found, which speeds up the next lookup.
     near: PositionHint,
+    /// Visible rows that were read together, and how many of them have been used.
+    adjacent: (table::RowBatch, usize),
     /// The number of rows in the next batch.
     rows: usize,
     /// Whether the consumer is expected to need few rows.
@@ -66,6 +68,7 @@ impl IndexState {
             by_row: Vec::new(),
             at: 0,
             near: PositionHint::default(),
+            adjacent: (table::RowBatch::new(), 0),
             rows: first_rows.unwrap_or(FIRST_ROWS),
             stops_early: first_rows.is_some(),
             fetched_rows: 0,
@@ -181,16 +184,26 @@ impl IndexState {
             let rows: Vec<_> = to_fetch.filter_map(|n| self.entries.id(n)).collect();
             Box::pin(scan.table.store.prefetch_rows_by_id(&rows)).await?;
         }
+        if self.adjacent.1 == self.adjacent.0.len() && !access.is_index_only {
+            self.read_adjacent(scan, self.rows.saturating_sub(out.len()), cx);
+        }
         let (id, entry_key) = self.entries.get(self.position(self.at));
         self.at += 1;
-        if self.near.is_random_access() {
-            let later = |rows: usize| self.entries.id(self.position(self.at + rows));
-            scan.table.store.prefetch(later(FAR), later(SOON));
-        }
-        if !scan.table.store.get_with_hint(cx.snapshot, id, &mut self.near, bytes).await? {
-            return Ok(None);
-        }
-        self.current.iter().for_each(|range| range.count(RelationCounter::RowsFetched, 1));
+        let bytes: &[u8] = if self.adjacent.0.id(self.adjacent.1) == Some(id) {
+            yielding::yield_if_due_amortized().await;
+            self.adjacent.1 += 1;
+            self.adjacent.0.get(self.adjacent.1 - 1).1
+        } else {
+            if self.near.is_random_access() {
+                let later = |rows: usize| self.entries.id(self.position(self.at + rows));
+                scan.table.store.prefetch(later(FAR), later(SOON));
+            }
+            if !scan.table.store.get_with_hint(cx.snapshot, id, &mut self.near, bytes).await? {
+                return Ok(None);
+            }
+            self.current.iter().for_each(|range| range.count(RelationCounter::RowsFetched, 1));
+            bytes.as_slice()
+        };
         // Entries of other versions also point to the row until they are vacuumed.
         let row_key = &mut self.row_key;
         let mut has_key = |row: &[Datum]| {
@@ -218,6 +231,19 @@ impl IndexState {
         // The conditions that the key enforces may guard the others against errors, so the key is checked first.
         let passes = is_current && keep_last_if!(cx, &cx.eval_context(), filter, out);
         Ok(passes.then_some((id, 0)))
+    }
+
+    /// Reads the rows of up to `most` next entries at once, if these have consecutive row ids.
+    fn read_adjacent(&mut self, scan: &Scan, most: usize, cx: &ExecCx<'_>) {
+        let (entries, by_row) = (&self.entries, &self.by_row);
+        let id = |at: usize| entries.id(by_row.get(at).map_or(at, |n| *n as usize));
+        if id(self.at + 1) == id(self.at).map(|row| RowId(row.0 + 1)) {
+            let mut ids = (self.at..self.at + most).map_while(id);
+            scan.table.store.read_adjacent(cx.snapshot, &mut ids, &mut self.near, &mut self.adjacent.0);
+            self.adjacent.1 = 0;
+            let count = self.adjacent.0.len() as u64;
+            self.current.iter().for_each(|range| range.count(RelationCounter::RowsFetched, count));
+        }
     }
 
     async fn next_entries(

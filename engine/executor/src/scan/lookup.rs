@@ -8,6 +8,7 @@ use sextant_tables::table::RowId;
 use sextant_values::row::has_large_values;
 use sextant_values::{Datum, key};
 
+use super::FIRST_ROWS;
 use super::decode::decode_any;
 use super::range::{Key, to_key};
 use crate::ExecCx;
@@ -67,6 +68,9 @@ fn read(
         key::encode(&value, part.ty, part.order, &mut wanted);
     }
     let (mut out, mut own_key) = (RowBatch::new(scan.width()), Vec::with_capacity(wanted.len()));
+    if !access.index.unique {
+        out.reserve(FIRST_ROWS);
+    }
     access.index.store.lookup_cached((&scan.table.store, cx.snapshot), &wanted, &mut |id, bytes| {
         if has_large_values(bytes) {
             return None;

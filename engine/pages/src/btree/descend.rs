@@ -23,7 +23,7 @@ const MAX_RESTARTS: usize = 1000;
 pub struct PositionHint {
     leaf: Option<FrameLocation>,
     /// The position of the entry that follows the last entry found.
-    next: usize,
+    pub(super) next: usize,
     /// Whether the last two keys looked up are far apart in the tree.
     apart: bool,
 }

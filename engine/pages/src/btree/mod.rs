@@ -12,6 +12,7 @@
 //! | `read` | lookups and scans |
 //! | `leaf` | copies whole leaves for sequential scans |
 //! | `edit`, `append` | changes one entry; inserts a sorted run of entries |
+//! | `adjacent` | reads or replaces several entries of one leaf |
 //! | `split`, `unlink`, `free` | adds and removes nodes |
 //! | `verify` | validates nodes read from storage |
 //!
@@ -22,6 +23,7 @@
 //! - The root's page number never changes.
 //! - Each structural change is a single MTR, so these invariants hold at every VDL.
 
+mod adjacent;
 mod append;
 mod build;
 mod change;

@@ -141,7 +141,9 @@ impl<'a> Node<'a> {
 
     /// Whether entry `n` exists and has this key.
     pub(crate) fn has_key(&self, n: usize, key: &[u8]) -> bool {
-        n < self.count() && key.strip_prefix(self.prefix()) == Some(self.suffix(n))
+        let prefix = self.prefix();
+        let Some((start, rest)) = key.split_at_checked(prefix.len()) else { return false };
+        n < self.count() && compare_keys(rest, self.suffix(n)).is_eq() && compare_keys(start, prefix).is_eq()
     }
 
     /// Returns the position of the entry with this key, or the insertion point as `Err`.
@@ -231,9 +233,9 @@ impl<'a> Node<'a> {
 #[inline]
 pub(super) fn compare_keys(a: &[u8], b: &[u8]) -> Ordering {
     match (a.split_first_chunk(), b.split_first_chunk()) {
-        (Some((x, a)), Some((y, b))) => {
-            u64::from_be_bytes(*x).cmp(&u64::from_be_bytes(*y)).then_with(|| a.cmp(b))
-        }
+        (Some((x, a)), Some((y, b))) => u64::from_be_bytes(*x)
+            .cmp(&u64::from_be_bytes(*y))
+            .then_with(|| if a.is_empty() || b.is_empty() { a.len().cmp(&b.len()) } else { a.cmp(b) }),
         _ => a.iter().cmp(b),
     }
 }

@@ -42,8 +42,17 @@ impl Index {
         if continues || count > ENTRIES_MAX {
             return None;
         }
-        let (mut near, mut bytes, mut fetched) = (PositionHint::default(), Vec::new(), 0);
-        for row in &rows[..count] {
+        let (rows, mut bytes, mut fetched) = (&rows[..count], Vec::new(), 0);
+        if count > 1 {
+            rows.iter().for_each(|row| table.prefetch(Some(*row), None));
+            rows.iter().for_each(|row| table.prefetch(None, Some(*row)));
+        }
+        let (mut near, mut previous) = (PositionHint::default(), RowId(0));
+        for row in rows {
+            if row.0 != previous.0 + 1 {
+                near = PositionHint::default();
+            }
+            previous = *row;
             if table.read_visible(snapshot, *row, &mut near, &mut bytes).ok()?.visible.is_some() {
                 fetched += 1;
                 visit(*row, &bytes)?;

@@ -12,6 +12,7 @@
 //!   row and check both its visibility and its key, unless the row is in the index's visibility map (`visibility_map`).
 //! - A transaction that changes a row holds the row lock ([`crate::txn::RowLock`]) from before the change until it ends.
 
+mod adjacent;
 mod batch;
 mod build;
 mod cleaner;

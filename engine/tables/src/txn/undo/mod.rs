@@ -5,7 +5,7 @@ mod reclaim;
 mod record;
 mod space;
 
-pub(crate) use page::{append, read_record};
+pub(crate) use page::{append, next_location, read_record};
 pub(crate) use reclaim::ReclaimReport;
 pub(crate) use record::{NewerVersion, encode};
 pub(crate) use space::{UndoSlot, UndoSpace};

@@ -9,6 +9,8 @@
 //!
 //! Records are immutable. The whole page is reused once no snapshot can need any of its records.
 
+use std::ops::Range;
+
 use sextant_pages::buffer::{BufferPool, Step, StepInterruption, StorageError};
 use sextant_pages::mtr::{MiniTxn, PageHandle};
 use sextant_pages::space::{PAGE_TYPE, page_type};
@@ -45,6 +47,17 @@ pub(super) fn format(mtr: &mut MiniTxn<'_>, handle: PageHandle) {
     let mut body = MARK.to_vec();
     body.extend_from_slice(&(START as u16).to_le_bytes());
     mtr.set_image(handle, &body);
+}
+
+/// Returns the location that `part` of the bytes of the next [`append`] will have, if it fits.
+pub(crate) fn next_location(
+    mtr: &mut MiniTxn<'_>,
+    slot: &UndoSlot,
+    part: Range<usize>,
+) -> Step<Option<UndoRef>> {
+    let handle = mtr.latch(slot.page)?;
+    let at = if slot.is_reused() { START } else { end_of(slot.page, mtr.bytes(handle))? };
+    Ok((at + part.end <= PAGE_SIZE).then_some(UndoRef { page: slot.page, offset: (at + part.start) as u16 }))
 }
 
 /// Appends a record and returns its location, or `None` if the page is full.

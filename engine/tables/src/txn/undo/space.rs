@@ -35,7 +35,7 @@ impl UndoSlot {
     }
 
     /// Whether the next append starts at the page's beginning.
-    pub(super) fn is_reused(&self) -> bool {
+    pub(crate) fn is_reused(&self) -> bool {
         self.reused.load(Ordering::Relaxed)
     }
 

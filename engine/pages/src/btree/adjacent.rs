@@ -1,0 +1,71 @@
+//! Reads or replaces several entries of one leaf under one latch.
+
+use super::change::replace;
+use super::descend::{PositionHint, Target};
+use super::node::{CELL_HEADER_SIZE, Node};
+use super::{Tree, max_value};
+use crate::buffer::{BufferPool, Step};
+use crate::mtr::MiniTxn;
+
+impl Tree {
+    /// Calls `f` with the first keys and their values, while their entries follow each other in a cached leaf
+    /// and `f` returns true. It runs under the leaf's shared latch, so it must not access the pool.
+    pub fn lookup_adjacent<const N: usize>(
+        &self,
+        pool: &BufferPool,
+        mut keys: impl Iterator<Item = [u8; N]>,
+        near: &mut PositionHint,
+        mut f: impl FnMut([u8; N], &[u8]) -> bool,
+    ) {
+        let Some(first) = keys.next() else { return };
+        let Ok((leaf, Ok(at))) = self.find_near(pool, &first, near) else { return };
+        let node = Node(&leaf);
+        for (n, key) in (at..).zip(std::iter::once(first).chain(keys)) {
+            if !node.has_key(n, &key) || !f(key, node.value(n)) {
+                break;
+            }
+            near.next = n + 1;
+        }
+    }
+
+    /// Replaces the values of the first `entries`, each a key and the length of its new value, while they are
+    /// in one leaf and fit without compaction. Returns their number.
+    ///
+    /// `f` gets an entry's position in `entries` and its value. It writes the new value into the buffer, or
+    /// returns false to stop. It may latch and stage pages outside this tree.
+    pub fn replace_in_leaf<const N: usize>(
+        &self,
+        mtr: &mut MiniTxn<'_>,
+        entries: impl Iterator<Item = ([u8; N], usize)>,
+        mut f: impl FnMut(usize, &[u8], &mut Vec<u8>, &mut MiniTxn<'_>) -> Step<bool>,
+    ) -> Step<usize> {
+        let mut entries = entries.peekable();
+        let Some((first, _)) = entries.peek().copied() else { return Ok(0) };
+        let leaf = self.find_to_change(mtr, Target::At(&first), 0, true)?;
+        let (mut old, mut new, mut done, mut next) = (Vec::<u8>::new(), Vec::<u8>::new(), 0, 0);
+        for (key, len) in entries {
+            // The staged changes move no key, so the page is copied only if it has a second entry to replace.
+            let node = Node(mtr.bytes(leaf));
+            let found = if node.has_key(next, &key) { Ok(next) } else { node.search(&key) };
+            let Ok(n) = found else { break };
+            mtr.make_staged_visible(leaf);
+            let node = Node(mtr.bytes(leaf));
+            let cell = node.cell(n);
+            if len > max_value(N)
+                || (len > cell.value_len && CELL_HEADER_SIZE + cell.key_len + len > node.gap())
+            {
+                break;
+            }
+            old.clear();
+            old.extend_from_slice(node.value(n));
+            new.clear();
+            if !f(done, &old, &mut new, mtr)? {
+                break;
+            }
+            let is_replaced = new.len() == len && replace(mtr, leaf, n, &new);
+            assert!(is_replaced, "a value of the announced length fits in its leaf");
+            (done, next) = (done + 1, n + 1);
+        }
+        Ok(done)
+    }
+}
