@@ -134,6 +134,15 @@ impl RoutineCursor {
         self.at >= self.rows.count() && self.execution.as_ref().is_none_or(Execution::is_exhausted)
     }
 
+    /// Like [`RoutineCursor::next_computed_row`] without a copy, for a cursor that only a loop reads. It
+    /// never returns the last computed row.
+    pub(crate) fn take_computed_row(&mut self) -> Option<Vec<Datum>> {
+        let mut row = self.rows.take_passed(self.at)?;
+        self.at += 1;
+        row.truncate(self.prepared.columns.len());
+        Some(row)
+    }
+
     /// Moves to the next row if the query has already computed it. WHERE CURRENT OF needs `tracks_source`.
     pub(crate) async fn next_computed_row(&mut self, tracks_source: bool) -> SqlResult<Option<Vec<Datum>>> {
         let Some(row) = self.rows.get(self.at).await? else { return Ok(None) };

@@ -59,7 +59,7 @@ impl PreparedPlan {
             Task::Query(_) | Task::Change(_) if self.generic_signature()?.is_some() => {
                 let count = self.custom_plans.executions.fetch_add(1, Ordering::Relaxed);
                 let interval = match count {
-                    ..SETTLED_SAMPLE_INTERVAL => SAMPLE_INTERVAL,
+                    ..SETTLED_SAMPLE_INTERVAL if !ctx.is_in_routine() => SAMPLE_INTERVAL,
                     ROUTINE_SAMPLE_INTERVAL.. if ctx.is_in_routine() => ROUTINE_SAMPLE_INTERVAL,
                     _ => SETTLED_SAMPLE_INTERVAL,
                 };

@@ -28,6 +28,7 @@ use std::sync::Arc;
 pub use execution::{Execution, execute};
 use lock::lock_for_planning;
 pub(crate) use lock::lock_tables;
+pub(crate) use nested::RowUse;
 pub use own_transaction::{
     create_database, create_or_drop_database, rename_database, run_concurrent_index_ddl,
 };

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::time::Instant;
 
-use sextant_executor::{ExecCx, FirstRow, PendingCteEvents, SubplanCache};
+use sextant_executor::{ExecCx, FirstRow, PendingCteEvents, ReturnedRowsBuilder, SubplanCache};
 use sextant_session::{OpenDatabase, SessionContext};
 use sextant_tables::txn::{Snapshot, Transaction};
 use sextant_values::{Datum, SqlError, SqlResult};
@@ -13,6 +13,13 @@ use super::PreparedPlan;
 use super::task::Task;
 use crate::routines::plain_cx;
 use crate::row_details::reveal_to_session;
+
+/// What the caller does with the rows of a query.
+pub(crate) enum RowUse<'a> {
+    /// It keeps the first. The query stops after this many, if a number is given.
+    First(Option<usize>),
+    All(&'a mut ReturnedRowsBuilder),
+}
 
 impl PreparedPlan {
     /// Whether the transaction is known to hold the statement's table locks.
@@ -50,13 +57,13 @@ impl PreparedPlan {
             }
     }
 
-    /// Runs the statement, with a new snapshot unless it gets its caller's. A query stops after `limit` rows.
+    /// Runs the statement, with a new snapshot unless it gets its caller's.
     pub(crate) async fn run_nested(
         &self,
         (db, ctx, txn): (&Arc<OpenDatabase>, &SessionContext, &mut Transaction),
         caller_snapshot: Option<&Snapshot>,
         params: &[Datum],
-        limit: Option<usize>,
+        wanted: RowUse<'_>,
     ) -> SqlResult<FirstRow> {
         let (began, version) = (Instant::now(), self.validity.catalog_version());
         if caller_snapshot.is_none() && !ctx.computes_key() {
@@ -80,7 +87,7 @@ impl PreparedPlan {
         let subqueries = plan.before.register_subqueries(&cache);
         let mut cx = plain_cx(db, ctx, txn, snapshot);
         (cx.params, cx.subquery_results, cx.subplan_cache) = (params, &subqueries[..], Some(&cache));
-        let ran = match plan.first_row(limit, &mut cx).await {
+        let ran = match plan.first_row(wanted, &mut cx).await {
             Ok(ran) => ran,
             Err(error) => return Err(reveal_to_session(db, ctx, Some(txn), error)),
         };
@@ -94,13 +101,18 @@ impl PreparedPlan {
         Ok(ran)
     }
 
-    async fn first_row(&self, limit: Option<usize>, cx: &mut ExecCx<'_>) -> SqlResult<FirstRow> {
+    async fn first_row(&self, wanted: RowUse<'_>, cx: &mut ExecCx<'_>) -> SqlResult<FirstRow> {
         if let Some(denied) = &self.denied {
             return Err(denied.clone());
         }
         match &self.task {
             Task::Query(plan) => {
-                let ran = FirstRow::of_query(plan, limit, cx).await;
+                let ran = match wanted {
+                    RowUse::First(limit) => FirstRow::of_query(plan, limit, cx).await,
+                    RowUse::All(rows) => {
+                        rows.push_query(plan, cx).await.map(|count| FirstRow { first: None, count })
+                    }
+                };
                 cx.txn.record_read_dependency(cx.ctx.sequence_lsn());
                 ran
             }

@@ -65,6 +65,8 @@ pub(super) struct Instance {
     pub(super) types: CallTypes,
     pub(super) progress: Arc<Progress>,
     pub(super) reads_system_columns: bool,
+    /// Whether a trigger function may name one of the TG_ variables.
+    pub(super) reads_trigger_variables: bool,
     /// Whether the routine has a role or settings of its own.
     has_own_context: bool,
     state: Mutex<Compiled>,
@@ -148,6 +150,11 @@ impl SessionRoutines {
         Arc::new(Instance {
             reads_system_columns: types.trigger_row.is_some()
                 && info.map(body_text).is_some_and(may_mention_system_columns),
+            reads_trigger_variables: types.trigger_row.is_some()
+                && body
+                    .rewritten_text()
+                    .or(info.map(body_text))
+                    .is_none_or(super::trigger::may_name_variables),
             has_own_context: info.is_some_and(|routine| routine.definer || !routine.settings.is_empty()),
             routine,
             body,

@@ -82,8 +82,11 @@ fn start_at_call_site(
     declared: Option<&Arc<RowShape>>,
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<(Arc<Instance>, Start)> {
-    if let Some(known) = callee.compiled.get().filter(|_| declared.is_none()).cloned()
+    if let Some(known) = callee.compiled.get().cloned()
         && let Ok(instance) = (known as Arc<dyn Any + Send + Sync>).downcast::<Instance>()
+        && callee.result_shape.as_ref().or(declared).is_none_or(|wanted| {
+            instance.types.columns.as_ref().is_some_and(|own| Arc::ptr_eq(own, wanted) || own == wanted)
+        })
         && let Some(mut call) = instance.ready(cx.ctx)
     {
         call.machine.start(args);
@@ -96,10 +99,7 @@ fn start_at_call_site(
         call_types(callee, declared, &view),
         cx.ctx,
     )?;
-    if declared.is_none()
-        && callee.compiled.get().is_none()
-        && super::internal::implementation(&callee.routine).is_none()
-    {
+    if callee.compiled.get().is_none() && super::internal::implementation(&callee.routine).is_none() {
         callee.compiled.set(instance.clone());
     }
     Ok((instance, Start::Inputs(args)))

@@ -144,6 +144,11 @@ impl Runner<'_> {
             let cursor =
                 cursors::find(self.txn, &state.cursor).ok_or_else(|| undefined_cursor(&state.cursor))?;
             let shape = cursor.row_shape().clone();
+            while state.rows.len() + 1 < most
+                && let Some(row) = cursor.take_computed_row()
+            {
+                state.rows.push_back(checked_row(shape.clone(), row)?);
+            }
             while state.rows.len() < most
                 && let Some(row) = cursor.next_computed_row(state.variable.is_some()).await?
             {

@@ -105,7 +105,7 @@ impl Routines for Interpreter {
         fired: TriggerCall<'a>,
         cx: &'a mut ExecCx<'_>,
     ) -> BoxFuture<'a, SqlResult<Option<Vec<Datum>>>> {
-        Box::pin(trigger::run(fired, cx))
+        trigger::fire(fired, cx)
     }
 }
 

@@ -12,7 +12,7 @@ use sextant_values::{Datum, RowField, RowShape, SqlError, SqlResult, SqlType, sq
 use super::cursor::current_of;
 use super::plans::{PlannedQuery, Work};
 use super::runner::Runner;
-use crate::prepare::{Execution, execute};
+use crate::prepare::{Execution, RowUse, execute};
 use crate::{PreparedPlan, cursors};
 
 /// Returns the record type of a result with these columns.
@@ -40,7 +40,7 @@ pub(super) fn within_statement(error: SqlError, text: &str) -> SqlError {
 
 impl Runner<'_> {
     /// Rejects writes in a non-volatile function or a read-only transaction, and outdated rows.
-    fn check_statement(&mut self, prepared: &PreparedPlan, params: &mut [Datum]) -> SqlResult<()> {
+    pub(super) fn check_statement(&mut self, prepared: &PreparedPlan, params: &mut [Datum]) -> SqlResult<()> {
         self.unused_transaction_at = None;
         self.row_catalogs.refuse_stale(params)?;
         if prepared.used.is_empty() && !params.is_empty() {
@@ -97,7 +97,12 @@ impl Runner<'_> {
         }
         self.check_statement(prepared, &mut params)?;
         prepared
-            .run_nested((self.db, &self.ctx, &mut *self.txn), self.caller_snapshot.as_ref(), &params, limit)
+            .run_nested(
+                (self.db, &self.ctx, &mut *self.txn),
+                self.caller_snapshot.as_ref(),
+                &params,
+                RowUse::First(limit),
+            )
             .await
     }
 

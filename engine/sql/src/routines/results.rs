@@ -7,7 +7,7 @@ use sextant_executor::{ReturnedRows, ReturnedRowsBuilder};
 use sextant_expr::DomainConstraints;
 use sextant_plpgsql::code::Query;
 use sextant_query::bind::needs_no_conversion;
-use sextant_session::Column;
+use sextant_session::{Column, StatementKind};
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, sqlstate};
 
 use super::plain_cx;
@@ -15,6 +15,7 @@ use super::plans::PlannedQuery;
 use super::queries::within_statement;
 use super::runner::Runner;
 use super::sql::check_result;
+use crate::prepare::RowUse;
 
 /// Domain constraints, each with the position of the result column that must satisfy them.
 type ColumnRules = Vec<(usize, Arc<DomainConstraints>)>;
@@ -77,7 +78,28 @@ impl Runner<'_> {
     }
 
     /// Adds the rows of a query to the result, and returns their number.
-    pub(super) async fn return_rows(&mut self, query: &PlannedQuery, values: Vec<Datum>) -> SqlResult<u64> {
+    pub(super) async fn return_rows(
+        &mut self,
+        query: &PlannedQuery,
+        mut values: Vec<Datum>,
+    ) -> SqlResult<u64> {
+        let (conversion, prepared) = (self.conversion(query)?, &query.prepared);
+        let is_direct = conversion.has_result_types
+            && conversion.rules.is_empty()
+            && matches!(prepared.kind, StatementKind::Query)
+            && prepared.can_run_nested(self.db, &self.ctx, self.txn);
+        if !is_direct {
+            return Box::pin(self.return_rows_of_execution(query, values)).await;
+        }
+        self.check_statement(prepared, &mut values)?;
+        let width = self.result_width();
+        let rows = self.rows.get_or_insert_with(|| Box::new(ReturnedRowsBuilder::new(width)));
+        let rows = RowUse::All(rows);
+        let context = (self.db, &self.ctx, &mut *self.txn);
+        Ok(prepared.run_nested(context, self.caller_snapshot.as_ref(), &values, rows).await?.count)
+    }
+
+    async fn return_rows_of_execution(&mut self, query: &PlannedQuery, values: Vec<Datum>) -> SqlResult<u64> {
         let conversion = self.conversion(query)?;
         let (mut execution, mut count) = (self.execution(&query.prepared, values)?, 0);
         while !execution.is_exhausted()

@@ -1,5 +1,6 @@
 //! Calls of trigger functions.
 
+use std::future::ready;
 use std::sync::Arc;
 
 use sextant_catalog::{CatalogEvent, RoutineInfo, TriggerFiringTime};
@@ -8,62 +9,96 @@ use sextant_executor::routines::TriggerCall;
 use sextant_expr::EvalCx;
 use sextant_plpgsql::CallTypes;
 use sextant_query::bind::passes_transition_rows;
+use sextant_session::SessionContext;
 use sextant_values::{Array, Datum, SqlResult, SqlType};
 use sextant_volume_interface::BoxFuture;
 
-use super::cache::SessionRoutines;
+use super::cache::{Instance, SessionRoutines};
 use super::call::{self, Request, Start};
 use super::plans::StatementPlans;
 
-/// Calls the function of a trigger and returns its row, or `None` for NULL.
-pub(super) async fn run(fired: TriggerCall<'_>, cx: &mut ExecCx<'_>) -> SqlResult<Option<Vec<Datum>>> {
+/// The row that a trigger function returns, or `None` for NULL.
+type TriggerResult = SqlResult<Option<Vec<Datum>>>;
+
+/// Calls the function of a trigger. A function that only computes has finished when this returns.
+pub(super) fn fire<'a>(fired: TriggerCall<'a>, cx: &'a mut ExecCx<'_>) -> BoxFuture<'a, TriggerResult> {
     if super::internal::implementation(fired.routine) == Some("moddatetime") {
-        return super::internal::moddatetime(&fired, cx.ctx).map(Some);
+        return Box::pin(ready(super::internal::moddatetime(&fired, cx.ctx).map(Some)));
     }
+    let (instance, ctx) = match enter(&fired, cx.ctx) {
+        Ok(entered) => entered,
+        Err(error) => return Box::pin(ready(Err(error))),
+    };
+    let mut paused = None;
+    if !instance.reads_system_columns
+        && let Some(mut call) = instance.ready(&ctx)
+    {
+        match instance.reads_trigger_variables {
+            true => call.machine.start(variables(&fired)),
+            false => call.machine.start(rows(&fired)),
+        }
+        match instance.run_alone(call, &EvalCx::new(cx.db, &ctx, &[])) {
+            Ok(result) => return Box::pin(ready(result.map(|value| result_row(&instance, value)))),
+            Err(call) => paused = Some(call),
+        }
+    }
+    Box::pin(async move {
+        let start = match paused {
+            Some(call) => Start::Paused(call),
+            None => {
+                let mut inputs = Vec::from(variables(&fired));
+                if instance.reads_system_columns {
+                    inputs.extend(Box::pin(system_columns(&fired, cx)).await?);
+                }
+                Start::Inputs(inputs)
+            }
+        };
+        let holds_rows = fired.trigger.each_row && !passes_transition_rows(&fired.transition_tables);
+        let cache = fired.statement_cache.filter(|_| holds_rows);
+        let statement_plans = cache.map(|cache| cache.get_or_init(StatementPlans::default));
+        let request = Request {
+            transition_tables: fired.transition_tables,
+            statement_plans,
+            ..Request::new(start, ctx)
+        };
+        Ok(result_row(&instance, call::run(&instance, request, cx).await?.value))
+    })
+}
+
+/// Returns the instance of a trigger's function, and the context in which it runs.
+fn enter(fired: &TriggerCall<'_>, ctx: &SessionContext) -> SqlResult<(Arc<Instance>, SessionContext)> {
     let uses_result = fired.trigger.each_row && fired.trigger.time != TriggerFiringTime::After;
     let types = CallTypes {
         columns: uses_result.then(|| fired.row_shape.clone()),
         trigger_row: Some(fired.row_shape.clone()),
         ..CallTypes::returning(SqlType::TRIGGER)
     };
-    let instance = SessionRoutines::of(cx.ctx).instance(fired.routine, fired.trigger.oid, types, cx.ctx)?;
-    let system_columns = match instance.reads_system_columns {
-        true => Box::pin(system_columns(&fired, cx)).await?,
-        false => Vec::new(),
-    };
-    let (ctx, inputs) = (cx.ctx.for_trigger()?, variables(&fired).into_iter().chain(system_columns));
-    let started = match instance.ready(&ctx) {
-        Some(mut call) => {
-            call.machine.start(inputs);
-            instance.run_alone(call, &EvalCx::new(cx.db, &ctx, &[])).map_err(Start::Paused)
-        }
-        None => Err(Start::Inputs(inputs.collect())),
-    };
-    let value = match started {
-        Ok(result) => result?,
-        Err(start) => {
-            let holds_rows = fired.trigger.each_row && !passes_transition_rows(&fired.transition_tables);
-            let cache = fired.statement_cache.filter(|_| holds_rows);
-            let statement_plans = cache.map(|cache| cache.get_or_init(StatementPlans::default));
-            let request = Request {
-                transition_tables: fired.transition_tables,
-                statement_plans,
-                ..Request::new(start, ctx)
-            };
-            Box::pin(call::run(&instance, request, cx)).await?.value
-        }
-    };
-    Ok(match value {
-        Datum::Record(row) if uses_result => Some(Arc::unwrap_or_clone(row).values),
+    Ok((SessionRoutines::of(ctx).instance(fired.routine, fired.trigger.oid, types, ctx)?, ctx.for_trigger()?))
+}
+
+fn result_row(instance: &Instance, value: Datum) -> Option<Vec<Datum>> {
+    match value {
+        Datum::Record(row) if instance.types.columns.is_some() => Some(Arc::unwrap_or_clone(row).values),
         _ => None,
-    })
+    }
+}
+
+/// Whether a body can name a TG_ variable, which needs that prefix or an identifier with Unicode escapes.
+pub(super) fn may_name_variables(body: &str) -> bool {
+    body.as_bytes().windows(3).any(|part| part.eq_ignore_ascii_case(b"tg_") || part.starts_with(b"&\""))
+}
+
+/// Returns NEW and OLD.
+fn rows(fired: &TriggerCall<'_>) -> [Datum; 2] {
+    let row = |row: Option<&[Datum]>| {
+        row.map_or(Datum::Null, |row| Datum::record(fired.row_shape.clone(), row.to_vec()))
+    };
+    [row(fired.new_row), row(fired.old_row)]
 }
 
 /// Returns NEW, OLD and the TG_ variables, in the order in which the compiler declares them.
 fn variables(fired: &TriggerCall<'_>) -> [Datum; 12] {
-    let row = |row: Option<&[Datum]>| {
-        row.map_or(Datum::Null, |row| Datum::record(fired.row_shape.clone(), row.to_vec()))
-    };
+    let [new, old] = rows(fired);
     let (trigger, (schema, table, oid)) = (fired.trigger, fired.relation_identity);
     let arguments = (!trigger.args.is_empty()).then(|| {
         let mut all = Array::from_items(
@@ -75,8 +110,8 @@ fn variables(fired: &TriggerCall<'_>) -> [Datum; 12] {
     });
     let table = Datum::text(table.as_str());
     [
-        row(fired.new_row),
-        row(fired.old_row),
+        new,
+        old,
         Datum::text(trigger.name.as_str()),
         Datum::text(match trigger.time {
             TriggerFiringTime::Before => "BEFORE",
