@@ -5,7 +5,7 @@ use std::cmp::Ordering;
 use std::mem::MaybeUninit;
 
 use sextant_values::operators::{Binary, CONCAT};
-use sextant_values::{Comparison, Datum, SqlError, SqlResult, SqlType, sqlstate};
+use sextant_values::{Comparison, Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use crate::arguments::{Arguments, FEW_ARGUMENTS};
 use crate::operators::{self, SHORT_OPERAND_BYTES, arithmetic, try_compare};
@@ -141,6 +141,13 @@ impl Expr {
             Expr::Binary(operator, pair) if !std::ptr::eq(*operator, &CONCAT) => {
                 binary(operator, pair, row, cx, entry)
             }
+            Expr::Field(of, n)
+                if let Expr::Column(column) = **of
+                    && let Datum::Record(record) = &row[column]
+                    && let Some(value) = record.values.get(*n) =>
+            {
+                Ok(Cow::Borrowed(value))
+            }
             _ => self.run_node(row, cx, entry),
         }
     }
@@ -260,9 +267,32 @@ pub(crate) fn first_operand<'a>(
     }
 }
 
-/// Evaluates two operands for `apply`, which must not wait.
+/// Evaluates two operands, and binds each one's result and a reference to its value.
 ///
 /// The values stay in the results that hold them. Copying a value that has just been written stalls the processor.
+macro_rules! operands {
+    (
+        ($first:ident, $a:ident) = $left:expr,
+        ($second:ident, $b:ident) = $right:expr,
+        $row:ident, $cx:ident, $entry:ident
+    ) => {
+        let $first = match $entry.restore().and_then(|mut frame| frame.values.pop()) {
+            Some(value) => owned(value),
+            None => $left.run($row, $cx, $entry),
+        };
+        let $a: &Datum = match $first {
+            Ok(ref value) => value,
+            Err(stop) => return Err(stop.at(0)),
+        };
+        let $second = $right.run($row, $cx, $entry);
+        let $b: &Datum = match $second {
+            Ok(ref value) => value,
+            Err(stop) => return Err(stop.holding(0, $a)),
+        };
+    };
+}
+
+/// Evaluates two operands for `apply`, which must not wait.
 #[inline(always)]
 fn with_pair<T>(
     (left, right): (&Expr, &Expr),
@@ -271,19 +301,8 @@ fn with_pair<T>(
     entry: &mut impl Entry,
     apply: impl FnOnce(&Datum, &Datum) -> Step<T>,
 ) -> Step<T> {
-    let first = match entry.restore().and_then(|mut frame| frame.values.pop()) {
-        Some(value) => owned(value),
-        None => left.run(row, cx, entry),
-    };
-    let a: &Datum = match first {
-        Ok(ref value) => value,
-        Err(stop) => return Err(stop.at(0)),
-    };
-    let second = right.run(row, cx, entry);
-    let result = match second {
-        Ok(ref b) => apply(a, b),
-        Err(stop) => return Err(stop.holding(0, a)),
-    };
+    operands!((first, a) = left, (second, b) = right, row, cx, entry);
+    let result = apply(a, b);
     discard!(first);
     discard!(second);
     result
@@ -292,6 +311,25 @@ fn with_pair<T>(
 /// Evaluates the arguments of a call for `apply`, which may wait.
 #[inline(always)]
 pub(crate) fn with_operands<E: Entry, T>(
+    exprs: &[Expr],
+    row: &[Datum],
+    cx: &EvalCx<'_>,
+    entry: &mut E,
+    apply: impl FnOnce(&[Datum], &mut E) -> Step<T>,
+) -> Step<T> {
+    with_values(exprs, row, cx, entry, |values, entry| {
+        // The result is changed in place, because `map_err` would copy a value too.
+        let mut result = apply(values, entry);
+        if let Err(Interrupt::Waiting(suspended)) = &mut result {
+            suspended.save(0, values.to_vec());
+        }
+        result
+    })
+}
+
+/// Like [`with_operands`], but saves no frame if `apply` waits. Its result is therefore not copied.
+#[inline(always)]
+pub(crate) fn with_values<E: Entry, T>(
     exprs: &[Expr],
     row: &[Datum],
     cx: &EvalCx<'_>,
@@ -316,12 +354,7 @@ pub(crate) fn with_operands<E: Entry, T>(
             &many
         }
     };
-    // The result is changed in place, because `map_err` would copy a value too.
-    let mut result = apply(values, entry);
-    if let Err(Interrupt::Waiting(suspended)) = &mut result {
-        suspended.save(0, values.to_vec());
-    }
-    result
+    apply(values, entry)
 }
 
 /// Completes `values`, which holds the values of the first expressions. An interrupt saves them as a frame.
@@ -351,19 +384,20 @@ fn binary<'a>(
     cx: &EvalCx<'_>,
     entry: &mut impl Entry,
 ) -> Step<Value<'a>> {
-    with_pair((&pair.0, &pair.1), row, cx, entry, |a, b| {
-        if let (Datum::Int4(a), Datum::Int4(b)) = (a, b)
-            && let Some(Ok(result)) = arithmetic(operator, i64::from(*a), i64::from(*b)).map(i32::try_from)
-        {
-            return owned(Datum::Int4(result));
-        }
-        if let (Datum::Int8(a), Datum::Int8(b)) = (a, b)
-            && let Some(result) = arithmetic(operator, *a, *b)
-        {
-            return owned(Datum::Int8(result));
-        }
-        operators::apply(operator, a, b, cx)
-    })
+    operands!((first, a) = pair.0, (second, b) = pair.1, row, cx, entry);
+    if let (Datum::Int4(a), Datum::Int4(b)) = (a, b)
+        && let Some(Ok(result)) = arithmetic(operator, i64::from(*a), i64::from(*b)).map(i32::try_from)
+    {
+        std::mem::forget((first, second));
+        return owned(Datum::Int4(result));
+    }
+    if let (Datum::Int8(a), Datum::Int8(b)) = (a, b)
+        && let Some(result) = arithmetic(operator, *a, *b)
+    {
+        std::mem::forget((first, second));
+        return owned(Datum::Int8(result));
+    }
+    operators::apply(operator, a, b, cx)
 }
 
 /// Evaluates `||`. A chain of short strings grows in the first one that was computed.
@@ -395,19 +429,26 @@ fn comparison(
     entry: &mut impl Entry,
 ) -> Step<Option<bool>> {
     with_pair((&pair.0, &pair.1), row, cx, entry, |a, b| {
+        if let (Datum::Text(a), Datum::Text(b), Comparison::Eq | Comparison::Ne) = (a, b, op)
+            && matches!(ty.oid, oids::TEXT | oids::VARCHAR)
+            && ty.text_order().is_byte_order()
+            && a.len() < SHORT_OPERAND_BYTES
+        {
+            let (a, b) = (a.as_bytes(), b.as_bytes());
+            // Most strings that differ do so in their length or their first byte, which saves a call.
+            let is_equal = a.len() == b.len() && a.first() == b.first() && (a.len() <= 1 || a == b);
+            return Ok(Some(is_equal == (op == Comparison::Eq)));
+        }
         Ok(operators::order(a, b, ty, cx)?.map(|order| op.is_satisfied_by(order)))
     })
 }
 
 #[inline(never)]
 fn cast<'a>(of: &'a Cast, row: &'a [Datum], cx: &EvalCx<'a>, entry: &mut impl Entry) -> Step<Value<'a>> {
-    let operand = of.expr.run(row, cx, entry);
-    let result = match operand {
+    match of.expr.run(row, cx, entry) {
         Ok(ref value) => of.apply(value, cx),
-        Err(stop) => return Err(stop),
-    };
-    discard!(operand);
-    result
+        Err(stop) => Err(stop),
+    }
 }
 
 /// Evaluates OR if `decisive` is true, and otherwise AND. The decisive value takes precedence over NULL.
@@ -456,12 +497,6 @@ fn field<'a>(
     cx: &EvalCx<'a>,
     entry: &mut impl Entry,
 ) -> Step<Value<'a>> {
-    if let Expr::Column(column) = of
-        && let Datum::Record(record) = &row[*column]
-        && let Some(value) = record.values.get(n)
-    {
-        return Ok(Cow::Borrowed(value));
-    }
     let whole = match of {
         Expr::SubPlan(plan) => Cow::Owned(plan.run(Some(n), row, cx, entry)?),
         _ => of.run(row, cx, entry)?,

@@ -3,7 +3,7 @@
 use sextant_values::functions::ScalarBody;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, functions, sqlstate};
 
-use super::eval::{Value, owned, with_operands};
+use super::eval::{Value, owned, with_operands, with_values};
 use super::pure_call::{self, Signature};
 use super::suspend::{Entry, Interrupt, Step};
 use super::{Call, EvalCx};
@@ -61,6 +61,14 @@ impl Call {
         cx: &EvalCx<'a>,
         entry: &mut impl Entry,
     ) -> Step<Value<'a>> {
+        if self.expands_variadic || matches!(self.function.run, FunctionImpl::Waiting(_)) {
+            return self.run_rare(row, cx, entry);
+        }
+        with_values(&self.args, row, cx, entry, |args, _| self.apply(&self.arg_types, args, cx))
+    }
+
+    #[inline(never)]
+    fn run_rare<'a>(&self, row: &[Datum], cx: &EvalCx<'_>, entry: &mut impl Entry) -> Step<Value<'a>> {
         with_operands(&self.args, row, cx, entry, |args, entry| match entry.result() {
             Some(result) => owned(result),
             None if self.expands_variadic => self.apply_variadic(args, cx),

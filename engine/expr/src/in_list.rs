@@ -12,8 +12,7 @@ use sextant_values::{Datum, SqlResult, SqlType, key};
 
 use super::constant_calls::ConstantCalls;
 use super::eval::{first_operand, with_operands};
-use super::operators::try_compare;
-use super::suspend::{Entry, Interrupt, Step};
+use super::suspend::{Entry, Step};
 use super::{EvalCx, Expr, FunctionImpl};
 
 /// Lists up to this length are searched linearly.
@@ -130,9 +129,11 @@ impl InListItems {
         let position = entry.position();
         let mut has_null = position % 2 == 1;
         for (n, item) in self.items.iter().enumerate().skip(position / 2) {
-            let save = |stop: Interrupt| stop.at(2 * n + usize::from(has_null));
-            let item = item.run(row, cx, entry).map_err(save)?;
-            match try_compare(needle, &item, ty)? {
+            let order = match item.run(row, cx, entry) {
+                Ok(ref item) => super::operators::order(needle, item, &ty, cx)?,
+                Err(stop) => return Err(stop.at(2 * n + usize::from(has_null))),
+            };
+            match order {
                 Some(order) if order.is_eq() => return Ok(Some(true)),
                 order => has_null |= order.is_none(),
             }

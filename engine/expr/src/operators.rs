@@ -69,6 +69,9 @@ pub(crate) fn order(a: &Datum, b: &Datum, ty: &SqlType, cx: &EvalCx<'_>) -> SqlR
         (Datum::Int4(a), Datum::Int4(b)) => Ok(Some(a.cmp(b))),
         (Datum::Int8(a), Datum::Int8(b)) if ty.oid == oids::INT8 => Ok(Some(a.cmp(b))),
         (Datum::Int8(a), Datum::Int4(b)) => Ok(Some(a.cmp(&i64::from(*b)))),
+        (Datum::Date(a), Datum::Date(b)) => Ok(Some(a.cmp(b))),
+        (Datum::Numeric(a), Datum::Numeric(b)) => Ok(Some(a.compare(b))),
+        (Datum::Float8(a), Datum::Float8(b)) if let Some(order) = a.partial_cmp(b) => Ok(Some(order)),
         _ => order_of_any(a, b, *ty, cx),
     }
 }
@@ -115,6 +118,14 @@ impl Cast {
             (Datum::Int8(n), oids::INT4) if let Ok(n) = i32::try_from(*n) => owned(Datum::Int4(n)),
             (Datum::Int8(n), oids::NUMERIC) if to.typmod < 0 => owned(Datum::Numeric((*n).into())),
             (Datum::Bool(truth), oids::INT4) => owned(Datum::Int4(i32::from(*truth))),
+            (Datum::Int2(n), oids::INT4) => owned(Datum::Int4(i32::from(*n))),
+            (Datum::Text(text), oids::INT4)
+                if self.source_type.oid == oids::TEXT
+                    && text.len() < SHORT_OPERAND_BYTES
+                    && let Ok(n) = text.parse::<i32>() =>
+            {
+                owned(Datum::Int4(n))
+            }
             _ => self.convert(value, cx),
         }
     }

@@ -58,7 +58,7 @@ struct Subscripting {
 }
 
 impl Subscripting {
-    #[inline]
+    #[inline(always)]
     fn of(call: &Call) -> Option<Subscripting> {
         let (assigns, is_slice) = match call.function.name {
             _ if !call.function.variadic => return None,

@@ -290,7 +290,7 @@ impl Datum {
     ///
     /// # Errors
     /// 53200 or 54001.
-    #[inline]
+    #[inline(always)]
     pub fn checked_size(self) -> crate::SqlResult<Datum> {
         if matches!(self, Datum::Array(_) | Datum::Record(_)) {
             self.check_nested_size()?;

@@ -32,19 +32,22 @@ const MAX_QUOTIENT_SCALE: i64 = 1000;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Numeric(Repr);
 
+/// The tag is also that of a `Datum`, and of a `Result` around one. If it were a single byte, every `?` would copy
+/// the next seven bytes in two overlapping moves, which stalls the processor.
 #[derive(Debug, Clone, PartialEq, Eq)]
+#[repr(u32)]
 enum Repr {
     Nan,
     /// Negative infinity if the flag is true, otherwise positive infinity.
     Infinite(bool),
     Small {
-        unscaled: Packed,
         scale: u32,
+        unscaled: Packed,
     },
     /// Only for an integer that does not fit in 128 bits, so that identical numbers have the same form.
     Big {
-        unscaled: Arc<BigInt>,
         scale: u32,
+        unscaled: Arc<BigInt>,
     },
 }
 
@@ -268,6 +271,9 @@ impl Numeric {
         }
         if f.is_infinite() {
             return Ok(Numeric::infinite(f < 0.0));
+        }
+        if let Some(small) = Small::from_f64(f) {
+            return Ok(Numeric::from_small(small));
         }
         let n = Numeric::parse(&format!("{f:.14e}"))?;
         Ok(n.trim_scale())

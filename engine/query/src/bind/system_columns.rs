@@ -18,9 +18,11 @@ pub fn is_system_column(name: &str) -> bool {
 /// Whether SQL text has an identifier that is the name of a system column.
 pub fn may_mention_system_columns(source: &str) -> bool {
     // Most texts need no tokenizing: such an identifier ends in one of these ways, or has Unicode escapes.
-    let ends = [b"ctid", b"eoid", b"xmin", b"xmax", b"cmin", b"cmax"];
-    let is_suspect =
-        |bytes: &[u8]| bytes.starts_with(b"&\"") || ends.iter().any(|end| bytes.eq_ignore_ascii_case(*end));
+    let is_suspect = |bytes: &[u8]| {
+        // Setting this bit turns a letter into lower case, and changes neither `&` nor `"`.
+        let lower = [bytes[0] | 0x20, bytes[1] | 0x20, bytes[2] | 0x20, bytes[3] | 0x20];
+        matches!(&lower, [b'&', b'"', ..] | b"ctid" | b"eoid" | b"xmin" | b"xmax" | b"cmin" | b"cmax")
+    };
     source.as_bytes().windows(4).any(is_suspect)
         && sextant_parser::has_token(source, |token| NAMES.iter().any(|name| token.is_name(name)))
 }

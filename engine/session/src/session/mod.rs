@@ -316,6 +316,7 @@ impl SessionContext {
     }
 
     /// Returns the context for converting values to and from text, with `catalog` for resolving types and names.
+    #[inline]
     pub fn formatting<'a>(&'a self, catalog: &'a dyn TypeCatalog) -> FormatContext<'a> {
         FormatContext { styles: &self.session.styles, catalog, began: Some(self.transaction_start) }
     }

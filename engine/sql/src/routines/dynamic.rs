@@ -54,8 +54,8 @@ impl Runner<'_> {
         let now = (self.address(), self.ctx.transaction_start);
         let known = self.call.dynamic_plans.iter().rfind(|plan| {
             (plan.address, plan.transaction_start) == now
-                && plan.types == command.types
                 && *plan.query.prepared.statement().source == *command.text
+                && plan.types.iter().eq(&command.types)
         });
         let Some(query) = known.map(|plan| plan.query.clone()) else { return Ok(None) };
         let is_current = (query.prepared.is_locked(self.txn)

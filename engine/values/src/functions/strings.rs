@@ -11,6 +11,7 @@ use crate::{Datum, SqlError, SqlResult, Text, function, sqlstate, trim_blanks};
 pub(super) const BYTES_MAX: usize = Text::BYTES_MAX;
 
 /// Splits a string after `count` characters, or at its end.
+#[inline(always)]
 fn split_after(s: &str, count: usize) -> (&str, &str) {
     match s.split_at_checked(count.min(s.len())) {
         Some((head, tail)) if head.is_ascii() => (head, tail),

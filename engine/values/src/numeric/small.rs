@@ -82,6 +82,31 @@ fn quotient(n: i128, mut zeros: u32, d: i128, rounding: Rounding) -> Option<i128
 }
 
 impl Small {
+    /// Rounds a float of ordinary magnitude to 15 significant digits, half to even, and drops trailing zeros.
+    pub(super) fn from_f64(f: f64) -> Option<Small> {
+        let magnitude = f.abs();
+        if !(1e-4..1e14).contains(&magnitude) {
+            return None;
+        }
+        let bits = magnitude.to_bits();
+        // The magnitude is exactly `mantissa / 2^shift`.
+        let (mantissa, shift) = ((bits % (1 << 52)) | (1 << 52), 1075 - (bits >> 52));
+        let mut scale = (14.0 - magnitude.log10().floor()) as u32;
+        let scaled = u128::from(mantissa) * u128::from(10u64.checked_pow(scale)?);
+        let mut digits = (scaled >> shift) as u64;
+        // Next to a power of ten, the logarithm may have been rounded across it.
+        if !(10u64.pow(14)..10u64.pow(15)).contains(&digits) {
+            return None;
+        }
+        let (rest, half) = (scaled - (u128::from(digits) << shift), 1u128 << (shift - 1));
+        digits += u64::from(rest + u128::from(digits % 2) > half);
+        while scale > 0 && digits.is_multiple_of(10) {
+            (digits, scale) = (digits / 10, scale - 1);
+        }
+        let unscaled = i128::from(digits);
+        Some(Small { unscaled: if f < 0.0 { -unscaled } else { unscaled }, scale })
+    }
+
     /// Reads ASCII digits. A negative scale stands for trailing zeros.
     pub(super) fn parse(negative: bool, mut digits: impl Iterator<Item = u8>, scale: i64) -> Option<Small> {
         let more = |n: u128, digit: u8| n.checked_mul(10)?.checked_add(u128::from(digit - b'0'));

@@ -7,6 +7,18 @@ fn n(s: &str) -> Numeric {
 }
 
 #[test]
+fn a_float_keeps_fifteen_digits() {
+    for exponent in -6..17 {
+        let power = 10f64.powi(exponent);
+        for f in [power, power.next_down(), power.next_up(), power / 3.0, -power / 7.0, power * 2.5] {
+            assert_eq!(Numeric::from_f64(f).unwrap(), n(&format!("{f:.14e}")).trim_scale(), "{f}");
+        }
+    }
+    assert_eq!(Numeric::from_f64(1e13 + 0.25).unwrap(), n("10000000000000.2"));
+    assert_eq!(Numeric::from_f64(1e13 + 0.75).unwrap(), n("10000000000000.8"));
+}
+
+#[test]
 fn text_keeps_its_scale() {
     for s in ["0", "1.50", "-0.001", "12345678901234567890.12", "0.00"] {
         assert_eq!(n(s).to_string(), s);
