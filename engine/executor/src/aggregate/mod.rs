@@ -359,7 +359,9 @@ impl Pass {
 /// Encodes a group and an aggregate call as a sort key prefix, so that the call's inputs for that group sort
 /// together.
 fn place(group: usize, call: usize) -> Vec<u8> {
-    let mut key = (group as u64).to_be_bytes().to_vec();
+    // Leave room for a short sort key.
+    let mut key = Vec::with_capacity(32);
+    key.extend_from_slice(&(group as u64).to_be_bytes());
     key.extend_from_slice(&(call as u32).to_be_bytes());
     key
 }

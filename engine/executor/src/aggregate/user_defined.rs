@@ -9,10 +9,6 @@ use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use crate::ExecCx;
 
-async fn call(step: &AggregateSupportCall, row: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<Datum> {
-    cx.value(&step.expr, row).await
-}
-
 /// Applies an `array_append` transition function in place, which avoids copying the whole array for each row. Returns the
 /// unchanged state as `Err` if this shortcut does not apply.
 fn appended(step: &AggregateSupportCall, mut state: Datum, args: &[Datum]) -> Result<Datum, Datum> {
@@ -91,8 +87,12 @@ impl RunAggregate for UserAggregateState {
             Err(before) => before,
         };
         let held = before.heap_bytes();
-        let row: Vec<Datum> = std::iter::once(before).chain(args.iter().cloned()).collect();
-        let state = call(&steps.transition, &row, cx).await?;
+        let row: &[Datum] = match args {
+            [only] => &[before, only.clone()],
+            [first, second] => &[before, first.clone(), second.clone()],
+            _ => &std::iter::once(before).chain(args.iter().cloned()).collect::<Vec<Datum>>(),
+        };
+        let state = cx.value(&steps.transition.expr, row).await?;
         if steps.inverse_transition.is_some() && state.is_null() {
             let message = "moving-aggregate transition function must not return null";
             return Err(SqlError::new(sqlstate::NULL_NOT_ALLOWED, message));
@@ -118,7 +118,7 @@ impl RunAggregate for UserAggregateState {
         }
         let state = self.state.take().unwrap_or_default();
         let row: Vec<Datum> = std::iter::once(state).chain(args.iter().cloned()).collect();
-        let state = call(inverse, &row, cx).await?;
+        let state = cx.value(&inverse.expr, &row).await?;
         self.row_count -= 1;
         let is_done = !state.is_null();
         self.state = Some(state);
@@ -144,7 +144,7 @@ impl RunAggregate for UserAggregateState {
                 if finish.is_strict && direct.iter().any(Datum::is_null) {
                     return Ok(Datum::Null);
                 }
-                call(finish, &row, cx).await
+                cx.value(&finish.expr, &row).await
             }
         }
     }

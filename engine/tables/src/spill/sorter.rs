@@ -1,6 +1,6 @@
 //! A stable sort by byte keys. It sorts in memory if the input fits, and otherwise writes sorted runs to disk and merges them.
 
-use std::cmp::Reverse;
+use std::cmp::{Ordering, Reverse};
 use std::collections::BinaryHeap;
 
 use sextant_values::{SqlError, SqlResult};
@@ -28,6 +28,22 @@ const SORTED_HERE: usize = 4096;
 
 fn held<P: Payload>((key, payload): &Entry<P>) -> usize {
     key.len() + payload.held() + OVERHEAD
+}
+
+/// Compares like `a.cmp(b)`, but without a call if the keys differ early.
+#[inline]
+fn compare_keys(a: &[u8], b: &[u8]) -> Ordering {
+    let word = |key: &[u8], at: usize| key[at..].first_chunk().map_or(0, |word| u64::from_be_bytes(*word));
+    if let Some(last) = a.len().min(b.len()).checked_sub(8) {
+        // A word may overlap the one before it, whose bytes were equal.
+        for at in [0, last.min(8), last.min(16)] {
+            let order = word(a, at).cmp(&word(b, at));
+            if order.is_ne() {
+                return order;
+            }
+        }
+    }
+    a.cmp(b)
 }
 
 /// An external merge sorter for pairs of byte key and payload.
@@ -87,7 +103,7 @@ impl<P: Payload> Sorter<P> {
         let mut entries = std::mem::take(&mut self.entries);
         let is_long = entries.len() > SORTED_HERE;
         let sort = move || {
-            entries.sort_by(|a, b| a.0.cmp(&b.0));
+            entries.sort_by(|a, b| compare_keys(&a.0, &b.0));
             entries
         };
         self.entries = if is_long {

@@ -95,13 +95,20 @@ fn compared(cx: &CallContext<'_>, array: &Array) -> SqlType {
     SqlType { collation: cx.types.first().map(|ty| ty.collation).unwrap_or_default(), ..array.element }
 }
 
+#[inline]
 fn same(a: &Datum, b: &Datum, ty: SqlType) -> bool {
-    compare_nulls_last(a, b, ty).is_eq()
+    match (a, b) {
+        (Datum::Int4(a), Datum::Int4(b)) => a == b,
+        _ => compare_nulls_last(a, b, ty).is_eq(),
+    }
 }
 
 /// Whether the array has an element equal to `item`.
 fn has(cx: &CallContext<'_>, whole: &Array, item: &Datum) -> bool {
     sextant_resources::checkpoint_after(size_of_val(&whole.items[..]));
+    if let (Datum::Int4(n), crate::oids::INT4) = (item, whole.element.oid) {
+        return whole.items.iter().any(|other| matches!(other, Datum::Int4(other) if other == n));
+    }
     let element = compared(cx, whole);
     whole.items.iter().any(|other| compare(item, other, element).is_some_and(|o| o.is_eq()))
 }
@@ -159,8 +166,8 @@ fn positions(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
 fn remove(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let Some(array) = a[0].as_array() else { return Ok(Datum::Null) };
     only_one_dimension(array, "removing elements from multidimensional arrays is not supported")?;
-    let kept: Vec<Datum> =
-        array.items.iter().filter(|item| !same(item, &a[1], compared(cx, array))).cloned().collect();
+    let element = compared(cx, array);
+    let kept: Vec<Datum> = array.items.iter().filter(|item| !same(item, &a[1], element)).cloned().collect();
     if kept.len() == array.items.len() {
         return Ok(a[0].clone());
     }
@@ -171,7 +178,8 @@ fn remove(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
 fn replace(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let Some(array) = a[0].as_array() else { return Ok(Datum::Null) };
     let by = |item: &Datum| if same(item, &a[1], compared(cx, array)) { a[2].clone() } else { item.clone() };
-    Ok(Datum::array(Array { items: array.items.iter().map(by).collect(), ..array.clone() }))
+    let items = array.items.iter().map(by).collect();
+    Ok(Datum::array(Array { element: array.element, dims: array.dims.clone(), items }))
 }
 
 fn fill(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
