@@ -8,6 +8,7 @@
 //! | `code` | variables and instructions |
 //! | `compile` | syntax trees to code, with name resolution and static checks |
 //! | `step` | bound expressions with their destinations, and assignments that change a value in place |
+//! | `formula` | the computation of numbers and conditions in registers |
 //! | `machine` | the state of one call, and the loop that runs its instructions |
 //! | `conditions` | the names of error conditions |
 //! | `options` | the settings `plpgsql.*` |
@@ -15,6 +16,7 @@
 pub mod code;
 mod compile;
 mod conditions;
+mod formula;
 mod machine;
 mod options;
 mod step;

@@ -4,19 +4,28 @@
 //! An assignment is bound as the expression for the target's whole new value. If that expression only
 //! extends or shortens the old value, or replaces one element, the step changes the value in place instead.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use sextant_expr::immutable::constant;
 use sextant_expr::{Call, Cast, Expr};
 use sextant_values::{Datum, RowField, RowShape, SqlError, SqlType, oids, operators};
 
 use crate::code::{Address, Slot};
+use crate::formula::{Formula, SlotTypes};
 
 #[derive(Debug)]
 pub struct Step {
     pub(crate) subscripts: Vec<Expr>,
     pub(crate) value: Expr,
     pub(crate) action: Action,
+    /// The faster forms of the operands, once the step has been installed.
+    pub(crate) formulas: OnceLock<Formulas>,
+}
+
+#[derive(Debug)]
+pub(crate) struct Formulas {
+    pub(crate) subscripts: Vec<Option<Formula>>,
+    pub(crate) value: Option<Formula>,
 }
 
 /// What a step does with its value.
@@ -70,7 +79,14 @@ impl Step {
     #[must_use]
     pub fn new(mut value: Expr, action: Action) -> Step {
         simplify(&mut value);
-        Step { subscripts: Vec::new(), value, action }
+        Step { subscripts: Vec::new(), value, action, formulas: OnceLock::new() }
+    }
+
+    pub(crate) fn compile_formulas(&self, types: SlotTypes<'_>) {
+        self.formulas.get_or_init(|| Formulas {
+            subscripts: self.subscripts.iter().map(|subscript| Formula::compile(subscript, types)).collect(),
+            value: Formula::compile(&self.value, types),
+        });
     }
 
     /// Returns the step that gives `place` the value of `new`.
@@ -132,8 +148,7 @@ fn array_change(place: &Place, new: &Expr) -> Option<Step> {
         [array, ..] if *array != old => return None,
         [_, value, subscripts @ ..] if call.function.name == "array_set_element" => Step {
             subscripts: subscripts.to_vec(),
-            value: checked(value),
-            action: Action::SetElement(place, element),
+            ..Step::new(checked(value), Action::SetElement(place, element))
         },
         [_, value] if is_join(call, "array_append", [many, one]) => {
             Step::new(checked(value), Action::AppendElement(place, element))

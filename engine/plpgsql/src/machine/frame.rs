@@ -66,6 +66,15 @@ pub fn unassigned_record_error(name: &str) -> SqlError {
         .routine(RECORD_ERROR_ROUTINE)
 }
 
+#[cold]
+fn adopt_if_equal(known: &mut Arc<RowShape>, found: &Arc<RowShape>) -> bool {
+    let is_equal = **known == **found;
+    if is_equal {
+        known.clone_from(found);
+    }
+    is_equal
+}
+
 fn contains_row(value: &Datum) -> bool {
     match value {
         Datum::Record(_) => true,
@@ -90,7 +99,7 @@ pub(super) fn subscript(value: &Datum) -> SqlResult<i32> {
 
 /// Assigns a value, without the call of a destructor if the old one needs none.
 #[inline(always)]
-pub(super) fn store(place: &mut Datum, value: Datum) {
+pub(crate) fn store(place: &mut Datum, value: Datum) {
     if place.is_plain() {
         forget(replace(place, value));
     } else {
@@ -102,14 +111,17 @@ fn wrong_type() -> SqlError {
     SqlError::internal("a PL/pgSQL variable does not have the type for which its statement was bound")
 }
 
-#[inline]
+#[inline(always)]
 fn check_null(code: &Code, slot: Slot, value: &Datum) -> SqlResult<()> {
-    if value.is_null()
-        && let Some(message) = &code.variables[slot].null_error
-    {
-        return Err(SqlError::new(sqlstate::NULL_NOT_ALLOWED, message.clone()));
+    if value.is_null() { require_nullable(code, slot) } else { Ok(()) }
+}
+
+#[inline(never)]
+fn require_nullable(code: &Code, slot: Slot) -> SqlResult<()> {
+    match &code.variables[slot].null_error {
+        Some(message) => Err(SqlError::new(sqlstate::NULL_NOT_ALLOWED, message.clone())),
+        None => Ok(()),
     }
-    Ok(())
 }
 
 /// Returns the value of a place. A NULL row first becomes a row of NULLs.
@@ -117,7 +129,7 @@ fn value_at<'s>(slots: &'s mut [Datum], place: &Place) -> SqlResult<&'s mut Datu
     let variable = &mut slots[place.slot];
     let Some((field, shape)) = &place.field else { return Ok(variable) };
     if variable.is_null() {
-        *variable = Datum::record(shape.clone(), vec![Datum::Null; shape.fields.len()]);
+        store(variable, Datum::record(shape.clone(), shape.fields.iter().map(|_| Datum::Null).collect()));
     }
     variable.record_mut().and_then(|row| row.values.get_mut(*field)).ok_or_else(wrong_type)
 }
@@ -241,20 +253,21 @@ impl Frame {
 
     /// Whether all guards hold. A guard adopts an equal list of columns, to compare only its address next
     /// time.
-    #[inline]
+    #[inline(always)]
     pub fn passes(&self, guards: &mut [Guard]) -> bool {
-        guards.iter_mut().all(|guard| {
-            guard.ty.is_none_or(|ty| ty == self.types[guard.slot])
-                && match (&self.slots[guard.slot], &mut guard.shape) {
-                    (Datum::Record(row), Some(shape)) if Arc::ptr_eq(&row.shape, shape) => true,
-                    (Datum::Record(row), Some(shape)) if row.shape == *shape => {
-                        shape.clone_from(&row.shape);
-                        true
-                    }
-                    (Datum::Record(_), _) => false,
-                    _ => !guard.needs_row,
+        for guard in guards {
+            let has_columns = match (&self.slots[guard.slot], &mut guard.shape) {
+                (Datum::Record(row), Some(shape)) => {
+                    Arc::ptr_eq(&row.shape, shape) || adopt_if_equal(shape, &row.shape)
                 }
-        })
+                (Datum::Record(_), None) => false,
+                _ => !guard.needs_row,
+            };
+            if !has_columns || guard.ty.as_ref().is_some_and(|ty| *ty != self.types[guard.slot]) {
+                return false;
+            }
+        }
+        true
     }
 
     /// Finishes the current instruction with the value of its step.
@@ -319,7 +332,7 @@ impl Frame {
                 }
                 _ => {
                     if place.field.is_none() {
-                        check_null(code, place.slot, &Datum::Null)?;
+                        require_nullable(code, place.slot)?;
                     }
                     *value_at(slots, place)? = Datum::Null;
                 }

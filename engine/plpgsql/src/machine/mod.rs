@@ -15,13 +15,15 @@ mod loops;
 
 use std::sync::Arc;
 
+pub(crate) use frame::store;
 pub use frame::{Frame, Guard, RECORD_ERROR_ROUTINE, checked_row, unassigned_record_error};
 pub use loops::RowLoop;
 use sextant_expr::{EvalCx, Expr, Interrupt, Suspended};
 use sextant_session::Notice;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids};
 
-use crate::code::{Code, Op};
+use crate::code::{Code, Op, Slot, VariableKind};
+use crate::formula::{Failure, Formula, Input};
 use crate::step::{Action, Step};
 
 /// Why a machine has stopped. Unless the variant says otherwise, the current instruction has yet to finish.
@@ -70,7 +72,7 @@ impl Machine {
     #[inline]
     pub fn start(&mut self, inputs: impl IntoIterator<Item = Datum>) {
         for (slot, value) in self.code.inputs.iter().zip(inputs) {
-            frame::store(&mut self.frame.slots[*slot], value);
+            store(&mut self.frame.slots[*slot], value);
         }
     }
 
@@ -87,6 +89,15 @@ impl Machine {
     /// Sets the conditions under which the current instruction's plan applies, and the step with which the
     /// machine runs the instruction by itself.
     pub fn install(&mut self, guards: Vec<Guard>, step: Option<Arc<Step>>) {
+        let type_of = |slot: Slot, field: Option<usize>| match (field, &self.code.variables[slot].kind) {
+            (Some(n), _) => {
+                Some(guards.iter().find(|guard| guard.slot == slot)?.shape.as_ref()?.fields.get(n)?.ty)
+            }
+            (None, VariableKind::Scalar(ty)) => Some(*ty),
+            (None, VariableKind::Temporary) => Some(self.frame.types[slot]),
+            (None, _) => None,
+        };
+        step.iter().for_each(|step| step.compile_formulas(&type_of));
         self.bindings[self.frame.address] = Binding { step, guards };
     }
 
@@ -141,14 +152,15 @@ impl Machine {
 
     fn run_instructions(&mut self, cx: &EvalCx<'_>) -> Result<Exit, Interrupt> {
         let (code, bindings, frame) = (&*self.code, &mut self.bindings[..], &mut self.frame);
+        let failure = Failure::new(None);
         loop {
             let address = frame.address;
             let Binding { step, guards } = &mut bindings[address];
             if let Some(step) = step {
-                if !guards.is_empty() && !frame.passes(guards) {
+                if !frame.passes(guards) {
                     return Ok(Exit::NoStep);
                 }
-                frame.run_step(code, step, cx)?;
+                frame.run_step(code, step, cx, &failure)?;
                 continue;
             }
             let jump = match &code.instructions[address].op {
@@ -183,8 +195,64 @@ impl Machine {
 }
 
 impl Frame {
-    #[inline]
-    fn run_step(&mut self, code: &Code, step: &Step, cx: &EvalCx<'_>) -> Result<(), Interrupt> {
+    /// Returns the value of a formula, or `None` if the evaluator must decide it.
+    #[inline(always)]
+    fn word(&self, formula: &Formula, cx: &EvalCx<'_>, failure: &Failure) -> Result<Option<i64>, Interrupt> {
+        match formula.word(&Input { slots: &self.slots, cx, failure }) {
+            None => failure.take().map_or(Ok(None), Err),
+            word => Ok(word),
+        }
+    }
+
+    #[inline(always)]
+    fn run_step(
+        &mut self,
+        code: &Code,
+        step: &Step,
+        cx: &EvalCx<'_>,
+        failure: &Failure,
+    ) -> Result<(), Interrupt> {
+        if !step.subscripts.is_empty() {
+            self.compute_subscripts(step, cx, failure)?;
+        }
+        if let Some(formula) = step.formulas.get().and_then(|all| all.value.as_ref())
+            && let Some(word) = self.word(formula, cx, failure)?
+        {
+            match &step.action {
+                Action::Set(slot) => formula.kind.assign(&mut self.slots[*slot], word),
+                Action::Branch { when, to } if *when == (word != 0) => {
+                    self.address = *to;
+                    return Ok(());
+                }
+                Action::Branch { .. } => {}
+                action => return Ok(self.apply(code, action, formula.kind.datum(word))?),
+            }
+            self.address += 1;
+            return Ok(());
+        }
+        self.evaluate_step(code, step, cx)
+    }
+
+    #[inline(never)]
+    fn compute_subscripts(
+        &mut self,
+        step: &Step,
+        cx: &EvalCx<'_>,
+        failure: &Failure,
+    ) -> Result<(), Interrupt> {
+        for (n, expr) in step.subscripts.iter().enumerate() {
+            let subscript = match step.formulas.get().and_then(|all| all.subscripts[n].as_ref()) {
+                Some(formula) if let Some(word) = self.word(formula, cx, failure)? => word as i32,
+                _ => frame::subscript(&*expr.start(&self.slots, cx)?)?,
+            };
+            self.subscripts.push(subscript);
+        }
+        Ok(())
+    }
+
+    /// Finishes a step with the value that the evaluator computes.
+    #[inline(always)]
+    fn evaluate_step(&mut self, code: &Code, step: &Step, cx: &EvalCx<'_>) -> Result<(), Interrupt> {
         let value = match &step.action {
             Action::Branch { when, to } => {
                 let is_true = match &step.value {
@@ -196,13 +264,7 @@ impl Frame {
                 return Ok(());
             }
             Action::Move { .. } => Datum::Null,
-            _ => {
-                for subscript in &step.subscripts {
-                    let subscript = frame::subscript(&*subscript.start(&self.slots, cx)?)?;
-                    self.subscripts.push(subscript);
-                }
-                step.value.start(&self.slots, cx)?.into_owned()
-            }
+            _ => step.value.start(&self.slots, cx)?.into_owned(),
         };
         Ok(self.apply(code, &step.action, value)?)
     }
@@ -211,7 +273,7 @@ impl Frame {
     #[inline(never)]
     fn run_straight(&mut self, code: &Code, op: &Op, cx: &EvalCx<'_>) -> SqlResult<Option<Exit>> {
         match op {
-            Op::Set(slot, value) => frame::store(&mut self.slots[*slot], value.clone()),
+            Op::Set(slot, value) => store(&mut self.slots[*slot], value.clone()),
             Op::SetFound => self.set_found(code, self.row_count > 0),
             Op::StartElements(elements) => self.start_elements(elements)?,
             Op::CheckWidth(row, width) => {
