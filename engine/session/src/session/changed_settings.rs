@@ -253,6 +253,16 @@ pub fn apply_routine_settings(
     routine: &RoutineInfo,
     view: &CatalogSnapshot,
 ) -> SqlResult<SavedSettings> {
+    let before = run_set_clauses(ctx, routine, view)?;
+    apply_setting_changes(ctx, view).map(|()| before)
+}
+
+/// Like [`apply_routine_settings`], for a caller that already has the resulting session attributes.
+pub fn run_set_clauses(
+    ctx: &mut SessionContext,
+    routine: &RoutineInfo,
+    view: &CatalogSnapshot,
+) -> SqlResult<SavedSettings> {
     let mut before = SavedSettings {
         values: Vec::new(),
         mark: ctx.settings().map_or(0, |settings| settings.mark()),
@@ -269,7 +279,7 @@ pub fn apply_routine_settings(
         }
         before.values.push((name.to_owned(), old));
     }
-    apply_setting_changes(ctx, view).map(|()| before)
+    Ok(before)
 }
 
 impl SavedSettings {

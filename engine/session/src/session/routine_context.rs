@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use sextant_catalog::{CatalogSnapshot, RoutineInfo};
 
+use super::ExecutionPaths;
 use super::changed_settings::{PATH, apply_routine_search_path};
 use super::date_style::{date_style, shown_date_style};
 use crate::{SessionContext, SessionInfo};
@@ -12,12 +13,14 @@ use crate::{SessionContext, SessionInfo};
 /// The role `pg_read_all_data`. In a catalog without relations, it can only look names up in every schema.
 const KEY_ROLE: u32 = 6181;
 
-/// The role and search path that a routine has entered. They can be entered again without computing them.
+/// The role and settings that a routine has entered. They can be entered again without computing them.
 #[derive(Debug, Clone)]
 pub struct RoutineIdentity {
     session: Arc<SessionInfo>,
     path: Option<Arc<str>>,
     role_name: Option<Arc<str>>,
+    execution_paths: ExecutionPaths,
+    work_memory: (usize, f64),
 }
 
 impl SessionContext {
@@ -77,19 +80,22 @@ impl SessionContext {
         }
     }
 
-    /// Returns the role and search path of a routine that has just been entered.
+    /// Returns the role and settings of a routine that has just been entered.
     #[must_use]
     pub fn routine_identity(&self) -> RoutineIdentity {
         RoutineIdentity {
             session: self.session.clone(),
             path: super::changed_settings::routine_search_path(self, PATH).map(Arc::from),
             role_name: self.switched_role_name.clone(),
+            execution_paths: self.execution_paths,
+            work_memory: self.work_memory,
         }
     }
 
     /// Enters an identity that was computed from the same session attributes and catalog.
     pub fn assume_identity(&mut self, identity: &RoutineIdentity) {
         self.session = identity.session.clone();
+        (self.execution_paths, self.work_memory) = (identity.execution_paths, identity.work_memory);
         self.routine_path = identity.path.clone().map(|path| (self.applied_setting_changes, path));
         self.switched_role_name.clone_from(&identity.role_name);
     }

@@ -69,6 +69,8 @@ pub(super) struct Instance {
     pub(super) reads_trigger_variables: bool,
     /// Whether the routine has a role or settings of its own.
     has_own_context: bool,
+    /// Whether the routine has a SET clause that changes the session's own settings.
+    pub(super) changes_session: bool,
     state: Mutex<Compiled>,
     /// The catalog with which each instruction was first bound, and with `None` that of the declarations.
     first_catalogs: Mutex<HashMap<Option<Address>, Arc<CatalogSnapshot>>>,
@@ -155,6 +157,8 @@ impl SessionRoutines {
                     .rewritten_text()
                     .or(info.map(body_text))
                     .is_none_or(super::trigger::may_name_variables),
+            changes_session: info
+                .is_some_and(|routine| routine.set_clauses().any(|(name, _)| name != "search_path")),
             has_own_context: info.is_some_and(|routine| routine.definer || !routine.settings.is_empty()),
             routine,
             body,
@@ -333,11 +337,14 @@ impl Instance {
     /// Returns an activation that can start in its caller's context without any check against the catalog.
     #[inline]
     pub(super) fn ready(&self, ctx: &SessionContext) -> Option<Box<Activation>> {
+        if self.has_own_context { None } else { self.ready_in(ctx) }
+    }
+
+    /// Like [`Instance::ready`], for the context in which the routine itself runs.
+    #[inline]
+    fn ready_in(&self, ctx: &SessionContext) -> Option<Box<Activation>> {
         let version = ctx.catalog_snapshot()?.version;
-        if self.has_own_context
-            || ctx.has_pending_setting_changes()
-            || version != self.progress.catalog_version.load(Relaxed)
-        {
+        if ctx.has_pending_setting_changes() || version != self.progress.catalog_version.load(Relaxed) {
             return None;
         }
         let session = ctx.session_info_arc();
@@ -345,6 +352,33 @@ impl Instance {
             idle.catalog_version == version
                 && Arc::ptr_eq(&idle.session, session)
                 && idle.program.serves_transaction_of(ctx)
+        })
+    }
+
+    /// Starts a routine with a role or search path of its own, if it has entered them from this caller before.
+    #[inline(never)]
+    fn call_in_own_context(&self, args: &[Datum], cx: &EvalCx<'_>) -> Option<CallOutcome> {
+        if self.changes_session || cx.ctx.has_pending_setting_changes() {
+            return None;
+        }
+        let (db, version) = (cx.db?, cx.ctx.catalog_snapshot()?.version);
+        let known = self.identity.lock();
+        let (.., identity) = known
+            .as_ref()
+            .filter(|(caller, at, _)| *at == version && Arc::ptr_eq(caller, cx.ctx.session_info_arc()))?;
+        let mut ctx = cx.ctx.for_nested_call().ok()?;
+        ctx.assume_identity(identity);
+        drop(known);
+        self.call_in(args, &EvalCx::new(db, &ctx, &[]))
+    }
+
+    #[inline(always)]
+    fn call_in(&self, args: &[Datum], cx: &EvalCx<'_>) -> Option<CallOutcome> {
+        let mut call = cx.db.and_then(|_| self.ready_in(cx.ctx))?;
+        call.machine.start_with(args);
+        Some(match self.run_alone(call, cx) {
+            Ok(result) => CallOutcome::Done(result),
+            Err(paused) => CallOutcome::Paused(paused),
         })
     }
 
@@ -373,11 +407,8 @@ impl CompiledRoutine for Instance {
         if let Err(stop) = sextant_resources::check_stack_for_call() {
             return CallOutcome::Done(Err(stop.into()));
         }
-        let Some(mut call) = cx.db.and_then(|_| self.ready(cx.ctx)) else { return CallOutcome::NotStarted };
-        call.machine.start_with(args);
-        match self.run_alone(call, cx) {
-            Ok(result) => CallOutcome::Done(result),
-            Err(paused) => CallOutcome::Paused(paused),
-        }
+        let started =
+            if self.has_own_context { self.call_in_own_context(args, cx) } else { self.call_in(args, cx) };
+        started.unwrap_or(CallOutcome::NotStarted)
     }
 }

@@ -10,7 +10,7 @@ use sextant_expr::Callee;
 use sextant_plpgsql::CallTypes;
 use sextant_query::bind::{body_text, call_types};
 use sextant_session::routine_body::BodyKind;
-use sextant_session::session::changed_settings::{SavedSettings, apply_routine_settings};
+use sextant_session::session::changed_settings::{SavedSettings, apply_routine_settings, run_set_clauses};
 use sextant_session::{OpenDatabase, SessionContext, TransitionTable};
 use sextant_tables::txn::Transaction;
 use sextant_values::functions::Volatility;
@@ -189,7 +189,15 @@ fn enter_context(
         && Arc::ptr_eq(known, &caller)
         && *at == version
     {
-        let saved = if sets_nothing { SavedSettings::default() } else { SavedSettings::of_search_path(ctx) };
+        let saved = match (sets_nothing, instance.changes_session) {
+            (true, _) => SavedSettings::default(),
+            (false, false) => SavedSettings::of_search_path(ctx),
+            (false, true) => {
+                let saved = run_set_clauses(ctx, routine, &cx.db.catalog.view(Some(cx.txn)))?;
+                ctx.applied_setting_changes = ctx.changed_settings().change_count();
+                saved
+            }
+        };
         ctx.assume_identity(identity);
         return Ok(saved);
     }
@@ -201,9 +209,6 @@ fn enter_context(
     }
     let saved =
         if sets_nothing { SavedSettings::default() } else { apply_routine_settings(ctx, routine, &view)? };
-    // Any other clause also changes the session's own settings.
-    if sets_nothing || routine.set_clauses().all(|(name, _)| name == "search_path") {
-        *instance.identity.lock() = Some((caller, view.version, ctx.routine_identity()));
-    }
+    *instance.identity.lock() = Some((caller, view.version, ctx.routine_identity()));
     Ok(saved)
 }

@@ -184,8 +184,14 @@ pub(super) fn find(name: &str) -> Option<usize> {
 }
 
 fn compare(a: &str, b: &str) -> Ordering {
-    let lower = |b: u8| b.to_ascii_lowercase();
-    a.bytes().map(lower).cmp(b.bytes().map(lower))
+    let (a, b, mut at) = (a.as_bytes(), b.as_bytes(), 0);
+    while at < a.len() && at < b.len() {
+        if a[at] != b[at] && !a[at].eq_ignore_ascii_case(&b[at]) {
+            return a[at].to_ascii_lowercase().cmp(&b[at].to_ascii_lowercase());
+        }
+        at += 1;
+    }
+    a.len().cmp(&b.len())
 }
 
 #[cfg(test)]

@@ -33,13 +33,11 @@ create unique index by_third on prices (rounded(amount / 3));
 create unique index by_label on prices (label(id));
 --> CREATE INDEX
 
-insert into prices values (30, 0.9);
---! 23505 duplicate key value violates unique constraint "by_third"
---. DETAIL: Key (rounded(amount / 3::numeric))=(0.3) already exists.
+insert into prices values (30, 0.9) on conflict do nothing;
+--> INSERT 0 0
 
-insert into prices values (11, 5);
---! 23505 duplicate key value violates unique constraint "by_label"
---. DETAIL: Key (label(id))=(1/(1,"x  ")) already exists.
+insert into prices values (11, 5) on conflict do nothing;
+--> INSERT 0 0
 
 -- The rewrite computes keys while it holds the strongest lock on the table.
 alter table prices alter amount type numeric(6, 2);

@@ -51,3 +51,23 @@ select is_fresh();
 
 do $$ begin for i in 1..3 loop assert is_fresh(); commit; end loop; end $$;
 --> DO
+
+-- Later calls enter the same settings as the first, and leave them again.
+create function in_tokyo(t timestamptz) returns text language plpgsql set timezone = 'Asia/Tokyo' as $$
+begin return shown(t) || ' ' || current_setting('timezone'); end $$;
+--> CREATE FUNCTION
+
+create function own_path(n int) returns text language plpgsql security definer set search_path = first_tenant as $$
+begin return current_schema || ' ' || current_setting('search_path') || case when n = 3 then answers.report() else '' end; end $$;
+--> CREATE FUNCTION
+
+select in_tokyo('2020-01-01Z'), shown('2020-01-01Z') from generate_series(1, 3);
+--> 2020-01-01 09:00:00+09 Asia/Tokyo|2020-01-01 00:00:00+00
+--> 2020-01-01 09:00:00+09 Asia/Tokyo|2020-01-01 00:00:00+00
+--> 2020-01-01 09:00:00+09 Asia/Tokyo|2020-01-01 00:00:00+00
+
+select own_path(n), current_schema from generate_series(1, 4) n;
+--> first_tenant first_tenant|answers
+--> first_tenant first_tenant|answers
+--> first_tenant first_tenant1|answers
+--> first_tenant first_tenant|answers
