@@ -254,8 +254,14 @@ impl Binder<'_> {
                     false => None,
                 };
                 let Some(mut items) = items else {
-                    return self.quantified_array(symbol, *all, left, array, scope);
+                    let array = self.expr(array, scope)?;
+                    return self.quantified_array(symbol, *all, left, array);
                 };
+                // Every element is computed, even after a match. The deparser needs the single comparisons.
+                if self.notes.is_none() && items[1..].iter().any(|item| item.expr.has_side_effects()) {
+                    let array = self.array_of(items, None)?;
+                    return self.quantified_array(symbol, *all, left, array);
+                }
                 // Unlike the items of an IN list, the elements take their type from each other and not from the left operand.
                 let types: Vec<SqlType> = items.iter().map(|item| item.ty).collect();
                 let has_own_equality = |ty: SqlType| matches!(ty.oid, oids::BPCHAR | oids::CITEXT);
@@ -303,10 +309,8 @@ impl Binder<'_> {
         symbol: &str,
         all: bool,
         left: TypedExpr,
-        array: &ast::Expr,
-        scope: &Scope,
+        mut array: TypedExpr,
     ) -> SqlResult<TypedExpr> {
-        let mut array = self.expr(array, scope)?;
         if array.ty.oid == oids::UNKNOWN {
             let element =
                 if left.ty.oid == oids::UNKNOWN { SqlType::TEXT } else { left.ty.without_modifier() };

@@ -19,3 +19,8 @@ select percentile_disc(up_to(1) / 2.0) within group (order by id) from t;
 
 select count(*) from pg_class c join t on pg_relation_size(c.oid) > -t.id where c.oid = 't'::regclass;
 --> 3
+
+-- An array is built before ANY compares its elements.
+create sequence built;
+
+select g = any (array[g, nextval('built')::int]), currval('built') from generate_series(1, 2) g;
