@@ -63,16 +63,56 @@ impl DiskReserve {
     }
 }
 
+/// Gives a file the space for its holes, and for up to `growth_bytes` beyond its end, without changing its
+/// length. Another program can take free space at any time, but not this.
+///
+/// # Errors
+/// The file cannot be opened, or there is no space even for its holes.
+pub fn hold_space(path: &Path, growth_bytes: u64) -> io::Result<()> {
+    let file = File::options().write(true).open(path)?;
+    let length = file.metadata()?.len();
+    let hold = |more: u64| allocate_in(&file, libc::FALLOC_FL_KEEP_SIZE, length + more);
+    hold(growth_bytes).or_else(|_| hold(growth_bytes / 4)).or_else(|_| hold(0))
+}
+
 fn allocate(path: &Path, bytes: u64) -> io::Result<()> {
-    let file = File::create(path)?;
+    allocate_in(&File::create(path)?, 0, bytes)
+}
+
+fn allocate_in(file: &File, mode: libc::c_int, bytes: u64) -> io::Result<()> {
     let bytes = libc::off_t::try_from(bytes).map_err(io::Error::other)?;
     // SAFETY: the arguments are plain integers and a descriptor that `file` keeps open.
-    if unsafe { libc::fallocate(file.as_raw_fd(), 0, 0, bytes) } == 0 {
+    if unsafe { libc::fallocate(file.as_raw_fd(), mode, 0, bytes) } == 0 {
         return Ok(());
     }
     match io::Error::last_os_error() {
         // The file stays empty, and the reserve is only free space that this process leaves alone.
         error if error.raw_os_error() == Some(libc::EOPNOTSUPP) => Ok(()),
         error => Err(error),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::fs::FileExt;
+
+    use sextant_testkit::faults::SmallDisk;
+
+    use super::*;
+
+    #[test]
+    fn held_space_outlasts_a_program_that_fills_the_disk() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let disk = match SmallDisk::mount(&folder.path().join("small"), 16 << 20) {
+            Ok(disk) => disk,
+            Err(why) => return sextant_testkit::skip_unsupported(&why.to_string()),
+        };
+        let path = folder.path().join("small/file");
+        let file = File::create(&path).expect("a file");
+        file.set_len(1 << 20).and_then(|()| hold_space(&path, 1 << 20)).expect("held");
+        assert_eq!(file.metadata().expect("its length").len(), 1 << 20);
+        disk.fill().expect("full");
+        file.set_len(2 << 20).expect("grown");
+        file.write_all_at(&vec![1; 2 << 20], 0).and_then(|()| file.sync_all()).expect("written");
     }
 }

@@ -229,7 +229,7 @@ fn write_loop(
         if matches!(next, Err(mpsc::RecvTimeoutError::Disconnected)) {
             return;
         }
-        health.adjust_reserve();
+        let is_full = health.adjust_reserve();
         let Ok(first) = next else { continue };
         health.commits.begin();
         let mut batch = vec![first];
@@ -246,6 +246,10 @@ fn write_loop(
                 None => Ok(()),
                 Some(reason) => Err(io::Error::other(reason.clone())),
             });
+        }
+        // A commit that shrinks the file also frees the space that was held beyond its end.
+        if is_full {
+            health.adjust_reserve();
         }
     }
 }

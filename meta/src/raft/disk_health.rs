@@ -1,11 +1,11 @@
 //! Keeps a member running when something else fills its disk, and takes it out of the group while its disk hangs.
 
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use sextant_node::conditions::{self, Kind};
-use sextant_node::disk_reserve::DiskReserve;
+use sextant_node::disk_reserve::{DiskReserve, hold_space};
 use sextant_node::disk_watch::WriteTimer;
 
 /// The smallest reserve. A larger file gets one of its own size, because redb grows a file by doubling it.
@@ -16,6 +16,7 @@ pub(super) const IDLE_CHECK: Duration = Duration::from_secs(3);
 /// The reserve and the write timers of a member's disk. Clones share the timers.
 #[derive(Clone, Default)]
 pub(super) struct DiskHealth {
+    file: PathBuf,
     reserve: Option<DiskReserve>,
     probes: WriteTimer,
     pub(super) commits: WriteTimer,
@@ -27,17 +28,23 @@ impl DiskHealth {
         let dir = path.parent().unwrap_or(Path::new("."));
         let bytes = std::fs::metadata(path).map_or(0, |file| file.len()).max(RESERVE_BYTES_MIN);
         let (reserve, probes) = (Some(DiskReserve::new(dir, bytes)), WriteTimer::probe(dir)?);
-        let health = DiskHealth { reserve, probes, commits: WriteTimer::default() };
+        let health = DiskHealth { file: path.to_owned(), reserve, probes, commits: WriteTimer::default() };
         health.adjust_reserve();
         Ok(health)
     }
 
     /// Releases or restores the reserve. Call this before each write, because a failed write ends the member.
-    pub(super) fn adjust_reserve(&self) {
-        if let Some(Ok(space)) = self.reserve.as_ref().map(DiskReserve::adjust) {
-            let what = || format!("its disk is full, but for a reserve of {} MiB", space.reserve_bytes >> 20);
-            conditions::set(Kind::DiskFull, "reserve", space.is_in_use.then(what));
+    /// Returns whether the reserve is in use.
+    pub(super) fn adjust_reserve(&self) -> bool {
+        let Some(Ok(space)) = self.reserve.as_ref().map(DiskReserve::adjust) else { return false };
+        if space.is_in_use {
+            // The program that has filled the disk would take the released space too. After a failure,
+            // the write may still fit into the space that the file has.
+            let _ = hold_space(&self.file, space.reserve_bytes / 2);
         }
+        let what = || "its disk is full, and it is using up its reserve".to_owned();
+        conditions::set(Kind::DiskFull, "reserve", space.is_in_use.then(what));
+        space.is_in_use
     }
 
     pub(super) fn is_hung(&self) -> bool {
