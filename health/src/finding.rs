@@ -44,6 +44,7 @@ kinds! {
     BROKEN_DEFINITION "broken_definition" "a-definition-is-broken",
     OLD_TRANSACTION "old_transaction" "an-old-transaction",
     FAILOVERS_REPEAT "failovers_repeat" "failovers-repeat",
+    NO_STORAGE "no_storage" "there-are-no-storage-nodes",
     NODE_SILENT "node_silent" "a-storage-node-or-a-zone-is-silent",
     COPY_STALLED "copy_stalled" "a-copy-does-not-advance",
     LOG_HELD_BACK "log_held_back" "log-is-held-back",

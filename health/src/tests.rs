@@ -67,6 +67,14 @@ fn notices(facts: &Facts) -> Vec<&'static str> {
 }
 
 #[test]
+fn members_that_restart_with_empty_folders_are_no_healthy_cluster() {
+    let mut facts = Facts::new(cluster().view);
+    facts.view.nodes.clear();
+    facts.view.volumes.clear();
+    assert_eq!(problems(&facts), ["no_storage"]);
+}
+
+#[test]
 fn an_unfinished_upgrade_is_a_notice() {
     let mut facts = cluster();
     facts.view.level = FeatureLevel::ENDPOINTS;

@@ -92,7 +92,8 @@ fn remedy(raised: Raised) -> &'static str {
         Raised::QuorumRepair => "Keep the remaining storage nodes running, and a spare node in each zone",
         Raised::NewTimeline => "If you need those commits, run `sextant restore --timeline`",
         Raised::Diverged => {
-            "Stop any copy of this cluster that uses the same archive, and restart the volume's writer"
+            "Stop any copy of this cluster that uses the same archive, and restart the volume's writer. An \
+             upgraded cluster first needs `sextant finish-upgrade`"
         }
         Raised::ArchiveGap => {
             "Keep the archive available, so that the storage nodes can archive all pages again"

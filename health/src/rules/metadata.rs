@@ -37,8 +37,8 @@ fn unfinished_upgrade() -> Problem {
 }
 
 fn of_member(member: &Member, report: &Report) -> Option<Problem> {
-    let (restart, look) =
-        ("Start it again, with its data folder", "Look at its log, its disk and its network");
+    let restart = "Start it again, with its data folder. If that is lost, run `sextant meta replace`";
+    let look = "Look at its log, its disk and its network";
     let lag = member.lag_entries.filter(|lag| *lag >= LAG_ENTRIES_MAX && !member.joining);
     let (kind, what, todo) = match (member.alive, &member.problem) {
         (false, _) => (Kind::MEMBER_SILENT, "silent".to_owned(), restart),

@@ -15,6 +15,14 @@ use crate::{Kind, Problem, Severity};
 type Held<'a> = (&'a PgStatus, &'a Segment);
 
 pub(super) fn find(report: &Report, limits: Limits) -> Vec<Problem> {
+    if report.nodes.is_empty() {
+        let texts = [
+            "No engine can open a volume",
+            "If this cluster had data, the metadata is lost, but the storage nodes still have everything",
+            "Start the storage nodes. If the members have lost their folders, run `sextant meta rebuild`",
+        ];
+        return vec![Kind::NO_STORAGE.critical("metadata group", "it knows no storage node", texts)];
+    }
     let mut held = BTreeMap::<NodeId, Vec<Held<'_>>>::new();
     for pg in report.volumes.iter().flat_map(|volume| &volume.pgs) {
         pg.segments.iter().for_each(|copy| held.entry(copy.node).or_default().push((pg, copy)));

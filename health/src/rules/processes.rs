@@ -28,9 +28,9 @@ pub(super) fn find(observations: &Observations) -> Vec<Problem> {
             }
         }
     }
-    // Every node of a volume reports its new timeline.
-    let mut timelines = BTreeSet::new();
-    found.retain(|one| one.kind != Kind::NEW_TIMELINE || timelines.insert(one.what.clone()));
+    // Every node that uses the archive reports these, so only the first is named.
+    let (shared, mut seen) = ([Kind::NEW_TIMELINE, Kind::DIVERGED, Kind::METADATA_BACKUP], BTreeSet::new());
+    found.retain(|one| !shared.contains(&one.kind) || seen.insert(one.what.clone()));
     if observations.controller_silent_s >= STALLED_AFTER_S {
         let texts = [
             "Stopped endpoints do not start, so their clients wait. Expired branches are not deleted",
