@@ -24,23 +24,28 @@ pub(super) async fn facts(client: &MetaClient, view: &ClusterView) -> Result<Fac
     let nodes = view.nodes.iter().map(|info| (info.id, node(info.id, info.http.to_string()))).collect();
     let engines = engines_of(view).into_keys().map(|http| (http.clone(), engine(http))).collect();
     let addresses = view.members.iter().map(|member| (member.id, member.addr)).collect();
-    let (segments, nodes, engines, members, managed, vitals, events) = tokio::join!(
+    // These go in turn over the open connection, because a busy leader is slowest at handshakes.
+    let of_leader = async {
+        let managed = unless_older(client.poll_managed_volumes(None, None).await.map(|reply| reply.volumes))?;
+        let vitals = unless_older(client.vitals(VitalsRequest::Leader).await)?;
+        Ok::<_, MetaError>((managed.unwrap_or_default(), vitals, client.events().await.unwrap_or_default()))
+    };
+    let (of_leader, segments, nodes, engines, members) = tokio::join!(
+        of_leader,
         fetch_segment_states(view),
         all(nodes),
         all(engines),
         members(client, addresses),
-        client.poll_managed_volumes(None, None),
-        client.vitals(VitalsRequest::Leader),
-        client.events(),
     );
+    let (managed, vitals, events) = of_leader?;
     Ok(Facts {
         segments,
         nodes,
         engines,
         members,
-        managed: unless_older(managed.map(|reply| reply.volumes.unwrap_or_default()))?,
-        endpoints: unless_older(vitals)?.endpoints,
-        events: events.unwrap_or_default(),
+        managed,
+        endpoints: vitals.endpoints,
+        events,
         now_ms: now_ms(),
         ..Facts::new(view.clone())
     })

@@ -15,6 +15,7 @@ use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
 use serde::Serialize;
+use sextant_health::facts::{Answer, MemberFacts};
 use sextant_health::report::Restorable;
 use sextant_health::{Limits, Problem, Report, without_metadata};
 use sextant_meta::{MetaClient, MetaError};
@@ -77,11 +78,24 @@ impl Inspector {
         })
     }
 
+    async fn ask_members(&self) -> Vec<(SocketAddr, Answer<MemberFacts>)> {
+        let asked = self.members.iter().map(|address| (*address, *address)).collect();
+        Vec::from_iter(gather::members(&self.client, asked).await)
+    }
+
     /// Judges the cluster. If a finding may be momentary, a second look decides.
     pub fn check(&mut self) -> BoxFuture<'_, Verdict> {
         Box::pin(async move {
-            let mut seen = self.look().await;
-            if seen.as_ref().is_ok_and(|report| report.problems.iter().any(Problem::may_be_momentary)) {
+            let (mut seen, mut members) = (self.look().await, Vec::new());
+            let is_uncertain = match &seen {
+                Ok(report) => report.problems.iter().any(Problem::may_be_momentary),
+                // If every member is well, the leader may only have been slow to connect.
+                Err(_) => {
+                    members = self.ask_members().await;
+                    members.iter().all(|(_, answer)| answer.as_ref().is_ok_and(is_well))
+                }
+            };
+            if is_uncertain {
                 tokio::time::sleep(SECOND_LOOK_AFTER).await;
                 seen = self.look().await;
             }
@@ -99,12 +113,17 @@ impl Inspector {
                         .collect(),
                 },
                 Err(error) => {
-                    let asked = self.members.iter().map(|address| (*address, *address)).collect();
-                    let members = Vec::from_iter(gather::members(&self.client, asked).await);
+                    if members.is_empty() {
+                        members = self.ask_members().await;
+                    }
                     let looked_at = format!("{} metadata members", members.len());
                     Verdict { looked_at, problems: without_metadata(&members, &error), ..Verdict::default() }
                 }
             }
         })
     }
+}
+
+fn is_well(member: &MemberFacts) -> bool {
+    member.problem.is_none() && member.process.conditions.is_empty()
 }

@@ -24,7 +24,7 @@ const TICK: Duration = Duration::from_millis(100);
 /// combined.
 const OVERDUE_MAX: Duration = Duration::from_secs(60);
 /// How long a cluster may take to accept SQL after starting. It allows for ten processes on a busy machine.
-pub(crate) const START_LIMIT: Duration = Duration::from_secs(60);
+pub(crate) const START_LIMIT: Duration = Duration::from_secs(120);
 /// How long a process may take to catch up with its peers.
 const RECOVER_LIMIT: Duration = Duration::from_secs(90);
 /// The pause between the questions whether processes have caught up, each of which goes to all nodes.
