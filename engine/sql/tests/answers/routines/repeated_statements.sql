@@ -144,3 +144,41 @@ end $$;
 --. NOTICE: 198
 --. NOTICE: 4
 --. NOTICE: 3
+
+-- A long UPDATE buffers its rows, which grow, shrink or change their key. A trigger sees all earlier ones.
+-- Also run with partitions.
+create table notes (id int primary key, body text, seen bigint);
+--> CREATE TABLE
+
+insert into notes select g, repeat('a', g % 50) from generate_series(1, 1500) g;
+--> INSERT 0 1500
+
+create function count_updated() returns trigger language plpgsql as $$
+begin
+    if new.body = 'refused' and new.id = 700 then raise exception 'refused'; end if;
+    if new.id = 1400 then select count(*) into new.seen from notes where body like 'b%'; end if;
+    return new;
+end $$;
+--> CREATE FUNCTION
+
+create trigger count_updated before update on notes for each row execute function count_updated();
+--> CREATE TRIGGER
+
+do $$
+declare earlier cursor for select md5(string_agg(notes::text, '' order by id)) from notes; digest text;
+begin
+    open earlier;
+    update notes set body = 'b' || repeat(id::text, id % 17), id = case id % 99 when 0 then -id else id end;
+    begin
+        update notes set body = 'refused';
+    exception when raise_exception then
+        update notes set body = left(body, 20) || 'c' where id % 5 > 0;
+    end;
+    fetch earlier into digest;
+    raise notice '%', digest;
+end $$;
+--> DO
+--. NOTICE: c310073f51e5c7f5fb0e45758b97b149
+
+select md5(string_agg(notes::text, '' order by id)), max(seen) from notes;
+--> 66ce5379808fdb1e4a5dcda975e5318a|1399
