@@ -132,15 +132,12 @@ impl Frame {
         true
     }
 
-    pub(super) fn check_width(
-        &mut self,
-        row: Slot,
-        width: usize,
-        ctx: &SessionContext,
-    ) -> SqlResult<Option<Notice>> {
-        if self.slots[row].as_record().is_none_or(|row| row.values.len() == width) {
-            return Ok(None);
-        }
+    #[inline]
+    pub(super) fn has_width(&self, row: Slot, width: usize) -> bool {
+        self.slots[row].as_record().is_none_or(|row| row.values.len() == width)
+    }
+
+    pub(super) fn report_wrong_width(&mut self, ctx: &SessionContext) -> SqlResult<Option<Notice>> {
         let check = self.options(ctx).strict_multi_assignment;
         let setting = match check {
             ExtraCheck::Off => return Ok(None),

@@ -13,6 +13,7 @@ mod errors;
 mod frame;
 mod loops;
 
+use std::borrow::Cow;
 use std::sync::Arc;
 
 pub(crate) use frame::store;
@@ -178,6 +179,15 @@ impl Machine {
                 Op::JumpIfNoRows(row_loop, to) => (!frame.row_loops[*row_loop].has_had_rows).then_some(to),
                 Op::JumpUnlessReturned(slot, to) => (frame.types[*slot].oid == oids::VOID).then_some(to),
                 Op::JumpUnlessAsserting(to) => (!frame.options(cx.ctx).checks_asserts).then_some(to),
+                Op::Set(slot, value) => {
+                    store(&mut frame.slots[*slot], value.clone());
+                    None
+                }
+                Op::SetFound => {
+                    frame.set_found(code, frame.row_count > 0);
+                    None
+                }
+                Op::CheckWidth(row, width) if frame.has_width(*row, *width) => None,
                 op => {
                     if let Some(exit) = frame.run_straight(code, op, cx)? {
                         frame.address += 1;
@@ -264,21 +274,22 @@ impl Frame {
                 return Ok(());
             }
             Action::Move { .. } => Datum::Null,
-            _ => step.value.start(&self.slots, cx)?.into_owned(),
+            // The operator `?` would copy the value once more.
+            _ => match step.value.start(&self.slots, cx) {
+                Ok(Cow::Owned(value)) => value,
+                Ok(Cow::Borrowed(value)) => value.clone(),
+                Err(stop) => return Err(stop),
+            },
         };
         Ok(self.apply(code, &step.action, value)?)
     }
 
-    /// Runs an instruction that does not jump.
+    /// Runs one of the rarer instructions that do not jump.
     #[inline(never)]
     fn run_straight(&mut self, code: &Code, op: &Op, cx: &EvalCx<'_>) -> SqlResult<Option<Exit>> {
         match op {
-            Op::Set(slot, value) => store(&mut self.slots[*slot], value.clone()),
-            Op::SetFound => self.set_found(code, self.row_count > 0),
             Op::StartElements(elements) => self.start_elements(elements)?,
-            Op::CheckWidth(row, width) => {
-                return Ok(self.check_width(*row, *width, cx.ctx)?.map(Exit::Notice));
-            }
+            Op::CheckWidth(..) => return Ok(self.report_wrong_width(cx.ctx)?.map(Exit::Notice)),
             Op::RequireAssigned(slot) if self.slots[*slot].is_null() => {
                 return Err(unassigned_record_error(&code.variables[*slot].name));
             }
