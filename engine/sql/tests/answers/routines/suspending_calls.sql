@@ -22,5 +22,8 @@ select count(*) from pg_class c join t on pg_relation_size(c.oid) > -t.id where 
 
 -- An array is built before ANY compares its elements.
 create sequence built;
+--> CREATE SEQUENCE
 
 select g = any (array[g, nextval('built')::int]), currval('built') from generate_series(1, 2) g;
+--> t|1
+--> t|2
