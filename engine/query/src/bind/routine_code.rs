@@ -21,8 +21,13 @@ pub(super) fn columns_of(ty: SqlType, view: &CatalogSnapshot) -> Option<Arc<RowS
 /// Returns the types of a call. `declared` is the column definition list of the calling statement.
 pub fn call_types(callee: &Callee, declared: Option<&Arc<RowShape>>, view: &CatalogSnapshot) -> CallTypes {
     let columns = callee.result_shape.as_ref().or(declared).cloned();
+    // A parameter has the length or precision of its domain, but never that of its argument.
+    let arguments = callee.arg_types.iter().zip(callee.routine.inputs()).map(|(ty, input)| {
+        let typmod = if input.of.oid == input.of.ty.oid { -1 } else { input.of.ty.typmod };
+        if ty.element().unwrap_or(*ty).is_row() { *ty } else { SqlType { typmod, ..*ty } }
+    });
     CallTypes {
-        arguments: callee.arg_types.clone(),
+        arguments: arguments.collect(),
         collation: callee.input_collation.0,
         domains: callee
             .polymorphic_domains

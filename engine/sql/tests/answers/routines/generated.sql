@@ -1690,20 +1690,22 @@ begin
         <<l6>> foreach y.qty in array coalesce((b)[:3], '{}') loop
           null;
         end loop;
-        b[line.a % 2][1] := 1 / (y.qty * 0);
-      exception when data_exception then
+        b[line.a % 2][1] := 1 / (coalesce(a, 1) * 0);
+      exception when division_by_zero then
         null;
-        null;
+        if (not (l5.y.id > (line.a - (cardinality(l2.b) + coalesce(l5.y.id, 4))))) then
+          null;
+        end if;
       when others or assert_failure then
         null;
-        b := array_append(b, cardinality(b)::int);
+        null;
       end;
     end if;
   exception when others then
     null;
   end;
   null;
-  return 8;
+  return (7.86 + trunc(5.5 * 98765432109876543210.123456789 / 1234567890123456789012, 12));
 end $$;
 --> CREATE FUNCTION
 
@@ -1714,239 +1716,227 @@ create table f1_keys (id int, label text, key int generated always as (f1(id, la
 create index on f1_keys (f1(id + 1, label));
 --> CREATE INDEX
 
-insert into f1_keys values (0, ''), (5, null) returning *;
---> 0||10
---> 5|-|10
+insert into f1_keys values (3, '12'), (8, null) returning *;
+--> 3|12|8
+--> 8|-|8
 
-create function f7(a int, b text default 'd') returns boolean language plpgsql security definer as $$
+create function f7(a int, b text default 'd') returns numeric language plpgsql as $$
 <<l8>>
 declare
-  x smallint := (note(9, (row((select note(10, (a)::int)), f7.b)::pair)::pair)).a;
-  val smallint := x;
+  total int = length(f7.b);
+  x items%rowtype := (select s from items s where s.id = 5);
+  y items%rowtype := x;
 begin
-  if nextval('calls') > 25 then return (note(11, (0)::int) <> x); end if;
-  b := b || left(b, 3) || 3;
-  f7.b := note(12, (left(found::text, 20))::text);
-  raise info '13: % % %', pg_typeof(x), x is null, to_json(x);
-  return (f7.a between length(b) and 1);
+  if nextval('calls') > 25 then return (select note(9, (27)::int)); end if;
+  begin
+    if total % 5 = 0 then return (3.35 / 1); end if;
+    raise notice '10: % %', x.price, l8.y;
+  exception when others then
+    raise notice '11: % %', sqlstate, sqlerrm;
+  end;
+  raise notice '12: % %', note(13, (row(3, 'x y ')::pair)::pair), f7.a;
+  return x.price;
 end $$;
 --> CREATE FUNCTION
 
-select f7(((note(14, (note(15, (7.5)::numeric))::numeric)::int + note(16, (4)::int)) * 39 % 50), note(17, (left(format('%s/%L', note(18, (row(1, 'x y ')::pair)::pair), note(19, ('x y ')::text)), 20))::text));
---> f
---. NOTICE: note 15: 7.5
---. NOTICE: note 14: 7.5
---. NOTICE: note 16: 4
---. NOTICE: note 18: (1,"x y ")
---. NOTICE: note 19: x y
---. NOTICE: note 17: (1,"x y ")/'x y '
---. NOTICE: note 10: 18
---. NOTICE: note 9: (18,"(1,""x y "")/'x y '")
---. NOTICE: note 12: false
---. INFO: 13: smallint f 18
+select f7(note(14, (1)::int), note(15, (note(16, ((select note(17, ('')::text)))::text))::text));
+--> 3.3500000000000000
+--. NOTICE: note 14: 1
+--. NOTICE: note 17:
+--. NOTICE: note 16:
+--. NOTICE: note 15:
 
-begin;
---> BEGIN
+select f7((case when note(18, ((note(19, (0)::int) in (8, 34, 1)))::boolean) then note(20, (lastval()::int)::int) else greatest(nextval('counter')::int, 21) end), note(0, null::text));
+--> -
+--. NOTICE: note 19: 0
+--. NOTICE: note 18: f
+--. NOTICE: note 0: <NULL>
+--. NOTICE: 10: <NULL> <NULL>
+--. NOTICE: note 13: (3,"x y ")
+--. NOTICE: 12: (3,"x y ") 21
 
-select f7(b => note(20, ((select note(21, ('12')::text)))::text), a => 1);
---> f
---. NOTICE: note 21: 12
---. NOTICE: note 20: 12
---. NOTICE: note 10: 1
---. NOTICE: note 9: (1,12)
---. NOTICE: note 12: false
---. INFO: 13: smallint f 1
-
-rollback;
---> ROLLBACK
-
-create function f22(x int, depth int default 2) returns int language plpgsql as $$
+create function f21(x int, depth int default 2) returns int language plpgsql as $$
 begin
-  <<l23>> declare
-    x smallint := greatest(nextval('counter')::int, 21);
-    line items%rowtype := row(4, 6, 'a', 19.62)::items;
-    rec pair := coalesce(note(24, (note(25, (row(7, line.label)::pair)::pair))::pair), note(26, (note(27, (row(8, 'x y ')::pair)::pair))::pair));
-  begin
-    declare line record; begin
-      <<l28>> for line in select id, label::text from items where id >= 1 order by id limit 3 loop
-        perform note(29, id) from items where id < 1 order by id limit 3;
+  raise notice '22: % %', note(23, ((x::int || note(24, ('[0:1]={4,5}'::int[])::int[])))::int[]), f21.x;
+  declare c25 refcursor; begin
+    open c25 for select n.qty as id, n.label::text from items n where n.id = 3;
+    <<l26>> declare
+      b bounded := x;
+      x short_list default array[coalesce(note(27, (((select note(28, (6)::int)) - restock(2)))::int), b), f21.x]::int[];
+    begin
+      x := x || (array[0, null])[1:2];
+      b := (select sum(note(29, h))::int from generate_series(1, 2) h) / (b * 0);
+    exception when raise_exception or no_data_found then
+      declare code text; more text; begin
+        get stacked diagnostics code = returned_sqlstate, more = pg_exception_hint;
+        raise notice '30: % %', code, more;
+      end;
+      declare line record; begin
+        <<l31>> for line in select id, label::text from items where id >= b order by id limit 3 loop
+          raise notice '32: % % %', line, b, x;
+          raise notice '33: % % %', line, found, line;
+        end loop;
+        raise info '34: % % %', pg_typeof(b), b is null, to_json(b);
+      end;
+      <<l35>> for found in coalesce(abs(l26.b) % 4, 1) .. 3 loop
+        raise info '36: % % %', pg_typeof(x), x is null, to_json(x);
+        raise notice '37: % %', note(38, (left('12' || current_setting('app.mode'), 20))::text), l26.x;
       end loop;
-      raise warning '30: % 100%%', 8.5 using detail = concat('d', rec.b), hint = 'h';
+    when others or assert_failure then
+      declare code text; more text; begin
+        get stacked diagnostics code = returned_sqlstate, more = table_name;
+        raise notice '39: % %', code, more;
+      end;
     end;
-    raise notice '31: % % %', x, x, rec;
-  end l23;
-  update items set price = price + 1 where id > 1;
-  if depth > 0 then x := x + f22((x / nullif(x, 0)), depth - 1) - x % 3; end if;
-  x := 4.5;
-  raise notice '33: % %', note(34, (note(35, (note(36, (row(1, '')::pair)::pair))::pair))::pair), f22.x;
+    if (x >= least(30, (length((select note(40, ((select note(41, ('x y ')::text)))::text))) * 6 % 50))) then
+      f21.found := (x = x);
+    end if;
+    move relative 2 from c25;
+    <<l42>> for found in 0 .. 3 by 1 loop
+      found := (1.18 - round(20.34 * 1.5 % 1000, 2));
+      found := found + 5;
+    end loop;
+    close c25;
+  end;
+  if depth > 0 then x := x + f21(x, depth - 1) - x % 3; end if;
+  declare c43 refcursor; begin
+    open c43 for execute 'select id, label || $2 from items where id > $1 order by id limit 3' using 8, current_setting('app.mode')::text;
+    if (x >= x) then
+      declare c44 scroll cursor (low int) for select id, label || 8 as label from items where id > low order by id limit 3; begin
+        c44 := null;
+        open c44(low := x - 2);
+        raise notice '45: % % %', found, found, found;
+        raise notice '46: % % %', found, x, x;
+        move prior from c44;
+        close c44;
+      end;
+    elsif (found is not null) then
+      x := null;
+    else
+      perform note(47, ((select s from items s where s.id = 2))::items);
+    end if;
+    move next from c43;
+    move next from c43;
+    close c43;
+  end;
+  raise notice '48: % %', f7(0)::int, f21.x;
   return x;
 end $$;
 --> CREATE FUNCTION
 
-select f22(1);
---> 5
---. NOTICE: note 25: (7,a)
---. NOTICE: note 24: (7,a)
---. WARNING: 30: 8.5 100%
---. DETAIL: da
---. HINT: h
---. NOTICE: 31: 21 21 (7,a)
---. NOTICE: note 25: (7,a)
---. NOTICE: note 24: (7,a)
---. WARNING: 30: 8.5 100%
---. DETAIL: da
---. HINT: h
---. NOTICE: 31: 21 21 (7,a)
---. NOTICE: note 25: (7,a)
---. NOTICE: note 24: (7,a)
---. WARNING: 30: 8.5 100%
---. DETAIL: da
---. HINT: h
---. NOTICE: 31: 21 21 (7,a)
---. NOTICE: note 36: (1,"")
---. NOTICE: note 35: (1,"")
---. NOTICE: note 34: (1,"")
---. NOTICE: 33: (1,"") 5
---. NOTICE: note 36: (1,"")
---. NOTICE: note 35: (1,"")
---. NOTICE: note 34: (1,"")
---. NOTICE: 33: (1,"") 5
---. NOTICE: note 36: (1,"")
---. NOTICE: note 35: (1,"")
---. NOTICE: note 34: (1,"")
---. NOTICE: 33: (1,"") 5
+select f21(9);
+--> 27
+--. NOTICE: note 24: [0:1]={4,5}
+--. NOTICE: note 23: [0:2]={9,4,5}
+--. NOTICE: 22: [0:2]={9,4,5} 9
+--. NOTICE: note 28: 6
+--. NOTICE: note 27: 1
+--. NOTICE: note 29: 1
+--. NOTICE: note 29: 2
+--. NOTICE: 39: 22012
+--. NOTICE: note 41: x y
+--. NOTICE: note 40: x y
+--. NOTICE: note 24: [0:1]={4,5}
+--. NOTICE: note 23: [0:2]={9,4,5}
+--. NOTICE: 22: [0:2]={9,4,5} 9
+--. NOTICE: note 28: 6
+--. NOTICE: note 27: 0
+--. NOTICE: note 29: 1
+--. NOTICE: note 29: 2
+--. NOTICE: 39: 22012
+--. NOTICE: note 41: x y
+--. NOTICE: note 40: x y
+--. NOTICE: note 24: [0:1]={4,5}
+--. NOTICE: note 23: [0:2]={9,4,5}
+--. NOTICE: 22: [0:2]={9,4,5} 9
+--. NOTICE: note 28: 6
+--. NOTICE: note 27: -1
+--. NOTICE: note 29: 1
+--. NOTICE: note 29: 2
+--. NOTICE: 39: 22012
+--. NOTICE: note 41: x y
+--. NOTICE: note 40: x y
+--. NOTICE: 45: t t t
+--. NOTICE: 46: t 9 9
+--. NOTICE: 10: <NULL> <NULL>
+--. NOTICE: note 13: (3,"x y ")
+--. NOTICE: 12: (3,"x y ") 0
+--. NOTICE: 48: <NULL> 9
+--. NOTICE: 45: t t t
+--. NOTICE: 46: t 18 18
+--. NOTICE: 10: <NULL> <NULL>
+--. NOTICE: note 13: (3,"x y ")
+--. NOTICE: 12: (3,"x y ") 0
+--. NOTICE: 48: <NULL> 18
+--. NOTICE: 45: t t t
+--. NOTICE: 46: t 27 27
+--. NOTICE: 10: <NULL> <NULL>
+--. NOTICE: note 13: (3,"x y ")
+--. NOTICE: 12: (3,"x y ") 0
+--. NOTICE: 48: <NULL> 27
 
-create function f37(x pair) returns sound_pair language plpgsql as $$
-<<l38>>
+create function f49() returns trigger language plpgsql as $$
+<<l50>>
 declare
-  found items.label%type := 'it''s';
-  x items%rowtype := row(4, 5, 'a', 3.5)::items;
+  b amount;
+  y constant text := 'x y ';
+  x smallint := old.qty;
 begin
-  if nextval('calls') > 25 then return row(lastval()::int, 'né')::pair; end if;
-  x.price := note(40, (trunc((10 * 1.19) * 98765432109876543210.123456789 / 1234567890123456789012, 12))::numeric);
-  <<l41>> declare
-    total int := (l38.x.id - coalesce(note(42, (x.qty)::int), x.id));
-    n boolean = f7(lastval()::int, note(0, null::text));
+  if nextval('calls') > 25 then return coalesce(new, old); end if;
   begin
-    insert into items (id, qty) select nextval('counter'), note(43, g) from generate_series(2, 3) g;
-    raise sqlstate '22012' using hint = '12';
-  exception when division_by_zero then
-    declare code text; more text; begin
-      get stacked diagnostics code = returned_sqlstate, more = constraint_name;
-      raise notice '44: % %', code, more;
-    end;
-    raise notice '45: % %', (select note(46, (array[2, 5, 2])::int[])), f37.x;
-    declare rec record; begin
-      <<l47>> for rec in select n.qty as id, n.label::text from items n where n.id = 1 loop
-        rec.label := 'né';
-      end loop;
-      raise notice '48: % % %', total, rec, n;
-    end;
-  when others or assert_failure then
-    declare code text; more text; begin
-      get stacked diagnostics code = returned_sqlstate, more = table_name;
-      raise notice '49: % %', code, more;
-    end;
-  end;
-  begin
-    if ((note(50, (x.id)::int) between greatest(5, (note(51, (0.5)::numeric)::int * 31 % 50)) and 1) or (f37.x.a in (1, 1, 5))) then
+    if (((select note(51, (new.id)::int)) = new.price::int) and ((x >= 3) or (old is not null))) then
+      select count(*), sum(price) into x, b from items;
+    elsif (new.id > 4) then
+      old.price := (((x + (8 + 1)) - (case when (old.qty <> old.id) then old.id else nextval('counter')::int end)) * 1.19);
+    else
       insert into items (id, qty) select nextval('counter'), note(52, g) from generate_series(2, 3) g;
-      select * into x from items where id = x.id;
     end if;
-    raise notice '53: % % %', x, found, x;
+    old.price := (4 * 1.19);
   exception when others then
     declare code text; more text; begin
       get stacked diagnostics code = returned_sqlstate, more = constraint_name;
-      raise notice '54: % %', code, more;
+      raise notice '53: % %', code, more;
     end;
   end;
-  raise notice '55: % %', row((7 - x.id), l38.found)::pair, l38.found;
-  return note(56, (note(57, (note(58, (row(8, 'Bc')::pair)::pair))::pair))::pair);
+  raise notice '54: % % %', new, found, tg_table_name;
+  return null;
 end $$;
 --> CREATE FUNCTION
 
-select g, f37((note(59, (row(note(60, (note(61, (0.5)::numeric)::int)::int), ('Bc' || g))::pair)::pair))::pair) from generate_series(1, 2) g;
---> 1|(8,Bc)
---> 2|(8,Bc)
---. NOTICE: note 61: 0.5
---. NOTICE: note 60: 1
---. NOTICE: note 59: (1,Bc1)
---. NOTICE: note 40: 0.952000008675
---. NOTICE: note 42: 5
---. NOTICE: note 0: <NULL>
---. NOTICE: note 10: 4
---. NOTICE: note 9: (4,)
---. NOTICE: note 12: false
---. INFO: 13: smallint f 4
---. NOTICE: note 43: 2
---. NOTICE: note 43: 3
---. NOTICE: 44: 22012
---. NOTICE: note 46: {2,5,2}
---. NOTICE: 45: {2,5,2} (1,Bc1)
---. NOTICE: 48: -1 (2,né) f
---. NOTICE: note 50: 4
---. NOTICE: note 51: 0.5
---. NOTICE: note 52: 2
---. NOTICE: note 52: 3
---. NOTICE: 53: (4,8,"item 4",8.00) it's (4,8,"item 4",8.00)
---. NOTICE: 55: (3,it's) it's
---. NOTICE: note 58: (8,Bc)
---. NOTICE: note 57: (8,Bc)
---. NOTICE: note 56: (8,Bc)
---. NOTICE: note 61: 0.5
---. NOTICE: note 60: 1
---. NOTICE: note 59: (1,Bc2)
---. NOTICE: note 40: 0.952000008675
---. NOTICE: note 42: 5
---. NOTICE: note 0: <NULL>
---. NOTICE: note 10: 6
---. NOTICE: note 9: (6,)
---. NOTICE: note 12: false
---. INFO: 13: smallint f 6
---. NOTICE: note 43: 2
---. NOTICE: note 43: 3
---. NOTICE: 44: 22012
---. NOTICE: note 46: {2,5,2}
---. NOTICE: 45: {2,5,2} (1,Bc2)
---. NOTICE: 48: -1 (2,né) f
---. NOTICE: note 50: 4
---. NOTICE: note 51: 0.5
---. NOTICE: note 52: 2
---. NOTICE: note 52: 3
---. NOTICE: 53: (4,8,"item 4",8.00) it's (4,8,"item 4",8.00)
---. NOTICE: 55: (3,it's) it's
---. NOTICE: note 58: (8,Bc)
---. NOTICE: note 57: (8,Bc)
---. NOTICE: note 56: (8,Bc)
+create trigger f49 before insert or update or delete on watched for each row execute function f49('one', 2);
+--> CREATE TRIGGER
 
-select * from f37((row(5, '')::pair)::pair);
---> 8|Bc
---. NOTICE: note 40: 0.952000008675
---. NOTICE: note 42: 5
---. NOTICE: note 0: <NULL>
---. NOTICE: note 10: 8
---. NOTICE: note 9: (8,)
---. NOTICE: note 12: false
---. INFO: 13: smallint f 8
---. NOTICE: note 43: 2
---. NOTICE: note 43: 3
---. NOTICE: 44: 22012
---. NOTICE: note 46: {2,5,2}
---. NOTICE: 45: {2,5,2} (5,"")
---. NOTICE: 48: -1 (2,né) f
---. NOTICE: note 50: 4
---. NOTICE: note 51: 0.5
+update watched set qty = 0, price = price + 1 where id = 3 returning *;
+--. NOTICE: note 51: 3
 --. NOTICE: note 52: 2
 --. NOTICE: note 52: 3
---. NOTICE: 53: (4,8,"item 4",8.00) it's (4,8,"item 4",8.00)
---. NOTICE: 55: (3,it's) it's
---. NOTICE: note 58: (8,Bc)
---. NOTICE: note 57: (8,Bc)
---. NOTICE: note 56: (8,Bc)
+--. NOTICE: 54: (3,0,"item 3",4.75) t watched
+
+update watched set qty = 35, price = price + 1 where id = 1 returning *;
+--. NOTICE: note 51: 1
+--. NOTICE: note 52: 2
+--. NOTICE: note 52: 3
+--. NOTICE: 54: (1,35,"item 1",2.25) t watched
+
+insert into watched (id, label) values (2, 'a') on conflict do nothing returning *;
+--. NOTICE: note 51: 2
+--. NOTICE: note 52: 2
+--. NOTICE: note 52: 3
+--. NOTICE: 54: (2,,a,) t watched
+
+insert into watched values (nextval('counter'), cardinality(note(55, ((select note(56, (note(57, ((case when ((exists (select from items s where s.id = 6) or exists (select from items s where s.id = 3)) or (exists (select from items s where s.id = 1) and exists (select from items s where s.id = 5))) then '{}'::int[] else array[2, null] end))::int[]))::int[])))::int[])), note(58, (note(59, ('Bc')::text))::text), (((select note(60, (6.5)::numeric)) / 1) / 4)) returning *;
+--. NOTICE: note 57: {}
+--. NOTICE: note 56: {}
+--. NOTICE: note 55: {}
+--. NOTICE: note 59: Bc
+--. NOTICE: note 58: Bc
+--. NOTICE: note 60: 6.5
+--. NOTICE: note 51: 19
+--. NOTICE: 54: (19,0,Bc,1.63) f watched
 
 select currval('counter'), current_setting('app.mode'), array(select i from items i order by id),
   array(select w from watched w order by id);
---> 26|start|{"(1,2,\"item 1\",1.25)","(2,4,\"item 2\",5.50)","(3,,\"item 3\",6.75)","(4,8,\"item 4\",8.00)","(17,2,,)","(18,3,,)","(21,2,,)","(22,3,,)","(25,2,,)","(26,3,,)"}|{"(1,2,\"item 1\",1.25)","(2,4,\"item 2\",2.50)","(3,,\"item 3\",3.75)","(4,8,\"item 4\",5.00)"}
+--> 20|start|{"(1,2,\"item 1\",1.25)","(2,7,\"item 2\",2.50)","(3,,\"item 3\",3.75)","(4,8,\"item 4\",5.00)","(13,2,,)","(14,3,,)","(15,2,,)","(16,3,,)","(17,2,,)","(18,3,,)"}|{"(1,2,\"item 1\",1.25)","(2,4,\"item 2\",2.50)","(3,,\"item 3\",3.75)","(4,8,\"item 4\",5.00)"}
 
 call start_over();
 --> CALL

@@ -89,3 +89,11 @@ select scaled(2::tenths), scaled(2.0);
 select scaled(9.5::tenths);
 --! 23514 value for domain tenths violates check constraint "tenths_check"
 --. NOTICE: tenths
+
+-- A parameter does not take the length or precision of its argument.
+create function grown(inout n numeric, inout v varchar, inout p anyelement) language plpgsql as $$
+begin n := n + 0.01; v := v || 'de'; p := p + 0.01; end $$;
+--> CREATE FUNCTION
+
+select grown(n, v, n) from (select 1.5::numeric(3, 1) as n, 'abc'::varchar(3) as v) t;
+--> (1.51,abcde,1.51)
