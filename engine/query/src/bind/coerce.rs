@@ -160,9 +160,13 @@ impl Binder<'_> {
             let message = format!("cannot cast type record to {}", binder.type_display_name(to));
             SqlError::new(sqlstate::CANNOT_COERCE, message)
         };
-        let shape = NameResolver::new(Some(&self.catalog_snapshot), &[])
-            .row_shape(to.oid)
-            .ok_or_else(|| refused(self))?;
+        let shape = NameResolver::new(Some(&self.catalog_snapshot), &[]).row_shape(to.oid).ok_or_else(
+            || match self.db {
+                Some(_) => refused(self),
+                None => SqlError::unsupported("a table's whole row in an index or partition key")
+                    .hint("Pass the function the columns that it needs."),
+            },
+        )?;
         self.note_in(|notes| notes.constructed_rows.extend(at.map(|at| (at.0, to.oid))));
 
         let positions =
