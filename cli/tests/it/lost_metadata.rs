@@ -171,6 +171,20 @@ async fn one_old_member_catches_up_and_an_old_group_is_refused_and_rebuilt() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn members_that_restart_on_empty_disks_are_reported_and_the_writer_goes_on() {
+    let mut site = Site::start(&[]).await;
+    let client = site.cluster.connect().await;
+    site.members.iter().for_each(Process::kill);
+    (0..3).for_each(|at| site.lose(at));
+    site.start_members();
+    wait_until("health names the cause", || {
+        site.cluster.sextant(&["health"]).is_err_and(|said| said.contains("has formed a new cluster"))
+    });
+    client.batch_execute("INSERT INTO t VALUES (0, '')").await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_rewind_and_its_undo_keep_the_bound_on_loss() {
     let site = Site::start(&[]).await;
     let meta = MetaClient::new(site.cluster.meta_addresses());

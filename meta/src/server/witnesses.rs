@@ -26,6 +26,14 @@ impl Member {
         self.require_leader(&now)?;
         let ours = self.store.read(MetaState::cluster)?;
         if ours != poll.cluster {
+            if self.store.read(|state| state.nodes.is_empty()) {
+                let what = format!(
+                    "this group has formed a new cluster, but the storage nodes belong to cluster {}. Stop \
+                     the members, empty their new folders, and run `sextant meta rebuild`",
+                    poll.cluster
+                );
+                conditions::raise_for(Kind::OldMetadata, "", what, Duration::from_secs(30));
+            }
             return Err(MetaError::WrongCluster { ours, theirs: poll.cluster });
         }
         let leader = LeaderId { process: self.process, term: now.term };
@@ -100,9 +108,9 @@ impl Member {
             return Err(MetaError::unavailable(objection));
         }
         let Request::Renew { volume, epoch, .. } = request else { return Ok(()) };
-        let is_ahead = |state: &MetaState| {
-            state.level >= FeatureLevel::DISASTER_RECOVERY
-                && state.volumes.get(volume).is_some_and(|known| known.epoch < *epoch)
+        let is_ahead = |state: &MetaState| match state.volumes.get(volume) {
+            Some(known) => state.level >= FeatureLevel::DISASTER_RECOVERY && known.epoch < *epoch,
+            None => !state.dropped.contains(volume),
         };
         if self.store.read(is_ahead) {
             group.read_barrier().await?;

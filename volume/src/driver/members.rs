@@ -69,10 +69,13 @@ impl Driver {
                 Some(answer) => answer,
             };
             match asked {
-                // This volume was dropped, and another one now has its name.
-                Ok(info) if info.id != self.setup.volume => return self.lose_dropped(),
-                Err(MetaError::UnknownVolume { .. }) => return self.lose_dropped(),
-                Ok(info) => self.adopt_volume(&info),
+                Ok(info) if info.id == self.setup.volume => self.adopt_volume(&info),
+                // This volume was dropped, unless members with empty folders have formed another cluster.
+                Ok(_) | Err(MetaError::UnknownVolume { .. }) => {
+                    if self.directory.cluster().await.is_ok_and(|cluster| cluster == self.setup.cluster) {
+                        return self.lose_dropped();
+                    }
+                }
                 Err(error @ (MetaError::Fenced { .. } | MetaError::VolumeDropped { .. })) => {
                     return self.lose(from_meta(&error, self.epoch.get()));
                 }
