@@ -150,6 +150,7 @@ struct Member {
     /// The zero point of this process's monotonic time.
     epoch: Instant,
     clock: Mutex<crate::clock::BoundedClock>,
+    steady_clock: Mutex<crate::clock::SteadyClock>,
     /// How long a storage node may be silent before its segments are replaced, in seconds; 0 means never.
     replace_after_s: AtomicU64,
 }
@@ -174,6 +175,7 @@ impl Member {
             reached: Mutex::default(),
             epoch: Instant::now(),
             clock: Mutex::new(clock::load(&config.data)),
+            steady_clock: Mutex::default(),
             replace_after_s: AtomicU64::new(config.replace_after_s),
             config,
         }

@@ -6,9 +6,11 @@
 //! | module | contents |
 //! | --- | --- |
 //! | `vote` | finds the time on which clocks agree: a pure decision |
+//! | `steady` | a clock that ignores a short jump back: a pure core |
 //! | `bounded` | a clock that follows a jump only slowly, for decisions to delete: a pure core |
 
 mod bounded;
+mod steady;
 mod vote;
 
 use std::net::SocketAddr;
@@ -16,6 +18,7 @@ use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
 pub use bounded::BoundedClock;
 use serde::{Deserialize, Serialize};
+pub(crate) use steady::SteadyClock;
 pub(crate) use vote::earlier_rival;
 pub use vote::{Vote, majority_time, median_time};
 

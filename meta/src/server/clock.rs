@@ -40,9 +40,13 @@ impl Member {
         self.clock.lock().unwrap_or_else(PoisonError::into_inner).read(wall_micros(), self.now())
     }
 
+    fn steady_micros(&self) -> u64 {
+        self.steady_clock.lock().unwrap_or_else(PoisonError::into_inner).read(wall_micros(), self.now())
+    }
+
     pub(super) fn read_clock(&self) -> ClockReading {
         let (id, members) = (self.config.id, self.peers().into_values().collect());
-        ClockReading { id, bounded_micros: self.bounded_micros(), wall_micros: wall_micros(), members }
+        ClockReading { id, bounded_micros: self.bounded_micros(), wall_micros: self.steady_micros(), members }
     }
 
     /// Advances and stores the bounded clock. A restarted member first runs for a whole interval, so that
@@ -52,6 +56,7 @@ impl Member {
         let mut pause_s = if saved.is_some() { SAVE_INTERVAL_S } else { 0 };
         loop {
             for _ in 0..pause_s {
+                self.steady_micros();
                 tokio::time::sleep(Duration::from_secs(1)).await;
                 self.bounded_micros();
             }
