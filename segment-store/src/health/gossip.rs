@@ -70,6 +70,11 @@ async fn gossip_with_peer(health: &Rc<Health>, segment: SegmentId) {
     let others = health.others(segment);
     let turn = health.gossip.borrow().get(&segment).map_or(0, |gossip| gossip.next_peer(others.len()));
     let Some(peer) = others.get(turn).copied() else {
+        // A successor is created before its node has heard of the replacement.
+        let known = health.peers.members(segment).zip(health.standing(segment));
+        if known.is_some_and(|(group, mine)| group.epoch < mine.state.epochs.membership) {
+            health.peers.refresh();
+        }
         return update(health, segment, |gossip, now| gossip.on_no_progress(now));
     };
     for _ in 0..STEPS_MAX {

@@ -87,7 +87,7 @@ impl Driver {
     }
 
     async fn join(self: Rc<Self>, at: SegmentIndex) {
-        let mut pause = PAUSE.0;
+        let mut pause = PAUSE.0 / 2;
         let mut failures = 0;
         loop {
             let node = self.core.borrow().node_of(at);
@@ -101,12 +101,15 @@ impl Driver {
                 Ok(()) => break,
                 // Do not retry or warn: the request failed because the volume is closing.
                 Err(_) if self.core.borrow().stopped => break,
+                // The segment is copying pages by itself, and a replacement may be waiting for it.
+                Err(CallError::NeedsPages { .. }) if pause < PAUSE.1 => pause += pause / 2,
                 Err(error) => {
-                    tracing::warn!(group = at.group, member = at.member, %error, "cannot bring a segment up to date; retrying")
+                    tracing::warn!(group = at.group, member = at.member, %error, "cannot bring a segment up to date; retrying");
+                    pause *= 2;
                 }
             }
+            pause = pause.min(PAUSE.1);
             self.host.sleep(pause).await;
-            pause = (pause * 2).min(PAUSE.1);
             failures += 1;
         }
         self.core.borrow_mut().member(at).joining = false;

@@ -182,7 +182,9 @@ impl Gossip {
     /// Whether it is time to contact a peer. The interval is shorter while data is, or appears to be, missing.
     #[must_use]
     pub fn is_due(&self, now: Duration, mine: &LocalState) -> bool {
-        let wanting = mine.is_missing_data() || self.ahead > mine.reach;
+        // An empty successor has no hole to show that it lacks data.
+        let is_new = mine.reach == Lsn::ZERO && mine.state.epochs.membership.0 > 1 && self.agreed.0 == 0;
+        let wanting = is_new || mine.is_missing_data() || self.ahead > mine.reach;
         let well = if mine.kind.is_full() { HEALTHY_INTERVAL } else { TAIL_HEALTHY_INTERVAL };
         let interval = self.pause.max(if wanting { CATCH_UP_INTERVAL } else { well });
         self.asked.is_none_or(|asked| now >= asked + interval)
