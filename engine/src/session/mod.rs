@@ -504,6 +504,8 @@ impl Session {
 
     /// Sends the error to the client and fails the transaction.
     fn send_error(&mut self, error: &SqlError, wire: &mut Wire) -> Result<(), Failure> {
+        // A deferred trigger may have raised notices before it failed the commit.
+        self.send_pending_notices(wire);
         self.fail();
         self.count_error(error);
         let cause = error.is_unspecified_interrupt().then(|| self.guard.check().err()).flatten();

@@ -27,3 +27,20 @@ create sequence built;
 select g = any (array[g, nextval('built')::int]), currval('built') from generate_series(1, 2) g;
 --> t|1
 --> t|2
+
+-- The notices of a deferred trigger precede its error.
+-- Also run with partitions.
+create table vetoed (a int);
+--> CREATE TABLE
+
+create function veto() returns trigger language plpgsql as $$
+begin raise notice 'first'; raise exception 'no' using hint = 'second'; end $$;
+--> CREATE FUNCTION
+
+create constraint trigger veto after insert on vetoed initially deferred for each row execute function veto();
+--> CREATE TRIGGER
+
+insert into vetoed values (1);
+--! P0001 no
+--. NOTICE: first
+--. HINT: second
