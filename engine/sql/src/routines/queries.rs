@@ -61,9 +61,11 @@ impl Runner<'_> {
         Ok(())
     }
 
-    /// Whether the current instruction is an EXECUTE.
-    fn is_dynamic(&self) -> bool {
-        matches!(&self.code.instructions[self.address()].op,
+    /// Whether a procedure that is called now cannot end the transaction. As in PostgreSQL, that is so under
+    /// a handler and in EXECUTE.
+    fn is_atomic(&self) -> bool {
+        self.txn.has_savepoint()
+            || matches!(&self.code.instructions[self.address()].op,
             Op::Command(command) if matches!(**command, Command::Execute { .. }))
     }
 
@@ -74,9 +76,8 @@ impl Runner<'_> {
         mut params: Vec<Datum>,
     ) -> SqlResult<Execution> {
         self.check_statement(prepared, &mut params)?;
-        // As in PostgreSQL, a procedure that EXECUTE calls cannot end the transaction.
-        let (may_end, is_dynamic) = (self.ctx.may_end_transaction(), self.is_dynamic());
-        self.ctx.set_may_end_transaction(may_end && !is_dynamic);
+        let (may_end, is_atomic) = (self.ctx.may_end_transaction(), self.is_atomic());
+        self.ctx.set_may_end_transaction(may_end && !is_atomic);
         let execution = execute(self.db, &self.ctx, self.txn, prepared, params);
         self.ctx.set_may_end_transaction(may_end);
         Ok(execution.with_snapshot(self.caller_snapshot.clone()))
@@ -90,7 +91,7 @@ impl Runner<'_> {
         limit: Option<usize>,
     ) -> SqlResult<FirstRow> {
         let limit = limit.filter(|_| matches!(prepared.kind, StatementKind::Query));
-        if matches!(prepared.kind, StatementKind::Call) && self.is_dynamic()
+        if matches!(prepared.kind, StatementKind::Call) && self.is_atomic()
             || !prepared.can_run_nested(self.db, &self.ctx, self.txn)
         {
             return Box::pin(self.run_execution(prepared, params, limit)).await;
