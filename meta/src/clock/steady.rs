@@ -9,21 +9,27 @@ use crate::lease::MonotonicTime;
 
 const JUMP_MICROS: u64 = 1_000_000;
 const JUMP_LASTS: Duration = Duration::from_secs(60);
+/// A larger jump is unlikely to be a correction, and must last longer.
+const LARGE_JUMP_MICROS: u64 = 600_000_000;
+const LARGE_JUMP_LASTS: Duration = Duration::from_secs(24 * 3600);
 
 /// The last wall clock reading that was trusted, and when it was taken.
 #[derive(Debug, Default)]
 pub(crate) struct SteadyClock(Option<(u64, MonotonicTime)>);
 
 impl SteadyClock {
-    /// Returns Unix time in microseconds. Call this every second.
-    pub(crate) fn read(&mut self, wall_micros: u64, now: MonotonicTime) -> u64 {
+    /// Returns Unix time in microseconds. Call this every second. A wall clock that is ahead of the member's
+    /// bounded clock is not trusted, so that its correction takes effect at once.
+    pub(crate) fn read(&mut self, wall_micros: u64, bounded_micros: u64, now: MonotonicTime) -> u64 {
         let (trusted, at) = self.0.unwrap_or((wall_micros, now));
         let age = now.saturating_sub(at);
         let expected = trusted.saturating_add(age.as_micros() as u64);
-        if wall_micros.abs_diff(expected) > JUMP_MICROS && age < JUMP_LASTS {
+        let jump = wall_micros.abs_diff(expected);
+        let lasts = if jump > LARGE_JUMP_MICROS { LARGE_JUMP_LASTS } else { JUMP_LASTS };
+        if jump > JUMP_MICROS && age < lasts {
             return wall_micros.max(expected);
         }
-        self.0 = Some((wall_micros, now));
+        self.0 = (wall_micros.saturating_sub(bounded_micros) <= JUMP_MICROS).then_some((wall_micros, now));
         wall_micros
     }
 }
@@ -32,11 +38,24 @@ impl SteadyClock {
 mod tests {
     use super::*;
 
+    /// Reads a new clock at pairs of a monotonic and a wall time, all in seconds.
+    fn read<const N: usize>(steps: [(u64, u64); N]) -> [u64; N] {
+        let mut clock = SteadyClock::default();
+        steps.map(|(at, wall)| {
+            let bounded = wall.min(1000 + 10 * at);
+            clock.read(wall * 1_000_000, bounded * 1_000_000, Duration::from_secs(at)) / 1_000_000
+        })
+    }
+
     #[test]
     fn only_a_lasting_jump_back_is_followed() {
-        let mut clock = SteadyClock::default();
-        let steps = [(0, 1000), (1, 1), (2, 5000), (3, 1003), (62, 62), (63, 63)];
-        let read = steps.map(|(at, wall)| clock.read(wall * 1_000_000, Duration::from_secs(at)) / 1_000_000);
-        assert_eq!(read, [1000, 1001, 5000, 1003, 1062, 63]);
+        assert_eq!(read([(0, 1000), (59, 959), (60, 960)]), [1000, 1059, 960]);
+        assert_eq!(read([(0, 1000), (3600, 3600), (86_400, 86_400)]), [1000, 4600, 86_400]);
+    }
+
+    #[test]
+    fn a_clock_that_was_far_ahead_is_corrected_at_once() {
+        assert_eq!(read([(0, 1000), (100, 9000), (101, 1101)]), [1000, 9000, 1101]);
+        assert_eq!(read([(0, 9000), (1, 1001)]), [9000, 1001]);
     }
 }

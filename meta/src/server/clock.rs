@@ -8,12 +8,15 @@ use std::path::Path;
 use std::sync::PoisonError;
 use std::time::Duration;
 
+use sextant_node::conditions::{self, Kind};
+
 use super::Member;
 use crate::clock::{BoundedClock, ClockReading, wall_micros};
 
 /// The file in the data folder that holds the bounded clock, as decimal Unix time in microseconds.
 const FILE: &str = "clock";
 const SAVE_INTERVAL_S: u32 = 60;
+const REPORTED_JUMP_S: u64 = 600;
 /// The clock may skip this much at a start, so that a short stop delays no expiry.
 const RESTART_ALLOWANCE_MICROS: u64 = 300_000_000;
 
@@ -41,7 +44,15 @@ impl Member {
     }
 
     fn steady_micros(&self) -> u64 {
-        self.steady_clock.lock().unwrap_or_else(PoisonError::into_inner).read(wall_micros(), self.now())
+        let mut clock = self.steady_clock.lock().unwrap_or_else(PoisonError::into_inner);
+        let wall = wall_micros();
+        let steady = clock.read(wall, self.bounded_micros(), self.now());
+        let behind_s = (steady - wall) / 1_000_000;
+        if behind_s >= REPORTED_JUMP_S {
+            let what = format!("its clock jumped back by {behind_s} s; if that was a correction, restart it");
+            conditions::raise_for(Kind::ClockSkew, "jump", what, Duration::from_secs(3));
+        }
+        steady
     }
 
     pub(super) fn read_clock(&self) -> ClockReading {
