@@ -52,6 +52,8 @@ struct Findings {
     lost: Vec<(RunInfo, String)>,
     /// The number of bytes of runs that the audit read.
     read: u64,
+    /// Whether the archive has returned to an older copy of itself.
+    went_back: bool,
 }
 
 impl ArchiveWriter {
@@ -65,15 +67,15 @@ impl ArchiveWriter {
         if folder.iter().any(|object| is_newer(&object.name)) {
             return Ok(None);
         }
-        let is_stored = match list::read_newest_in::<RunList>(&*archive, &group, &folder).await {
+        let stored = match list::read_newest_in::<RunList>(&*archive, &group, &folder).await {
             // Another node may have published a list with this number after ours was lost.
             Ok(Some(found))
                 if found.number == ours.number && found.document.keeper != ours.document.keeper =>
             {
                 return Ok(None);
             }
-            Ok(found) => found.is_some_and(|found| found.number == ours.number),
-            Err(error) if error.corrupt_version().is_some() => false,
+            Ok(found) => found.map(|found| found.number),
+            Err(error) if error.corrupt_version().is_some() => None,
             Err(error) => return Err(error.into()),
         };
         let (lost, read) = self.check_runs(&*archive, group, (&ours.document.runs, &folder), budget).await?;
@@ -81,7 +83,8 @@ impl ArchiveWriter {
         if !lost.is_empty() {
             self.archive().await?;
         }
-        let known = if is_stored {
+        let went_back = !lost.is_empty() && stored.is_some_and(|number| number < ours.number);
+        let known = if stored == Some(ours.number) {
             Some(self.remember_list(segment, ours))
         } else {
             tracing::warn!(
@@ -90,7 +93,7 @@ impl ArchiveWriter {
             );
             self.publish(segment, NewestVersion { number: ours.number + 1, ..ours }).await?
         };
-        Ok(known.map(|known| Findings { known, lost, read }))
+        Ok(known.map(|known| Findings { known, lost, read, went_back }))
     }
 
     /// Checks that a group's `folder` has all of `runs`, and continues to verify them for about `budget` bytes. Returns the runs
@@ -249,8 +252,17 @@ impl Archiver {
             .worker
             .run_job(move |writer| Box::pin(async move { writer.audit(id, allowed).await }))
             .await?;
-        let Some(Findings { known, lost, read }) = found else { return Ok(None) };
+        let Some(Findings { known, lost, read, went_back }) = found else { return Ok(None) };
         *budget = budget.saturating_sub(read);
+        if went_back {
+            let loss = format!(
+                "the archive of volume {} went back to an earlier state. Its log is archived again, but \
+                 restore points that were named since then may be lost",
+                id.volume
+            );
+            tracing::error!(segment = ?id, "{loss}");
+            self.report().set_lost(self.now(), loss);
+        }
         let mut known = Some(known);
         if let Some((_, why)) = lost.first() {
             self.report().set_damaged(id, self.now(), Some(why.clone()));

@@ -112,3 +112,28 @@ fn an_abandoned_timeline_expires_after_the_window_unless_it_is_needed() {
         assert_eq!(history.check_restorable(point), Ok(()));
     });
 }
+
+#[test]
+fn an_archive_that_went_back_is_repaired_and_reported() {
+    block_on(async {
+        let mut copies = Copies::new(1).await;
+        copies.keep_audited(&copies.nodes[0]);
+        copies.write(25).await;
+        copies.archived().await;
+        let old = copies.archive.names();
+        copies.write(25).await;
+        copies.archived().await;
+        for object in copies.archive.names().iter().filter(|name| !old.contains(name)) {
+            copies.archive.delete(object).await.expect("deleted");
+        }
+        copies.archived().await;
+        copies.check(copies.repaired().await, copies.writer.vdl).await;
+        let node = &copies.nodes[0];
+        let report = || node.log.hold.report.borrow().publish(node.context.host.now()).to_string();
+        let mut turns = 0..1000;
+        while !report().contains("went back") {
+            assert!(turns.next().is_some(), "{}", report());
+            tokio::task::yield_now().await;
+        }
+    });
+}
