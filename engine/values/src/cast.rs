@@ -130,8 +130,7 @@ pub fn context(from: SqlType, to: SqlType) -> Option<Context> {
     }
 }
 
-/// Whether a cast makes a nested array multidimensional. Earlier releases built only that form, so their
-/// views, defaults and generated columns have its type.
+/// Whether a cast makes a nested array multidimensional. Only that form can be stored.
 fn stacks_elements(from: SqlType, to: SqlType) -> bool {
     from.is_nested_array() && from.element().is_some_and(|inner| inner.oid == to.oid)
 }

@@ -47,11 +47,12 @@ impl Catalog {
         domain: DomainInfo,
     ) -> SqlResult<()> {
         let schema = self.view(Some(txn)).namespace_name(namespace).unwrap_or_default().to_owned();
+        let arrays = if domain.base.is_array() { Property::NESTED_ARRAYS } else { "t" };
         let (oid, kind) = (self.allocate_oid(), TypeKind::Domain(Arc::new(domain)));
         self.create_type(txn, TypeInfo { oid, namespace, schema, name, kind }).await?;
         // Release 0.2.0 would take the array type in a signature for that of an enum.
         if self.view(Some(txn)).has_object_tables() {
-            self.set_property(txn, (oid, 0), Property::ArraysInSignatures, "t").await?;
+            self.set_property(txn, (oid, 0), Property::ArraysInSignatures, arrays).await?;
         }
         Ok(())
     }

@@ -44,6 +44,11 @@ pub enum Property {
     JobsHome = 15,
 }
 
+impl Property {
+    /// The value of [`Property::ArraysInSignatures`] for [`CatalogSnapshot::has_nested_arrays`].
+    pub(crate) const NESTED_ARRAYS: &'static str = "nested";
+}
+
 impl CatalogSnapshot {
     /// Returns a property of the column with the attribute number `column`, or of the whole relation for 0.
     pub fn property(&self, relation: u32, column: usize, property: Property) -> Option<&str> {

@@ -8,15 +8,17 @@ use sextant_values::Datum;
 use super::holders::{Cascade, held_by};
 use super::maps::Link;
 use super::{CatalogSnapshot, LinkKind, Lookup, name_hash};
-use crate::object_tables::{FOREIGN_KEY_STATES, STATISTICS_OBJECTS, TABLE_STATISTICS, TRIGGER_STATES};
+use crate::object_tables::{
+    FOREIGN_KEY_STATES, PROPERTIES, STATISTICS_OBJECTS, TABLE_STATISTICS, TRIGGER_STATES,
+};
 use crate::objects::database::DatabaseChange;
 use crate::objects::object_row::RowKey;
 use crate::objects::text_search::{PG_TS_CONFIG, PG_TS_DICT, UserTextSearch};
 use crate::privileges::ownership::OwnershipChange;
 use crate::privileges::role::RoleChange;
-use crate::system_tables::PG_CLASS;
+use crate::system_tables::{PG_CLASS, SystemRow};
 use crate::{
-    FIRST_USER_OID, IndexClauses, ObjectKey, PolicyInfo, Relation, RoutineInfo, TEMP_SCHEMA_PREFIX,
+    FIRST_USER_OID, IndexClauses, ObjectKey, PolicyInfo, Property, Relation, RoutineInfo, TEMP_SCHEMA_PREFIX,
     TriggerInfo, TypeInfo, TypeKind,
 };
 
@@ -203,11 +205,15 @@ impl CatalogSnapshot {
             Some(row) => self.object_rows.insert(key, row.clone()),
             None => self.object_rows.remove(&key),
         };
-        let [first, second, _] = key.ids;
+        let [first, second, third] = key.ids;
         if key.table == FOREIGN_KEY_STATES.oid || key.table == TRIGGER_STATES.oid {
             self.links.set((LinkKind::EnabledState, second, first), row.is_some());
         } else if key.table == STATISTICS_OBJECTS.oid {
             self.links.set((LinkKind::StatisticsTable, second, first), row.is_some());
+        } else if key.table == PROPERTIES.oid && third == Property::ArraysInSignatures as u32 {
+            let row = row.map(|row| SystemRow { table: &PROPERTIES, row: &row[..] });
+            let is_nested = row.is_some_and(|row| row.text("propvalue") == Property::NESTED_ARRAYS);
+            self.links.set((LinkKind::NestedArrays, first, first), is_nested);
         } else if key.table == TABLE_STATISTICS.oid {
             self.refresh_statistics(first);
         } else if key.table == crate::PG_PUBLICATION {

@@ -41,6 +41,8 @@ pub(crate) enum LinkKind {
     EnabledState,
     /// From an extended statistics object to its table.
     StatisticsTable,
+    /// From a domain with nested arrays to itself. Keys are bound with the links, but without properties.
+    NestedArrays,
 }
 
 pub(crate) type Link = (LinkKind, u32, u32);

@@ -200,6 +200,13 @@ impl CatalogSnapshot {
         if oid & ARRAY_TYPE_OID_OFFSET == 0 { Some(ty) } else { ty.array_of_domain() }
     }
 
+    /// Whether this is a domain over an array whose own arrays have its values as elements. Those of a domain from
+    /// an earlier release are multidimensional instead, so that the definitions that use it keep their meaning.
+    #[must_use]
+    pub fn has_nested_arrays(&self, domain: u32) -> bool {
+        self.links.targets(LinkKind::NestedArrays, domain).next().is_some()
+    }
+
     /// Looks up a user-defined type by schema OID and name.
     #[must_use]
     pub fn find_type(&self, namespace: u32, name: &str) -> Option<&Arc<TypeInfo>> {

@@ -35,7 +35,10 @@ impl Binder<'_> {
 
     /// Returns the type of an array of values of type `ty`, if their domain is over an array.
     pub(super) fn nested_array_type(&self, ty: SqlType, domain: ValueDomain) -> Option<SqlType> {
-        domain.for_column(ty, &self.catalog_snapshot).filter(|info| !info.is_element_of(ty))?;
+        let view = &self.catalog_snapshot;
+        domain
+            .for_column(ty, view)
+            .filter(|info| !info.is_element_of(ty) && view.has_nested_arrays(info.oid))?;
         ty.array_of_domain().filter(|array| array.is_nested_array())
     }
 

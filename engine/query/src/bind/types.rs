@@ -47,15 +47,20 @@ pub fn undefined_type(schema: Option<&str>, name: &str) -> SqlError {
     SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("type \"{shown}\" does not exist"))
 }
 
-/// Returns the type of the values of a user-defined type, or of its array type if `name` has brackets.
-fn named_value_type(user: &TypeInfo, name: &TypeName) -> SqlResult<SqlType> {
-    match user.value_type().array_of_domain().filter(|_| !name.array_bounds.is_empty()) {
-        Some(array) => Ok(array),
-        None => identifiers::apply_array_bounds(user.value_type(), name),
-    }
-}
-
 impl Binder<'_> {
+    fn array_type_of(&self, user: &TypeInfo) -> Option<SqlType> {
+        let array = user.value_type().array_of_domain()?;
+        (!array.is_nested_array() || self.catalog_snapshot.has_nested_arrays(user.oid)).then_some(array)
+    }
+
+    /// Returns the type of the values of a user-defined type, or of its array type if `name` has brackets.
+    fn value_type_as_named(&self, user: &TypeInfo, name: &TypeName) -> SqlResult<SqlType> {
+        match self.array_type_of(user).filter(|_| !name.array_bounds.is_empty()) {
+            Some(array) => Ok(array),
+            None => identifiers::apply_array_bounds(user.value_type(), name),
+        }
+    }
+
     /// Resolves a type name in the statement. Errors carry the name's position.
     pub fn resolve_type_name(&self, name: &TypeName) -> SqlResult<ResolvedType> {
         let resolved = self.declared_type(name).map_err(|error| self.with_position(error, name.name.at))?;
@@ -84,7 +89,7 @@ impl Binder<'_> {
             let user = user.ok_or_else(|| {
                 SqlError::corrupt("a stored definition references a type that no longer exists")
             })?;
-            return Ok(ResolvedType { ty: named_value_type(&user, name)?, user_type: Some(user) });
+            return Ok(ResolvedType { ty: self.value_type_as_named(&user, name)?, user_type: Some(user) });
         }
         if let Some(ty) = self.installed_type(name)? {
             return Ok(ResolvedType { ty, user_type: None });
@@ -132,8 +137,7 @@ impl Binder<'_> {
                     };
                     let user = element.ok_or_else(|| undefined_type(schema, bare))?;
                     self.note_type(schema, &user.name, user.oid);
-                    let ty =
-                        user.value_type().array_of_domain().ok_or_else(|| undefined_type(schema, bare))?;
+                    let ty = self.array_type_of(&user).ok_or_else(|| undefined_type(schema, bare))?;
                     return Ok(ResolvedType { ty, user_type: Some(user) });
                 }
             },
@@ -142,7 +146,7 @@ impl Binder<'_> {
             return Err(identifiers::modifier_not_allowed_error(bare));
         }
         self.note_type(schema, bare, user.oid);
-        Ok(ResolvedType { ty: named_value_type(&user, name)?, user_type: Some(user) })
+        Ok(ResolvedType { ty: self.value_type_as_named(&user, name)?, user_type: Some(user) })
     }
 
     /// Resolves a type that an expression names, and records it for the deparser.

@@ -467,7 +467,11 @@ impl Ddl<'_> {
             let declared =
                 self.binder()?.resolve_type_or_row_type(&TypeName { set_of: false, ..name.clone() })?;
             let Some(domain) = declared.user_type else { continue };
-            if self.is_untracked_domain_array(declared.ty, &domain) {
+            if !name.array_bounds.is_empty() && declared.ty.oid == domain.value_type().oid {
+                let message =
+                    format!("an array of domain \"{}\" is treated as the domain itself", domain.name);
+                self.notices.push(Notice::warning(message));
+            } else if self.is_untracked_domain_array(declared.ty, &domain) {
                 let message = format!(
                     "domain \"{}\" is not enforced in an array parameter or result; cast the value in the routine's body to check it",
                     domain.name

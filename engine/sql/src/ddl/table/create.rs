@@ -566,7 +566,11 @@ impl Ddl<'_> {
             let message = format!("column \"{column}\" has pseudo-type {}", declared.ty.name());
             return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
         }
-        refuse_nested_array(declared.ty)?;
+        // For a domain from an earlier release, `d[]` resolves to `d` itself.
+        let element = declared.user_type.as_ref().filter(|_| !name.array_bounds.is_empty());
+        refuse_nested_array(
+            element.and_then(|user| user.value_type().array_of_domain()).unwrap_or(declared.ty),
+        )?;
         Ok(declared)
     }
 

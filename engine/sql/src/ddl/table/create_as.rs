@@ -123,6 +123,7 @@ impl Ddl<'_> {
                     SourceQuery::View(view) => binder.bind_view_scan(view).map(|bound| (bound, Vec::new())),
                 })?;
                 let bound = bound.and_then(|bound| binder.check_privileges().map(|()| bound));
+                let bound = bound.map(|(bound, meant)| (binder.with_storable_arrays(bound), meant));
                 let of_user = binder.table_locks.iter().filter(|(oid, _)| *oid >= FIRST_USER_OID);
                 let tables: Vec<_> = of_user.copied().collect();
                 let source = bound.map(|(bound, meant)| {
