@@ -140,6 +140,7 @@ async fn a_branch_has_engines_only_while_it_is_used_and_leaves_nothing_behind() 
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
 async fn every_way_to_make_a_volume_ends_with_a_url() {
     let (mut cluster, main) = with_table(&[]).await;
     let before =

@@ -25,6 +25,7 @@ pub(crate) async fn metric_sum(http: SocketAddr, name: &str, label: &str) -> f64
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
 async fn the_local_cache_stays_current_on_a_replica_and_through_a_failover() {
     let mut volume = Volume::with_replicas(1, &[SMALL_CACHE, ["--local-cache-bytes", "67108864"]].concat());
     let (writer, replica) = (volume.connect().await, any_engine(volume.port() + 1).await);

@@ -156,6 +156,7 @@ async fn full_log_files(node: &Process) -> Vec<PathBuf> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
 async fn nodes_heal_without_an_engine() {
     let mut cluster = Cluster::new();
     cluster.start(&["--no-restart"]);

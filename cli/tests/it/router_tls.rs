@@ -205,6 +205,7 @@ async fn one_port_serves_all_volumes_and_refuses_with_reasons() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
 async fn a_router_accepts_engines_whose_certificate_was_renewed_at_another_time() {
     let volume = Volume::without_engine();
     let mut params = rcgen::CertificateParams::default();

@@ -50,6 +50,7 @@ async fn assert_salvaged(cluster: &Cluster, volume: &str, summary: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
 async fn one_copy_is_enough_without_an_archive() {
     let (cluster, client) = filled(&["--no-archive"]).await;
     let summary = text(&client, SUMMARY).await;

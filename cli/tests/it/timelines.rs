@@ -143,6 +143,7 @@ async fn a_fork_that_no_opening_shows_is_reported_and_a_restart_ends_it() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
 async fn restore_times_stay_true_under_a_writer_with_a_wrong_clock() {
     let Some(clock) = WrongClock::new() else { return };
     let mut cluster = Cluster::new();
