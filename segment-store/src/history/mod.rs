@@ -275,6 +275,11 @@ impl Archiver {
             }
             let mut has_more = false;
             for segment in self.unsettled() {
+                // A waiting client sees no progress until group 0 is archived, and a pass can take long.
+                let first = SegmentId { pg: PgId(0), ..segment };
+                if first != segment && self.is_first_run_awaited(first) {
+                    has_more |= self.run_due_steps(first).await;
+                }
                 has_more |= self.run_due_steps(segment).await;
             }
             if !has_more {
@@ -285,6 +290,13 @@ impl Archiver {
                 }
             }
         }
+    }
+
+    /// Whether a client waits for a group that has no archived log, as far as this node knows.
+    fn is_first_run_awaited(&self, id: SegmentId) -> bool {
+        let is_empty =
+            |schedule: &ArchiveSchedule| schedule.known().is_none_or(|known| known.archived == Lsn::ZERO);
+        self.node.log.hold.is_wanted(id) && self.schedules.borrow().get(&id).is_some_and(is_empty)
     }
 
     fn forget_dropped(&self) {
