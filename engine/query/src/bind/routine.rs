@@ -17,6 +17,7 @@ use sextant_values::{RowField, RowShape, SqlError, SqlResult, SqlType, oids, sql
 use super::arguments::PlacedArguments;
 use super::collation::DerivedCollation;
 use super::inline_body::body_as_query;
+use super::routine_code::{domain_in_call, set_polymorphic_domains};
 use super::set::is_bare;
 use super::{Binder, Scope, TypedExpr};
 
@@ -358,17 +359,24 @@ impl Binder<'_> {
         }
         // A result that is declared as a domain has the domain's length or precision.
         let result = SqlType { typmod: result.typmod.max(routine.result.ty.typmod), ..result };
+        let in_call = |declared: SqlType, ty: SqlType| {
+            let domain = domain_in_call(declared, polymorphic_domains)
+                .filter(|_| routine.language == sextant_catalog::Language::Sql);
+            let info = domain.and_then(|oid| self.catalog_snapshot.type_info(oid));
+            info.map_or(ty, |info| SqlType { typmod: info.value_type().typmod, ..ty })
+        };
+        let result = in_call(routine.result.ty, result);
         let shape = routine.result_columns().map(|shape| {
             let settled = |field: &RowField| RowField {
                 name: field.name.clone(),
-                ty: resolve_polymorphic(field.ty, routine, &types),
+                ty: in_call(field.ty, resolve_polymorphic(field.ty, routine, &types)),
             };
             Arc::new(RowShape { ty: shape.ty, fields: shape.fields.iter().map(settled).collect() })
         });
         self.inlined_calls = if self.direct == 0 { 0 } else { self.inlined_calls + 1 };
         let direct = match routine.gives_rows || routine.is_procedure || shape.is_some() {
             true => None,
-            false => self.direct(routine, &types, result),
+            false => self.direct(routine, &types, result, polymorphic_domains),
         };
         if direct.as_ref().is_none_or(Expr::is_costly) {
             let outputs = shape.iter().flat_map(|shape| &shape.fields).map(|field| field.ty);
@@ -394,7 +402,13 @@ impl Binder<'_> {
     }
 
     /// Binds a function's body as a single expression over its arguments, if possible.
-    fn direct(&mut self, routine: &Arc<RoutineInfo>, types: &[SqlType], result: SqlType) -> Option<Expr> {
+    fn direct(
+        &mut self,
+        routine: &Arc<RoutineInfo>,
+        types: &[SqlType],
+        result: SqlType,
+        domains: [Option<u32>; 2],
+    ) -> Option<Expr> {
         if self.open_routines.contains(&routine.oid)
             || self.direct >= INLINE_DEPTH_MAX
             || self.inlined_calls > INLINED_CALLS_MAX
@@ -413,8 +427,9 @@ impl Binder<'_> {
             ctx
         });
         let query = body_as_query(routine, self.ctx)?;
-        let variables =
+        let mut variables =
             Variables::from_arguments(routine, types, &NameResolver::new(Some(&self.catalog_snapshot), &[]));
+        set_polymorphic_domains(&mut variables, routine, domains);
         let mut inner =
             Binder::detached(own_path.as_ref().unwrap_or(self.ctx), self.catalog_snapshot.clone());
         inner.db = self.db;
@@ -428,8 +443,10 @@ impl Binder<'_> {
         let typed = inner.query_as_expression(&query);
         (self.inlined_calls, self.nested_definitions) = (inner.inlined_calls, inner.nested_definitions);
         let typed = typed.ok()??;
+        let domain = domain_in_call(routine.result.ty, domains)
+            .filter(|oid| typed.domain != sextant_session::ValueDomain::Of(*oid));
         let typed = inner.coerce(typed, result, Context::Assignment).ok()?;
-        let info = self.catalog_snapshot.type_info(routine.result.defining_oid()).cloned();
+        let info = self.catalog_snapshot.type_info(domain.unwrap_or(routine.result.defining_oid())).cloned();
         let typed = inner.coerce_to_domain(typed, info.as_deref()).ok()?;
         if !inner.subqueries.is_empty() || !inner.table_locks.is_empty() || typed.expr.has_subquery() {
             return None;

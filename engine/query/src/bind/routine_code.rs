@@ -37,6 +37,20 @@ pub fn call_types(callee: &Callee, declared: Option<&Arc<RowShape>>, view: &Cata
     }
 }
 
+/// Gives the polymorphic parameters of an SQL function the domains of a call.
+pub fn set_polymorphic_domains(variables: &mut Variables, routine: &RoutineInfo, domains: [Option<u32>; 2]) {
+    for (domain, input) in variables.domains.iter_mut().zip(routine.inputs()) {
+        if let Some(oid) = domain_in_call(input.of.ty, domains) {
+            *domain = ValueDomain::Of(oid);
+        }
+    }
+}
+
+/// Returns the domain for which a polymorphic type stands in a call.
+pub(super) fn domain_in_call(declared: SqlType, domains: [Option<u32>; 2]) -> Option<u32> {
+    domains[CallTypes::family_of(declared)?]
+}
+
 /// Returns the text of a routine's string body.
 pub fn body_text(routine: &RoutineInfo) -> &str {
     if let RoutineBody::Text(text) = &routine.body { text } else { "" }
@@ -58,7 +72,7 @@ impl TypeResolver for Binder<'_> {
 }
 
 impl Binder<'_> {
-    /// Returns the domains that the polymorphic arguments of a PL/pgSQL routine have in common. `places` has
+    /// Returns the domains that the polymorphic arguments of a routine have in common. `places` has
     /// the input parameter of each argument.
     pub(super) fn polymorphic_domains(
         &self,
@@ -66,7 +80,7 @@ impl Binder<'_> {
         places: &[usize],
         args: &[TypedExpr],
     ) -> [Option<u32>; 2] {
-        if routine.language != Language::PlPgSql {
+        if routine.is_builtin() || !matches!(routine.language, Language::PlPgSql | Language::Sql) {
             return [None; 2];
         }
         [0, 1].map(|family| {

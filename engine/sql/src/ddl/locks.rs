@@ -197,6 +197,7 @@ impl Ddl<'_> {
         }
         view.check_nested_fields(self.db.catalog.changed_oids(self.txn, attempt.changes, before))?;
         self.db.catalog.reload_changed_objects(self.txn, attempt.changes).await?;
+        self.adopt_key_functions(attempt.changes, before).await?;
         self.warn_of_unportable_definitions(attempt.changes, before);
         Ok(())
     }

@@ -32,6 +32,7 @@ mod event_trigger;
 mod extension;
 mod extension_script;
 mod index;
+mod key_level;
 mod large_object;
 mod locks;
 mod materialized;

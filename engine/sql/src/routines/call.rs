@@ -142,8 +142,7 @@ pub(super) async fn run(
     };
     let (suspended, code) = (cx.txn.suspend(), call.program.code.clone());
     let mut runner = Runner::new((cx.db, ctx, cx.txn), instance, &code, &mut call);
-    let is_trigger = routine.is_trigger_function() || routine.is_event_trigger_function();
-    if routine.volatility != Volatility::Volatile && !is_trigger {
+    if routine.volatility != Volatility::Volatile {
         runner.caller_snapshot = Some(cx.snapshot.clone());
     }
     runner.statement_plans = statement_plans.map(|plans| plans.of(&runner.call.program));

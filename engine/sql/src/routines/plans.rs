@@ -275,8 +275,10 @@ impl Runner<'_> {
         let own = variables_in_frame(self.code, &self.call.machine.frame, &self.catalog());
         match self.sql_function() {
             Some((routine, _)) => {
-                let arguments =
+                let mut arguments =
                     Variables::from_arguments(routine, &self.code.types.arguments, &self.ctx.name_resolver());
+                let domains = self.code.types.domains.map(|domain| domain.map(|(oid, _)| oid));
+                sextant_query::bind::set_polymorphic_domains(&mut arguments, routine, domains);
                 Variables { types: own.types, ..arguments }
             }
             None => Variables { transition_tables: self.transition_tables.clone(), ..own },

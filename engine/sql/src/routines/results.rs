@@ -5,7 +5,8 @@ use std::sync::Arc;
 use sextant_catalog::{DeclaredType, FIRST_USER_OID, RowBatch};
 use sextant_executor::{ReturnedRows, ReturnedRowsBuilder};
 use sextant_expr::DomainConstraints;
-use sextant_plpgsql::code::Query;
+use sextant_plpgsql::CallTypes;
+use sextant_plpgsql::code::{Op, Query};
 use sextant_query::bind::needs_no_conversion;
 use sextant_session::{Column, StatementKind};
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, sqlstate};
@@ -85,6 +86,7 @@ impl Runner<'_> {
     ) -> SqlResult<u64> {
         let (conversion, prepared) = (self.conversion(query)?, &query.prepared);
         let is_direct = conversion.has_result_types
+            && !self.may_survive_error()
             && conversion.rules.is_empty()
             && matches!(prepared.kind, StatementKind::Query)
             && prepared.can_run_nested(self.db, &self.ctx, self.txn);
@@ -99,16 +101,27 @@ impl Runner<'_> {
         Ok(prepared.run_nested(context, self.caller_snapshot.as_ref(), &values, rows).await?.count)
     }
 
+    /// Whether a handler may catch an error of a query, whose earlier rows then stay in the result.
+    fn may_survive_error(&self) -> bool {
+        self.code.instructions.iter().any(|one| matches!(one.op, Op::Try(_)))
+    }
+
     async fn return_rows_of_execution(&mut self, query: &PlannedQuery, values: Vec<Datum>) -> SqlResult<u64> {
         let conversion = self.conversion(query)?;
         let (mut execution, mut count) = (self.execution(&query.prepared, values)?, 0);
+        if self.may_survive_error() {
+            execution.expect_rows(1);
+        }
         while !execution.is_exhausted()
             && let Some(mut batch) = execution.next_batch(self.txn).await?
         {
             count += batch.len() as u64;
             if !conversion.has_result_types || !conversion.rules.is_empty() {
                 for row in std::mem::replace(&mut batch, RowBatch::new(self.result_width())).into_rows() {
-                    batch.push(self.result_row(row, &query.shape, conversion).await?);
+                    match self.result_row(row, &query.shape, conversion).await {
+                        Ok(row) => batch.push(row),
+                        Err(error) => return self.append_result_rows(batch).await.and(Err(error)),
+                    }
                 }
             }
             self.append_result_rows(batch).await?;
@@ -162,7 +175,17 @@ impl Runner<'_> {
         };
         let mut all = Vec::new();
         for (n, of) in declared.into_iter().enumerate() {
-            all.extend(self.type_rules(of)?.map(|rules| (n, rules)));
+            let types = &self.code.types;
+            let rules = match CallTypes::family_of(of.ty).and_then(|family| types.domains[family]) {
+                Some((oid, _)) => {
+                    let field = types.columns.as_ref().and_then(|shape| shape.fields.get(n));
+                    let domain = self.catalog().type_info(oid).cloned();
+                    self.binder()?
+                        .input_domain_constraints(field.map_or(ty, |field| field.ty), domain.as_deref())?
+                }
+                None => self.type_rules(of)?,
+            };
+            all.extend(rules.map(|rules| (n, rules)));
         }
         Ok(all)
     }

@@ -29,7 +29,7 @@ fn refuse_parameters(plan: &PreparedPlan, given: usize) -> SqlResult<()> {
 }
 
 impl Runner<'_> {
-    fn require_volatile(&self, command: &str) -> SqlResult<()> {
+    pub(super) fn require_volatile(&self, command: &str) -> SqlResult<()> {
         let Some(_) = self.caller_snapshot else { return Ok(()) };
         let message = format!("{command} is not allowed in a non-volatile function");
         Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message))

@@ -45,9 +45,11 @@ pub(crate) async fn create_concurrently(
     };
     ddl.check_key_functions(&new.columns, new.predicate.as_ref())?;
     let name = new.name.clone();
+    let before = ddl.view();
     let index =
         db.catalog.register_concurrent_index_with_clauses(ddl.txn, &table, (new, clauses.clone())).await?;
     ddl.complete_index(&table, &name, clauses).await?;
+    ddl.adopt_key_functions(0, &before).await?;
     events.commit(txn).await?;
     // Wait for transactions that locked the table earlier: they may write rows without maintaining the new index.
     guard.wait_for_table_lockers(table.oid, TableLock::Share).await?;

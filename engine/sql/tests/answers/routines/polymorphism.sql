@@ -97,3 +97,29 @@ begin n := n + 0.01; v := v || 'de'; p := p + 0.01; end $$;
 
 select grown(n, v, n) from (select 1.5::numeric(3, 1) as n, 'abc'::varchar(3) as v) t;
 --> (1.51,abcde,1.51)
+
+-- SQL functions keep a domain too, whether they are inlined or not.
+create function scaled_inline(x anyelement) returns anyelement language sql as 'select x * 1.11';
+--> CREATE FUNCTION
+
+create function scaled_query(x anyelement) returns anyelement language sql as 'select x * 1.11 from generate_series(1, 1)';
+--> CREATE FUNCTION
+
+select scaled_inline(2::tenths), scaled_query(2::tenths), scaled_inline(2.0), scaled_query(2.0);
+--> 2.2|2.2|2.220|2.220
+
+select scaled_inline(9.5::tenths);
+--! 23514 value for domain tenths violates check constraint "tenths_check"
+
+select scaled_query(9.5::tenths);
+--! 23514 value for domain tenths violates check constraint "tenths_check"
+
+-- CREATE TABLE AS keeps an array of a domain over an array.
+create domain int_list as int[];
+--> CREATE DOMAIN
+
+create table int_lists as select array['{1,2}'::int_list, '{3}'::int_list] as lists;
+--> SELECT 1
+
+select lists, lists[2], (lists[1])[2], pg_typeof(lists) from int_lists;
+--> {"{1,2}","{3}"}|{3}|2|int_list[]
