@@ -39,6 +39,14 @@ pub(super) fn within_statement(error: SqlError, text: &str) -> SqlError {
 }
 
 impl Runner<'_> {
+    /// Whether the routine is a trigger function, which may write whatever its volatility.
+    pub(super) fn is_trigger(&self) -> bool {
+        self.instance
+            .routine
+            .as_ref()
+            .is_some_and(|routine| routine.is_trigger_function() || routine.is_event_trigger_function())
+    }
+
     /// Rejects writes in a non-volatile function or a read-only transaction, and outdated rows.
     pub(super) fn check_statement(&mut self, prepared: &PreparedPlan, params: &mut [Datum]) -> SqlResult<()> {
         self.unused_transaction_at = None;
@@ -49,8 +57,11 @@ impl Runner<'_> {
         if self.caller_snapshot.is_some()
             && let Some(what) = prepared.write_command_name()
         {
-            let message = format!("{what} is not allowed in a non-volatile function");
-            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+            if !self.is_trigger() {
+                let message = format!("{what} is not allowed in a non-volatile function");
+                return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+            }
+            self.caller_snapshot = None;
         }
         if self.ctx.session().read_only && !prepared.modifies_only_temporary_tables() {
             prepared.write_command_name().map_or(Ok(()), |what| self.ctx.refuse_if_read_only(&what))?;

@@ -29,8 +29,10 @@ fn refuse_parameters(plan: &PreparedPlan, given: usize) -> SqlResult<()> {
 }
 
 impl Runner<'_> {
-    pub(super) fn require_volatile(&self, command: &str) -> SqlResult<()> {
-        let Some(_) = self.caller_snapshot else { return Ok(()) };
+    fn require_volatile(&self, command: &str) -> SqlResult<()> {
+        if self.caller_snapshot.is_none() || self.is_trigger() {
+            return Ok(());
+        }
         let message = format!("{command} is not allowed in a non-volatile function");
         Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message))
     }

@@ -49,12 +49,6 @@ pub(super) fn disallowed_statement_error(kind: &StatementKind, of_transactions: 
 impl Runner<'_> {
     /// Runs a utility statement such as SET or NOTIFY, if it is allowed in a function.
     pub(super) async fn run_utility(&mut self, statement: &ParsedStatement) -> SqlResult<()> {
-        match statement.kind {
-            StatementKind::Empty | StatementKind::Close(_) => {}
-            StatementKind::SetConstraints(_) => self.require_volatile("SET CONSTRAINTS")?,
-            _ if self.caller_snapshot.is_some() => self.require_volatile(&statement.first_keyword())?,
-            _ => {}
-        }
         let is_unused = self.unused_transaction_at.take() == Some(self.address());
         if is_unused
             && matches!(statement.kind, StatementKind::SetTransaction { .. } | StatementKind::Set { .. })

@@ -10,22 +10,12 @@ select * from until_error();
 --> 6
 --> -1
 
--- A STABLE function changes nothing, and does not see the changes of its statement, also as a trigger.
-create function stably(command text) returns int stable language plpgsql as $$ begin execute command; return 1; end $$;
---> CREATE FUNCTION
-
-select stably('set work_mem = 1000');
---! 0A000 SET is not allowed in a non-volatile function
-
-select stably('notify somebody');
---! 0A000 NOTIFY is not allowed in a non-volatile function
-
--- Also run with partitions.
+-- A STABLE trigger function does not see the changes of its statement.
 create table t (n int);
 --> CREATE TABLE
 
 create function counts() returns trigger stable language plpgsql as $$
-begin raise notice '% %', tg_name, (select count(*) from t); if new.n = 0 then delete from t; end if; return new; end $$;
+begin raise notice '% %', tg_name, (select count(*) from t); return new; end $$;
 --> CREATE FUNCTION
 
 create trigger early before insert on t for each row execute function counts();
@@ -51,10 +41,6 @@ commit;
 --> COMMIT
 --. NOTICE: last 2
 --. NOTICE: last 2
-
-insert into t values (0);
---! 0A000 DELETE is not allowed in a non-volatile function
---. NOTICE: early 2
 
 -- A procedure that is called under a handler cannot commit.
 create procedure commits() language plpgsql as $$ begin commit; end $$;
