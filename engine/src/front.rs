@@ -271,7 +271,7 @@ impl EngineStatus {
                     "broken_definitions": broken_definitions(&open.server),
                     "volume": volume,
                     "replicas": open.source.as_ref().map(|source| source.replicas()),
-                    "region_left_s": open.source.as_ref().and_then(|source| source.region_left_s()),
+                    "region_left_s": open.source.as_ref().map(|source| source.region_left_s()),
                 })
             }
         };

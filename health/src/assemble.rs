@@ -209,6 +209,7 @@ fn volume(info: &VolumeInfo, facts: &Facts) -> Volume {
 
 fn writer(volume: &VolumeInfo, info: &WriterInfo, told: &EngineFacts, facts: &Facts) -> Writer {
     let silent_ms = facts.view.writers_silent_ms.get(&volume.id).copied();
+    let is_alone = told.is_serving && !told.has_follower;
     Writer {
         instance: info.instance.clone(),
         address: info.advertise.clone(),
@@ -223,8 +224,8 @@ fn writer(volume: &VolumeInfo, info: &WriterInfo, told: &EngineFacts, facts: &Fa
         commit_wait_s: told.progress.commit_wait_s,
         region_wait_s: told.progress.region_wait_s,
         read_error: told.progress.read_error.clone(),
-        lacks_follower: volume.region.rpo_ms.is_some() && told.is_serving && !told.has_follower,
-        follower_gone_s: told.follower_left_s.filter(|_| !told.has_follower),
+        lacks_follower: volume.region.rpo_ms.is_some() && is_alone,
+        follower_gone_s: told.follower_left_s.filter(|_| is_alone && facts.followed.contains(&volume.id)),
         follower_lag_s: told.follower_lag_s,
         connections: told.connections,
         admission: told.admission,

@@ -1,6 +1,6 @@
 //! What the processes of a cluster say about themselves. A fact that an older build omits has its default.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -29,6 +29,8 @@ pub struct Facts {
     pub managed: ManagedVolumes,
     /// What the metadata leader knows about controllers and endpoints.
     pub endpoints: Endpoints,
+    /// The volumes that another region should follow.
+    pub followed: BTreeSet<VolumeId>,
     pub events: Vec<Event>,
     /// The name of each process with a certificate, and the Unix second at which that expires.
     pub certificates: Vec<(String, u64)>,
@@ -48,6 +50,7 @@ impl Facts {
             engines: BTreeMap::new(),
             managed: ManagedVolumes::default(),
             endpoints: Endpoints::default(),
+            followed: BTreeSet::new(),
             events: Vec::new(),
             certificates: Vec::new(),
             now_ms: 0,
@@ -193,7 +196,7 @@ pub struct EngineFacts {
     pub region: Option<RegionFacts>,
     /// Whether another region follows this engine.
     pub has_follower: bool,
-    /// The seconds since a follower in another region last disconnected from this engine.
+    /// The seconds since a follower in another region last disconnected, or else since this engine began.
     pub follower_left_s: Option<u64>,
     /// The seconds by which the slowest connected region lags.
     pub follower_lag_s: Option<u64>,

@@ -281,7 +281,7 @@ pub struct Writer {
     /// Whether the volume has a bound on loss between regions, but no region follows it.
     #[serde(skip)]
     pub lacks_follower: bool,
-    /// Seconds since the last region that followed this engine disconnected.
+    /// Seconds for which this engine has been without the region that should follow it.
     #[serde(skip)]
     pub follower_gone_s: Option<u64>,
     /// Seconds by which the slowest connected region lags.

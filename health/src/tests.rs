@@ -86,12 +86,17 @@ fn the_writing_region_reports_a_follower_that_lags_or_is_gone() {
     let with = |left_s: u64, replicas: Value| {
         let (mut facts, detail) = (cluster(), json!({ "region_left_s": left_s, "replicas": replicas }));
         *engine(&mut facts) = EngineFacts::read(&json!({ "ok": true, "detail": detail }));
+        facts.followed.insert(SEGMENT.volume);
         problems(&facts)
     };
     assert_eq!(with(60, json!([{ "region": true, "lag_ms": 80.5 }])), HEALTHY);
     assert_eq!(with(60, json!([{ "region": true, "lag_ms": 40_000.5 }])), ["region_lags"]);
     assert_eq!(with(60, json!([{ "lag_ms": 1.0 }])), ["region_lags"]);
-    assert_eq!([with(2, json!([])), with(4000, json!([]))], [HEALTHY, HEALTHY]);
+    assert_eq!(with(2, json!([])), HEALTHY, "the follower has yet to find a new writer");
+    assert_eq!(with(4000, json!([])), ["region_lags"]);
+    let mut facts = cluster();
+    engine(&mut facts).follower_left_s = Some(60);
+    assert_eq!(problems(&facts), HEALTHY, "no region should follow it");
 }
 
 #[test]

@@ -430,6 +430,8 @@ pub enum Request {
     Folder { cluster: ClusterId, node: NodeId, addr: SocketAddr, report: FolderReport },
     /// Lets a storage node's stale copies count as they are: [`crate::MetaClient::accept_rollback`].
     AcceptRollback { node: NodeId, dry_run: bool },
+    /// Records whether another region should follow a volume: [`crate::MetaClient::record_follower`].
+    Followed { volume: VolumeId, is_followed: bool },
     /// Reads a member's clock: [`crate::MetaClient::cluster_time`]. Any member answers at any time.
     Clock,
 }
@@ -449,7 +451,7 @@ impl Request {
             Request::Witness(_) | Request::Inventory { .. } | Request::Committed { .. } => {
                 Some(FeatureLevel::DISASTER_RECOVERY)
             }
-            Request::Vitals(_) => Some(FeatureLevel::DISASTER_RECOVERY),
+            Request::Vitals(_) | Request::Followed { .. } => Some(FeatureLevel::DISASTER_RECOVERY),
             Request::AddGroups { .. } | Request::MarkCopies { .. } => Some(FeatureLevel::GROUP_BATCHES),
             Request::Folder { .. } | Request::AcceptRollback { .. } => Some(FeatureLevel::DISASTER_RECOVERY),
             Request::ManageVolume { .. } | Request::ManagedVolumes { .. } | Request::WakeEndpoint { .. } => {

@@ -106,6 +106,9 @@ pub struct MetaState {
     /// The generation of each storage node's data folder.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub folders: BTreeMap<NodeId, FolderRecord>,
+    /// The volumes that another region should follow, because one has done so.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub followed: BTreeSet<VolumeId>,
 }
 
 /// A registered storage node.
@@ -271,6 +274,7 @@ impl MetaState {
                 self.create_follower(VolumeId(index), name, shape, follows, alive)
             }
             Command::Region { volume, change } => self.change_region(*volume, change),
+            Command::Followed { volume, is_followed } => self.set_followed(*volume, *is_followed),
             Command::ForgetOrigin { volume, epoch } => self.forget_origin(*volume, *epoch),
             Command::ExchangeNames { a, b } => self.exchange_names(index, *a, *b),
             Command::DrainNode { node, drains } => self.drain_node(*node, *drains),

@@ -1,9 +1,10 @@
-//! The messages with which health is measured and published. Members hold all of this only in memory.
+//! The messages with which health is measured and published. They change no replicated state.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use sextant_node::conditions::{Condition, SelfReport};
+use sextant_redo::VolumeId;
 
 /// A request for [`Vitals`], which may also tell the leader something.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -28,6 +29,8 @@ pub struct Vitals {
     /// The total and the free bytes of the member's disk, in reply to [`VitalsRequest::Member`].
     pub disk_bytes: Option<(u64, u64)>,
     pub endpoints: Endpoints,
+    /// The volumes that another region should follow, in reply to [`VitalsRequest::Leader`].
+    pub followed: BTreeSet<VolumeId>,
     /// The findings that were published recently, in reply to [`VitalsRequest::Leader`].
     pub findings: Option<serde_json::Value>,
 }

@@ -2,6 +2,7 @@
 
 mod bound;
 mod follow;
+mod forget;
 mod promote;
 mod status;
 
@@ -21,6 +22,7 @@ pub(crate) enum Verb {
     Switchover(promote::Switchover),
     Promote(promote::Promote),
     Bound(bound::Options),
+    Forget(forget::Options),
 }
 
 /// A failure of `sextant region`.
@@ -52,5 +54,6 @@ pub(crate) async fn run(verb: Verb) -> Result<(), CommandError> {
         Verb::Switchover(options) => promote::switchover(options).await,
         Verb::Promote(options) => promote::promote(options).await,
         Verb::Bound(options) => bound::run(options).await,
+        Verb::Forget(options) => forget::run(options).await,
     }
 }

@@ -8,6 +8,7 @@ use sextant_testkit::cluster::Cluster;
 use sextant_testkit::{any_engine, connect_to, eventually_ok, signal, wait_until};
 use tokio_postgres::Client;
 
+use crate::health::{until_healthy, until_problem};
 use crate::replicas::{run, text, until};
 
 /// Runs `sextant region` on the cluster and returns its output.
@@ -130,7 +131,7 @@ async fn a_region_is_lost_and_comes_back_as_a_follower() {
     let refused = region(&second, &["promote", "main"]).expect_err("it was not confirmed");
     assert!(refused.contains("--yes") && refused.contains("Promotion loses the commits"), "{refused}");
     first.kill_all();
-    crate::health::until_problem(&second, "region_lags");
+    until_problem(&second, "region_lags");
     sextant_testkit::manual::Procedure::of("The writing region is lost").on(&second).run_next();
     let writer = connect_to(second.port()).await;
     assert_eq!(count(&writer).await, "1002 502503");
@@ -176,6 +177,30 @@ async fn a_follower_that_was_away_catches_up_from_the_archive() {
     until(&reader, "select count(*) || ' ' || count(distinct v) from t", "32000 32000").await;
     second.stop();
     first.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn a_lost_follower_is_reported_across_restarts_until_it_is_forgotten() {
+    let mut first = Cluster::started();
+    run(&first.connect().await, "create table t (id int)").await;
+    let mut second = following(&first);
+    let meta = sextant_meta::MetaClient::new(first.meta_addresses());
+    sextant_testkit::eventually("the follower is on record", async || {
+        meta.vitals(sextant_meta::vitals::VitalsRequest::Leader).await.ok()?.followed.pop_first()
+    })
+    .await;
+    wait_until("a connected follower cannot be forgotten", || {
+        region(&first, &["forget", "main", "--dry-run"]).is_err_and(|said| said.contains("still follows"))
+    });
+    second.kill_all();
+    first.kill_all();
+    first.start(&[]);
+    region(&first, &["forget", "main", "--dry-run"]).expect("a plan");
+    until_problem(&first, "region_lags");
+    until_says(&first, "no longer connected");
+    sextant_testkit::manual::Procedure::of("The following region is lost").on(&first).run_next();
+    until_healthy(&first);
 }
 
 /// Copies one cluster's CA and certificate to another cluster.

@@ -45,6 +45,7 @@ pub(super) async fn facts(client: &MetaClient, view: &ClusterView) -> Result<Fac
         members,
         managed,
         endpoints: vitals.endpoints,
+        followed: vitals.followed,
         events,
         now_ms: now_ms(),
         ..Facts::new(view.clone())
@@ -52,7 +53,7 @@ pub(super) async fn facts(client: &MetaClient, view: &ClusterView) -> Result<Fac
 }
 
 /// Treats what a leader of an older build does not know as empty.
-fn unless_older<T: Default>(answer: Result<T, MetaError>) -> Result<T, MetaError> {
+pub(crate) fn unless_older<T: Default>(answer: Result<T, MetaError>) -> Result<T, MetaError> {
     match answer {
         Err(MetaError::NotKnownYet { .. }) => Ok(T::default()),
         answer => answer,

@@ -21,6 +21,8 @@ use sextant_health::{Limits, Problem, Report, without_metadata};
 use sextant_meta::{MetaClient, MetaError};
 use sextant_node::BoxFuture;
 
+pub(crate) use gather::unless_older;
+
 /// How long any one process may take to answer.
 const TIMEOUT: Duration = Duration::from_secs(2);
 /// The pause before a second look. A switchover takes less.

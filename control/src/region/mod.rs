@@ -4,7 +4,7 @@
 //! | --- | --- |
 //! | `follow` | starts following, as a new copy or from existing data |
 //! | `promote` | makes a follower the primary, by lossless switchover or by force |
-//! | here | limits the possible data loss |
+//! | here | limits the possible data loss, and forgets a lost follower |
 //! | `status` | returns replication state and lag |
 //!
 //! Invariants: the engines carry out the work. An interrupted command either completes by itself or can be run again. Nothing is
@@ -78,6 +78,30 @@ pub fn set_bound<'a>(
         }
         Ok(())
     })
+}
+
+/// Ends health's report that no region follows a volume any more. Its bound on loss stays.
+pub fn forget_follower<'a>(
+    client: &'a MetaClient,
+    volume: &'a str,
+    is_dry_run: bool,
+) -> LocalFuture<'a, Result<(), RegionError>> {
+    Box::pin(async move {
+        let info = client.volume(volume).await?;
+        if followers_of(&engine_of(&info).await).next().is_some() {
+            let what = format!("a region still follows volume \"{volume}\": stop its engines first");
+            return Err(RegionError::NotReady { what });
+        }
+        if !is_dry_run {
+            client.forget_follower(info.id).await?;
+        }
+        Ok(())
+    })
+}
+
+/// Returns the connected regions in a writer's `/health` details.
+fn followers_of(engine: &Value) -> impl Iterator<Item = &Value> {
+    engine["replicas"].as_array().into_iter().flatten().filter(|known| known["region"] == true)
 }
 
 /// Returns the `/health` details of the volume's writer; null if there is none or it does not respond.

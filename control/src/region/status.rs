@@ -3,9 +3,11 @@
 use serde::Serialize;
 use serde_json::Value;
 use sextant_history::archive::LocalFuture;
+use sextant_meta::vitals::VitalsRequest;
 use sextant_meta::{MetaClient, VolumeInfo};
 
-use super::{RegionError, engine_of};
+use super::{RegionError, engine_of, followers_of};
+use crate::health::unless_older;
 
 /// The replication state of a follower or primary volume.
 #[derive(Debug, Serialize)]
@@ -27,15 +29,16 @@ pub struct ReplicationState {
 pub fn status(client: &MetaClient) -> LocalFuture<'_, Result<Vec<ReplicationState>, RegionError>> {
     Box::pin(async move {
         let view = client.cluster().await?;
+        let followed = unless_older(client.vitals(VitalsRequest::Leader).await)?.followed;
         let mut volumes = Vec::new();
         for volume in &view.volumes {
-            volumes.extend(lines(volume, &engine_of(volume).await));
+            volumes.extend(lines(volume, &engine_of(volume).await, followed.contains(&volume.id)));
         }
         Ok(volumes)
     })
 }
 
-fn lines(volume: &VolumeInfo, engine: &Value) -> Vec<ReplicationState> {
+fn lines(volume: &VolumeInfo, engine: &Value, needs_follower: bool) -> Vec<ReplicationState> {
     let (bound_ms, region) = (volume.region.rpo_ms, &engine["region"]);
     let line = |role, other, state: &str| ReplicationState {
         volume: volume.name.clone(),
@@ -58,18 +61,17 @@ fn lines(volume: &VolumeInfo, engine: &Value) -> Vec<ReplicationState> {
             ..line("follower", Some(other), &format!("{state}{copied}"))
         }];
     }
-    let followers =
-        engine["replicas"].as_array().into_iter().flatten().filter(|known| known["region"] == true);
-    let followed = followers.map(|known| ReplicationState {
+    let followed = followers_of(engine).map(|known| ReplicationState {
         lag_ms: known["lag_ms"].as_f64(),
         lag_bytes: known["lag_bytes"].as_u64(),
         ..line("primary", known["instance"].as_str().map(str::to_owned), "followed")
     });
     let mut lines: Vec<ReplicationState> = followed.collect();
-    if lines.is_empty() && (bound_ms.is_some() || volume.region.left.is_some()) {
+    if lines.is_empty() && (needs_follower || bound_ms.is_some() || volume.region.left.is_some()) {
         let waits = "commits wait: a lag bound is set, and no follower in another region is connected";
+        let lost = needs_follower.then_some("the region that followed it is no longer connected");
         lines.push(ReplicationState {
-            problem: bound_ms.map(|_| waits.to_owned()),
+            problem: bound_ms.map(|_| waits).or(lost).map(str::to_owned),
             ..line("primary", None, "not followed")
         });
     }

@@ -3,6 +3,7 @@
 //! connection, the token, or a cluster certificate. If the cluster requires certificates, only a certificate is accepted.
 
 use std::collections::BTreeMap;
+use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
@@ -44,6 +45,10 @@ const SILENCE: Duration = Duration::from_secs(10);
 const ALIVE: Duration = Duration::from_millis(50);
 /// How long the writer retains row versions for a replica's old snapshots.
 const HOLD: Duration = Duration::from_secs(300);
+/// The interval at which a connected follower is recorded again, in case the metadata has forgotten it.
+const RECORD_AGAIN: Duration = Duration::from_secs(60);
+/// The pause after a failure to record a follower.
+const RECORD_RETRY: Duration = Duration::from_secs(5);
 
 /// The writer's view of one replica.
 #[derive(Debug, Clone, Serialize)]
@@ -79,8 +84,8 @@ pub(crate) struct ReplicationSource {
     newest: Newest,
     meta: MetaClient,
     replicas: Mutex<BTreeMap<u64, ReplicaStatus>>,
-    /// When a follower in another region last disconnected.
-    region_left: Mutex<Option<Instant>>,
+    /// When a follower in another region last disconnected, or else when this engine began to serve.
+    region_left: Mutex<Instant>,
     /// The LSN below which snapshots are invalid, because the upstream region's writer is about to reclaim their row versions.
     void: AtomicU64,
     /// This engine's cache size, CPU allowance and idle time, as reported to replicas.
@@ -123,7 +128,7 @@ impl ReplicationSource {
         meta: &[SocketAddr],
     ) -> Arc<ReplicationSource> {
         let (meta, replicas, void) = (MetaClient::new(meta.to_vec()), Mutex::default(), AtomicU64::new(0));
-        let (state, region_left) = (Mutex::default(), Mutex::default());
+        let (state, region_left) = (Mutex::default(), Mutex::new(Instant::now()));
         Arc::new(ReplicationSource { feed, followers, newest, meta, replicas, region_left, void, state })
     }
 
@@ -146,9 +151,21 @@ impl ReplicationSource {
         Lsn(self.void.load(SeqCst))
     }
 
-    /// Returns the seconds since a follower in another region last disconnected.
-    pub(crate) fn region_left_s(&self) -> Option<u64> {
-        self.region_left.lock().map(|at| at.elapsed().as_secs())
+    /// Returns the seconds since a follower in another region last disconnected, or else since this engine
+    /// began to serve.
+    pub(crate) fn region_left_s(&self) -> u64 {
+        self.region_left.lock().elapsed().as_secs()
+    }
+
+    /// Keeps it on record that another region follows the volume, so that a later writer misses it too.
+    async fn record_follower(&self) -> Infallible {
+        loop {
+            let recorded = self.meta.record_follower(self.feed.identity().1).await;
+            if let Err(error) = &recorded {
+                tracing::debug!(%error, "cannot record the follower in the metadata yet");
+            }
+            tokio::time::sleep(if recorded.is_ok() { RECORD_AGAIN } else { RECORD_RETRY }).await;
+        }
     }
 
     /// Returns the connected replicas.
@@ -287,7 +304,10 @@ async fn feed_one(
     };
     let (welcome, follower) = source.feed.add_follower(follow.has);
     let ended = match Connection::begin(&source, (&follow, encoding), welcome, peer) {
-        Ok((connection, welcome)) => connection.run((read, buffer), write, (welcome, follower)).await,
+        Ok((connection, welcome)) => tokio::select! {
+            why = connection.run((read, buffer), write, (welcome, follower)) => why,
+            never = source.record_follower(), if follow.region => match never {},
+        },
         Err(why) => why,
     };
     tracing::info!(replica = follow.instance, %peer, why = ended, "a replica disconnected");
@@ -305,7 +325,7 @@ impl Drop for Connection<'_> {
     fn drop(&mut self) {
         let left = self.source.replicas.lock().remove(&self.number);
         if left.is_some_and(|replica| replica.region) {
-            *self.source.region_left.lock() = Some(Instant::now());
+            *self.source.region_left.lock() = Instant::now();
         }
     }
 }

@@ -11,8 +11,6 @@ use crate::{Kind, Problem, STALLED_AFTER_S};
 
 /// A region that lags by this many seconds is reported.
 const REGION_LAG_MAX_S: u64 = 30;
-/// A follower may have been removed on purpose, so its absence becomes a notice after this many seconds.
-const FOLLOWER_MISSED_S: u64 = 3600;
 const INTACT: &str = "Nothing that was acknowledged is lost";
 
 pub(super) fn of_volume(volume: &Volume, stale: &BTreeSet<NodeId>) -> Vec<Problem> {
@@ -89,7 +87,7 @@ fn follower(who: &str, writer: &Writer) -> Option<Problem> {
     let texts = [
         "Writes continue, unless a bound on loss is set",
         "The newest commits would be lost with this region",
-        "Check the other region and the network path to it. If you have removed it, restart this engine",
+        "Check the other region with `sextant region status`. If it is gone, run `sextant region forget`",
     ];
     if let Some(lag) = writer.follower_lag_s.filter(|lag| *lag >= REGION_LAG_MAX_S) {
         return Some(Kind::REGION_LAGS.warning(
@@ -100,11 +98,7 @@ fn follower(who: &str, writer: &Writer) -> Option<Problem> {
     }
     let gone_s = writer.follower_gone_s.filter(|seconds| *seconds >= STALLED_AFTER_S)?;
     let what = "the region that followed it is no longer connected";
-    let problem = match gone_s < FOLLOWER_MISSED_S {
-        true => Kind::REGION_LAGS.warning(who, what, texts),
-        false => Kind::REGION_LAGS.notice(who, what, texts),
-    };
-    Some(problem.lasting(Some(gone_s)))
+    Some(Kind::REGION_LAGS.warning(who, what, texts).lasting(Some(gone_s)))
 }
 
 fn commits_stalled(who: &str, writer: &Writer) -> Option<Problem> {

@@ -22,6 +22,17 @@ impl MetaClient {
         expect_volume(self.call_as_operator(request).await?).map(|volume| self.named(volume))
     }
 
+    /// Records that another region follows a volume, so that health reports its absence from now on. Fails
+    /// with [`crate::MetaError::NotKnownYet`] while the cluster's feature level is too low.
+    pub async fn record_follower(&self, volume: VolumeId) -> Result<()> {
+        self.call_expecting_done(&Request::Followed { volume, is_followed: true }).await
+    }
+
+    /// Undoes [`MetaClient::record_follower`].
+    pub async fn forget_follower(&self, volume: VolumeId) -> Result<()> {
+        self.call_as_operator(Request::Followed { volume, is_followed: false }).await.map(drop)
+    }
+
     /// Changes a volume's cross-region replication state. Fails with [`crate::MetaError::Fenced`] if the change comes from an
     /// engine whose epoch has been superseded.
     pub async fn change_region_state(&self, volume: VolumeId, change: RegionChange) -> Result<VolumeInfo> {

@@ -89,6 +89,9 @@ impl Member {
                 // Engines send these changes as progress reports; they are not operator actions.
                 RegionChange::Begins { .. } | RegionChange::Leave { .. } => return None,
             },
+            Request::Followed { volume, is_followed: false } => {
+                ("forget follower", format!("volume {}", name(volume)))
+            }
             Request::ExchangeNames { a, b } => {
                 ("exchange names", format!("volumes {} and {}", name(&a.0), name(&b.0)))
             }

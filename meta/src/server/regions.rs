@@ -28,6 +28,15 @@ impl Member {
         volume(group.propose(command).await?)
     }
 
+    /// Never raises the cluster's feature level, because engines send this request unasked.
+    pub(super) async fn set_followed(&self, group: &Group, id: VolumeId, is_followed: bool) -> Result<Reply> {
+        group.read_barrier().await?;
+        if self.store.read(|state| state.followed.contains(&id)) != is_followed {
+            group.propose(Command::Followed { volume: id, is_followed }).await?;
+        }
+        Ok(Reply::Done)
+    }
+
     pub(super) async fn change_region(
         &self,
         group: &Group,

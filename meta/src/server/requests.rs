@@ -214,6 +214,7 @@ impl Member {
             Request::CreateFollower { name, geometry, segments, follows, encrypted } => {
                 self.create_follower(group, name, (geometry, segments, encrypted), follows).await
             }
+            Request::Followed { volume, is_followed } => self.set_followed(group, volume, is_followed).await,
             Request::Region { volume, change } => self.change_region(group, volume, change).await,
             Request::ForgetOrigin { volume, epoch } => self.forget_origin(group, (volume, epoch)).await,
             Request::ExchangeNames { a, b } => self.exchange_names(group, a, b).await,

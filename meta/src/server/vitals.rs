@@ -57,6 +57,7 @@ impl Member {
             }
             VitalsRequest::Leader => {
                 vitals.endpoints = self.endpoint_vitals();
+                vitals.followed = self.store.read(|state| state.followed.clone());
                 vitals.findings = self.observed().findings.clone().map(|(findings, _)| findings);
             }
             VitalsRequest::Report { name, conditions } => {

@@ -141,6 +141,10 @@ impl MetaState {
         let paused = self.volume_mut(a.0)?.paused.take();
         let paused = std::mem::replace(&mut self.volume_mut(b.0)?.paused, paused);
         self.volume_mut(a.0)?.paused = paused;
+        // The name still needs a follower, although the present one stays with the replaced volume.
+        let (is_a_followed, is_b_followed) = (self.followed.contains(&a.0), self.followed.contains(&b.0));
+        self.set_followed(a.0, is_b_followed)?;
+        self.set_followed(b.0, is_a_followed)?;
         for ((id, before), with) in [(a, b.0), (b, a.0)] {
             let volume = self.volume_mut(id)?;
             let fenced = volume.lease_holder().map(ToOwned::to_owned);

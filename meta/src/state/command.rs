@@ -326,6 +326,8 @@ pub enum Command {
     Folder { node: NodeId, report: FolderReport },
     /// Lets a storage node's stale copies count in quorums as they are.
     AcceptRollback { node: NodeId },
+    /// Records whether another region should follow a volume.
+    Followed { volume: VolumeId, is_followed: bool },
 }
 
 impl Command {
@@ -357,6 +359,7 @@ impl Command {
             Command::AddGroups { .. } | Command::MarkCopies { .. } => FeatureLevel::GROUP_BATCHES,
             Command::ManageVolume { .. } => FeatureLevel::ENDPOINTS,
             Command::Folder { .. } | Command::AcceptRollback { .. } => FeatureLevel::DISASTER_RECOVERY,
+            Command::Followed { .. } => FeatureLevel::DISASTER_RECOVERY,
             _ => FeatureLevel::default(),
         }
     }
@@ -421,6 +424,7 @@ impl fmt::Display for Command {
             Command::CreateBranch { .. } => "create branch",
             Command::CreateFollower { .. } => "create follower",
             Command::Region { .. } => "change region",
+            Command::Followed { .. } => "followed",
             Command::ForgetOrigin { .. } => "forget origin",
             Command::ExchangeNames { .. } => "exchange names",
             Command::DrainNode { .. } => "drain node",

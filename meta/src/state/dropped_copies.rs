@@ -18,6 +18,7 @@ impl MetaState {
             self.unmanage_volume(index, id)?;
             self.volumes.remove(&id);
             self.encryption.volumes.remove(&id);
+            self.followed.remove(&id);
             self.dropped.insert(id);
         }
         Ok(Applied::Done)

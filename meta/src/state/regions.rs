@@ -66,6 +66,15 @@ impl MetaState {
         self.volume_info(id).map(Applied::Volume)
     }
 
+    pub(super) fn set_followed(&mut self, id: VolumeId, is_followed: bool) -> Result<Applied> {
+        self.volume(id)?;
+        match is_followed {
+            true => self.followed.insert(id),
+            false => self.followed.remove(&id),
+        };
+        Ok(Applied::Done)
+    }
+
     pub(super) fn change_region(&mut self, id: VolumeId, change: &RegionChange) -> Result<Applied> {
         let volume = self.volume_mut(id)?;
         let name = &volume.name;
@@ -110,6 +119,8 @@ impl MetaState {
                 check_epoch(volume, *epoch)?;
                 if let Some(Upstream { cluster, volume: whom, .. }) = volume.region.follows.take() {
                     volume.region.left = Some(FormerUpstream { cluster, volume: whom, lsn: *lsn });
+                    // A promoted volume has no follower until one connects.
+                    self.followed.remove(&id);
                 }
             }
             RegionChange::Bound { rpo_ms } => volume.region.rpo_ms = *rpo_ms,

@@ -81,3 +81,17 @@ fn a_volume_with_data_follows_once_it_is_known_to_be_a_beginning() {
     assert_eq!(again.region.follows, Some(upstream(9, Some(400))));
     assert!(change(&mut state, index + 7, volume.id, follow(8)).is_err(), "one at a time");
 }
+
+#[test]
+fn the_need_for_a_follower_stays_with_the_name_until_a_promotion() {
+    let (mut state, index) = cluster(2);
+    let old = create(&mut state, index, "main").unwrap();
+    let new = follower(&mut state, index + 1, "copy", upstream(9, Some(700))).unwrap();
+    state.apply(index + 2, &Command::Followed { volume: old.id, is_followed: true }).0.unwrap();
+    let exchange = Command::ExchangeNames { a: (old.id, old.epoch), b: (new.id, new.epoch) };
+    state.apply(index + 3, &exchange).0.unwrap();
+    assert_eq!(Vec::from_iter(state.followed.clone()), [new.id]);
+    let leave = RegionChange::Leave { epoch: state.volumes[&new.id].epoch, lsn: Lsn(900) };
+    change(&mut state, index + 4, new.id, leave).unwrap();
+    assert!(state.followed.is_empty());
+}
