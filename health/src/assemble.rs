@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use sextant_meta::{MetaMember, NodeInfo, PgInfo, Standby, VolumeInfo, WriterInfo, recent_failover_counts};
 use sextant_node::conditions;
-use sextant_redo::{FeatureLevel, Lsn, NodeId, PgId, SegmentId, VolumeId};
+use sextant_redo::{FeatureLevel, Lsn, NodeId, PgId, SegmentId, VolumeEpoch, VolumeId};
 use sextant_volume::progress::CopyProgress;
 
 use crate::facts::{Answer, EngineFacts, Facts, NodeFacts, ProcessFacts, Unanswered};
@@ -183,8 +183,10 @@ fn volume(info: &VolumeInfo, facts: &Facts) -> Volume {
     let awaited: Awaited<'_> =
         engine.progress.copies.iter().map(|copy| ((copy.pg, copy.node), copy)).collect();
     let group = |pg: &PgInfo| {
-        protection_group(info.id, pg, facts, &awaited)
-            .with_writer_problem(engine.blocked.get(&pg.pg).cloned())
+        let status = protection_group(info.id, pg, facts, &awaited);
+        // A group that has no segments yet is listed only if some of them could not be created.
+        (has_segments(pg) || status.takes_log() < pg.members.len())
+            .then(|| status.with_writer_problem(engine.blocked.get(&pg.pg).cloned()))
     };
     Volume {
         id: info.id,
@@ -201,10 +203,13 @@ fn volume(info: &VolumeInfo, facts: &Facts) -> Volume {
         }),
         unserved: demand::unserved(info, facts),
         restorable: restorable(info.id, facts),
-        // Segments are created when a writer first opens the volume. Until then, omit the group instead of
-        // reporting its copies as missing.
-        pgs: info.pgs.iter().filter(|pg| pg.members.iter().any(|copy| copy.created)).map(group).collect(),
+        pgs: info.pgs.iter().filter_map(group).collect(),
     }
+}
+
+/// Whether a writer has opened the group, which creates its segments.
+fn has_segments(pg: &PgInfo) -> bool {
+    pg.members.iter().any(|copy| copy.created)
 }
 
 fn writer(volume: &VolumeInfo, info: &WriterInfo, told: &EngineFacts, facts: &Facts) -> Writer {
@@ -253,21 +258,23 @@ fn restorable(volume: VolumeId, facts: &Facts) -> Option<Restorable> {
 
 fn protection_group(volume: VolumeId, info: &PgInfo, facts: &Facts, awaited: &Awaited<'_>) -> PgStatus {
     let id = SegmentId { volume, pg: info.pg };
+    let is_alive = |id: NodeId| facts.view.nodes.iter().any(|node| node.id == id && node.alive);
     let segment = |member: &sextant_meta::Member| {
         let state = match facts.segments.get(&member.node) {
             None => Err("the node is not registered".to_owned()),
             Some(Err(error)) => Err(error.clone()),
+            Some(Ok(_)) if !has_segments(info) && is_alive(member.node) => Ok((VolumeEpoch(0), Lsn::ZERO)),
             Some(Ok(states)) => states
                 .binary_search_by_key(&id, |state| state.segment)
-                .map(|at| &states[at])
+                .map(|at| (states[at].epochs.volume, states[at].scl))
                 .map_err(|_| "the node has no such segment".to_owned()),
         };
         Segment {
             node: member.node,
             az: member.az,
             kind: member.kind,
-            epoch: state.as_ref().ok().map(|state| state.epochs.volume),
-            scl: state.as_ref().ok().map(|state| state.scl),
+            epoch: state.as_ref().ok().map(|(epoch, _)| *epoch),
+            scl: state.as_ref().ok().map(|(_, scl)| *scl),
             takes_log: state.is_ok() && facts.node(member.node).is_none_or(takes_log),
             stalled_s: None,
             is_missing: member.created && state.is_err(),

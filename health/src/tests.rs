@@ -158,6 +158,24 @@ fn an_idle_volume_on_three_hung_disks_cannot_commit() {
 }
 
 #[test]
+fn a_volume_that_was_never_opened_depends_on_its_nodes_like_any_other() {
+    let with = |lost: usize| {
+        let mut facts = cluster();
+        let volume = &mut facts.view.volumes[0];
+        (volume.writer, volume.epoch) = (None, VolumeEpoch(0));
+        volume.pgs[0].members.iter_mut().for_each(|member| member.created = false);
+        facts.segments.values_mut().flatten().for_each(Vec::clear);
+        facts.view.nodes[..lost].iter_mut().for_each(|node| node.alive = false);
+        facts
+    };
+    assert_eq!(problems(&with(0)), HEALTHY);
+    assert_eq!(problems(&with(2)), ["node_silent", "node_silent"]);
+    assert_eq!([problems(&with(3))[0], problems(&with(4))[0]], ["no_write_quorum", "no_read_quorum"]);
+    let advice = Report::new(&with(1), Limits::default()).problems.remove(0).todo;
+    assert!(!advice.contains("node remove"), "that would be refused: {advice}");
+}
+
+#[test]
 fn a_volume_on_three_full_disks_cannot_grow() {
     let mut facts = cluster();
     (1..=2).for_each(|id| node(&mut facts, id).is_full = true);
