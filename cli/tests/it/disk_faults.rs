@@ -13,7 +13,7 @@ use sextant_testkit::{
 use tokio_postgres::Client;
 use tokio_postgres::error::SqlState;
 
-use crate::health::{until_healthy, until_problem_count};
+use crate::health::{health, until_healthy, until_problem, until_problem_count};
 
 /// Adds about 2 MiB to the table `big`.
 const LOAD: &str = "INSERT INTO big SELECT repeat(md5(n::text), 31) FROM generate_series(1, 2000) n";
@@ -104,6 +104,23 @@ async fn a_cluster_outlives_another_program_that_fills_its_disk() {
     while count(&client).await <= rows + 2000 {
         eventually_ok("growth", async || client.batch_execute(LOAD).await).await;
     }
+    until_healthy(&cluster);
+    cluster.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn nodes_that_start_with_a_full_archive_say_which_times_it_has() {
+    let mut cluster = Cluster::new();
+    let Some(disks) = start_on_disks(&mut cluster, &[&["archive"]], 56, &[]) else { return };
+    cluster.connect().await.batch_execute("CREATE TABLE big (t text)").await.expect("a table");
+    cluster.sextant(&["history", "keep", "main", "--name", "last"]).expect("archived");
+    disks[0].fill().expect("full");
+    cluster.role("segment").iter().for_each(|node| node.kill());
+    until_problem(&cluster, "archive_away");
+    wait_until("times can be restored", || health(&cluster)["restorable"]["main"].is_object());
+    cluster.connect().await.batch_execute(LOAD).await.expect("commits go on");
+    disks[0].remove_ballast().expect("space");
     until_healthy(&cluster);
     cluster.stop();
 }

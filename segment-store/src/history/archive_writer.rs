@@ -315,14 +315,20 @@ impl ArchiveWriter {
     /// Returns the archive after checking its marker. On first use, also opens it and probes for the guarantees that archiving
     /// relies on. Opening is lazy because a shared folder may be mounted late.
     pub(super) async fn archive(&self) -> Result<Rc<dyn Archive>, HistoryError> {
-        let known = self.archive.borrow().clone();
-        let is_new = known.is_none();
-        let archive = known.map_or_else(|| (self.open)(), Ok)?;
-        self.identify(&*archive).await?;
+        let is_new = self.archive.borrow().is_none();
+        let archive = self.archive_for_reading().await?;
         if is_new {
             probe(&*archive, self.random()).await?;
             self.archive.replace(Some(archive.clone()));
         }
+        Ok(archive)
+    }
+
+    /// Returns the archive after checking its marker, but without the probe, which writes to it.
+    pub(super) async fn archive_for_reading(&self) -> Result<Rc<dyn Archive>, HistoryError> {
+        let known = self.archive.borrow().clone();
+        let archive = known.map_or_else(|| (self.open)(), Ok)?;
+        self.identify(&*archive).await?;
         Ok(archive)
     }
 

@@ -2,13 +2,15 @@
 
 use std::time::Duration;
 
-use sextant_history::list::RunList;
+use sextant_history::list::{RunList, read_newest};
+use sextant_history::name::Group;
 use sextant_history::run::MICROS_PER_SECOND;
+use sextant_history::timeline;
 use sextant_node::conditions::{self, Kind};
 use sextant_redo::wire::{Reply, Request};
 use sextant_redo::{Lsn, PgId, SegmentId};
 
-use super::archive_schedule::ListSummary;
+use super::archive_schedule::{ArchiveSchedule, ListSummary};
 use super::archive_writer::{ArchiveWriter, HistoryError};
 use super::{AUDIT, AUDIT_GROUPS, Archiver, retention_policy};
 use crate::disk::join_all;
@@ -63,6 +65,14 @@ pub(super) fn report_present(id: SegmentId, own: Option<ListSummary>, log_start:
 }
 
 impl ArchiveWriter {
+    /// Reads a group's restorable span from the archive, which may be full.
+    async fn stored_span(&self, segment: SegmentId) -> Result<RestorableSpan, HistoryError> {
+        let archive = self.archive_for_reading().await?;
+        let (cluster, _) = timeline::current(&*archive, (self.cluster, segment.volume)).await?;
+        let list = read_newest::<RunList>(&*archive, &Group { cluster, segment }).await?;
+        Ok(list.map(|list| RestorableSpan::of(segment.pg, &list.document)).unwrap_or_default())
+    }
+
     /// Returns a group's restorable span, and describes the gaps inside the retention window.
     async fn coverage(
         &self,
@@ -89,15 +99,34 @@ impl ArchiveWriter {
 }
 
 impl Archiver {
+    /// Reports the restorable times of a few groups that no keeper reports, because it is gone or because
+    /// the archive has refused writes since this node started. Their lists do not change meanwhile.
+    pub(super) async fn report_unkept_coverage(&self) {
+        let is_due = |(id, schedule): &(&SegmentId, &ArchiveSchedule)| {
+            let is_blocked = schedule.known().is_none() && schedule.is_failing();
+            (is_blocked || self.is_keeper_gone(**id, schedule))
+                && !self.report().has_restorable(**id)
+                && self.backlog(**id, schedule).is_some()
+        };
+        let due: Vec<SegmentId> =
+            self.schedules.borrow().iter().filter(is_due).map(|(id, _)| *id).take(AUDIT_GROUPS).collect();
+        for id in due {
+            let job =
+                self.worker.run_job(move |writer| Box::pin(async move { writer.stored_span(id).await }));
+            let Ok(span) = job.await else { return };
+            self.report().set_restorable(id, Some(span));
+        }
+    }
+
     /// Updates what operators are told about the restorable times of a group.
     pub(super) async fn report_coverage(&self, id: SegmentId) {
         let job = self.worker.run_job(move |writer| Box::pin(async move { writer.coverage(id).await }));
-        // The audit reports an archive that cannot be read.
-        let Ok(found) = job.await else { return };
-        let (span, gap) = found.unzip();
-        self.report().set_restorable(id, span);
+        // The audit reports an archive that cannot be read. After a failed write the list is unknown, but the
+        // times that were reported can still be restored.
+        let Ok(Some((span, gap))) = job.await else { return };
+        self.report().set_restorable(id, Some(span));
         let audit_round = AUDIT * (self.schedules.borrow().len() / AUDIT_GROUPS) as u32;
-        match gap.flatten() {
+        match gap {
             Some(what) => {
                 conditions::raise_for(
                     Kind::PastArchiveGap,

@@ -271,6 +271,7 @@ impl Archiver {
             self.forget_dropped();
             if self.audit_due.get().is_some_and(|due| self.now() >= due) {
                 self.audit_some().await;
+                self.report_unkept_coverage().await;
                 self.audit_due.set(Some(self.now() + AUDIT));
             }
             let mut has_more = false;
@@ -480,7 +481,9 @@ impl Archiver {
         if !is_responsible {
             self.report().set_damaged(id, now, None);
             self.report().set_lost_origin(id, now, None);
-            self.report().set_restorable(id, None);
+            if !backlog.is_keeper_gone {
+                self.report().set_restorable(id, None);
+            }
             if backlog.bytes == 0 {
                 self.node.log.hold.clear_request(id);
             } else if let Some(peers) = self.peers.as_ref().filter(|_| backlog.is_wanted) {

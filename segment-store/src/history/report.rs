@@ -32,7 +32,7 @@ pub(crate) struct Report {
     lost: Option<(Duration, String)>,
     /// The arrival time of the oldest unarchived log of each group that this node archives.
     unarchived: BTreeMap<SegmentId, Duration>,
-    /// The restorable times of each group that this node archives.
+    /// The restorable times of each group that this node archives, or that no node does.
     restorable: BTreeMap<SegmentId, RestorableSpan>,
     /// When the last archiving step ended. `None` without an archive.
     active: Option<Duration>,
@@ -78,6 +78,10 @@ impl Report {
             Some(span) => _ = self.restorable.insert(segment, span),
             None => _ = self.restorable.remove(&segment),
         }
+    }
+
+    pub(super) fn has_restorable(&self, segment: SegmentId) -> bool {
+        self.restorable.contains_key(&segment)
     }
 
     /// Returns the limits that this node's groups put on the restorable times of each volume.

@@ -461,6 +461,41 @@ fn a_lost_run_whose_log_is_freed_leaves_a_gap_and_the_present_is_restorable_agai
 }
 
 #[test]
+fn restorable_times_are_reported_while_the_archive_is_full() {
+    use sextant_history::archive::Operation;
+    block_on(async {
+        let mut copies = Copies::new(2).await;
+        let reports = |node: &Node| node.log.hold.report.borrow().has_restorable(SEGMENT);
+        let until_reported = async |node: &Node| {
+            let mut turns = 0..100_000;
+            while !reports(node) {
+                assert!(turns.next().is_some(), "no times are reported");
+                tokio::task::yield_now().await;
+            }
+        };
+        copies.keep_audited(&copies.nodes[0]);
+        copies.write(20).await;
+        copies.archived().await;
+        until_reported(&copies.nodes[0]).await;
+        let refused = Rc::new(Cell::new(0));
+        let count = refused.clone();
+        copies.archive.set_faults(move |operation| {
+            let is_write = matches!(operation, Operation::Create(_));
+            count.set(count.get() + u32::from(is_write));
+            is_write.then_some(Fault::Away)
+        });
+        copies.write(20).await;
+        while refused.get() < 10 {
+            assert!(reports(&copies.nodes[0]), "after {} refused writes", refused.get());
+            tokio::task::yield_now().await;
+        }
+        // The second node stands for one that restarts now.
+        copies.start_audited(&copies.nodes[1], true);
+        until_reported(&copies.nodes[1]).await;
+    });
+}
+
+#[test]
 fn a_lost_folder_is_archived_again_and_lost_points_are_reported() {
     for (is_restarted, is_freed) in [(false, false), (false, true), (true, false), (true, true)] {
         block_on(async {
