@@ -68,6 +68,27 @@ async fn a_mistake_is_undone_and_a_lost_cluster_is_restored() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "ci tier"]
+async fn a_rewind_keeps_the_settings_of_the_volume() {
+    let mut cluster = Cluster::new();
+    cluster.start(&["--no-restart", "--segments", "full-tail", "--pages-per-pg", "256"]);
+    let client = cluster.connect().await;
+    run(&client, "create table t as select 7 a").await;
+    let time = text(&client, "select clock_timestamp()").await;
+    run(&client, "drop table t").await;
+    cluster.sextant(&["region", "bound", "main", "1h"]).expect("bound");
+    let meta = sextant_meta::MetaClient::new(cluster.meta_addresses());
+    let old = meta.volume("main").await.expect("the volume");
+    cluster.sextant(&["rewind", "main", "--to", &time, "--yes"]).expect("rewound");
+    let new = meta.volume("main").await.expect("the volume");
+    assert_ne!(new.id, old.id);
+    assert_eq!(
+        (new.region.rpo_ms, new.segments, new.geometry),
+        (Some(3_600_000), old.segments, old.geometry)
+    );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
 async fn a_lost_archive_is_begun_again() {
     let cluster = Cluster::started();
     run(&cluster.connect().await, "create table t as select 7 a").await;

@@ -106,6 +106,16 @@ mod tests {
     use crate::facts::Unanswered;
 
     #[test]
+    fn a_members_disk_is_named_before_it_is_full() {
+        let kinds = |free_bytes| {
+            let mut report = crate::samples::report();
+            report.members[0].disk = Some(crate::report::Disk { total_bytes: 1000, free_bytes });
+            Vec::from_iter(find(&report, Limits::default()).iter().map(|problem| problem.kind))
+        };
+        assert_eq!((kinds(110), kinds(90)), (vec![], vec![Kind::DISK_LOW]));
+    }
+
+    #[test]
     fn who_is_to_be_started_is_named() {
         let silent = Err(Unanswered { why: "refused".to_owned(), is_fault: false });
         let members = [(1, Ok(MemberFacts::default())), (2, silent.clone()), (3, silent)]
