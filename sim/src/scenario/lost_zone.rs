@@ -58,6 +58,45 @@ pub(super) const WITHOUT_WRITER: Scenario = Scenario {
     },
 };
 
+pub(super) const REVERTED_REPAIR: Scenario = Scenario {
+    name: "reverted-repair",
+    shows: "an opening stops waiting for a successor whose replacement was reverted",
+    catches: &[Mutant::RepairNeedsFour],
+    profile: |profile| {
+        small_log(profile);
+        (profile.segments, profile.groups, profile.fault_time) = (SegmentLayout::Full, 1, 40 * SECOND);
+    },
+    steps: || {
+        vec![
+            Step::new(
+                "three nodes and the writer are lost, and empty nodes join but cannot copy pages",
+                |w| (0..3).all(|node| w.has_given_up_log(node)),
+                |w| {
+                    w.lose_nodes(LOST);
+                    w.kill_writer();
+                    w.silence_peers(true);
+                    w.add_nodes_beside(LOST);
+                },
+            ),
+            Step::new(
+                "the replacement is reverted while the opening waits for the successor",
+                |w| (2..10).any(|epoch| w.knows_range_of(0, VolumeEpoch(epoch))),
+                |w| {
+                    w.revert_replacement();
+                    w.remember_now();
+                    w.remember_acked();
+                },
+            ),
+            Step::new(
+                "pages can be copied",
+                |w| w.since_remembered() > 6 * SECOND,
+                |w| w.silence_peers(false),
+            ),
+            Step::new("commits resume", |w| w.acked_since() > 50, |_| ()),
+        ]
+    },
+};
+
 pub(super) const WITH_OLD_WRITER: Scenario = Scenario {
     name: "lost-zone-lives",
     shows: "an old writer that has only the three replaced nodes can neither commit nor serve reads",

@@ -114,6 +114,7 @@ pub const ALL: &[&Scenario] = &[
     &lost_full_segments::SCENARIO,
     &lost_grant::SCENARIO,
     &lost_keeper::SCENARIO,
+    &lost_zone::REVERTED_REPAIR,
     &lost_zone::WITH_OLD_WRITER,
     &lost_zone::WITH_WRITER,
     &lost_zone::WITHOUT_WRITER,

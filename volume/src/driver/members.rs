@@ -145,8 +145,9 @@ impl Driver {
             self.publish_points();
         } else {
             let granted = self.granted.borrow();
-            let mut groups = info.pgs.iter().zip(granted.iter());
-            self.has_newer_members.set(groups.any(|(now, then)| now.membership > then.membership));
+            let groups = info.pgs.iter().zip(granted.iter());
+            let changed = groups.filter(|(now, then)| now.membership > then.membership);
+            self.changed_groups.replace(changed.map(|(now, _)| now.pg.0 as usize).collect());
         }
     }
 

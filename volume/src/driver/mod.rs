@@ -221,8 +221,8 @@ pub(crate) struct Driver {
     pub(crate) granted: RefCell<Vec<PgInfo>>,
     /// Whether a segment has reported a newer membership than the one in this opening's lease grant.
     pub(crate) outdated: Cell<bool>,
-    /// Whether the metadata service lists a newer membership than this opening's lease grant.
-    has_newer_members: Cell<bool>,
+    /// The groups for which the metadata service lists a newer membership than this opening's lease grant.
+    changed_groups: RefCell<Vec<usize>>,
     /// When an attempt to open the volume first had a quorum that it could not rely on.
     doubted_since: OnceCell<Moment>,
     /// Triggers an immediate membership refresh from the metadata service.
@@ -252,7 +252,7 @@ impl Driver {
             growing: tokio::sync::Mutex::new(()),
             granted: RefCell::default(),
             outdated: Cell::new(false),
-            has_newer_members: Cell::new(false),
+            changed_groups: RefCell::default(),
             doubted_since: OnceCell::new(),
             ask_members: Notify::new(),
             outages: RefCell::default(),
@@ -268,7 +268,7 @@ impl Driver {
         let is_first = self.epoch.replace(grant.epoch) == VolumeEpoch(0);
         self.notify_renewer(false);
         self.outdated.set(false);
-        self.has_newer_members.set(false);
+        self.changed_groups.borrow_mut().clear();
         self.granted.replace(grant.volume.pgs.clone());
         {
             let mut core = self.core.borrow_mut();

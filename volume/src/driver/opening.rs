@@ -103,7 +103,10 @@ impl Driver {
             }
             if now >= reviewed.max(progress.1) + REPAIR_AFTER {
                 (reviewed, is_repairing) = (now, self.core.borrow().allow_repairs(&mut recovery));
-                if !is_repairing && self.has_newer_members.get() && now < deadline {
+                let changed = self.changed_groups.borrow();
+                // A copy that has left its group never catches up, although its node is still connected.
+                is_repairing &= !changed.iter().any(|group| recovery.is_pending(*group));
+                if !is_repairing && !changed.is_empty() && now < deadline {
                     return Ok(Attempt::Again);
                 }
             }

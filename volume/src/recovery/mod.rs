@@ -343,6 +343,11 @@ impl Recovery {
         self.pending.iter().copied().collect()
     }
 
+    /// Whether a group has not completed the current stage.
+    pub(crate) fn is_pending(&self, index: usize) -> bool {
+        self.pending.contains(&index)
+    }
+
     /// Whether the VDL is decided, and only copying remains.
     pub(crate) fn is_finishing(&self) -> bool {
         self.stage == Stage::Finish
