@@ -3,6 +3,7 @@
 //!
 //! Invariants:
 //! - At most one replacement runs per protection group, and few per cluster, so that copying does not overload the healthy nodes.
+//! - The groups with the fewest live copies go first.
 //! - If a node returns before its replacement is hydrated, the node stays and the replacement is reverted.
 //! - Replacements started by an operator are not counted, and are reverted only if they keep a lost copy from
 //!   being replaced.
@@ -14,13 +15,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use sextant_redo::{AzId, NodeId, PgId, VolumeId};
+use sextant_redo::{AzId, Geometry, NodeId, PgId, VolumeId};
 
 use crate::Replacement;
 use crate::state::{Command, MetaState, PgMember, PgRecord, REPLACEMENTS_MAX};
 
-/// The maximum number of concurrent automatic replacements.
+/// The maximum number of concurrent automatic replacements in groups of the default size.
 pub const AUTOMATIC_REPLACEMENTS_MAX: usize = 8;
+
+/// How many replacements in small groups count as one. They spend their time on round trips, not on copying.
+const SMALL_GROUPS_PER_REPLACEMENT: u64 = 8;
 
 /// The maximum number of commands in one plan, so that the leader's other duties do not wait for long.
 const STEPS_MAX: usize = 256;
@@ -76,35 +80,49 @@ pub fn plan_replacements(state: &MetaState, heard: &NodeLiveness, after: Duratio
         };
         state.volumes.iter().flat_map(numbered).filter_map(|at| Some((at, state.group(at).ok()?)))
     };
-    let automatic = |group: &PgRecord| group.replacements.iter().filter(|r| r.automatic).count();
-    let mut under_way: usize =
-        groups().filter(|(_, group)| has_read_quorum(group, heard)).map(|(_, group)| automatic(group)).sum();
+    let automatic = |group: &PgRecord| group.replacements.iter().filter(|r| r.automatic).count() as u64;
+    let cost = |volume: VolumeId| cost_in_pages(state.volumes[&volume].geometry);
+    let repairable = groups().filter(|(_, group)| has_read_quorum(group, heard));
+    let mut under_way: u64 = repairable.map(|(at, group)| automatic(group) * cost(at.0)).sum();
     let load = state.segments_per_node();
-    let mut steps = Vec::new();
+    let (mut steps, mut waiting) = (BTreeMap::new(), Vec::new());
     for (at, group) in groups() {
         if steps.len() == STEPS_MAX {
             break;
         }
         let replaceable = find_lost_member((state, &load), at, group, &lost, &heard.alive);
         if let Some(back) = group.replacements.iter().find(|r| is_needless(r, heard)) {
-            steps.push(revert(at, group, back));
+            steps.insert(at, revert(at, group, back));
         } else if needs_repair(group, heard) {
-            steps.extend(plan_repair(at, group, replaceable, heard, after));
+            steps.extend(plan_repair(at, group, replaceable, heard, after).map(|step| (at, step)));
         } else if has_read_quorum(group, heard) {
             let is_doomed =
                 |r: &&Replacement| heard.is_dead(r.new, after) && (r.automatic || replaceable.is_some());
             if let Some(doomed) = group.replacements.iter().find(is_doomed) {
-                steps.push(revert(at, group, doomed));
+                steps.insert(at, revert(at, group, doomed));
             } else if group.replacements.is_empty()
-                && under_way < AUTOMATIC_REPLACEMENTS_MAX
                 && let Some(old) = replaceable
             {
-                under_way += 1;
-                steps.push(begin(at, group, old, heard));
+                waiting.push((at, group, old));
             }
         }
     }
-    steps
+    waiting.sort_by_cached_key(|(_, group, _)| survivors(group, heard).len());
+    let budget = AUTOMATIC_REPLACEMENTS_MAX as u64 * cost_in_pages(Geometry::DEFAULT);
+    for (at, group, old) in waiting {
+        under_way += cost(at.0);
+        if under_way > budget || steps.len() == STEPS_MAX {
+            break;
+        }
+        steps.insert(at, begin(at, group, old, heard));
+    }
+    steps.into_values().collect()
+}
+
+/// Returns how much one replacement counts toward the cluster's limit.
+fn cost_in_pages(geometry: Geometry) -> u64 {
+    let most = Geometry::DEFAULT.pages_per_pg;
+    geometry.pages_per_pg.clamp(most / SMALL_GROUPS_PER_REPLACEMENT, most)
 }
 
 /// Returns those of the group's six members that are alive. Successors are not included.
@@ -212,7 +230,7 @@ pub use self::plan_replacements as decide;
 
 #[cfg(test)]
 mod tests {
-    use sextant_redo::{AzId, ClusterId, Geometry, SegmentLayout};
+    use sextant_redo::{AzId, ClusterId, SegmentLayout};
 
     use super::*;
     use crate::state::NodeRecord;
@@ -234,7 +252,7 @@ mod tests {
             }
         }
         let alive: BTreeSet<NodeId> = (0..100).map(NodeId).collect();
-        let geometry = Geometry { pages_per_pg: 16 };
+        let geometry = Geometry::DEFAULT;
         apply(
             VOLUME.0,
             Command::CreateVolume {
@@ -340,6 +358,25 @@ mod tests {
         let gone = heard(&state, &[(30, 400)]);
         assert_eq!(take(&mut state, &gone), AUTOMATIC_REPLACEMENTS_MAX);
         assert_eq!(take(&mut state, &gone), 0);
+    }
+
+    #[test]
+    fn more_small_groups_are_replaced_at_once() {
+        let mut state = state(3, 200);
+        state.volumes.get_mut(&VOLUME).expect("there").geometry = Geometry { pages_per_pg: 16 };
+        let gone = heard(&state, &[(30, 400)]);
+        assert_eq!((take(&mut state, &gone), take(&mut state, &gone)), (64, 0));
+    }
+
+    #[test]
+    fn groups_with_four_copies_go_before_those_with_five() {
+        let mut state = state(3, 1);
+        let groups = &mut state.volumes.get_mut(&VOLUME).expect("there").pgs;
+        *groups = vec![groups[0].clone(); 40];
+        groups[39].members.iter_mut().find(|m| m.node == NodeId(20)).expect("a member").node = NodeId(22);
+        let gone = heard(&state, &[(30, 400), (22, 400)]);
+        assert_eq!(take(&mut state, &gone), AUTOMATIC_REPLACEMENTS_MAX);
+        assert_eq!(state.group((VOLUME, PgId(39))).expect("there").replacements.len(), 1);
     }
 
     fn begin_as_operator(state: &mut MetaState, old: u64) {
