@@ -39,11 +39,13 @@ impl Report {
         let is_stale =
             |id: &NodeId| facts.node(*id).is_some_and(|told| has(told, conditions::Kind::StaleFolder));
         let has_data = view.volumes.iter().any(|volume| volume.epoch.0 > 0);
+        let needs_hosts = has_endpoints && view.level >= FeatureLevel::DISASTER_RECOVERY;
         report.observations = Observations {
             processes: processes(&report, facts),
             failovers: recent_failover_counts(&facts.events, facts.now_ms),
             certificates: facts.certificates.clone(),
             controller_silent_s: if has_endpoints { facts.endpoints.controller_silent_s } else { 0 },
+            controller_hosts: facts.endpoints.hosts.iter().copied().filter(|_| needs_hosts).collect(),
             stale_nodes: facts.nodes.keys().copied().filter(is_stale).collect(),
             replica_lags_s: view.standbys.iter().filter_map(|standby| replica_lag(standby, facts)).collect(),
             is_upgrade_unfinished: has_data && view.level < FeatureLevel::DISASTER_RECOVERY,

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 
 use serde::{Deserialize, Serialize};
+use sextant_meta::vitals::ControllerHost;
 use sextant_meta::{PgInfo, Replacement, Standby};
 use sextant_redo::{
     AzId, ClusterId, GeometryEpoch, Lsn, MembershipEpoch, NodeId, PgId, SegmentKind, SegmentLayout,
@@ -44,6 +45,8 @@ pub struct Observations {
     pub(crate) certificates: Vec<(String, u64)>,
     /// How long endpoints have been without a controller.
     pub(crate) controller_silent_s: u64,
+    /// The hosts that have a controller, if there are endpoints and every controller reports its host.
+    pub(crate) controller_hosts: BTreeSet<ControllerHost>,
     /// The storage nodes whose folder was restored from an old copy.
     pub(crate) stale_nodes: BTreeSet<NodeId>,
     /// The name and the lag in seconds of each replica whose writer serves.

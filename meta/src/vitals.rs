@@ -15,9 +15,17 @@ pub enum VitalsRequest {
     Leader,
     /// Tells the leader the conditions of a process that cannot be asked: a controller, or a member whose
     /// disk hangs.
-    Report { name: String, conditions: Vec<Condition> },
+    Report { name: String, conditions: Vec<Condition>, host: Option<ControllerHost> },
     /// Gives the leader the cluster's findings, for the console.
     Publish(serde_json::Value),
+}
+
+/// The share of the engines that a controller runs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct ControllerHost {
+    pub count: u64,
+    /// From 1 to `count`.
+    pub number: u64,
 }
 
 /// What a metadata member knows about health.
@@ -41,6 +49,8 @@ pub struct Vitals {
 pub struct Endpoints {
     /// The seconds since any controller asked for the endpoints.
     pub controller_silent_s: u64,
+    /// The hosts whose controller has reported recently. Empty until a new leader can have heard them all.
+    pub hosts: BTreeSet<ControllerHost>,
     /// The conditions of each process that has sent a [`VitalsRequest::Report`] recently.
     pub reported: BTreeMap<String, Vec<Condition>>,
     /// The seconds for which the engines of each [`crate::managed::Endpoint::run`] have been wanted.

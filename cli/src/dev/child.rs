@@ -6,7 +6,7 @@ use std::path::Path;
 use std::process::{ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
-use sextant_control::log_file::open_log;
+use sextant_control::log_file::redirect_output;
 use tokio::process::Command;
 use tokio::sync::mpsc;
 
@@ -55,7 +55,6 @@ impl Child {
         wishes: &SupervisorOptions,
         exits: mpsc::Sender<Exited>,
     ) -> io::Result<()> {
-        let log = open_log(&self.spec.log)?;
         let mut command = Command::new(std::env::current_exe()?);
         command
             .arg("--supervisor")
@@ -63,10 +62,9 @@ impl Child {
             .args(layout.arguments(&self.spec))
             .args(wishes.log_arguments())
             .stdin(Stdio::null())
-            .stdout(log.try_clone()?)
-            .stderr(log)
             // Use a separate process group so that Ctrl-C reaches only the supervisor, which controls the shutdown order.
             .process_group(0);
+        redirect_output(&mut command, &self.spec.log);
         let mut process = command.spawn()?;
         self.pid = process.id();
         self.started = Instant::now();

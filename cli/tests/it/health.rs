@@ -2,9 +2,9 @@
 
 use serde_json::Value;
 use sextant_node::http_get;
-use sextant_testkit::cluster::Cluster;
+use sextant_testkit::cluster::{Cluster, StandaloneProcess};
 use sextant_testkit::faults::WrongClock;
-use sextant_testkit::{DEADLINE, connect_to, eventually, wait_for_ok, wait_until};
+use sextant_testkit::{DEADLINE, connect_to, eventually, signal, wait_for_ok, wait_until};
 
 use crate::replicas::run;
 
@@ -118,17 +118,28 @@ async fn an_idle_volume_that_cannot_be_read_is_reported_and_a_resting_clone_is_n
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "ci tier"]
-async fn a_runner_that_cannot_start_an_engine_is_reported() {
+async fn a_failing_runner_and_a_host_without_a_controller_are_reported() {
     let cluster = Cluster::started();
-    // The runner cannot open the engine's log file.
-    let obstacle = cluster.data().join("logs/endpoint-test-1.log");
-    std::fs::create_dir(&obstacle).expect("a folder");
     cluster.sextant(&["branch", "create", "test"]).expect("a branch");
     until_healthy(&cluster);
+    let (supervisor, url) = (cluster.file().supervisor_pid.expect("it runs"), cluster.file().postgres_url);
+    // This silences the built-in controller. The other one fails, because it finds no `systemctl`.
+    signal(supervisor, libc::SIGSTOP);
+    let mut arguments = ["controller", "--runner=systemd", "--host=1/2"].map(str::to_owned).to_vec();
+    arguments.extend([format!("--http={}", cluster.address(7)), format!("--url={url}")]);
+    arguments.extend(cluster.meta_flags());
+    let env = [("PATH".to_owned(), cluster.folder().display().to_string())];
+    let controller = StandaloneProcess::start_with_env(&arguments, &cluster.log("controller"), &env);
     sextant_meta::MetaClient::new(cluster.meta_addresses()).wake_endpoint("test").await.expect("asked for");
     until_problem(&cluster, "runner_failing");
     wait_until("health names the branch", || until_problem(&cluster, "no_sql")["who"] == "volume \"test\"");
-    std::fs::remove_dir(&obstacle).expect("removed");
+    wait_until("health names the host", || {
+        until_problem(&cluster, "no_controller").to_string().contains("2/2")
+    });
+    drop(controller);
+    // An engine starts even if its log file cannot be opened.
+    std::fs::create_dir(cluster.data().join("logs/endpoint-test-1.log")).expect("a folder");
+    signal(supervisor, libc::SIGCONT);
     until_healthy(&cluster);
 }
 

@@ -113,12 +113,13 @@ fn start_with<'a>(
         let health =
             move || Health { ok: shown.load(Relaxed), detail: serde_json::json!({ "role": "controller" }) };
         http::serve_with_routes(listen, health, routes).await?;
+        let name = format!("controller {host} at {listen}");
         let work = async {
             tokio::select! {
                 () = follow(&manager, info, &sender, (&is_connected, on_volumes)) => {}
                 () = run_engines(&mut runner, host, desired.clone(), &manager) => {}
                 () = cleanup::run(&manager, desired) => {}
-                () = vitals::report(&manager.client, format!("controller {host} at {listen}")) => {}
+                () = vitals::report(&manager.client, name, host.into()) => {}
                 () = requests => {}
                 () = stop => {}
             }

@@ -4,7 +4,7 @@ use std::pin::pin;
 use std::time::Duration;
 
 use sextant_meta::MetaClient;
-use sextant_meta::vitals::VitalsRequest;
+use sextant_meta::vitals::{ControllerHost, VitalsRequest};
 use sextant_node::conditions::{self, Kind};
 use tokio::time::{sleep, timeout};
 
@@ -34,12 +34,13 @@ pub(super) async fn watch(pass: impl Future<Output = Result<(), String>>) -> Res
 }
 
 /// Reports the process's conditions until it is dropped.
-pub(super) async fn report(client: &MetaClient, name: String) {
+pub(super) async fn report(client: &MetaClient, name: String, host: ControllerHost) {
     loop {
         sleep(REPORT_INTERVAL).await;
         let mut conditions = conditions::current();
         conditions.retain(|one| one.kind != Kind::RunnerFailing || one.for_s >= REPORTED_AFTER_S);
         // The controller's main loop logs an unreachable metadata group.
-        let _ = client.vitals(VitalsRequest::Report { name: name.clone(), conditions }).await;
+        let _ =
+            client.vitals(VitalsRequest::Report { name: name.clone(), conditions, host: Some(host) }).await;
     }
 }

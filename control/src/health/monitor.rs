@@ -71,7 +71,8 @@ async fn run(members: Vec<SocketAddr>, member: u64, gauges: &Gauges) {
         // A member whose disk hangs sends no replies, so this thread tells the leader why it is silent.
         let mut conditions = conditions::current();
         conditions.retain(|condition| condition.kind == conditions::Kind::DiskHung);
-        let report = VitalsRequest::Report { name: format!("metadata member {member}"), conditions };
+        let report =
+            VitalsRequest::Report { name: format!("metadata member {member}"), conditions, host: None };
         if !inspector.client.vitals(report).await.is_ok_and(|leader| leader.member == member) {
             gauges.show(None);
             pause = PAUSE.0;

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use sextant_meta::vitals::ControllerHost;
 use sextant_node::conditions::{self, Condition};
 
 use super::conditions::explain;
@@ -11,6 +12,8 @@ use crate::{Kind, Problem, STALLED_AFTER_S, Severity};
 
 /// The largest tolerated difference between clocks. Synchronised hosts differ by milliseconds.
 const SKEW_MAX_MS: i64 = 5000;
+/// The most hosts without a controller that a finding names.
+const HOSTS_NAMED: usize = 16;
 
 pub(super) fn find(observations: &Observations) -> Vec<Problem> {
     let mut found = Vec::<Problem>::new();
@@ -40,8 +43,27 @@ pub(super) fn find(observations: &Observations) -> Vec<Problem> {
         let problem =
             Kind::NO_CONTROLLER.warning("controller", "there are endpoints, but it is silent", texts);
         found.push(problem.lasting(Some(observations.controller_silent_s)));
+    } else {
+        found.extend(silent_hosts(&observations.controller_hosts));
     }
     found
+}
+
+/// Reports the hosts that lack a controller. While hosts are renumbered, one complete numbering is enough.
+fn silent_hosts(heard: &BTreeSet<ControllerHost>) -> Option<Problem> {
+    let silent_of = |count: u64| {
+        let numbers = (1..=count).filter(|&number| !heard.contains(&ControllerHost { count, number }));
+        Vec::from_iter(numbers.take(HOSTS_NAMED).map(|number| format!("{number}/{count}")))
+    };
+    let counts: BTreeSet<u64> = heard.iter().map(|host| host.count).collect();
+    let silent = counts.into_iter().map(silent_of).min_by_key(Vec::len).filter(|hosts| !hosts.is_empty())?;
+    let texts = [
+        "The engines of those hosts do not start, so their clients may wait",
+        "Nothing is lost",
+        "Start `sextant controller` there, or renumber the remaining hosts",
+    ];
+    let what = format!("it is silent on these hosts: {}", silent.join(", "));
+    Some(Kind::NO_CONTROLLER.warning("controller", what, texts))
 }
 
 /// Reports a process that the metadata leader hears from, but that does not answer.
@@ -75,4 +97,18 @@ fn skew(who: &str, own: (i64, i64), usual: (i64, i64)) -> Option<Problem> {
         let what = format!("its clock is {:.0} s {side} the other processes' clocks", ms as f64 / 1000.0);
         explain(who, &Condition { kind: conditions::Kind::ClockSkew, what, for_s: 0 }).lasting(None)
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_host_without_a_controller_is_named_until_the_others_are_renumbered() {
+        let found = |hosts: &[(u64, u64)]| {
+            silent_hosts(&hosts.iter().map(|&(number, count)| ControllerHost { count, number }).collect())
+        };
+        assert!(found(&[(1, 3), (3, 3)]).is_some_and(|problem| problem.what.ends_with(": 2/3")));
+        assert_eq!([found(&[]), found(&[(1, 1)]), found(&[(3, 3), (1, 2), (2, 2)])], [None, None, None]);
+    }
 }

@@ -11,7 +11,7 @@ use super::Member;
 use crate::Result;
 use crate::api::Reply;
 use crate::lease::MonotonicTime;
-use crate::vitals::{Endpoints, Vitals, VitalsRequest};
+use crate::vitals::{ControllerHost, Endpoints, Vitals, VitalsRequest};
 
 /// How long the report of a process counts.
 const REPORT_KEPT: Duration = Duration::from_secs(15);
@@ -23,6 +23,7 @@ const FINDINGS_KEPT: Duration = Duration::from_secs(60);
 pub(super) struct Observed {
     since: Option<MonotonicTime>,
     reported: BTreeMap<String, (Vec<Condition>, MonotonicTime)>,
+    hosts: BTreeMap<ControllerHost, MonotonicTime>,
     /// When each run of an endpoint was first seen.
     runs: BTreeMap<u64, MonotonicTime>,
     findings: Option<(serde_json::Value, MonotonicTime)>,
@@ -42,6 +43,7 @@ impl Member {
         observed.since = since;
         observed.runs = runs.into_iter().map(|run| (run, *observed.runs.get(&run).unwrap_or(&now))).collect();
         observed.reported.retain(|_, (_, heard)| now < *heard + REPORT_KEPT);
+        observed.hosts.retain(|_, heard| now < *heard + REPORT_KEPT);
         observed.findings.take_if(|(_, heard)| since.is_none() || now >= *heard + FINDINGS_KEPT);
     }
 
@@ -60,7 +62,8 @@ impl Member {
                 vitals.followed = self.store.read(|state| state.followed.clone());
                 vitals.findings = self.observed().findings.clone().map(|(findings, _)| findings);
             }
-            VitalsRequest::Report { name, conditions } => {
+            VitalsRequest::Report { name, conditions, host } => {
+                self.observed().hosts.extend(host.map(|host| (host, self.now())));
                 self.observed().reported.insert(name, (conditions, self.now()));
             }
             VitalsRequest::Publish(findings) => self.observed().findings = Some((findings, self.now())),
@@ -73,7 +76,9 @@ impl Member {
             self.controller.lock().unwrap_or_else(PoisonError::into_inner).as_ref().map(|last| last.1);
         let (now, observed) = (self.now(), self.observed());
         let age = |since: MonotonicTime| now.saturating_sub(since).as_secs();
+        let has_heard_all = observed.since.is_some_and(|since| now >= since + REPORT_KEPT);
         Endpoints {
+            hosts: observed.hosts.keys().copied().filter(|_| has_heard_all).collect(),
             controller_silent_s: observed.since.map_or(0, |since| age(since.max(polled.unwrap_or(since)))),
             reported: observed.reported.iter().map(|(name, told)| (name.clone(), told.0.clone())).collect(),
             wanted_s: observed.runs.iter().map(|(run, since)| (*run, age(*since))).collect(),

@@ -13,6 +13,7 @@ pub use kubernetes::Kubernetes;
 pub use processes::Processes;
 use serde::Deserialize;
 use sextant_meta::managed::{VolumeChange, WantedEngine};
+use sextant_meta::vitals::ControllerHost;
 use sextant_meta::{MetaClient, MetaError};
 pub(crate) use systemd::Systemd;
 
@@ -94,6 +95,12 @@ pub struct Host {
 impl Host {
     pub(super) fn runs(self, engine: &WantedEngine) -> bool {
         (engine.record % self.count + u64::from(engine.number)) % self.count + 1 == self.number
+    }
+}
+
+impl From<Host> for ControllerHost {
+    fn from(Host { number, count }: Host) -> ControllerHost {
+        ControllerHost { count, number }
     }
 }
 

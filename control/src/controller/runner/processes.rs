@@ -11,7 +11,7 @@ use sextant_meta::managed::WantedEngine;
 use tokio::process::{Child, Command};
 
 use super::Runner;
-use crate::log_file::open_log;
+use crate::log_file::redirect_output;
 
 /// How long an engine may take to stop before it is killed.
 const STOP_TIMEOUT: Duration = Duration::from_secs(15);
@@ -41,8 +41,7 @@ impl Processes {
         if let Some(dir) = &self.log_dir {
             let volume =
                 engine.volume.replace(|c: char| !c.is_ascii_alphanumeric() && !"-_.".contains(c), "_");
-            let log = open_log(&dir.join(format!("endpoint-{volume}-{}.log", engine.number)))?;
-            command.stdout(log.try_clone()?).stderr(log);
+            redirect_output(&mut command, &dir.join(format!("endpoint-{volume}-{}.log", engine.number)));
         }
         // A separate process group keeps Ctrl-C from reaching the engine before its turn.
         command.stdin(Stdio::null()).process_group(0).kill_on_drop(true).spawn()
