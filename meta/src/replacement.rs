@@ -3,6 +3,7 @@
 //!
 //! Invariants:
 //! - At most one replacement runs per protection group, and few per cluster, so that copying does not overload the healthy nodes.
+//!   Only a lost full segment does not wait for the replacement of a lost tail, which may depend on it.
 //! - The groups with the fewest live copies go first.
 //! - If a node returns before its replacement is hydrated, the node stays and the replacement is reverted.
 //! - Replacements started by an operator are not counted, and are reverted only if they keep a lost copy from
@@ -100,8 +101,12 @@ pub fn plan_replacements(state: &MetaState, heard: &NodeLiveness, after: Duratio
                 |r: &&Replacement| heard.is_dead(r.new, after) && (r.automatic || replaceable.is_some());
             if let Some(doomed) = group.replacements.iter().find(is_doomed) {
                 steps.insert(at, revert(at, group, doomed));
-            } else if group.replacements.is_empty()
-                && let Some(old) = replaceable
+            } else if let Some(old) = replaceable
+                && group.replacements.len() < REPLACEMENTS_MAX
+                && group
+                    .replacements
+                    .iter()
+                    .all(|r| !heard.alive.contains(&r.old) && overtakes(group, old, r))
             {
                 waiting.push((at, group, old));
             }
@@ -157,7 +162,7 @@ pub(crate) fn groups_under_repair(state: &MetaState, heard: &NodeLiveness) -> us
     groups.filter(|group| replaces_absent_member(group, heard) && needs_repair(group, heard)).count()
 }
 
-/// Returns the next step toward a write quorum. One successor of a lost member suffices for that.
+/// Returns the next step toward a write quorum. One successor of a lost member usually suffices for that.
 fn plan_repair(
     at: (VolumeId, PgId),
     group: &PgRecord,
@@ -170,15 +175,23 @@ fn plan_repair(
     if let Some(blocking) = doomed.iter().find(|r| heard.alive.contains(&r.old)) {
         return Some(revert(at, group, blocking));
     }
-    if viable.iter().any(|r| !heard.alive.contains(&r.old)) {
-        return None;
-    }
     // A dead successor stays unless there is another spare node, because it could not rejoin after a revert.
     let old = replaceable?;
+    if viable.iter().any(|r| !heard.alive.contains(&r.old) && !overtakes(group, old, r)) {
+        return None;
+    }
     if group.replacement_of(old).is_none() && group.replacements.len() < REPLACEMENTS_MAX {
         return Some(begin(at, group, old, heard));
     }
     doomed.first().or(viable.last()).map(|blocking| revert(at, group, blocking))
+}
+
+/// Whether `old` has a full segment and `running` replaces a tail. If no surviving tail has recent log, a new
+/// one cannot start until every full segment answers.
+fn overtakes(group: &PgRecord, old: NodeId, running: &Replacement) -> bool {
+    let is_full =
+        |node: NodeId| group.members.iter().any(|member| member.node == node && member.kind.is_full());
+    is_full(old) && !is_full(running.old)
 }
 
 /// Whether the node of an automatic replacement is back before its successor is complete.
@@ -230,7 +243,7 @@ pub use self::plan_replacements as decide;
 
 #[cfg(test)]
 mod tests {
-    use sextant_redo::{AzId, ClusterId, SegmentLayout};
+    use sextant_redo::{AzId, ClusterId, SegmentKind, SegmentLayout};
 
     use super::*;
     use crate::state::NodeRecord;
@@ -377,6 +390,19 @@ mod tests {
         let gone = heard(&state, &[(30, 400), (22, 400)]);
         assert_eq!(take(&mut state, &gone), AUTOMATIC_REPLACEMENTS_MAX);
         assert_eq!(state.group((VOLUME, PgId(39))).expect("there").replacements.len(), 1);
+    }
+
+    #[test]
+    fn a_lost_full_segment_does_not_wait_for_a_tail() {
+        for lost in [&[(21, 400), (30, 400)][..], &[(21, 400), (30, 400), (31, 400)]] {
+            let mut state = state(3, 1);
+            let members = &mut state.volumes.get_mut(&VOLUME).expect("there").pgs[0].members;
+            members.iter_mut().filter(|m| m.node.0 % 2 == 1).for_each(|m| m.kind = SegmentKind::Tail);
+            let (tail, all) = (heard(&state, &lost[..1]), heard(&state, lost));
+            assert_eq!([&tail, &all, &all].map(|heard| take(&mut state, heard)), [1, 1, 0]);
+            let group = state.group((VOLUME, PgId(0))).expect("there");
+            assert_eq!(group.replacements.iter().map(|r| r.old.0).collect::<Vec<_>>(), [21, 30]);
+        }
     }
 
     fn begin_as_operator(state: &mut MetaState, old: u64) {

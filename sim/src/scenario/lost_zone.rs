@@ -97,6 +97,36 @@ pub(super) const REVERTED_REPAIR: Scenario = Scenario {
     },
 };
 
+pub(super) const WITH_STRANDED_TAIL: Scenario = Scenario {
+    name: "lost-zone-and-stranded-tail",
+    shows: "a new full segment restores the write quorum if the only surviving tail is too far behind",
+    catches: &[Mutant::RepairNeedsFour],
+    profile: small_log,
+    steps: || {
+        vec![
+            Step::new("the tail on node 1 goes down", |w| w.acked_count() > 20, |w| w.power_off(&[1])),
+            Step::new(
+                "it returns as three nodes and the writer are lost, and a node for a new tail joins",
+                |w| w.is_stranded(1),
+                |w| {
+                    w.power_on();
+                    w.lose_nodes(LOST);
+                    w.kill_writer();
+                    w.add_nodes_beside(&[3]);
+                    w.remember_now();
+                    w.remember_acked();
+                },
+            ),
+            Step::new(
+                "the zone gets new nodes",
+                |w| w.since_remembered() > 3 * SECOND,
+                |w| w.add_nodes_beside(&[4, 5]),
+            ),
+            Step::new("commits resume", |w| w.acked_since() > 50, |_| ()),
+        ]
+    },
+};
+
 pub(super) const WITH_OLD_WRITER: Scenario = Scenario {
     name: "lost-zone-lives",
     shows: "an old writer that has only the three replaced nodes can neither commit nor serve reads",

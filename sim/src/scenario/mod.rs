@@ -116,6 +116,7 @@ pub const ALL: &[&Scenario] = &[
     &lost_keeper::SCENARIO,
     &lost_zone::REVERTED_REPAIR,
     &lost_zone::WITH_OLD_WRITER,
+    &lost_zone::WITH_STRANDED_TAIL,
     &lost_zone::WITH_WRITER,
     &lost_zone::WITHOUT_WRITER,
     &merged_ranges::SCENARIO,

@@ -330,8 +330,9 @@ impl Recovery {
         Ok(())
     }
 
-    /// Lets a group proceed with `quorum`, which must include a read quorum, instead of its write quorum. The
-    /// outcome is then durable only if [`Recovery::holders_of`] the group still form a write quorum.
+    /// Lets a group proceed with `quorum` instead of its write quorum. Until the VDL is decided, it must
+    /// include a read quorum. The outcome is durable only if [`Recovery::holders_of`] the group still form a
+    /// write quorum.
     pub(crate) fn relax(&mut self, index: usize, quorum: Quorum, stale: MemberSet) {
         (self.groups[index].quorums.write, self.groups[index].stale) = (quorum, stale);
         self.review(index);
@@ -356,6 +357,11 @@ impl Recovery {
     /// Returns the members of a group that have its log up to the VDL and this opening's truncation list.
     pub(crate) fn holders_of(&self, index: usize) -> MemberSet {
         self.holders(&self.groups[index])
+    }
+
+    /// Returns the members of a group that have this opening's epochs and its current truncation list.
+    pub(crate) fn aligned_of(&self, index: usize) -> MemberSet {
+        self.groups[index].members_where(|s| s.truncations == self.ranges)
     }
 
     /// Enters a stage, or restarts it with a different truncation list.
