@@ -275,6 +275,9 @@ impl Binder<'_> {
         let given = a.clone();
         let (compared, b, ty) = self.coerce_for_comparison("=", a, b)?;
         let value = if keeps_type { given } else { TypedExpr::new(compared.clone(), ty) };
+        if value.is_always_null() && matches!(b, Expr::Const(_)) {
+            return Ok(TypedExpr::new(value.expr, value.ty).collated(collated));
+        }
         let null = Expr::Const(Datum::Null);
         let expr = if compared.is_volatile() || compared.is_costly() {
             let converted = convert(TypedExpr::new(Expr::Column(0), value.ty), ty, false).expr;

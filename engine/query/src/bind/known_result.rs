@@ -39,6 +39,10 @@ fn is_always_null(expr: &Expr, depth: usize) -> bool {
 }
 
 impl TypedExpr {
+    pub(super) fn is_always_null(&self) -> bool {
+        is_always_null(&self.expr, NULL_DEPTH_MAX)
+    }
+
     /// Keeps a strict operation with a constant NULL from evaluating its other operands. Returns whether that
     /// has added a level to the tree.
     pub(super) fn skip_if_always_null(&mut self) -> bool {
