@@ -6,12 +6,13 @@ use sextant_catalog::RowBatch;
 use sextant_expr::rel::JoinKind;
 use sextant_pages::buffer::PrefetchWindow;
 use sextant_planner::{Apply, Instrumentation, Plan};
-use sextant_values::{Datum, SqlResult};
+use sextant_values::{Datum, SqlError, SqlResult};
 
 use super::ExecCx;
 use super::node::{BATCH, Node};
 use super::scan::FIRST_ROWS;
 use super::scan::prefetch::prefetch_inner_side;
+use crate::postponed_error::BatchStart;
 
 /// The executor node for a LATERAL join.
 pub struct ApplyNode {
@@ -28,6 +29,8 @@ pub struct ApplyNode {
     batch_rows: usize,
     /// Whether the right side has effects, and must run only when the consumer asks for its rows.
     is_stepwise: bool,
+    /// The error that follows the last batch.
+    postponed: Option<SqlError>,
     prefetch: PrefetchWindow,
 }
 
@@ -56,6 +59,7 @@ impl ApplyNode {
             running: None,
             batch_rows: BATCH,
             is_stepwise: false,
+            postponed: None,
             prefetch: PrefetchWindow::default(),
         }
     }
@@ -73,9 +77,26 @@ impl ApplyNode {
     }
 
     pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
+        if let Some(error) = &self.postponed {
+            return Err(error.clone());
+        }
+        let right_width = if self.apply.kind.outputs_left_only() { 0 } else { self.apply.right_width };
+        let (mut start, mut out) = (BatchStart::now(cx), RowBatch::new(self.apply.left_width + right_width));
+        let filled = self.fill(cx, &mut out, &mut start).await;
+        if let Err(error) = filled {
+            self.postponed = Some(start.postpone(error, &out, cx)?);
+        }
+        Ok((!out.is_empty()).then_some(out))
+    }
+
+    async fn fill(
+        &mut self,
+        cx: &mut ExecCx<'_>,
+        out: &mut RowBatch,
+        start: &mut BatchStart,
+    ) -> SqlResult<()> {
         let gives_left = self.apply.kind.outputs_left_only();
-        let right_width = if gives_left { 0 } else { self.apply.right_width };
-        let mut out = RowBatch::new(self.apply.left_width + right_width);
+        let right_width = out.width() - self.apply.left_width;
         let wanted = if self.apply.locks_rows || self.is_stepwise { 1 } else { self.batch_rows };
         self.batch_rows = (self.batch_rows * 2).min(BATCH);
         while out.len() < wanted {
@@ -83,8 +104,8 @@ impl ApplyNode {
                 if !out.is_empty() {
                     break;
                 }
-                let Some(batch) = self.left.next_boxed(cx).await? else { return Ok(None) };
-                (self.batch, self.row) = (batch, 0);
+                let Some(batch) = self.left.next_boxed(cx).await? else { break };
+                (self.batch, self.row, *start) = (batch, 0, BatchStart::now(cx));
             }
             let left = self.batch.row(self.row);
             let running = match &mut self.running {
@@ -109,7 +130,7 @@ impl ApplyNode {
             running.matched |= found.is_some();
             // Semi and anti joins return no right columns, so they stop after the first match.
             if let Some(found) = found.filter(|_| !gives_left) {
-                found.append_to(&mut out, left);
+                found.append_to(out, left);
                 if !running.node.is_exhausted() {
                     continue;
                 }
@@ -126,6 +147,6 @@ impl ApplyNode {
             self.running = None;
             self.row += 1;
         }
-        Ok(Some(out))
+        Ok(())
     }
 }

@@ -9,7 +9,7 @@ use sextant_expr::Expr;
 use sextant_expr::rel::Cte;
 use sextant_planner::CtePlan;
 use sextant_tables::spill::Budget;
-use sextant_values::{Datum, SqlResult};
+use sextant_values::{Datum, SqlError, SqlResult};
 
 use super::ExecCx;
 use super::node::Node;
@@ -51,7 +51,9 @@ impl CteRows {
     /// Reads the next batch of the CTE and caches it.
     async fn read_on(&self, mut source: Box<Node>, cx: &mut ExecCx<'_>) -> SqlResult<()> {
         let mut inner = ExecCx { outer_values: &self.args, epq_rows: &[], ..cx.reborrow() };
-        let Some(batch) = source.next_boxed(&mut inner).await? else { return Ok(()) };
+        // This reader may postpone an error, and the others must not take the rows so far for all rows.
+        let fail = |error: &SqlError| self.kept.lock().source = Some(Box::new(Node::Failed(error.clone())));
+        let Some(batch) = source.next_boxed(&mut inner).await.inspect_err(fail)? else { return Ok(()) };
         let overflowing = {
             let mut kept = self.kept.lock();
             let held: usize = batch.rows().map(row_size).sum();

@@ -10,6 +10,7 @@ use sextant_values::key::KeyOrder;
 use sextant_values::{Datum, SqlResult, SqlType, key};
 
 use crate::eval::{evaluate, satisfies, yield_between_rows};
+use crate::postponed_error::BatchStart;
 use crate::{ExecCx, Node};
 
 pub(super) async fn filtered(
@@ -21,7 +22,12 @@ pub(super) async fn filtered(
         return singly(input, rows, Some(filter), cx).await;
     }
     while let Some(mut batch) = input.next_boxed(cx).await? {
-        sift(&mut batch, filter, cx).await?;
+        let (start, mut passed) = (BatchStart::now(cx), 0);
+        let sifted = sift(&mut batch, filter, &mut passed, cx).await;
+        if let Err(error) = sifted {
+            batch.truncate(passed);
+            *input = Node::Failed(start.postpone(error, &batch, cx)?);
+        }
         if !batch.is_empty() {
             return Ok(Some(batch));
         }
@@ -42,8 +48,8 @@ pub(super) async fn filtered_once(
     input.next_boxed(cx).await
 }
 
-/// Retains the rows that pass `filter`.
-async fn sift(batch: &mut RowBatch, filter: &Expr, cx: &mut ExecCx<'_>) -> SqlResult<()> {
+/// Retains the rows that pass `filter`, and counts them. After an error, the batch starts with those rows.
+async fn sift(batch: &mut RowBatch, filter: &Expr, passed: &mut usize, cx: &mut ExecCx<'_>) -> SqlResult<()> {
     let (eval, mut progress) = (cx.eval_context(), RetainProgress::default());
     // The number of rows that have been tested, and the result for the next one if it had to wait.
     let (mut tested, mut awaited) = (0, None);
@@ -51,6 +57,7 @@ async fn sift(batch: &mut RowBatch, filter: &Expr, cx: &mut ExecCx<'_>) -> SqlRe
         let step = batch.retain_resumable(&mut progress, |row| {
             let passes = awaited.take().map_or_else(|| filter.start_test(row, &eval), Ok)?;
             tested += 1;
+            *passed += usize::from(passes);
             Step::Ok(passes)
         });
         match step {

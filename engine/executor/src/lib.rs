@@ -10,6 +10,7 @@
 //! | `eval` | expressions, and the calls for which they wait |
 //! | `filter` | conditions above scans and joins; DISTINCT ON |
 //! | `projection`, `limit`, `choice` | select lists; LIMIT and OFFSET; a choice between two plans at run time |
+//! | `postponed_error` | errors in the middle of a batch |
 //! | `scan` | table and index scans |
 //! | `first_row` | queries of which only one row is kept |
 //! | `functions` | set-returning functions in FROM and in select lists |
@@ -52,6 +53,7 @@ mod lock;
 mod merge_append;
 pub mod modify;
 mod node;
+mod postponed_error;
 mod projection;
 mod recursive;
 pub mod routines;

@@ -9,7 +9,7 @@ use sextant_planner::{Instrumentation, PartitionPruning, Plan, SystemScan};
 use sextant_tables::yielding;
 use sextant_tables::yielding::YieldCheck;
 use sextant_values::key::KeyOrder;
-use sextant_values::{Comparison, Datum, SqlResult, SqlType, key};
+use sextant_values::{Comparison, Datum, SqlError, SqlResult, SqlType, key};
 use sextant_volume_interface::BoxFuture;
 
 use super::ExecCx;
@@ -46,6 +46,8 @@ pub(super) const BATCH_BYTES: usize = 1 << 20;
 /// The execution state of a plan node.
 pub enum Node {
     One(bool),
+    /// Raises an error that has been postponed.
+    Failed(SqlError),
     Scan(Box<Scanner>),
     Values {
         rows: Arc<Vec<Vec<Expr>>>,
@@ -421,6 +423,7 @@ impl Node {
                 batch.push([]);
                 batch
             }))),
+            Node::Failed(error) => Box::pin(std::future::ready(Err(error.clone()))),
             Node::Scan(scanner) => step!(scanner.next_batch(cx).await),
             Node::Project(projection) => step!(projection.next(cx, None).await),
             Node::Values { rows, width, at, is_on_demand } => {

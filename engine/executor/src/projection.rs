@@ -12,6 +12,7 @@ use sextant_volume_interface::BoxFuture;
 
 use super::ExecCx;
 use super::node::{BATCH_BYTES, Node};
+use crate::postponed_error::BatchStart;
 
 /// The executor node that evaluates expressions for each input row.
 pub struct Projection {
@@ -23,7 +24,7 @@ pub struct Projection {
     pub(super) batch: RowBatch,
     /// The number of rows of `batch` that have been projected.
     pub(super) done: usize,
-    /// Whether the consumer may stop early, so that later rows must neither have side effects nor raise errors yet.
+    /// Whether the consumer may stop early, so that later rows must have no side effects yet.
     pub(super) is_on_demand: bool,
     /// Whether an expression is costly or has side effects, once that has been needed.
     is_costly: Option<bool>,
@@ -66,6 +67,9 @@ impl Projection {
         cx: &mut ExecCx<'_>,
         keep: Option<usize>,
     ) -> SqlResult<Option<RowBatch>> {
+        if let Some(error) = &self.postponed {
+            return Err(error.clone());
+        }
         if self.done == self.batch.len() {
             let next = match &mut self.input {
                 Node::Scan(scanner) => scanner.next_batch(cx).await?,
@@ -77,34 +81,25 @@ impl Projection {
             }
             (self.batch, self.done) = (batch, 0);
         }
-        if self.is_on_demand && self.batch.len() > 1 {
-            return Box::pin(self.project_on_demand(cx)).await.map(Some);
+        let end = if self.batch.len() > 1 && self.is_stepwise(cx) { self.done + 1 } else { self.batch.len() };
+        let (start, mut out) = (BatchStart::now(cx), RowBatch::new(self.exprs.len()));
+        let projected = project_into(&mut out, (&self.batch, &mut self.done, end), &self.exprs, cx).await;
+        if let Err(error) = projected {
+            self.postponed = Some(start.postpone(error, &out, cx)?);
         }
-        project(&self.batch, &mut self.done, &self.exprs, cx).await.map(Some)
+        Ok(Some(out))
     }
 
-    /// Projects rows for a consumer that may stop early. Expressions with side effects or subqueries are
-    /// evaluated for one row at a time, and a data or constraint error is postponed until the consumer asks
-    /// for the failing row.
-    async fn project_on_demand(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<RowBatch> {
-        if let Some(error) = self.postponed.take() {
-            return Err(error);
-        }
+    /// Whether each row is returned before the next is computed. For a consumer that may stop early, that
+    /// applies to all expressions with side effects or subqueries.
+    fn is_stepwise(&mut self, cx: &ExecCx<'_>) -> bool {
         let exprs = &self.exprs;
-        let is_costly = || exprs.iter().any(|expr| expr.has_side_effects() || expr.is_costly());
-        let is_single = *self.is_costly.get_or_insert_with(is_costly)
-            || exprs.iter().any(|expr| expr.has_pending_subquery(cx.subquery_results));
-        let end = if is_single { self.done + 1 } else { self.batch.len() };
-        let mut out = RowBatch::new(self.exprs.len());
-        match project_into(&mut out, (&self.batch, &mut self.done, end), &self.exprs, cx).await {
-            Err(error)
-                if !out.is_empty() && ["22", "23"].iter().any(|class| error.sqlstate.starts_with(class)) =>
-            {
-                self.postponed = Some(error);
-                Ok(out)
-            }
-            result => result.map(|()| out),
+        if !self.is_on_demand {
+            return needs_row_at_a_time(exprs);
         }
+        let is_costly = || exprs.iter().any(|expr| expr.has_side_effects() || expr.is_costly());
+        *self.is_costly.get_or_insert_with(is_costly)
+            || exprs.iter().any(|expr| expr.has_pending_subquery(cx.subquery_results))
     }
 }
 

@@ -4,11 +4,12 @@
 use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
+use sextant_expr::Expr;
 use sextant_expr::rel::JoinKind;
 use sextant_planner::Join;
 use sextant_tables::yielding;
 use sextant_tables::yielding::YieldCheck;
-use sextant_values::SqlResult;
+use sextant_values::{SqlError, SqlResult};
 
 use super::build::SpilledBuild;
 use super::rows::{InputRow, JoinRows, join_key, meet};
@@ -16,6 +17,7 @@ use super::table::Table;
 use super::{Pair, Side};
 use crate::ExecCx;
 use crate::node::{BATCH, Node};
+use crate::postponed_error::BatchStart;
 use crate::spill::{Partitions, Source, hash_of, partition};
 
 /// The state of the probe phase of a hash join.
@@ -36,6 +38,8 @@ pub(super) struct Probe {
     /// The number of right rows that a full join's final scan for unmatched rows has checked.
     done: usize,
     scratch: RowBatch,
+    /// The error that follows the last batch.
+    postponed: Option<SqlError>,
 }
 
 /// The progress of one left row through its candidate matches.
@@ -70,6 +74,7 @@ impl Probe {
             batch: RowBatch::default(),
             row: 0,
             looking: None,
+            postponed: None,
             key: Vec::new(),
         }
     }
@@ -81,10 +86,23 @@ impl Probe {
         cx: &mut ExecCx<'_>,
         is_on_demand: bool,
     ) -> SqlResult<Option<RowBatch>> {
-        let mut out = RowBatch::new(self.join.width());
+        if let Some(error) = &self.postponed {
+            return Err(error.clone());
+        }
+        let is_stepwise = is_on_demand && self.join.filter.as_ref().is_some_and(Expr::has_side_effects);
+        let (mut out, most) = (RowBatch::new(self.join.width()), if is_stepwise { 1 } else { BATCH });
         loop {
-            match self.fill(cx, &mut out).await? {
-                Stop::Full if out.len() >= BATCH => return Ok(Some(out)),
+            let start = BatchStart::now(cx);
+            let filled = self.fill(cx, &mut out, most).await;
+            let stop = match filled {
+                Ok(stop) => stop,
+                Err(error) => {
+                    self.postponed = Some(start.postpone(error, &out, cx)?);
+                    return Ok(Some(out));
+                }
+            };
+            match stop {
+                Stop::Full if out.len() >= most => return Ok(Some(out)),
                 Stop::Full => yielding::yield_if_due().await,
                 Stop::Flush(n) => {
                     if let Some(partitions) = &mut self.partitions {
@@ -116,10 +134,10 @@ impl Probe {
         }
     }
 
-    async fn fill(&mut self, cx: &mut ExecCx<'_>, out: &mut RowBatch) -> SqlResult<Stop> {
+    async fn fill(&mut self, cx: &mut ExecCx<'_>, out: &mut RowBatch, most: usize) -> SqlResult<Stop> {
         let (eval, mut pace) = (cx.eval_context(), YieldCheck::default());
         while self.row < self.batch.len() {
-            if pace.should_yield() {
+            if out.len() >= most || pace.should_yield() {
                 return Ok(Stop::Full);
             }
             let left = self.batch.row(self.row);
@@ -150,8 +168,9 @@ impl Probe {
                 }
             };
             while let Some(n) = looking.candidate {
-                let pair = (left, self.table.row(n));
-                let found = meet(&self.join, pair, &eval, cx, (&mut self.scratch, &mut *out)).await?;
+                let (pair, joined) = ((left, self.table.row(n)), out.len());
+                let found = meet(&self.join, pair, &eval, cx, (&mut self.scratch, &mut *out)).await;
+                let found = found.inspect_err(|_| out.truncate(joined))?;
                 looking.matched |= found;
                 if found && let Some(mark) = self.found.get_mut(n) {
                     *mark = true;
@@ -159,7 +178,7 @@ impl Probe {
                 // Semi and anti joins return no right columns, so they stop after the first match.
                 let is_enough = found && self.join.kind.outputs_left_only();
                 looking.candidate = if is_enough { None } else { self.table.after(n) };
-                if out.len() >= BATCH || pace.should_yield() {
+                if out.len() >= most || pace.should_yield() {
                     self.looking = Some(looking);
                     return Ok(Stop::Full);
                 }

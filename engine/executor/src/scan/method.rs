@@ -179,14 +179,13 @@ impl MethodScan {
         while out.len() < self.batch && (fetched < FETCH_MAX || out.is_empty()) {
             if self.is_nearest_known() {
                 let Some((id, row)) = self.nearest.pop() else { continue };
-                ids.push(id);
                 match row {
                     Some(row) => out.push(row),
                     None => {
                         fetched += fetch_row(scan, cx, (id, &mut self.near), bytes, out).await?.unwrap_or(0)
                     }
                 }
-                ids.truncate(out.len());
+                ids.resize(out.len(), id);
             } else if !self.has_candidates() {
                 return Ok(false);
             } else if let Some(id) = self.next_candidate(storage(scan, access)).await?

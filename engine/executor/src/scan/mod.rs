@@ -32,6 +32,7 @@ use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 use super::lock::lock_row;
 use super::{EpqTuple, ExecCx};
 use crate::eval::keep_last_if;
+use crate::postponed_error::BatchStart;
 use crate::vectorized::{ROWS, VectorFilter, storage_pushdown};
 
 /// The number of rows in an index scan's first batch. Batches then grow up to `ROWS_MAX`, so little is wasted when few rows are
@@ -71,6 +72,8 @@ enum State {
     Index(Box<IndexState>),
     Method(Box<MethodScan>),
     RowIds(Box<RowIdScan>),
+    /// The error that follows the last batch.
+    Failed(SqlError),
     Done,
 }
 
@@ -196,7 +199,13 @@ impl Scanner {
                     }
                     // The filter is not evaluated beyond the rows that the consumer needs.
                     let most = self.first_rows.filter(|rows| *rows > 0).unwrap_or(usize::MAX);
-                    let rows = take(&self.scan, reading, (&mut self.batch_row_ids, most), cx).await?;
+                    let (began, mut rows) = (BatchStart::now(cx), RowBatch::new(self.scan.width()));
+                    let taken =
+                        take(&self.scan, reading, (&mut self.batch_row_ids, &mut rows), most, cx).await;
+                    if let Err(error) = taken {
+                        rows.truncate(self.batch_row_ids.len());
+                        self.state = State::Failed(began.postpone(error, &rows, cx)?);
+                    }
                     self.first_rows = self.first_rows.map(|wanted| wanted.saturating_sub(rows.len()));
                     if !rows.is_empty() {
                         return Ok(Some(rows));
@@ -206,25 +215,32 @@ impl Scanner {
                     let (scan, mut out) = (&*self.scan, RowBatch::new(self.scan.width()));
                     self.batch_row_ids.clear();
                     let (bytes, found) = (&mut self.bytes, (&mut self.batch_row_ids, &mut out));
+                    let began = BatchStart::now(cx);
                     let has_more = match (&mut self.state, &scan.access) {
                         (State::Index(index), _) => {
-                            let has_more = index.fill(scan, cx, bytes, found).await?;
+                            let has_more = index.fill(scan, cx, bytes, found).await;
                             self.fetched_rows += index.take_fetched_rows();
                             has_more
                         }
                         (State::Method(finder), AccessPath::Method(access)) => {
-                            Box::pin(finder.fill(scan, access, cx, bytes, found)).await?
+                            Box::pin(finder.fill(scan, access, cx, bytes, found)).await
                         }
-                        (State::RowIds(listed), _) => Box::pin(listed.fill(scan, cx, bytes, found)).await?,
-                        _ => false,
+                        (State::RowIds(listed), _) => Box::pin(listed.fill(scan, cx, bytes, found)).await,
+                        _ => Ok(false),
                     };
-                    if !has_more {
-                        self.state = State::Done;
+                    match has_more {
+                        Ok(true) => {}
+                        Ok(false) => self.state = State::Done,
+                        Err(error) => {
+                            out.truncate(self.batch_row_ids.len());
+                            self.state = State::Failed(began.postpone(error, &out, cx)?);
+                        }
                     }
                     if !out.is_empty() {
                         return Ok(Some(out));
                     }
                 }
+                State::Failed(error) => return Err(error.clone()),
                 State::Done => return Ok(None),
             }
         }
@@ -385,13 +401,13 @@ async fn epq_row(scan: &Scan, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>
 async fn take(
     scan: &Scan,
     reading: &mut Reading,
-    (ids, most): (&mut Vec<RowId>, usize),
+    (ids, out): (&mut Vec<RowId>, &mut RowBatch),
+    most: usize,
     cx: &mut ExecCx<'_>,
-) -> SqlResult<RowBatch> {
-    let mut out = RowBatch::new(scan.width());
+) -> SqlResult<()> {
     ids.clear();
-    if take_sifted(scan, reading, ids, &mut out)? {
-        return Ok(out);
+    if take_sifted(scan, reading, ids, out)? {
+        return Ok(());
     }
     let (eval, mut pace, mut fetched) = (cx.eval_context(), YieldCheck::default(), 0);
     while reading.taken < reading.batch.len()
@@ -402,7 +418,7 @@ async fn take(
         let (id, bytes) = reading.batch.get(reading.taken);
         reading.taken += 1;
         let passes = if has_large_values(bytes) {
-            let len = Box::pin(decode_large(scan, scan.filter.as_ref(), id, bytes, cx, &mut out)).await?;
+            let len = Box::pin(decode_large(scan, scan.filter.as_ref(), id, bytes, cx, out)).await?;
             fetched += len.unwrap_or(0);
             len.is_some()
         } else {
@@ -413,7 +429,7 @@ async fn take(
             ids.push(id);
         }
     }
-    Ok(out)
+    Ok(())
 }
 
 /// Tests the first rows of a sequential scan, which runs the subqueries that they need. Returns whether any of
@@ -424,7 +440,8 @@ pub(crate) async fn test_first_rows(scan: &Scan, cx: &mut ExecCx<'_>) -> SqlResu
     let mut has_passed = false;
     while reading.taken < reading.batch.len() && (!has_passed || has_pending_subquery(scan, cx)) {
         yielding::yield_if_due().await;
-        has_passed |= !take(scan, &mut reading, (&mut ids, FIRST_ROWS), cx).await?.is_empty();
+        take(scan, &mut reading, (&mut ids, &mut RowBatch::new(scan.width())), FIRST_ROWS, cx).await?;
+        has_passed |= !ids.is_empty();
     }
     Ok(has_passed)
 }

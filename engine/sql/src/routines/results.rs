@@ -6,7 +6,7 @@ use sextant_catalog::{DeclaredType, FIRST_USER_OID, RowBatch};
 use sextant_executor::{ReturnedRows, ReturnedRowsBuilder};
 use sextant_expr::DomainConstraints;
 use sextant_plpgsql::CallTypes;
-use sextant_plpgsql::code::{Op, Query};
+use sextant_plpgsql::code::Query;
 use sextant_query::bind::needs_no_conversion;
 use sextant_session::{Column, StatementKind};
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, sqlstate};
@@ -103,7 +103,7 @@ impl Runner<'_> {
 
     /// Whether a handler may catch an error of a query, whose earlier rows then stay in the result.
     fn may_survive_error(&self) -> bool {
-        self.code.instructions.iter().any(|one| matches!(one.op, Op::Try(_)))
+        self.call.machine.frame.block_count() > 0
     }
 
     async fn return_rows_of_execution(&mut self, query: &PlannedQuery, values: Vec<Datum>) -> SqlResult<u64> {

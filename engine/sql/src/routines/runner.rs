@@ -248,7 +248,11 @@ impl<'a> Runner<'a> {
 
     /// Rolls back and continues in the handler for an error, or returns the error if there is none.
     fn catch(&mut self, error: SqlError) -> SqlResult<()> {
-        let Some(block) = self.call.machine.catching_block(error.sqlstate) else { return Err(error) };
+        let Some(block) = self.call.machine.catching_block(error.sqlstate) else {
+            // The calling query may end before the row that this error belongs to.
+            self.release_savepoints(0);
+            return Err(error);
+        };
         if let Some(savepoint) = self.savepoints.get(block) {
             savepoint.settings.rollback(&self.ctx);
             self.txn.rollback_to_savepoint(savepoint.transaction);
