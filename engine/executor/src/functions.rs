@@ -6,14 +6,15 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use sextant_catalog::RowBatch;
 use sextant_expr::{FunctionScanItem, RowsSource};
+use sextant_session::routine_body::{BodyKind, parsed_body};
 use sextant_tables::yielding;
 use sextant_tables::yielding::YieldCheck;
-use sextant_values::functions::Rows;
+use sextant_values::functions::{Rows, Volatility};
 use sextant_values::{Datum, SqlResult};
 
 use super::ExecCx;
 use super::node::{BATCH, BATCH_BYTES, Node};
-use crate::modify::returned::ReturnedRows;
+use crate::routines::PartialSet;
 
 /// Set-returning functions that run in lockstep. An entry is `None` once its function has ended.
 struct Running(Vec<Option<Source>>);
@@ -23,12 +24,17 @@ enum Source {
     /// A built-in function. The mutex is never locked; it only makes the node `Sync`, since one thread uses it at a time.
     BuiltIn(Mutex<Rows>),
     /// A user-defined function: its next row, and the remaining rows.
-    UserDefined(Option<Vec<Datum>>, ReturnedRows),
+    UserDefined(Option<Vec<Datum>>, PartialSet),
 }
 
 impl Running {
-    /// Starts the functions for one input row.
-    async fn begin(items: &[FunctionScanItem], row: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<Running> {
+    /// Starts the functions for one input row. With `is_on_demand`, SQL functions may stop early.
+    async fn begin(
+        items: &[FunctionScanItem],
+        row: &[Datum],
+        is_on_demand: bool,
+        cx: &mut ExecCx<'_>,
+    ) -> SqlResult<Running> {
         let mut sources = Vec::with_capacity(items.len());
         for item in items {
             let args = cx.values(item.source.exprs(), row).await?;
@@ -48,22 +54,31 @@ impl Running {
                 );
                 continue;
             }
-            let rows = cx.routines.rows(&call.callee, args, declared.as_ref(), cx).await?;
+            let (callee, declared) = (&call.callee, declared.as_ref());
+            let rows = match is_on_demand {
+                true => cx.routines.first_rows(callee, args, declared, cx).await?,
+                false => PartialSet { rows: cx.routines.rows(callee, args, declared, cx).await?, rest: None },
+            };
             sources.push(Some(Source::UserDefined(None, rows)));
         }
         Ok(Running(sources))
     }
 
-    /// Fetches the next row of each user-defined function.
-    async fn fetch(&mut self) -> SqlResult<()> {
+    /// Fetches the next row of each user-defined function. Returns false if a function would have to run
+    /// before the consumer has seen the rows in `out`.
+    async fn fetch(&mut self, out: &RowBatch, cx: &mut ExecCx<'_>) -> SqlResult<bool> {
         for source in self.0.iter_mut().flatten() {
-            if let Source::UserDefined(at_hand, rows) = source
-                && at_hand.is_none()
-            {
-                *at_hand = rows.next_row().await?;
+            let Source::UserDefined(at_hand, set) = source else { continue };
+            while at_hand.is_none() {
+                *at_hand = set.rows.next_row().await?;
+                if at_hand.is_some() || set.rest.is_none() {
+                    break;
+                }
+                let Some(rest) = set.rest.take_if(|_| out.is_empty()) else { return Ok(false) };
+                *set = rest.resume(cx).await?;
             }
         }
-        Ok(())
+        Ok(true)
     }
 
     /// Appends the next values of every function. Returns false and appends nothing when all functions have ended.
@@ -112,6 +127,16 @@ impl BatchLimits {
     }
 }
 
+/// Whether PostgreSQL would make the query of a function in FROM a part of the calling query.
+fn is_inlinable(item: &FunctionScanItem) -> bool {
+    let RowsSource::Routine(call, _) = &item.source else { return false };
+    let routine = &call.callee.routine;
+    routine.volatility != Volatility::Volatile
+        && !(routine.strict || routine.definer)
+        && routine.settings.is_empty()
+        && parsed_body(routine).is_ok_and(|body| matches!(&body.kind, BodyKind::Sql(all) if all.len() == 1))
+}
+
 /// The executor node for set-returning functions in FROM.
 pub struct FunctionScanNode {
     items: Arc<Vec<FunctionScanItem>>,
@@ -119,12 +144,19 @@ pub struct FunctionScanNode {
     width: usize,
     running: Option<Running>,
     count: i64,
+    /// Whether SQL functions compute their rows only as the consumer asks for them.
+    is_on_demand: bool,
 }
 
 impl FunctionScanNode {
     pub(super) fn new(items: Arc<Vec<FunctionScanItem>>, ordinality: bool) -> FunctionScanNode {
         let width = items.iter().map(FunctionScanItem::width).sum::<usize>() + usize::from(ordinality);
-        FunctionScanNode { items, ordinality, width, running: None, count: 0 }
+        FunctionScanNode { items, ordinality, width, running: None, count: 0, is_on_demand: false }
+    }
+
+    /// Hints that the consumer will stop early. As in PostgreSQL, most functions in FROM still run to their end.
+    pub(super) fn hint_early_stop(&mut self) {
+        self.is_on_demand = !self.ordinality && matches!(&self.items[..], [only] if is_inlinable(only));
     }
 
     pub(super) fn is_exhausted(&self) -> bool {
@@ -135,11 +167,13 @@ impl FunctionScanNode {
         let items = &self.items;
         let running = match &mut self.running {
             Some(running) => running,
-            None => self.running.insert(Running::begin(items, &[], cx).await?),
+            None => self.running.insert(Running::begin(items, &[], self.is_on_demand, cx).await?),
         };
         let (mut out, mut room) = (RowBatch::new(self.width), BatchLimits::new());
         loop {
-            running.fetch().await?;
+            if !running.fetch(&out, cx).await? {
+                return Ok(Some(out));
+            }
             let has_row = out.push_with(|data| {
                 let has_row = running.put_next(items, data)?;
                 if has_row && self.ordinality {
@@ -166,17 +200,29 @@ pub struct ProjectSetNode {
     running: Option<Running>,
     /// Whether the rows of one input row are returned before the functions run for the next.
     is_stepwise: bool,
+    /// Whether SQL functions compute their rows only as the consumer asks for them.
+    is_on_demand: bool,
 }
 
 impl ProjectSetNode {
     pub(super) fn new(input: Node, sets: Arc<Vec<FunctionScanItem>>) -> ProjectSetNode {
         let is_stepwise = sets.iter().any(|set| set.source.is_volatile());
-        ProjectSetNode { input, sets, batch: RowBatch::new(0), row: 0, running: None, is_stepwise }
+        // The effects of functions in lockstep alternate.
+        let is_on_demand = is_stepwise && sets.len() > 1;
+        ProjectSetNode {
+            input,
+            sets,
+            batch: RowBatch::new(0),
+            row: 0,
+            running: None,
+            is_stepwise,
+            is_on_demand,
+        }
     }
 
     /// Hints that the consumer will stop early; see [`Node::hint_early_stop`].
     pub(super) fn hint_early_stop(&mut self) {
-        self.is_stepwise = true;
+        (self.is_stepwise, self.is_on_demand) = (true, true);
         self.input.hint_early_stop(false);
     }
 
@@ -202,9 +248,11 @@ impl ProjectSetNode {
             let row = self.batch.row(self.row);
             let running = match &mut self.running {
                 Some(running) => running,
-                None => self.running.insert(Running::begin(&self.sets, row, cx).await?),
+                None => self.running.insert(Running::begin(&self.sets, row, self.is_on_demand, cx).await?),
             };
-            running.fetch().await?;
+            if !running.fetch(out, cx).await? {
+                break;
+            }
             let has_row = out.push_with(|data| {
                 data.extend(row.iter().cloned());
                 running.put_next(&self.sets, data)

@@ -275,6 +275,7 @@ impl Node {
             }
             Node::Values { is_on_demand, .. } => *is_on_demand = true,
             Node::CteScan(scan) => scan.hint_early_stop(),
+            Node::Functions(functions) => functions.hint_early_stop(),
             Node::ProjectSet(sets) => sets.hint_early_stop(),
             Node::Recursive(recursive) => recursive.hint_early_stop(),
             Node::Join(join) => join.hint_early_stop(),

@@ -39,6 +39,19 @@ pub trait Routines: Sync {
         cx: &'a mut ExecCx<'_>,
     ) -> BoxFuture<'a, SqlResult<ReturnedRows>>;
 
+    /// Like [`Routines::rows`], for a caller that may stop early. An SQL function then computes its rows as
+    /// they are requested.
+    fn first_rows<'a>(
+        &self,
+        callee: &'a Arc<Callee>,
+        args: Vec<Datum>,
+        declared: Option<&'a Arc<RowShape>>,
+        cx: &'a mut ExecCx<'_>,
+    ) -> BoxFuture<'a, SqlResult<PartialSet>> {
+        let rows = self.rows(callee, args, declared, cx);
+        Box::pin(async move { Ok(PartialSet { rows: rows.await?, rest: None }) })
+    }
+
     /// Finds a cursor that a routine has opened, for WHERE CURRENT OF.
     fn cursor(&self, txn: &Transaction, name: &str) -> Option<CursorInfo>;
 
@@ -48,6 +61,19 @@ pub trait Routines: Sync {
         fired: TriggerCall<'a>,
         cx: &'a mut ExecCx<'_>,
     ) -> BoxFuture<'a, SqlResult<Option<Vec<Datum>>>>;
+}
+
+/// Some rows of a set-returning function.
+pub struct PartialSet {
+    pub rows: ReturnedRows,
+    /// The call, unless it has ended.
+    pub rest: Option<Box<dyn OpenSet>>,
+}
+
+/// A call of a set-returning function that may have more rows.
+pub trait OpenSet: Send + Sync {
+    /// Computes the next rows.
+    fn resume<'a>(self: Box<Self>, cx: &'a mut ExecCx<'_>) -> BoxFuture<'a, SqlResult<PartialSet>>;
 }
 
 /// The arguments of one trigger function call.

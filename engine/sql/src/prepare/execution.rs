@@ -110,6 +110,13 @@ impl Execution {
         self.ctx.continue_as(fetcher);
     }
 
+    /// Computes the next rows with the role and settings of `ctx`, but still with the query's own catalog.
+    pub(crate) fn continue_in(&mut self, ctx: &SessionContext) {
+        let former = std::mem::replace(&mut self.ctx, ctx.clone());
+        self.ctx.set_catalog_snapshot(self.prepared.catalog_snapshot());
+        self.ctx.set_catalog_at_snapshot(former.catalog_at_snapshot().cloned());
+    }
+
     /// Whether [`Execution::next_batch`] is known to have no more rows. May be false until that call has returned `None`.
     #[must_use]
     pub fn is_exhausted(&self) -> bool {

@@ -20,6 +20,7 @@ use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType};
 
 use super::cache::{Activation, Instance, SessionRoutines};
 use super::check::{DoBlock, compilation_error, in_statement};
+use super::open_set::OpenQuery;
 use super::plans::StatementPlans;
 use super::runner::Runner;
 use crate::{check, replication_functions};
@@ -42,13 +43,22 @@ pub(super) struct Request<'a> {
     /// The routine's context, before its own role and settings apply.
     pub(super) ctx: SessionContext,
     pub(super) wants_rows: bool,
+    /// Where an SQL function keeps its last query between batches, if it runs on demand.
+    pub(super) open_query: Option<&'a mut Option<Box<OpenQuery>>>,
     pub(super) transition_tables: Vec<TransitionTable>,
     pub(super) statement_plans: Option<&'a StatementPlans>,
 }
 
 impl Request<'_> {
     pub(super) fn new(start: Start, ctx: SessionContext) -> Self {
-        Request { start, ctx, wants_rows: false, transition_tables: Vec::new(), statement_plans: None }
+        Request {
+            start,
+            ctx,
+            wants_rows: false,
+            open_query: None,
+            transition_tables: Vec::new(),
+            statement_plans: None,
+        }
     }
 }
 
@@ -78,7 +88,7 @@ pub(super) async fn call(
 }
 
 /// Finds the instance for a call, which the call site keeps for later ones.
-fn start_at_call_site(
+pub(super) fn start_at_call_site(
     callee: &Callee,
     args: Vec<Datum>,
     declared: Option<&Arc<RowShape>>,
@@ -120,7 +130,7 @@ pub(super) async fn run(
     request: Request<'_>,
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<Outcome> {
-    let Request { start, mut ctx, wants_rows, transition_tables, statement_plans } = request;
+    let Request { start, mut ctx, wants_rows, open_query, transition_tables, statement_plans } = request;
     let routine = instance.routine.as_deref().ok_or_else(|| SqlError::internal("a DO block was called"))?;
     // The routine may read rows that a bulk load of the calling statement has inserted.
     bulk_insert::flush_pending_keys(cx.txn).await?;
@@ -147,6 +157,7 @@ pub(super) async fn run(
     if routine.volatility != Volatility::Volatile && !(runner.is_trigger() && may_write(&code)) {
         runner.caller_snapshot = Some(cx.snapshot.clone());
     }
+    runner.open_query = open_query;
     runner.statement_plans = statement_plans.map(|plans| plans.of(&runner.call.program));
     runner.set_transition_tables(transition_tables);
     let outcome = runner.run(wants_rows).await;

@@ -17,7 +17,7 @@
 //! | `plans`, `evaluate` | the plans of instructions; the steps that need the transaction |
 //! | `queries`, `dynamic`, `procedure`, `utility` | SQL statements, EXECUTE, CALL, and statements without a plan |
 //! | `cursor`, `session_objects` | cursors; the session's prepared statements and cursors |
-//! | `results`, `sql` | returned rows; SQL-language functions |
+//! | `results`, `sql`, `open_set` | returned rows; SQL-language functions, and those that run on demand |
 //! | `notices` | notices and the call stack |
 //! | `altered_rows`, `settings` | row types and settings that change during the call |
 //! | `transaction_control` | COMMIT, ROLLBACK and SET TRANSACTION |
@@ -33,6 +33,7 @@ mod evaluate;
 mod internal;
 mod keys;
 mod notices;
+mod open_set;
 mod plans;
 mod procedure;
 mod queries;
@@ -51,7 +52,7 @@ use std::sync::Arc;
 pub(crate) use check::{DoBlock, check_body};
 pub(crate) use keys::SqlLayer;
 pub(crate) use queries::shape_of;
-use sextant_executor::routines::{Routines, TriggerCall};
+use sextant_executor::routines::{PartialSet, Routines, TriggerCall};
 use sextant_executor::{ExecCx, ReturnedRows};
 use sextant_expr::Callee;
 pub(crate) use sextant_session::session::changed_settings::apply_routine_search_path;
@@ -94,6 +95,16 @@ impl Routines for Interpreter {
             let outcome = call::call(callee, args, Some(declared), cx).await?;
             outcome.rows.ok_or_else(|| SqlError::internal("a set-returning function produced no result set"))
         })
+    }
+
+    fn first_rows<'a>(
+        &self,
+        callee: &'a Arc<Callee>,
+        args: Vec<Datum>,
+        declared: Option<&'a Arc<RowShape>>,
+        cx: &'a mut ExecCx<'_>,
+    ) -> BoxFuture<'a, SqlResult<PartialSet>> {
+        Box::pin(open_set::first_rows(callee, args, declared, cx))
     }
 
     fn cursor(&self, txn: &Transaction, name: &str) -> Option<CursorInfo> {

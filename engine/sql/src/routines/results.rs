@@ -107,27 +107,32 @@ impl Runner<'_> {
     }
 
     async fn return_rows_of_execution(&mut self, query: &PlannedQuery, values: Vec<Datum>) -> SqlResult<u64> {
-        let conversion = self.conversion(query)?;
         let (mut execution, mut count) = (self.execution(&query.prepared, values)?, 0);
         if self.may_survive_error() {
             execution.expect_rows(1);
         }
         while !execution.is_exhausted()
-            && let Some(mut batch) = execution.next_batch(self.txn).await?
+            && let Some(batch) = execution.next_batch(self.txn).await?
         {
             count += batch.len() as u64;
-            if !conversion.has_result_types || !conversion.rules.is_empty() {
-                for row in std::mem::replace(&mut batch, RowBatch::new(self.result_width())).into_rows() {
-                    match self.result_row(row, &query.shape, conversion).await {
-                        Ok(row) => batch.push(row),
-                        Err(error) => return self.append_result_rows(batch).await.and(Err(error)),
-                    }
-                }
-            }
-            self.append_result_rows(batch).await?;
+            self.return_batch(query, batch).await?;
         }
         execution.forward_notices();
         Ok(count)
+    }
+
+    /// Converts rows of a query, and adds them to the result.
+    pub(super) async fn return_batch(&mut self, query: &PlannedQuery, mut batch: RowBatch) -> SqlResult<()> {
+        let conversion = self.conversion(query)?;
+        if !conversion.has_result_types || !conversion.rules.is_empty() {
+            for row in std::mem::replace(&mut batch, RowBatch::new(self.result_width())).into_rows() {
+                match self.result_row(row, &query.shape, conversion).await {
+                    Ok(row) => batch.push(row),
+                    Err(error) => return self.append_result_rows(batch).await.and(Err(error)),
+                }
+            }
+        }
+        self.append_result_rows(batch).await
     }
 
     /// Checks, once for each plan, that a query fits the result type.

@@ -19,6 +19,7 @@ use sextant_volume_interface::BoxFuture;
 use super::altered_rows::RowCatalogs;
 use super::cache::{Activation, Instance};
 use super::call::Outcome;
+use super::open_set::OpenQuery;
 use super::plans::PlanVariants;
 
 /// One running call with its transaction.
@@ -35,6 +36,8 @@ pub(super) struct Runner<'a> {
     pub(super) statement_plans: Option<Arc<PlanVariants>>,
     pub(super) row_catalogs: RowCatalogs,
     pub(super) rows: Option<Box<ReturnedRowsBuilder>>,
+    /// Where an SQL function keeps its last query between batches, if it runs on demand.
+    pub(super) open_query: Option<&'a mut Option<Box<OpenQuery>>>,
     /// The instruction at which the routine's new transaction has done nothing yet except SET.
     pub(super) unused_transaction_at: Option<Address>,
     savepoints: Vec<Savepoint>,
@@ -66,6 +69,7 @@ impl<'a> Runner<'a> {
             transition_tables: Vec::new(),
             statement_plans: None,
             rows: None,
+            open_query: None,
             unused_transaction_at: None,
             savepoints: Vec::new(),
         }

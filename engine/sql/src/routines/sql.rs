@@ -23,6 +23,11 @@ impl<'a> Runner<'a> {
 
     pub(super) async fn sql_function_statement(&mut self, number: usize) -> SqlResult<()> {
         let Some((routine, statements)) = self.sql_function() else { return Ok(()) };
+        if self.has_open_query() {
+            // The earlier statements ran when the call began.
+            let is_last = number + 1 == statements.len();
+            return if is_last { Box::pin(self.continue_last_query()).await } else { Ok(()) };
+        }
         let (statement, code) = (&statements[number], self.code);
         if disallowed_statement_error(&statement.kind, "").is_some() {
             return Err(not_allowed(statement, "an SQL function"));
@@ -39,6 +44,11 @@ impl<'a> Runner<'a> {
             return self.run_query(&query.prepared, values, None).await.map(drop);
         }
         if routine.gives_rows {
+            let only_reads =
+                matches!(statement.kind, StatementKind::Query) && !query.prepared.has_modifying_cte();
+            if only_reads && self.open_query.is_some() {
+                return Box::pin(self.open_last_query(query, values)).await;
+            }
             return Box::pin(self.return_rows(query, values)).await.map(drop);
         }
         let conversion = self.conversion(query)?;
