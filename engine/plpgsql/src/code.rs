@@ -39,6 +39,9 @@ pub struct Code {
     /// The slots of [`crate::TRANSITION_VARIABLES`], in a trigger function.
     pub transition_rows: Vec<Slot>,
     pub(crate) row_loop_count: usize,
+    /// Whether this is a STABLE or IMMUTABLE trigger function that changes rows. It then runs as VOLATILE from
+    /// its start, so that it does not write what it has computed from an old snapshot.
+    pub is_writing_trigger: bool,
     pub conflict: VariableConflict,
     pub prints_strict_params: Option<bool>,
     /// A warning for each variable that hides another one.

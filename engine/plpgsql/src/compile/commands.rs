@@ -21,6 +21,25 @@ pub(super) struct BoundCursor {
     names: Option<usize>,
 }
 
+/// Whether a command changes rows. EXECUTE without INTO counts, because it can only be there for its effects.
+pub(super) fn writes(command: &Command) -> bool {
+    let parsed = command.static_text().and_then(|text| sextant_parser::parse(text).ok());
+    matches!(command, Command::Execute { into: None, .. })
+        || parsed.iter().flatten().any(|one| changes_rows(&one.statement))
+}
+
+fn changes_rows(statement: &ast::Statement) -> bool {
+    use ast::Statement as S;
+    match statement {
+        S::Insert(_) | S::Update(_) | S::Delete(_) | S::Merge(_) | S::Truncate(_) => true,
+        S::Query(query) => {
+            query.with.iter().flat_map(|with| &with.queries).any(|cte| changes_rows(&cte.statement))
+        }
+        S::Explain(explain) => explain.has_analyze() && changes_rows(&explain.statement),
+        _ => false,
+    }
+}
+
 impl Compiler<'_> {
     pub(super) fn sql(&mut self, text: &str, into: Option<&plpgsql::Into>, line: u32) -> SqlResult<()> {
         let parsed = sextant_parser::parse(text).ok().and_then(|mut all| all.pop());

@@ -27,6 +27,7 @@ use sextant_parser::ast::ObjectName;
 use sextant_parser::plpgsql::{DataType, Function, SqlFragment, VariableConflict};
 use sextant_session::parse::char_position;
 use sextant_session::{VariableScope, find_variable};
+use sextant_values::functions::Volatility;
 use sextant_values::{Collation, RowShape, SqlError, SqlResult, SqlType, oids};
 pub use signature::{SYSTEM_COLUMNS, TRANSITION_VARIABLES};
 
@@ -172,6 +173,7 @@ impl<'a> Compiler<'a> {
             query_value: 0,
             transition_rows: Vec::new(),
             row_loop_count: 0,
+            is_writing_trigger: false,
             conflict: VariableConflict::Column,
             prints_strict_params: None,
 
@@ -211,6 +213,12 @@ impl<'a> Compiler<'a> {
     }
 
     fn command(&mut self, command: Command) -> Address {
+        if let Some(routine) = self.routine
+            && routine.volatility != Volatility::Volatile
+            && (routine.is_trigger_function() || routine.is_event_trigger_function())
+        {
+            self.code.is_writing_trigger |= commands::writes(&command);
+        }
         self.emit(Op::Command(Box::new(command)))
     }
 

@@ -7,9 +7,7 @@ use sextant_catalog::{ObjectAddress, ReplicationFunction, RoutineInfo};
 use sextant_executor::modify::bulk_insert;
 use sextant_executor::{ExecCx, ReturnedRows};
 use sextant_expr::Callee;
-use sextant_parser::{TokenClass, tokens};
 use sextant_plpgsql::CallTypes;
-use sextant_plpgsql::code::{Code, Op};
 use sextant_query::bind::{body_text, call_types};
 use sextant_session::routine_body::BodyKind;
 use sextant_session::session::changed_settings::{SavedSettings, apply_routine_settings, run_set_clauses};
@@ -154,7 +152,7 @@ pub(super) async fn run(
     };
     let (suspended, code) = (cx.txn.suspend(), call.program.code.clone());
     let mut runner = Runner::new((cx.db, ctx, cx.txn), instance, &code, &mut call);
-    if routine.volatility != Volatility::Volatile && !(runner.is_trigger() && may_write(&code)) {
+    if routine.volatility != Volatility::Volatile && !code.is_writing_trigger {
         runner.caller_snapshot = Some(cx.snapshot.clone());
     }
     runner.open_query = open_query;
@@ -166,23 +164,6 @@ pub(super) async fn run(
     cx.txn.resume(suspended);
     saved.restore(cx.ctx);
     outcome.map_err(SqlError::without_position)
-}
-
-/// Whether a body has a statement that may change rows. Such a trigger function runs as VOLATILE from its
-/// start, so that it does not write what it has computed from an old snapshot.
-fn may_write(code: &Code) -> bool {
-    let writes = |text: &str| {
-        tokens(text, false).any(|token| {
-            matches!(token.class, TokenClass::Word)
-                && ["insert", "update", "delete", "merge"]
-                    .iter()
-                    .any(|word| token.value.eq_ignore_ascii_case(word))
-        })
-    };
-    code.instructions.iter().any(|one| match &one.op {
-        Op::Command(command) => command.is_dynamic() || command.static_text().is_some_and(writes),
-        _ => false,
-    })
 }
 
 /// Runs a DO block.
