@@ -61,6 +61,10 @@ pub struct DeferredChecks {
     settings: Vec<usize>,
     /// The entries before this position belong to finished statements.
     ended: usize,
+    /// The command of the last statement outside a routine that changed rows.
+    pub last_client_change: Option<u32>,
+    /// Whether the commit is a part of the client's last statement, and not a command of its own.
+    pub commits_within_statement: bool,
 }
 
 impl TransactionAttachment for DeferredChecks {

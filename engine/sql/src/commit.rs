@@ -5,7 +5,7 @@ use std::sync::Arc;
 use sextant_catalog::deferred::DeferredChecks;
 use sextant_catalog::{CatalogSnapshot, ForeignKeyInfo, TableInfo};
 use sextant_executor::modify::deferred::run_checks;
-use sextant_session::{ConstraintSettings, OpenDatabase, SessionContext};
+use sextant_session::{ConstraintSettings, OpenDatabase, SessionContext, StatementKind};
 use sextant_tables::txn::Transaction;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 use sextant_volume_interface::BoxFuture;
@@ -25,6 +25,16 @@ pub fn run_pre_commit<'a>(
         run_due_checks(db, ctx, txn, true).await?;
         before_commit(db, ctx, txn).await
     })
+}
+
+/// Announces that the transaction commits as a part of the statement that has just run, which ends a simple
+/// query. As in PostgreSQL, a deferred STABLE trigger then does not see that statement's changes, unless a
+/// later command has begun.
+pub fn commit_within_statement(txn: &mut Transaction, kind: &StatementKind) {
+    if let Some(deferred) = txn.attached_mut::<DeferredChecks>() {
+        deferred.commits_within_statement = kind.write_command_name().is_some()
+            || matches!(kind, StatementKind::Query | StatementKind::CopyFrom(_));
+    }
 }
 
 /// Executes SET CONSTRAINTS.
@@ -68,15 +78,23 @@ async fn run_due_checks(
     txn: &mut Transaction,
     at_commit: bool,
 ) -> SqlResult<()> {
+    // All STABLE triggers use one snapshot. The other checks take their own.
+    let mut shared = None;
     // Loop, because deferred triggers may queue further checks.
     while let Some(deferred) = txn.attached_mut::<DeferredChecks>() {
         let checks = deferred.take_due_checks(at_commit);
         if checks.is_empty() {
             break;
         }
-        txn.begin_statement();
-        let snapshot = txn.snapshot();
-        let checked = run_checks(checks, &mut plain_cx(db, ctx, txn, &snapshot)).await;
+        let hidden = deferred.last_client_change.filter(|_| deferred.commits_within_statement);
+        let snapshot = shared.get_or_insert_with(|| {
+            let hidden = hidden.filter(|command| *command == txn.command_id());
+            txn.begin_statement();
+            let mut snapshot = txn.snapshot();
+            snapshot.command = hidden.unwrap_or(snapshot.command);
+            snapshot
+        });
+        let checked = run_checks(checks, &mut plain_cx(db, ctx, txn, snapshot)).await;
         checked.map_err(|error| reveal_to_session(db, ctx, Some(txn), error))?;
     }
     Ok(())

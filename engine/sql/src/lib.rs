@@ -41,7 +41,7 @@ pub mod catalog {
     pub use sextant_query::BoundCatalog as Catalog;
 }
 
-pub use commit::{run_pre_commit, set_constraints};
+pub use commit::{commit_within_statement, run_pre_commit, set_constraints};
 pub use copy::{CopyErrorLocation, CopyIn};
 pub use cursors::{
     RoutineCursor, close_cursors, cursor_query, forward_only_error, has_cursor, lend_cursor, reclaim_cursors,

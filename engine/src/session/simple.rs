@@ -145,6 +145,9 @@ impl Session {
             _ => Some(self.run_utility(&portal, true, wire).await?),
         };
         if last {
+            if let (State::Implicit, Some(txn)) = (&self.block.state, &mut self.block.txn) {
+                sextant_sql::commit_within_statement(txn, kind);
+            }
             self.finish_implicit(wire).await?;
         }
         self.send_pending_notices(wire);

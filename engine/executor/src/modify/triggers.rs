@@ -383,21 +383,37 @@ impl AfterRowEvent {
     }
 
     /// Fires the row's AFTER triggers, and queues the deferred ones for COMMIT.
-    pub async fn fire(self, moved: Option<&TransitionTables>, cx: &mut ExecCx<'_>) -> SqlResult<()> {
-        let (rows, mut later) = ((self.old_row.as_deref(), self.new_row.as_deref(), self.row_id), Vec::new());
+    pub async fn fire(mut self, moved: Option<&TransitionTables>, cx: &mut ExecCx<'_>) -> SqlResult<()> {
+        self.queue_deferred(cx)?;
+        let rows = (self.old_row.as_deref(), self.new_row.as_deref(), self.row_id);
         for place in &self.places {
-            let one = &self.triggers.in_firing_order[*place];
-            if is_deferred(one, cx) {
-                later.push((*place, one.info.deferral_mode()));
-                continue;
-            }
-            call(&self.triggers, one, self.event, rows, moved, cx).await?;
+            call(&self.triggers, &self.triggers.in_firing_order[*place], self.event, rows, moved, cx).await?;
         }
-        if !later.is_empty() {
-            let row = Arc::new(self);
-            for (place, timing) in later {
-                deferred::defer(DeferredCheck::Trigger(row.clone(), place), timing, cx)?;
-            }
+        Ok(())
+    }
+
+    /// Whether one of the row's triggers is a constraint that may be deferred.
+    pub(crate) fn is_deferrable(&self) -> bool {
+        self.places.iter().any(|n| self.triggers.in_firing_order[*n].info.deferral_mode().is_deferrable())
+    }
+
+    /// Moves the deferred triggers to the queue for COMMIT.
+    pub(crate) fn queue_deferred(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<()> {
+        let all = &self.triggers.in_firing_order;
+        let later: Vec<usize> = self.places.extract_if(.., |place| is_deferred(&all[*place], cx)).collect();
+        if later.is_empty() {
+            return Ok(());
+        }
+        let row = Arc::new(AfterRowEvent {
+            triggers: self.triggers.clone(),
+            event: self.event,
+            old_row: self.old_row.clone(),
+            new_row: self.new_row.clone(),
+            places: Vec::new(),
+            row_id: self.row_id,
+        });
+        for place in later {
+            deferred::defer(DeferredCheck::Trigger(row.clone(), place), all[place].info.deferral_mode(), cx)?;
         }
         Ok(())
     }

@@ -45,7 +45,12 @@ pub(crate) async fn run_queues(
         statements: StatementTriggers::default(),
         may_be_outdated: has_run_others(cx),
     };
-    for (foreign_key_graph, queue) in queues {
+    for (foreign_key_graph, mut queue) in queues {
+        // Spilled events can be read only once, so such a queue defers each event when its turn comes.
+        let is_spilled = |event: &AfterEvent| matches!(event, AfterEvent::FireStored(_));
+        if queue.todo.iter().any(is_deferrable) && !queue.todo.iter().any(is_spilled) {
+            Box::pin(queue_deferred(&mut queue.todo, cx)).await?;
+        }
         runner.push(foreign_key_graph, queue);
     }
     // Unique keys are checked first, because foreign key checks look them up.
@@ -60,6 +65,11 @@ pub(crate) async fn run_queues(
                 Box::pin(runner.statements.fire_after(group, cx)).await?;
             }
         }
+    }
+    if !cx.ctx.is_in_routine()
+        && let Some(deferred) = cx.txn.attached_mut::<DeferredChecks>()
+    {
+        deferred.last_client_change = Some(cx.snapshot.command);
     }
     // Rows modified by referential actions may have queued more checks.
     deferred::end_statement(cx).await
@@ -98,11 +108,8 @@ impl<'a> EventRunner<'a> {
                 // Start a new command, so that the changes so far are visible and their rows can be modified again.
                 cx.txn.begin_statement();
             }
+            let Some(event) = unless_deferred(event, cx)? else { continue };
             match event {
-                AfterEvent::Refers(link, key) if is_deferred(&link, cx) => {
-                    let timing = link.foreign_key.timing;
-                    deferred::defer(DeferredCheck::KeyExists(link, key), timing, cx)?;
-                }
                 AfterEvent::Refers(link, key) if self.may_be_outdated => {
                     Box::pin(lock_referenced_row_or_check_unused(&link, &key, cx)).await?;
                 }
@@ -110,13 +117,6 @@ impl<'a> EventRunner<'a> {
                 AfterEvent::Gone(key) if key.action.modifies_referencing_rows() => {
                     self.may_be_outdated = true;
                     Box::pin(self.run_action(foreign_key_graph, key, cx)).await?;
-                }
-                // Only NO ACTION can be deferred; RESTRICT is always checked at once.
-                AfterEvent::Gone(key)
-                    if key.action == ForeignAction::NoAction && is_deferred(&key.link, cx) =>
-                {
-                    let timing = key.link.foreign_key.timing;
-                    deferred::defer(DeferredCheck::KeyUnreferenced(key.link, key.old), timing, cx)?;
                 }
                 AfterEvent::Gone(key) => {
                     Box::pin(check_not_referenced(&key.link, &key.old, key.action, cx)).await?
@@ -178,6 +178,45 @@ impl<'a> EventRunner<'a> {
         }
         Ok(())
     }
+}
+
+fn is_deferrable(event: &AfterEvent) -> bool {
+    match event {
+        AfterEvent::Refers(link, _) | AfterEvent::Gone(RemovedKey { link, .. }) => {
+            link.foreign_key.timing.is_deferrable()
+        }
+        AfterEvent::Fire(row) => row.is_deferrable(),
+        AfterEvent::FireStored(_) => false,
+    }
+}
+
+/// Moves a statement's deferred events to the queue for COMMIT. As in PostgreSQL, they precede those that its
+/// immediate triggers cause.
+async fn queue_deferred(events: &mut Vec<AfterEvent>, cx: &mut ExecCx<'_>) -> SqlResult<()> {
+    for event in std::mem::take(events) {
+        yielding::yield_if_due_amortized().await;
+        events.extend(unless_deferred(event, cx)?);
+    }
+    Ok(())
+}
+
+/// Queues the deferred part of an event for COMMIT, and returns the rest.
+fn unless_deferred(event: AfterEvent, cx: &mut ExecCx<'_>) -> SqlResult<Option<AfterEvent>> {
+    let (timing, check) = match event {
+        AfterEvent::Refers(link, key) if is_deferred(&link, cx) => {
+            (link.foreign_key.timing, DeferredCheck::KeyExists(link, key))
+        }
+        // Only NO ACTION can be deferred; RESTRICT is always checked at once.
+        AfterEvent::Gone(key) if key.action == ForeignAction::NoAction && is_deferred(&key.link, cx) => {
+            (key.link.foreign_key.timing, DeferredCheck::KeyUnreferenced(key.link, key.old))
+        }
+        AfterEvent::Fire(mut row) if row.is_deferrable() => {
+            row.queue_deferred(cx)?;
+            return Ok(Some(row).filter(|row| !row.places.is_empty()).map(AfterEvent::Fire));
+        }
+        other => return Ok(Some(other)),
+    };
+    deferred::defer(check, timing, cx).map(|()| None)
 }
 
 fn lookups_of<'e>(events: &'e [AfterEvent], cx: &ExecCx<'_>) -> ForeignKeyPrefetch<'e> {
