@@ -14,7 +14,7 @@ use sextant_values::{Array, Collation, Datum, FormatSettings, RowShape, SqlResul
 
 use super::constant_calls::ConstantCalls;
 use super::eval::{Value, with_operands};
-use super::suspend::{Entry, Step, wait};
+use super::suspend::{Entry, Interrupt, Step, wait};
 use super::{EvalCx, Expr};
 
 /// A routine in the form in which its interpreter runs it.
@@ -231,6 +231,23 @@ impl RoutineCall {
         Ok(Datum::array(Array { element, dims: array.dims.clone(), items }))
     }
 
+    /// Names the function in an error of a constant body, which PostgreSQL computes while it inlines the call.
+    #[cold]
+    fn in_body(&self, body: &Expr, stop: Interrupt) -> Interrupt {
+        let routine = &self.callee.routine;
+        let is_constant = || {
+            routine.volatility != Volatility::Immutable
+                && self.args.iter().all(|arg| matches!(arg, Expr::Const(_)))
+                && body.is_immutable()
+        };
+        match stop {
+            Interrupt::Failed(error) if !routine.is_builtin() && is_constant() => {
+                error.with_context_line(format!("SQL function \"{}\" during inlining", routine.name)).into()
+            }
+            other => other,
+        }
+    }
+
     fn call(&self, args: &[Datum], cx: &EvalCx<'_>, entry: &mut impl Entry) -> Step<Datum> {
         let callee = &self.callee;
         if callee.inlined_body.is_none()
@@ -245,7 +262,7 @@ impl RoutineCall {
         if let Some(body) = &callee.inlined_body {
             // Functions that call each other twice need exponential time.
             sextant_resources::count_call()?;
-            return body.run(args, cx, entry).map(Cow::into_owned);
+            return body.run(args, cx, entry).map(Cow::into_owned).map_err(|stop| self.in_body(body, stop));
         }
         match callee.compiled.get().map(|compiled| compiled.call(callee, args, cx)) {
             Some(CallOutcome::Done(result)) => Ok(result?),

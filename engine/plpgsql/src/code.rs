@@ -332,6 +332,17 @@ impl Variable {
     }
 }
 
+impl Expression {
+    /// Returns the text as errors show it, and the kind of that text.
+    #[must_use]
+    pub fn shown(&self) -> (&str, &'static str) {
+        match &self.assignment {
+            Some(assignment) => (assignment, "PL/pgSQL assignment"),
+            None => (&self.text, "SQL expression"),
+        }
+    }
+}
+
 impl Command {
     /// Whether the text of the command's statement is computed.
     #[must_use]

@@ -6,11 +6,11 @@
 
 use std::sync::{Arc, OnceLock};
 
-use sextant_expr::immutable::constant;
-use sextant_expr::{Call, Cast, Expr};
+use sextant_expr::immutable::{DETACHED_SESSION, constant};
+use sextant_expr::{Call, Cast, EvalCx, Expr};
 use sextant_values::{Datum, RowField, RowShape, SqlError, SqlType, oids, operators};
 
-use crate::code::{Address, Slot};
+use crate::code::{Address, Code, Op, Slot, Source};
 use crate::formula::{Formula, SlotTypes};
 
 #[derive(Debug)]
@@ -101,6 +101,35 @@ impl Step {
             None if place.field.is_some() => Step::new(new, Action::SetField(place)),
             None => Step::new(new, Action::Set(place.slot)),
         }
+    }
+
+    /// Whether `error` is that of an operation on constants, which PostgreSQL raises while it plans.
+    fn fails_on_constants(&self, error: &SqlError) -> bool {
+        self.value.any_subexpr(&mut |part| {
+            let mut is_constant = matches!(part, Expr::Unary(..) | Expr::Binary(..) | Expr::Call(_));
+            part.for_each_child(&mut |operand| is_constant &= matches!(operand, Expr::Const(_)));
+            is_constant
+                && part.is_immutable()
+                && part.eval(&[], &EvalCx::detached(&DETACHED_SESSION)).is_err_and(|own| own == *error)
+        })
+    }
+
+    /// Adds the SQL of the step's instruction to the CONTEXT of an error, where PostgreSQL shows it.
+    #[cold]
+    #[must_use]
+    pub fn with_context(&self, error: SqlError, code: &Code, address: Address) -> SqlError {
+        if let Some(text) = code.statement_at(address) {
+            return error.with_context_line(format!("SQL statement \"{text}\""));
+        }
+        if let Op::Evaluate(evaluation) = &code.instructions[address].op
+            && let Source::Expression(expression) = &evaluation.source
+            && error.sqlstate.starts_with("22")
+            && self.fails_on_constants(&error)
+        {
+            let (text, kind) = expression.shown();
+            return error.with_context_line(format!("{kind} \"{text}\""));
+        }
+        error
     }
 
     /// Returns the expressions in the order of their evaluation.

@@ -14,8 +14,8 @@ impl Machine {
     /// Adds the current instruction to the CONTEXT of an error in its step.
     #[cold]
     pub(super) fn with_context(&self, mut error: SqlError) -> SqlError {
-        if let Some(text) = self.code.statement_at(self.frame.address) {
-            error = error.with_context_line(format!("SQL statement \"{text}\""));
+        if let Some(step) = &self.bindings[self.frame.address].step {
+            error = step.with_context(error, &self.code, self.frame.address);
         }
         error.without_position().with_context_line(self.code.context_line(self.frame.address))
     }

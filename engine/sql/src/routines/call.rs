@@ -17,7 +17,7 @@ use sextant_values::functions::Volatility;
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType};
 
 use super::cache::{Activation, Instance, SessionRoutines};
-use super::check::{DoBlock, compilation_error, in_statement};
+use super::check::{DoBlock, compilation_error, in_statement, recompilation_error};
 use super::open_set::OpenQuery;
 use super::plans::StatementPlans;
 use super::runner::Runner;
@@ -146,7 +146,10 @@ pub(super) async fn run(
             }
             Err(error) => {
                 saved.restore(cx.ctx);
-                return Err(compilation_error(error, routine));
+                return Err(match instance.first_catalog(None) {
+                    Some(_) => recompilation_error(error, routine),
+                    None => compilation_error(error, routine),
+                });
             }
         },
     };

@@ -54,6 +54,12 @@ pub(super) fn compilation_error(error: SqlError, routine: &RoutineInfo) -> SqlEr
     }
 }
 
+/// Describes an error in a body that has compiled before. The catalog has changed, so no place in the text is
+/// at fault.
+pub(super) fn recompilation_error(error: SqlError, routine: &RoutineInfo) -> SqlError {
+    error.without_position().with_context_line(format!("compilation of function \"{}\"", routine.name))
+}
+
 /// Checks the body of a routine that the statement `source` creates, and returns the warnings about it.
 pub(crate) fn check_body(binder: &Binder<'_>, routine: &RoutineInfo, source: &str) -> SqlResult<Vec<Notice>> {
     let text = body_text(routine);

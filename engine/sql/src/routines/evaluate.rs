@@ -12,8 +12,7 @@ use sextant_values::{
 };
 
 use super::plain_cx;
-use super::plans::{Plan, PlannedQuery, Work, shown, within_expression};
-use super::queries::within_statement;
+use super::plans::{Plan, PlannedQuery, Work, within_expression};
 use super::runner::Runner;
 
 /// Converts a value to type `to` with an assignment cast if there is one, and otherwise through its text form.
@@ -88,7 +87,7 @@ impl Runner<'_> {
             self.set_found(ran.count > 0);
         } else if ran.count > 1 {
             let error = SqlError::new(sqlstate::CARDINALITY_VIOLATION, "query returned more than one row");
-            return Err(error.with_context_line(format!("query: {}", shown(expression).0)));
+            return Err(error.with_context_line(format!("query: {}", expression.shown().0)));
         }
         self.call.machine.frame.slots[self.code.query_value] =
             ran.first.and_then(|mut row| row.pop()).unwrap_or_default();
@@ -110,10 +109,7 @@ impl Runner<'_> {
         loop {
             let operand = self.call.machine.next_operand(step);
             let value = self.operand(plan, operand, suspended.take()).await;
-            let value = value.map_err(|error| match self.code.statement_at(self.address()) {
-                Some(text) => within_statement(error, &text),
-                None => error,
-            })?;
+            let value = value.map_err(|error| step.with_context(error, self.code, self.address()))?;
             let value = self.row_catalogs.convert_former(&value)?.unwrap_or(value);
             if self.call.machine.deliver(step, value)? {
                 return Ok(());

@@ -105,14 +105,6 @@ impl PlannedQuery {
     }
 }
 
-/// Returns the text of an expression as errors show it, and the kind of that text.
-pub(super) fn shown(expression: &Expression) -> (&str, &'static str) {
-    match &expression.assignment {
-        Some(assignment) => (assignment, "PL/pgSQL assignment"),
-        None => (&expression.text, "SQL expression"),
-    }
-}
-
 /// Adds an expression to an error whose position refers to the equivalent query.
 pub(super) fn within_expression(
     error: SqlError,
@@ -122,7 +114,7 @@ pub(super) fn within_expression(
     if let Destination::Discard = destination {
         return within_statement(error, &format!("{SELECT}{}", expression.text));
     }
-    let (text, kind) = shown(expression);
+    let (text, kind) = expression.shown();
     match error.position.filter(|_| !is_record_error(&error)) {
         Some(position) => {
             let before = text.chars().count().saturating_sub(expression.text.chars().count());
@@ -435,7 +427,7 @@ impl Runner<'_> {
                 Source::Expression(expression) if is_record_error(&error) => {
                     within_expression(error, expression, &evaluation.destination)
                 }
-                Source::Expression(expression) => error.in_internal_query(shown(expression).0),
+                Source::Expression(expression) => error.in_internal_query(expression.shown().0),
                 _ => error,
             })?;
         binder.check_privileges()?;
