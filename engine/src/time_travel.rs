@@ -148,6 +148,9 @@ fn point_error(error: PointError) -> SqlError {
             message,
         )
         .detail(format!("The archive has {} to {}.", time(first), time(last))),
+        error @ PointError::Undated { .. } => {
+            SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, format!("{message}: {error}"))
+        }
         error => SqlError::new(sqlstate::IO_ERROR, format!("{message}: {error}")),
     }
 }

@@ -4,6 +4,9 @@
 //! begins before its round is sealed and is acknowledged afterwards. The end of the last round sealed before
 //! a given time therefore includes every commit that was acknowledged before that time, and no commit that
 //! began after it.
+//!
+//! A writer whose clocks went back knows only a lower bound of the time, and seals *undated* rounds. No time
+//! between such a round and the next one has a certain position.
 
 use std::cmp::Reverse;
 
@@ -14,6 +17,44 @@ use crate::list::RunInfo;
 use crate::page::GroupHistory;
 use crate::run::MICROS_PER_SECOND;
 use crate::volume::{VolumeHistory, VolumeHistoryError};
+
+/// The microsecond within a second that marks a stamp as undated.
+const UNDATED_MICROSECOND: u64 = 999_997;
+
+fn is_undated(stamp: u64) -> bool {
+    stamp % MICROS_PER_SECOND == UNDATED_MICROSECOND
+}
+
+/// Returns the stamp of a round that is sealed at `micros`.
+#[must_use]
+pub fn dated_stamp(micros: u64) -> u64 {
+    micros + u64::from(is_undated(micros))
+}
+
+/// Returns the stamp of a round that is sealed at an unknown time after `micros`.
+#[must_use]
+pub fn undated_stamp(micros: u64) -> u64 {
+    let missing = (MICROS_PER_SECOND + UNDATED_MICROSECOND - micros % MICROS_PER_SECOND) % MICROS_PER_SECOND;
+    micros.saturating_add(missing)
+}
+
+/// A period whose commits have no times. Both ends can be restored, and are Unix time in microseconds.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct UndatedPeriod {
+    /// The last time that has none of these commits.
+    pub from: u64,
+    /// The first time that has all of them, if later log is archived.
+    pub to: Option<u64>,
+}
+
+/// The last round that the writer sealed before a time.
+struct LastSealed {
+    point: Lsn,
+    /// Whether the later log has per-batch timestamps.
+    is_exact: bool,
+    /// The last stamp that has its microsecond.
+    stamp: Option<u64>,
+}
 
 /// The position of a time in a volume's archived log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -39,14 +80,15 @@ impl<'a> VolumeHistory<'a> {
     pub fn position_at_time(&self, micros: u64) -> LocalFuture<'_, Result<TimePosition, VolumeHistoryError>> {
         Box::pin(async move {
             let (beginning, newest) = (self.first().beginning(), self.newest_point().await?);
-            let (mut point, mut is_exact) = self.last_sealed_before(micros).await?;
-            // So far, `point` is based only on the run lists already loaded. Load the lists of groups with later
+            let mut last = self.last_sealed_before(micros).await?;
+            // So far, `last` rests only on the run lists already loaded. Load the lists of groups with later
             // log, and search again.
             let known = self.groups.loaded().count();
-            self.read_lists_from(point).await?;
+            self.read_lists_from(last.point).await?;
             if self.groups.loaded().count() > known {
-                (point, is_exact) = self.last_sealed_before(micros).await?;
+                last = self.last_sealed_before(micros).await?;
             }
+            let LastSealed { mut point, is_exact, .. } = last;
             if !is_exact {
                 point = point.max(self.by_whole_seconds(micros, newest).await?);
             }
@@ -65,21 +107,34 @@ impl<'a> VolumeHistory<'a> {
         })
     }
 
-    /// Returns the last LSN that the writer sealed before `micros`, and whether the later log has per-batch
-    /// timestamps.
-    async fn last_sealed_before(&self, micros: u64) -> Result<(Lsn, bool), VolumeHistoryError> {
+    /// Returns the undated period that `micros` lies in, if any. Call this after
+    /// [`VolumeHistory::position_at_time`], which loads the run lists of that time.
+    pub async fn undated_period_at(&self, micros: u64) -> Result<Option<UndatedPeriod>, VolumeHistoryError> {
+        let last = self.last_sealed_before(micros).await?;
+        let Some(from) = last.stamp.filter(|stamp| last.is_exact && is_undated(*stamp)) else {
+            return Ok(None);
+        };
+        let to = self.time_at_lsn(last.point.advance(1)).await?.map(|after| after - 1);
+        Ok(to.is_none_or(|to| micros < to).then_some(UndatedPeriod { from, to }))
+    }
+
+    async fn last_sealed_before(&self, micros: u64) -> Result<LastSealed, VolumeHistoryError> {
         let begins_before = |run: &RunInfo| {
             run.seconds.is_some_and(|[first, _]| u64::from(first) * MICROS_PER_SECOND < micros)
         };
         let mut runs: Vec<_> = self.runs().filter(|(_, run)| begins_before(run)).collect();
         runs.sort_by_key(|(_, run)| Reverse(run.to));
-        let (mut point, mut untimed_to) = (self.first().beginning(), Lsn::ZERO);
+        let (mut point, mut untimed_to, mut stamped) = (self.first().beginning(), Lsn::ZERO, None);
         for (group, run) in runs {
             if run.to <= point.max(untimed_to) {
                 break;
             }
             let times = group.seal_times(run).await?;
             let earlier = times.batch_times.iter().filter(|batch| batch.sealed_at_micros < micros);
+            // A batch that was cut short shows only the end of its second.
+            let exact =
+                earlier.clone().filter(|it| !(it.sealed_at_micros + 1).is_multiple_of(MICROS_PER_SECOND));
+            stamped = exact.map(|it| (it.last_consistency_point, it.sealed_at_micros)).max().max(stamped);
             point = earlier.map(|batch| batch.last_consistency_point).fold(point, Lsn::max);
             if times.start_lsn > run.from {
                 untimed_to = untimed_to.max(times.start_lsn);
@@ -87,7 +142,8 @@ impl<'a> VolumeHistory<'a> {
         }
         let is_untimed =
             |run: &RunInfo| run.seconds.is_none() && run.has_records() && run.from <= point && point < run.to;
-        Ok((point, untimed_to <= point && !self.runs().any(|(_, run)| is_untimed(run))))
+        let is_exact = untimed_to <= point && !self.runs().any(|(_, run)| is_untimed(run));
+        Ok(LastSealed { point, is_exact, stamp: stamped.map(|(_, stamp)| stamp) })
     }
 
     /// Maps a time to an LSN using the per-second time table of group 0, for log that older builds archived. The result may

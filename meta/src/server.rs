@@ -175,7 +175,7 @@ impl Member {
             reached: Mutex::default(),
             epoch: Instant::now(),
             clock: Mutex::new(clock::load(&config.data)),
-            steady_clock: Mutex::default(),
+            steady_clock: Mutex::new(clock::load_steady(&config.data)),
             replace_after_s: AtomicU64::new(config.replace_after_s),
             config,
         }

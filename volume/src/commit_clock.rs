@@ -1,9 +1,12 @@
 //! The source of the times with which a writer stamps its log. Point-in-time recovery searches these times.
 //!
 //! The clock is set to the cluster's agreed time and runs on by the host's steady clock, so a jump of the
-//! wall clock does not move it. Its stamps never decrease, and begin at the previous writer's last one.
+//! wall clock does not move it. Its stamps never decrease, and begin at the previous writer's last one. While
+//! it is behind the last stamp, its stamps say that the time is unknown.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
+
+use sextant_history::time::{dated_stamp, undated_stamp};
 
 /// The wall clock is used while it is this close, because clients on the same host compare with it.
 const WALL_TOLERANCE_MICROS: u64 = 100_000;
@@ -28,6 +31,8 @@ pub(crate) struct CommitClock {
     is_confirmed: bool,
     /// The steady time since which the time to follow has differed by a jump.
     differs_since: Option<u64>,
+    /// How far the clock has followed jumps back that have not been undone.
+    set_back: u64,
     last_stamp: u64,
 }
 
@@ -35,6 +40,15 @@ impl CommitClock {
     fn reading(&self, now: HostTime) -> Option<u64> {
         let expected = self.set.map(|set| set.wall.saturating_add(now.steady.saturating_sub(set.steady)))?;
         Some(if now.wall.abs_diff(expected) <= WALL_TOLERANCE_MICROS { now.wall } else { expected })
+    }
+
+    fn is_behind(&self, reading: u64) -> bool {
+        reading.saturating_add(JUMP_MICROS) < self.last_stamp
+    }
+
+    /// Returns the last stamp if it is undated.
+    pub(crate) fn undated_since(&self) -> Option<u64> {
+        (undated_stamp(self.last_stamp) == self.last_stamp).then_some(self.last_stamp)
     }
 
     /// Makes all later stamps at least `micros`.
@@ -49,7 +63,8 @@ impl CommitClock {
 
     /// Returns the Unix time in microseconds for log that is sealed now.
     pub(crate) fn stamp(&mut self, now: HostTime) -> u64 {
-        let stamp = self.peek(now);
+        let is_behind = self.reading(now).is_some_and(|reading| self.is_behind(reading));
+        let stamp = if is_behind { undated_stamp(self.last_stamp) } else { dated_stamp(self.peek(now)) };
         self.continue_from(stamp);
         stamp
     }
@@ -63,14 +78,19 @@ impl CommitClock {
     /// Follows the agreed time. A clock that has never learned one follows the wall clock instead.
     pub(crate) fn follow(&mut self, agreed: Option<u64>, now: HostTime) {
         let Some(wanted) = agreed.or((!self.is_confirmed).then_some(now.wall)) else { return };
-        // A reading far below the log's last stamp is known to be wrong, and need not be defended.
-        let trusted = self.reading(now).filter(|reading| {
-            self.is_confirmed == agreed.is_some() && reading.saturating_add(JUMP_MICROS) >= self.last_stamp
-        });
-        if trusted.is_some_and(|reading| reading.abs_diff(wanted) > JUMP_MICROS)
-            && now.steady < *self.differs_since.get_or_insert(now.steady) + JUMP_LASTS_MICROS
-        {
-            return;
+        let reading = self.reading(now).filter(|_| self.is_confirmed == agreed.is_some());
+        if let Some(reading) = reading.filter(|reading| reading.abs_diff(wanted) > JUMP_MICROS) {
+            let has_lasted = now.steady >= *self.differs_since.get_or_insert(now.steady) + JUMP_LASTS_MICROS;
+            let is_convincing = if wanted < reading {
+                has_lasted && now.wall.abs_diff(reading) > JUMP_MICROS
+            } else {
+                has_lasted || wanted - reading <= self.set_back.saturating_add(JUMP_MICROS)
+            };
+            // A reading far below the log's last stamp is known to be wrong, and need not be defended.
+            if !is_convincing && !self.is_behind(reading) {
+                return;
+            }
+            self.set_back = self.set_back.saturating_add(reading).saturating_sub(wanted);
         }
         (self.set, self.differs_since) = (Some(HostTime { wall: wanted, ..now }), None);
         self.is_confirmed = agreed.is_some();
@@ -111,7 +131,25 @@ mod tests {
             assert_eq!(stamp(second, shift), at(second, 0).wall);
         }
         assert_eq!(stamp(130, 900), at(130, 900).wall);
-        assert_eq!([stamp(135, 0), stamp(200, 0)], [at(135, 900).wall; 2]);
+        assert_eq!([stamp(135, 0), stamp(200, 0)], [at(135, 900).wall, undated_stamp(at(135, 900).wall)]);
+    }
+
+    #[test]
+    fn a_writer_whose_own_clock_runs_on_does_not_follow_the_members_back() {
+        let mut clock = CommitClock::default();
+        for (second, shift) in [(0, 0), (5, -300), (100, -300), (1000, -300), (1005, 0)] {
+            clock.follow(Some(at(second, shift).wall), at(second, 0));
+            assert_eq!(clock.stamp(at(second, 0)), at(second, 0).wall);
+        }
+    }
+
+    #[test]
+    fn a_jump_back_is_undone_at_once() {
+        let mut clock = CommitClock::default();
+        for (second, shift, stamped) in [(0, 0, 0), (5, -30, 0), (100, -30, -30), (105, 0, 0), (110, 30, 0)] {
+            clock.follow(Some(at(second, shift).wall), at(second, shift));
+            assert_eq!(clock.stamp(at(second, shift)), at(second, stamped).wall);
+        }
     }
 
     #[test]
@@ -128,8 +166,9 @@ mod tests {
         let mut clock = CommitClock::default();
         clock.continue_from(at(0, 0).wall);
         clock.follow(Some(at(1, -YEAR_S).wall), at(1, -YEAR_S));
-        assert_eq!(clock.stamp(at(2, -YEAR_S)), at(0, 0).wall);
+        assert_eq!(clock.stamp(at(2, -YEAR_S)), undated_stamp(at(0, 0).wall));
+        assert!(clock.undated_since().is_some());
         clock.follow(Some(at(3, 0).wall), at(3, 0));
-        assert_eq!(clock.stamp(at(4, 0)), at(4, 0).wall);
+        assert_eq!((clock.stamp(at(4, 0)), clock.undated_since()), (at(4, 0).wall, None));
     }
 }

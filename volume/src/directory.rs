@@ -30,6 +30,17 @@ pub struct Instance {
     pub standing: Candidacy,
 }
 
+/// What the metadata members say of the time, as Unix time in microseconds.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct AgreedTime {
+    /// The time on which they agree, if they do.
+    pub micros: Option<u64>,
+    /// See [`sextant_meta::clock::ClusterTime::rival_micros`].
+    pub rival_micros: Option<u64>,
+    /// See [`sextant_meta::clock::ClusterTime::passed_micros`].
+    pub passed_micros: u64,
+}
+
 /// A future for a metadata response. Every request is safe to retry.
 pub type MetaFuture<'a, T> = LocalFuture<'a, Result<T, MetaError>>;
 
@@ -38,10 +49,9 @@ pub trait MetadataService {
     /// Returns the cluster's ID.
     fn cluster(&self) -> MetaFuture<'_, ClusterId>;
 
-    /// Returns the Unix time in microseconds on which the cluster agrees, if it is known, and its
-    /// [earlier rival](sextant_meta::clock::ClusterTime::rival_micros).
-    fn agreed_micros(&self) -> LocalFuture<'_, (Option<u64>, Option<u64>)> {
-        Box::pin(std::future::ready((None, None)))
+    /// Returns the cluster's agreed time.
+    fn agreed_micros(&self) -> LocalFuture<'_, AgreedTime> {
+        Box::pin(std::future::ready(AgreedTime::default()))
     }
 
     /// Returns the volume called `name`, creating it if it does not exist.
@@ -167,10 +177,11 @@ pub trait MetadataService {
 }
 
 impl MetadataService for MetaClient {
-    fn agreed_micros(&self) -> LocalFuture<'_, (Option<u64>, Option<u64>)> {
+    fn agreed_micros(&self) -> LocalFuture<'_, AgreedTime> {
         Box::pin(async {
             let time = self.cluster_time().await;
-            (time.is_agreed().then(|| time.now_micros()), time.rival_micros())
+            let micros = time.is_agreed().then(|| time.now_micros());
+            AgreedTime { micros, rival_micros: time.rival_micros(), passed_micros: time.passed_micros() }
         })
     }
 

@@ -182,6 +182,37 @@ async fn restore_times_stay_true_under_a_writer_with_a_wrong_clock() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "ci tier"]
+async fn a_time_at_which_all_clocks_were_back_is_refused_with_two_that_work() {
+    let Some(clock) = WrongClock::new() else { return };
+    let mut cluster = Cluster::started();
+    add(&cluster.connect().await, "a").await;
+    cluster.stop();
+    // The undated period begins at the end of the last dated second.
+    let undated = sextant_volume::past::now_micros() + 1_000_000;
+    wait_until("that second has ended", || sextant_volume::past::now_micros() > undated);
+    let doubtful = now();
+    clock.set(-3600);
+    cluster.start_with_env(&[], &clock.env());
+    add(&cluster.connect().await, "b").await;
+    cluster.stop();
+    cluster.start(&[]);
+    let client = cluster.connect().await;
+    add(&client, "c").await;
+    let corrected = format!("{}+00", now());
+    archive_now(&cluster);
+    let said = cluster.sextant(&["restore", "main", "--to", "old", "--at", &doubtful]).expect_err("refused");
+    let offered: Vec<&str> = said.split('\'').filter(|part| part.ends_with("+00")).collect();
+    assert_eq!(offered.len(), 2, "{said}");
+    assert_eq!(rows_after(&cluster, &["restore", "main", "--at", offered[0]], "old").await, "a");
+    for (time, rows) in [(offered[1], "a,b"), (corrected.as_str(), "a,b,c")] {
+        run(&client, &format!("set sextant.as_of = '{time}'")).await;
+        assert_eq!(text(&client, ROWS).await, rows);
+    }
+    assert_eq!(text(&client, &format!("set sextant.as_of = '{doubtful}+00'")).await, "22023");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
 async fn backups_resume_after_lost_log_and_health_names_the_gap() {
     let mut cluster = Cluster::new();
     cluster.start(&["--no-restart"]);

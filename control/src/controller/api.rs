@@ -104,7 +104,8 @@ fn status_of(error: &ManageError) -> StatusCode {
         },
         ManageError::Invalid(_)
         | ManageError::Branch(
-            BranchError::NoSuchTime { .. } | BranchError::Point(PointError::Future { .. }),
+            BranchError::NoSuchTime { .. }
+            | BranchError::Point(PointError::Future { .. } | PointError::Undated { .. }),
         ) => StatusCode::BAD_REQUEST,
         ManageError::Conflict(_)
         | ManageError::Branch(

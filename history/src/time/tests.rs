@@ -24,8 +24,12 @@ fn group_of(pg: u32) -> Group {
 
 /// Archives each commit in a separate run. The first `untimed` runs have no seal times, as in older builds.
 async fn archived(archive: &MemoryArchive, untimed: usize) -> [RunList; 2] {
+    archive_commits(archive, COMMITS, untimed).await
+}
+
+async fn archive_commits(archive: &MemoryArchive, commits: [(u32, u64); 6], untimed: usize) -> [RunList; 2] {
     let mut lists = [0, 1].map(|_| RunList::empty(NodeId(1), Lsn::ZERO));
-    for (n, (pg, micros)) in COMMITS.into_iter().enumerate() {
+    for (n, (pg, micros)) in commits.into_iter().enumerate() {
         let (group, list, lsn) = (group_of(pg), &mut lists[pg as usize], Lsn(100 * (n as u64 + 1)));
         let mut mtr = Mtr::default();
         let change = mtr.add_page(PageId(u64::from(pg) * 64 + n as u64), Lsn::ZERO);
@@ -98,6 +102,33 @@ fn a_time_has_every_earlier_commit_and_no_later_one() {
             }
             assert_eq!(history.position_at_time(99_000_000).await, Ok(TimePosition::AfterLast(Lsn(600))));
             assert_eq!(history.restorable_time_range().await, Ok(Some([10_000_101, 20_250_001])));
+        });
+    }
+}
+
+#[test]
+fn an_undated_period_lasts_until_the_next_dated_commit() {
+    assert_eq!([0, 999_997, 999_998].map(undated_stamp), [999_997, 999_997, 1_999_997]);
+    assert_eq!([5, 999_997].map(dated_stamp), [5, 999_998]);
+    let (from, to, again) = (10_999_997, 50_000_000, 60_999_997);
+    let commits = [(0, 10_000_000), (0, from), (1, from), (0, to), (1, 60_000_000), (1, again)];
+    for is_folded in [false, true] {
+        block_on(async {
+            let archive = MemoryArchive::new();
+            let mut lists = archive_commits(&archive, commits, 0).await;
+            if is_folded {
+                fold_all(&archive, &mut lists).await;
+            }
+            let history = history(&archive, lists).await;
+            for (time, lsn) in [(from, 100), (to, 300), (to + 1, 400), (again, 500)] {
+                assert_eq!(history.position_at_time(time).await, Ok(TimePosition::At(Lsn(lsn))));
+                assert_eq!(history.undated_period_at(time).await, Ok(None));
+            }
+            for (time, from, to) in
+                [(from + 1, from, Some(to)), (to - 1, from, Some(to)), (again + 1, again, None)]
+            {
+                assert_eq!(history.undated_period_at(time).await, Ok(Some(UndatedPeriod { from, to })));
+            }
         });
     }
 }

@@ -32,6 +32,7 @@ impl MetaClient {
         let elapsed = move || own.at.elapsed().as_micros() as u64;
         let (mut calls, mut asked, mut answered) = (JoinSet::new(), BTreeSet::new(), BTreeSet::new());
         let (mut addrs, mut votes, mut bounded_micros) = (self.pool.known_addresses(), Vec::new(), 0);
+        let (mut passed, mut members) = (Vec::new(), 0);
         let (agreed, rival_micros) = loop {
             for addr in addrs.drain(..).filter(|addr| asked.insert(*addr)) {
                 let client = self.clone();
@@ -49,15 +50,18 @@ impl MetaClient {
                 let micros = reading.wall_micros.saturating_sub(sent.midpoint(received));
                 votes.push(Vote { micros, error_micros: (received - sent) / 2 });
                 bounded_micros = reading.bounded_micros.max(bounded_micros);
+                passed.push(reading.passed_micros);
             }
-            addrs = reading.members;
-            if let Some(micros) = majority_time(own.micros, &votes, addrs.len()) {
+            (members, addrs) = (reading.members.len(), reading.members);
+            if let Some(micros) = majority_time(own.micros, &votes, members) {
                 break (Some(micros), None);
             }
         };
         // The remaining calls finish in the background, so that their connections return to the pool.
         calls.detach_all();
         let (micros, is_agreed) = (agreed.unwrap_or(own.micros), agreed.is_some());
-        (ClusterTime { micros, is_agreed, rival_micros, ..own }, bounded_micros)
+        passed.sort_unstable();
+        let passed_micros = passed.into_iter().nth_back(members / 2).unwrap_or(0);
+        (ClusterTime { micros, is_agreed, rival_micros, passed_micros, ..own }, bounded_micros)
     }
 }

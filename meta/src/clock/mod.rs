@@ -30,6 +30,9 @@ pub struct ClockReading {
     pub wall_micros: u64,
     /// The reading of the member's [`BoundedClock`].
     pub bounded_micros: u64,
+    /// The latest time that the member's clock had reached before a restart or a jump back, or 0.
+    #[serde(default)]
+    pub passed_micros: u64,
     /// The addresses of all members.
     pub members: Vec<SocketAddr>,
 }
@@ -42,13 +45,20 @@ pub struct ClusterTime {
     pub(crate) is_agreed: bool,
     /// An earlier reading that no majority of the members has outvoted.
     pub(crate) rival_micros: Option<u64>,
+    pub(crate) passed_micros: u64,
 }
 
 impl ClusterTime {
     /// Returns the time of this host's clock, which no member has confirmed.
     #[must_use]
     pub fn local() -> ClusterTime {
-        ClusterTime { micros: wall_micros(), at: Instant::now(), is_agreed: false, rival_micros: None }
+        ClusterTime {
+            micros: wall_micros(),
+            at: Instant::now(),
+            is_agreed: false,
+            rival_micros: None,
+            passed_micros: 0,
+        }
     }
 
     /// Returns the current Unix time in microseconds.
@@ -68,6 +78,12 @@ impl ClusterTime {
     #[must_use]
     pub fn rival_micros(&self) -> Option<u64> {
         self.rival_micros.map(|micros| micros.saturating_add(self.at.elapsed().as_micros() as u64))
+    }
+
+    /// Returns a time that most members' clocks have shown, or 0. It is in the future if they went back.
+    #[must_use]
+    pub fn passed_micros(&self) -> u64 {
+        self.passed_micros
     }
 
     /// Whether enough members answered. Otherwise this is the time of this host's clock.

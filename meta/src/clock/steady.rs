@@ -13,15 +13,28 @@ const JUMP_LASTS: Duration = Duration::from_secs(60);
 const LARGE_JUMP_MICROS: u64 = 600_000_000;
 const LARGE_JUMP_LASTS: Duration = Duration::from_secs(24 * 3600);
 
-/// The last wall clock reading that was trusted, and when it was taken.
 #[derive(Debug, Default)]
-pub(crate) struct SteadyClock(Option<(u64, MonotonicTime)>);
+pub(crate) struct SteadyClock {
+    /// The last wall clock reading that was trusted, and when it was taken.
+    trusted: Option<(u64, MonotonicTime)>,
+    passed_micros: u64,
+}
 
 impl SteadyClock {
+    /// Creates the clock of a member that had reached `passed_micros` before it stopped.
+    pub(crate) fn resumed(passed_micros: u64) -> SteadyClock {
+        SteadyClock { trusted: None, passed_micros }
+    }
+
+    /// Returns the latest time that the clock had reached before a restart or a jump back.
+    pub(crate) fn passed_micros(&self) -> u64 {
+        self.passed_micros
+    }
+
     /// Returns Unix time in microseconds. Call this every second. A wall clock that is ahead of the member's
     /// bounded clock is not trusted, so that its correction takes effect at once.
     pub(crate) fn read(&mut self, wall_micros: u64, bounded_micros: u64, now: MonotonicTime) -> u64 {
-        let (trusted, at) = self.0.unwrap_or((wall_micros, now));
+        let (trusted, at) = self.trusted.unwrap_or((wall_micros, now));
         let age = now.saturating_sub(at);
         let expected = trusted.saturating_add(age.as_micros() as u64);
         let jump = wall_micros.abs_diff(expected);
@@ -29,7 +42,11 @@ impl SteadyClock {
         if jump > JUMP_MICROS && age < lasts {
             return wall_micros.max(expected);
         }
-        self.0 = (wall_micros.saturating_sub(bounded_micros) <= JUMP_MICROS).then_some((wall_micros, now));
+        if jump > JUMP_MICROS && wall_micros < expected {
+            self.passed_micros = self.passed_micros.max(expected);
+        }
+        self.trusted =
+            (wall_micros.saturating_sub(bounded_micros) <= JUMP_MICROS).then_some((wall_micros, now));
         wall_micros
     }
 }
@@ -51,6 +68,15 @@ mod tests {
     fn only_a_lasting_jump_back_is_followed() {
         assert_eq!(read([(0, 1000), (59, 959), (60, 960)]), [1000, 1059, 960]);
         assert_eq!(read([(0, 1000), (3600, 3600), (86_400, 86_400)]), [1000, 4600, 86_400]);
+    }
+
+    #[test]
+    fn the_time_before_a_jump_back_is_remembered() {
+        let mut clock = SteadyClock::resumed(900_000_000);
+        for (at, wall, passed) in [(0, 1000, 900), (59, 959, 900), (60, 960, 1060), (61, 961, 1060)] {
+            clock.read(wall * 1_000_000, wall * 1_000_000, Duration::from_secs(at));
+            assert_eq!(clock.passed_micros(), passed * 1_000_000);
+        }
     }
 
     #[test]

@@ -11,7 +11,7 @@ use std::time::Duration;
 use sextant_node::conditions::{self, Kind};
 
 use super::Member;
-use crate::clock::{BoundedClock, ClockReading, wall_micros};
+use crate::clock::{BoundedClock, ClockReading, SteadyClock, wall_micros};
 
 /// The file in the data folder that holds the bounded clock, as decimal Unix time in microseconds.
 const FILE: &str = "clock";
@@ -38,6 +38,11 @@ pub(super) fn load(data: &Path) -> BoundedClock {
     BoundedClock::new(saved_micros(data).map_or_else(wall_micros, resumed), Duration::ZERO)
 }
 
+/// Returns the steady clock of a member that is starting.
+pub(super) fn load_steady(data: &Path) -> SteadyClock {
+    SteadyClock::resumed(saved_micros(data).unwrap_or(0))
+}
+
 impl Member {
     fn bounded_micros(&self) -> u64 {
         self.clock.lock().unwrap_or_else(PoisonError::into_inner).read(wall_micros(), self.now())
@@ -57,7 +62,9 @@ impl Member {
 
     pub(super) fn read_clock(&self) -> ClockReading {
         let (id, members) = (self.config.id, self.peers().into_values().collect());
-        ClockReading { id, bounded_micros: self.bounded_micros(), wall_micros: self.steady_micros(), members }
+        let (bounded_micros, wall_micros) = (self.bounded_micros(), self.steady_micros());
+        let passed_micros = self.steady_clock.lock().unwrap_or_else(PoisonError::into_inner).passed_micros();
+        ClockReading { id, wall_micros, bounded_micros, passed_micros, members }
     }
 
     /// Advances and stores the bounded clock. A restarted member first runs for a whole interval, so that

@@ -13,7 +13,7 @@ use sextant_redo::{
     BranchCopyMode, ClusterId, Geometry, Lsn, MembershipEpoch, NodeId, Origin, PgId, SegmentLayout,
     VolumeEpoch, VolumeId,
 };
-use sextant_volume::directory::{Instance, MetaFuture, MetadataService};
+use sextant_volume::directory::{AgreedTime, Instance, MetaFuture, MetadataService};
 use sextant_volume::host::{Host, LocalFuture, timeout};
 use sextant_volume::past::{ArchiveResolver, PointInTimeReader};
 use tokio::sync::oneshot;
@@ -113,11 +113,12 @@ fn unexpected(reply: &MetaReply) -> MetaError {
 }
 
 impl MetadataService for SimDirectory {
-    fn agreed_micros(&self) -> LocalFuture<'_, (Option<u64>, Option<u64>)> {
+    fn agreed_micros(&self) -> LocalFuture<'_, AgreedTime> {
         Box::pin(async {
-            let Some(archive) = &self.archive else { return (None, None) };
+            let Some(archive) = &self.archive else { return AgreedTime::default() };
             let now = DriverHost(Rc::clone(&self.machine)).now();
-            (archive.clocks.agreed(WallClock::Writer, archive.second(now)), None)
+            let micros = archive.clocks.agreed(WallClock::Writer, archive.second(now));
+            AgreedTime { micros, ..AgreedTime::default() }
         })
     }
 

@@ -59,8 +59,14 @@ impl Cluster {
 
     /// Starts the cluster and waits until it accepts SQL connections.
     pub fn start(&mut self, options: &[&str]) {
+        self.start_with_env(options, &[]);
+    }
+
+    /// Like `start`, with additional environment variables for all processes.
+    pub fn start_with_env(&mut self, options: &[&str], env: &[(String, String)]) {
         assert!(self.supervisor.is_none(), "the cluster is already running");
-        self.supervisor = Some(StandaloneProcess::start(&self.arguments(options), &self.log("supervisor")));
+        self.supervisor =
+            Some(StandaloneProcess::start_with_env(&self.arguments(options), &self.log("supervisor"), env));
         self.wait_ready();
     }
 

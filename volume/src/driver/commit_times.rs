@@ -11,6 +11,7 @@ use sextant_redo::{Batch, Lsn};
 
 use super::Driver;
 use crate::commit_clock::HostTime;
+use crate::directory::AgreedTime;
 use crate::host::timeout;
 
 const COMPARE_INTERVAL: Duration = Duration::from_secs(5);
@@ -19,6 +20,8 @@ const COPIES_ASKED: usize = 3;
 const LAST_BATCH_TIMEOUT: Duration = Duration::from_secs(1);
 /// Commit times that differ from the agreed time by this much are reported.
 const REPORTED_SKEW_S: u64 = 5;
+/// How long `sextant health` mentions undated commits.
+const UNDATED_REPORTED_FOR: Duration = Duration::from_secs(24 * 3600);
 
 impl Driver {
     fn host_time(&self) -> HostTime {
@@ -55,10 +58,17 @@ impl Driver {
         }));
     }
 
-    fn follow_agreed_time(&self, (agreed, rival): (Option<u64>, Option<u64>), now: HostTime) {
+    fn follow_agreed_time(&self, time: AgreedTime, now: HostTime) {
         let mut clock = self.commit_clock.borrow_mut();
+        if let Some(since) = clock.undated_since() {
+            let since = chrono::DateTime::from_timestamp_micros(since as i64).unwrap_or_default();
+            let name = &self.setup.name;
+            let what = format!("volume \"{name}\" has undated commits after {since}: the clocks went back");
+            conditions::raise_for(Kind::PastArchiveGap, name, what, UNDATED_REPORTED_FOR);
+        }
         // Of two possible times the earlier is safer, because a stamp in the future cannot be taken back.
-        let agreed = rival.filter(|rival| clock.is_plausible(*rival, now)).or(agreed);
+        let agreed = time.rival_micros.filter(|rival| clock.is_plausible(*rival, now)).or(time.micros);
+        clock.continue_from(time.passed_micros);
         clock.follow(agreed, now);
         let (Some(agreed), own) = (agreed, clock.peek(now)) else { return };
         let skew_s = own.abs_diff(agreed) / MICROS_PER_SECOND;

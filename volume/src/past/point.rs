@@ -10,7 +10,7 @@ use sextant_history::archive::{self, Archive, ArchiveError};
 use sextant_history::catalog::{Catalog, Entry, ResolveError, read_entry};
 use sextant_history::list::{DocumentError, VolumeDescription};
 use sextant_history::run::MICROS_PER_SECOND;
-use sextant_history::time::TimePosition;
+use sextant_history::time::{TimePosition, UndatedPeriod};
 use sextant_history::timeline::{self, Timeline, is_same_cluster};
 use sextant_history::volume::VolumeHistory;
 pub use sextant_history::volume::VolumeHistoryError;
@@ -47,6 +47,12 @@ pub enum PointError {
     Future {
         /// How far in the future the time is.
         ahead: Duration,
+    },
+    /// It is unknown which commits preceded the requested time.
+    #[error("{}", explain_undated(.period))]
+    Undated {
+        /// The period around that time.
+        period: UndatedPeriod,
     },
     /// The name matches several volumes.
     #[error("\"{name}\" matches several volumes in the archive. Specify one by its ID, with --cluster if they belong to different clusters: {}", .candidates.join("; "))]
@@ -90,6 +96,19 @@ pub enum PointError {
         /// The last archived LSN.
         archived: Lsn,
     },
+}
+
+fn explain_undated(period: &UndatedPeriod) -> String {
+    let text = |micros: u64| {
+        let time = chrono::DateTime::from_timestamp_micros(micros as i64).unwrap_or_default();
+        format!("'{}+00'", time.naive_utc())
+    };
+    format!(
+        "the cluster's clocks had gone back at that time, so it is unknown which commits preceded it. No data \
+         is lost: ask for {} to get none of the commits in doubt, or for {} to get all of them",
+        text(period.from),
+        period.to.map_or_else(|| "no time".to_owned(), text)
+    )
 }
 
 impl From<ArchiveError> for PointError {
@@ -262,6 +281,7 @@ pub async fn restore_point_at_time(
         position.filter(|at| *at != TimePosition::AfterLast(begins))
         && let Some(history) = &history
     {
+        check_dated(history, at).await?;
         let is_exact = is_complete && !is_next_commit_misdated(history, lsn, at).await?;
         return checked(history, address, (of, lsn), is_exact.then_some(at)).await;
     }
@@ -278,6 +298,12 @@ pub async fn restore_point_at_time(
         entry.and_then(|entry| entry.name_history.first().and_then(|first| first.observed_at_micros));
     let existed = at.is_none_or(|at| created.is_some_and(|created| created <= at));
     in_origin(address, origin, at.filter(|_| !existed), (existed && is_complete).then_some(at)).await
+}
+
+/// Fails if the position of `at` rests on commits whose times are unknown.
+async fn check_dated(history: &VolumeHistory<'_>, at: Option<u64>) -> Result<(), PointError> {
+    let Some(at) = at else { return Ok(()) };
+    history.undated_period_at(at).await?.map_or(Ok(()), |period| Err(PointError::Undated { period }))
 }
 
 /// Whether the commit after `lsn` is stamped in the future, so that it may really have preceded `at`.
@@ -348,7 +374,14 @@ async fn in_origin(
         let archive = archive::open(&address)?;
         let history = VolumeHistory::open(&archive, of).await?;
         let Some(micros) = at else { return checked(&history, &address, (of, origin.lsn), time).await };
-        match (history.position_at_time(micros).await?, &history.description().origin) {
+        let position = history.position_at_time(micros).await?;
+        // Undated commits after the branch began are not part of it.
+        if let Some(period) = history.undated_period_at(micros).await?
+            && history.time_at_lsn(origin.lsn).await? > Some(period.from)
+        {
+            return Err(PointError::Undated { period });
+        }
+        match (position, &history.description().origin) {
             (TimePosition::At(lsn), _) if lsn <= origin.lsn => {
                 return checked(&history, &address, (of, lsn), Some(at)).await;
             }
