@@ -5,7 +5,7 @@
 //! archiving to go on.
 
 use bytes::Bytes;
-use sextant_redo::{Lsn, PageId, PgId, SegmentId};
+use sextant_redo::{Batch, Lsn, PageId, PgId, SegmentId};
 
 use crate::archive::Archive;
 use crate::list::DocumentError;
@@ -13,6 +13,20 @@ use crate::name::Group;
 use crate::run::{EntryKind, ReadError, Run, RunId};
 use crate::timeline::intact_list;
 use crate::volume::{VolumeHistory, VolumeHistoryError};
+
+/// Returns a batch's record at `lsn` with its page. It is copied, because read buffers belong to one thread.
+#[must_use]
+pub fn record_at(batch: &Batch, lsn: Lsn) -> Option<(PageId, Bytes)> {
+    let at = batch.record_locations().iter().find(|at| at.lsn == lsn)?;
+    Some((at.page, Bytes::copy_from_slice(&batch.bytes()[at.start as usize..][..at.len as usize])))
+}
+
+/// Returns each group that has archived log, with the end of that log.
+pub async fn archived_ends(history: &VolumeHistory<'_>) -> Result<Vec<(Group, Lsn)>, DocumentError> {
+    history.groups.read_all_if_few().await?;
+    let ends = history.groups.ids().map(|pg| (history.groups.name(pg), history.archived_lsn(pg)));
+    Ok(ends.filter(|(_, end)| *end > history.first().beginning()).collect())
+}
 
 /// Whether the archive differs from a copy at `lsn`, where at least one of them has a record. `own` is the
 /// copy's, with its page. The last record of a batch has the writer's time, so two histories never share it.

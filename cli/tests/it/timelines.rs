@@ -40,6 +40,16 @@ fn until_health_has(cluster: &ClusterHandle, kind: &str) {
     wait_until(kind, || cluster.json(&["health"]).to_string().contains(&format!("\"{kind}\"")));
 }
 
+/// Imitates a snapshot with memory, which a test cannot restore: only the log then shows the fork.
+fn forget_openings(archive: PathBuf) {
+    let list = |folder: PathBuf| std::fs::read_dir(folder).into_iter().flatten().flatten();
+    for object in list(archive).flat_map(|it| list(it.path())).flat_map(|it| list(it.path())) {
+        if object.file_name().to_string_lossy().starts_with("opening-") {
+            std::fs::remove_file(object.path()).expect("removed");
+        }
+    }
+}
+
 /// Restarts a cluster after copying all data folders to its snapshot, or back from it.
 fn restart(cluster: &mut Cluster, goes_back: bool) {
     restart_after(cluster, goes_back, || ());
@@ -119,16 +129,8 @@ async fn a_fork_that_no_opening_shows_is_reported_and_a_restart_ends_it() {
     restart(&mut cluster, false);
     add(&cluster.connect().await, "abandoned").await;
     archive_now(&cluster);
-    // A test cannot restore memory. Without the recorded openings, too, only the log shows the fork.
     let archive = cluster.data().join("archive");
-    restart_after(&mut cluster, true, || {
-        let list = |folder: PathBuf| std::fs::read_dir(folder).into_iter().flatten().flatten();
-        for object in list(archive).flat_map(|it| list(it.path())).flat_map(|it| list(it.path())) {
-            if object.file_name().to_string_lossy().starts_with("opening-") {
-                std::fs::remove_file(object.path()).expect("removed");
-            }
-        }
-    });
+    restart_after(&mut cluster, true, || forget_openings(archive));
     add(&cluster.connect().await, "new").await;
     // If a node recorded the snapshot's opening before the engine started, the new timeline begins at once.
     wait_until("health notices", || {
@@ -140,6 +142,34 @@ async fn a_fork_that_no_opening_shows_is_reported_and_a_restart_ends_it() {
     archive_now(&cluster);
     assert_eq!(rows_after(&cluster, &["restore", "main"], "newest").await, "base,new");
     assert_eq!(rows_after(&cluster, &["restore", "main", "--timeline=1"], "old").await, "abandoned,base");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn commands_refuse_an_abandoned_history_that_no_storage_node_has_noticed() {
+    let mut cluster = Cluster::started();
+    add(&cluster.connect().await, "base").await;
+    restart(&mut cluster, false);
+    add(&cluster.connect().await, "abandoned").await;
+    archive_now(&cluster);
+    let (archive, unnoticed) = (cluster.data().join("archive"), cluster.folder().join("unnoticed"));
+    restart_after(&mut cluster, true, || copy_folder(&archive, &unnoticed));
+    let flag = format!("--archive={}", unnoticed.display());
+    forget_openings(unnoticed);
+    // Another opening takes the new history's LSNs past those of the abandoned one.
+    add(&cluster.connect().await, "new").await;
+    restart(&mut cluster, false);
+    add(&cluster.connect().await, "newer").await;
+    for (command, why) in
+        [("restore", "went back"), ("clone", "went back"), ("salvage", "different histories")]
+    {
+        let said = cluster.sextant(&[command, "main", "--to", "wrong", "--no-endpoint", &flag]);
+        assert!(said.as_ref().is_err_and(|said| said.contains(why)), "{command}: {said:?}");
+    }
+    assert_eq!(
+        rows_after(&cluster, &["restore", "main", "--timeline=1", &flag], "old").await,
+        "abandoned,base"
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -6,12 +6,15 @@
 
 use bytes::Bytes;
 use sextant_history::{fork, timeline};
-use sextant_redo::{Batch, Lsn, PageId, SegmentId, TruncationRange};
+use sextant_redo::wire::{Reply, Request};
+use sextant_redo::{Batch, Lsn, PageId, PgId, SegmentId, TruncationRange};
 
 use super::archive_schedule::ArchiveSchedule;
 use super::archive_writer::HistoryError;
 use super::{Archiver, archivable, archivable_lsn};
 use crate::core::StoredBatch;
+use crate::disk::join_all;
+use crate::peers::Peers;
 
 impl Archiver {
     /// Records that the archive has this segment's own log up to `lsn`, which may then be freed.
@@ -33,11 +36,16 @@ impl Archiver {
             return true;
         }
         let opening = self.opening_of(id);
-        let Some((lsn, batch)) = self.last_common(id, archived).filter(|(lsn, _)| *lsn > self.compared(id))
-        else {
-            return false;
+        let (lsn, compared) = match self.last_common(id, archived) {
+            Some((lsn, batch)) if lsn > self.compared(id) => {
+                (lsn, self.compare((id, opening), lsn, batch).await)
+            }
+            Some((lsn, _)) if self.is_on_no_copy(id, archived).await => {
+                (lsn, self.compare_record((id, opening), archived, None).await)
+            }
+            _ => return false,
         };
-        match self.compare((id, opening), lsn, batch).await {
+        match compared {
             Ok(()) => {}
             Err(HistoryError::Forked) => return false,
             Err(error) => {
@@ -48,6 +56,22 @@ impl Archiver {
         }
         self.set_compared(id, lsn);
         lsn == archived && self.opening_of(id) == opening
+    }
+
+    /// Whether the volume has passed `archived`, although no copy of a group that this node archives has
+    /// reached it. This exposes abandoned log in a group that the new history does not write.
+    async fn is_on_no_copy(&self, id: SegmentId, archived: Lsn) -> bool {
+        let is_suspect = self.schedules.borrow().get(&id).is_some_and(ArchiveSchedule::is_keeper) && {
+            let (store, of) = (self.node.store(), |pg| SegmentId { pg: PgId(pg), ..id });
+            store.segments().get(&id).is_some_and(|slot| slot.segment.scl() < archived)
+                && store.segments().range(of(0)..=of(u32::MAX)).any(|(_, it)| it.segment.vdl() >= archived)
+        };
+        let Some(peers) = self.peers.as_ref().filter(|_| is_suspect) else { return false };
+        let Some(group) = peers.members(id) else { return false };
+        let others = group.members.into_iter().filter(|node| *node != self.node.identity.node);
+        let calls = others.map(|node| peers.call(node, Request::Archive { segment: id }));
+        let replies = join_all(calls.collect()).await;
+        replies.into_iter().all(|reply| matches!(reply, Ok(Reply::State(state)) if state.scl < archived))
     }
 
     /// Returns the highest LSN that both logs reach, and the batch that should have it unless that is freed.
@@ -78,7 +102,15 @@ impl Archiver {
     ) -> Result<(), HistoryError> {
         // A damaged log file is repaired only once it counts as archived, so it must not fail the comparison.
         let Some(batch) = self.read_intact(stored).await else { return Ok(()) };
-        let own = record_at(&batch, lsn);
+        self.compare_record((id, opening), lsn, fork::record_at(&batch, lsn)).await
+    }
+
+    async fn compare_record(
+        &self,
+        (id, opening): (SegmentId, Option<TruncationRange>),
+        lsn: Lsn,
+        own: Option<(PageId, Bytes)>,
+    ) -> Result<(), HistoryError> {
         let job = self.worker.run_job(move |writer| {
             Box::pin(async move {
                 let archive = writer.archive().await?;
@@ -135,10 +167,4 @@ impl Archiver {
         }
         Err(HistoryError::Forked)
     }
-}
-
-/// Returns a copy of a record, because the read buffers belong to this thread.
-fn record_at(batch: &Batch, lsn: Lsn) -> Option<(PageId, Bytes)> {
-    let at = batch.record_locations().iter().find(|at| at.lsn == lsn)?;
-    Some((at.page, Bytes::copy_from_slice(&batch.bytes()[at.start as usize..][..at.len as usize])))
 }

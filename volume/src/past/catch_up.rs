@@ -14,6 +14,7 @@ use sextant_redo::wire::{Reply, Request};
 use sextant_redo::{ClusterId, Lsn, NodeId, PgId};
 use tokio::time::{Instant, sleep};
 
+use super::fork::is_abandoned;
 use super::nodes::{Nodes, States, newest_openings};
 use super::point::{PointError, VolumeKey, open_history};
 use super::settle::{last_lsns, settle};
@@ -27,6 +28,9 @@ const BACKLOG_BYTES: u64 = 64 << 20;
 /// How long to wait for the writer to report the VDL to storage before computing the VDL from the copies. A
 /// running writer reports it five times a second.
 const UNTOLD: Duration = Duration::from_millis(500);
+/// After this time without progress, the archive is checked for another history, which storage nodes do not
+/// continue.
+const STALLED: Duration = Duration::from_secs(3);
 /// The bounds of the archive polling interval, which is a quarter of the time waited so far.
 const POLL_INTERVAL: (Duration, Duration) = (Duration::from_millis(5), Duration::from_millis(250));
 /// The interval between polls of all copies is this value times the number of protection groups. In between,
@@ -71,9 +75,21 @@ impl LiveCluster<'_> {
     /// # Errors
     /// If the archive cannot be read.
     pub async fn has_diverged(&self, archive: &dyn Archive, volume: &VolumeInfo) -> Result<bool, PointError> {
-        let (first, states) = ((self.view.cluster, volume.id), Nodes::of(self.view, volume).states().await);
-        let has_quorum = last_lsns(volume, &states).iter().all(Option::is_some);
-        Ok(has_quorum && timeline_of(archive, first, &states).await? != Some(first))
+        let (first, nodes) = ((self.view.cluster, volume.id), Nodes::of(self.view, volume));
+        let states = nodes.states().await;
+        let last = last_lsns(volume, &states);
+        if last.contains(&None) {
+            return Ok(false);
+        }
+        if timeline_of(archive, first, &states).await? != Some(first) {
+            return Ok(true);
+        }
+        // Without a writer, no other history has begun, and the archive's is still the newest.
+        if volume.writer.is_none() {
+            return Ok(false);
+        }
+        let Some(history) = open_history(archive, first, &last).await? else { return Ok(false) };
+        Ok(is_abandoned((archive, &history), (&nodes, &states), volume).await?)
     }
 
     /// Adds the branches that the archive does not describe yet. Right after an interrupted rewind, that includes the volume that
@@ -123,13 +139,19 @@ async fn timeline_of(
     Ok((!matches!(lineage, Lineage::Diverged | Lineage::Earlier | Lineage::Closed)).then_some(key))
 }
 
-/// Fails if a read quorum lacks log that is archived, as after a return to a snapshot and before the next opening.
-async fn check_storage_has(archived: Lsn, nodes: &Nodes, volume: &VolumeInfo) -> Result<(), PointError> {
-    let last = last_lsns(volume, &nodes.states().await);
-    if last.iter().all(|last| last.is_some_and(|last| last < archived)) {
-        return Err(PointError::Diverged { name: volume.name.clone() });
-    }
-    Ok(())
+/// Returns the reason why a volume's archive does not advance beyond `archived`.
+async fn why_stalled(
+    archive: &dyn Archive,
+    (first, name): (VolumeKey, String),
+    states: &States,
+    archived: Lsn,
+) -> Result<PointError, PointError> {
+    let key = timeline::current(archive, first).await?;
+    Ok(if lineage_of(archive, key, newest_openings(states)).await? == Lineage::Closed {
+        PointError::Diverged { name }
+    } else {
+        PointError::Behind { name, archived }
+    })
 }
 
 /// Waits until the archive has every commit that was acknowledged before the call. Returns the volume's present
@@ -141,7 +163,7 @@ pub(super) async fn catch_up<'a>(
 ) -> Result<(VolumeKey, Option<VolumeHistory<'a>>), PointError> {
     let (nodes, began) = (Nodes::of(live.view, volume), Instant::now());
     let begins = volume.origin.as_ref().map_or(Lsn::ZERO, |origin| origin.lsn);
-    let (mut goal, mut key, mut moved) = (None, None, (began, 0));
+    let (mut goal, mut key, mut moved, mut compared) = (None, None, (began, 0), began);
     let mut history: Option<VolumeHistory<'a>> = None;
     let (mut states, mut last, mut survey_due) = (States::new(), Vec::new(), began);
     // The copies that may have unarchived log.
@@ -188,10 +210,16 @@ pub(super) async fn catch_up<'a>(
             Some(history) if goal.is_some_and(|goal| !lacks(goal)) => history.newest_point().await?,
             _ => begins,
         };
-        if let Some(key) = key.filter(|_| goal.is_some_and(|goal| archived >= goal)) {
-            if archived > begins && states.values().all(|state| state.scl < archived) {
-                check_storage_has(archived, &nodes, volume).await?;
+        let is_reached = goal.is_some_and(|goal| archived >= goal);
+        if let Some(history) = &history
+            && (is_reached || compared.max(moved.0).elapsed() > STALLED)
+        {
+            if Box::pin(is_abandoned((archive, history), (&nodes, &states), volume)).await? {
+                return Err(PointError::Diverged { name: volume.name.clone() });
             }
+            compared = Instant::now();
+        }
+        if let Some(key) = key.filter(|_| is_reached) {
             // After a gap, the present can be restored only once images of all pages are archived.
             let restorable = history.as_ref().map(|history| history.check_restorable(archived));
             if !matches!(restorable, Some(Err(VolumeHistoryError::Past(_)))) || moved.0.elapsed() > TIMEOUT {
@@ -219,16 +247,14 @@ pub(super) async fn catch_up<'a>(
         let has_backlog = history.is_some() && lacking > BACKLOG_BYTES;
         if moved.0.elapsed() > if has_backlog { BACKLOG_TIMEOUT } else { TIMEOUT } {
             let name = volume.name.clone();
+            let first = (live.view.cluster, volume.id);
             return Err(match goal {
                 None => PointError::NoQuorum { name },
                 Some(_) if key.is_none() => PointError::Diverged { name },
-                Some(_)
-                    if history.is_none()
-                        && ArchiveMarker::read(archive, live.view.cluster).await?.is_none() =>
-                {
+                Some(_) if history.is_none() && ArchiveMarker::read(archive, first.0).await?.is_none() => {
                     ArchiveError::Unidentified { why: "its marker is missing" }.into()
                 }
-                Some(_) => PointError::Behind { name, archived: highest },
+                Some(_) => why_stalled(archive, (first, name), &states, highest).await?,
             });
         }
         sleep((began.elapsed() / 4).clamp(POLL_INTERVAL.0, POLL_INTERVAL.1)).await;

@@ -6,6 +6,7 @@
 //! | `copied` | the archive reads of a follower in another region |
 //! | `point` | resolves a name and a time to a volume and an LSN |
 //! | `catch_up` | waits until the archive has a volume's current log |
+//! | `fork` | notices that the archive has another history than the copies |
 //! | `settle` | finds the VDL without opening the volume |
 //! | `nodes` | the storage node requests of `catch_up` and `settle` |
 //! | [`salvage`] | rebuilds a volume that has lost its read quorum |
@@ -17,6 +18,7 @@
 mod archived;
 mod catch_up;
 mod copied;
+mod fork;
 mod nodes;
 mod point;
 pub mod salvage;

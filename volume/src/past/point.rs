@@ -79,7 +79,8 @@ pub enum PointError {
     /// Storage went back to an earlier state, and its new timeline has not begun.
     #[error(
         "volume \"{name}\" went back to an earlier state than its archive has, and its present is not archived yet. \
-         A new timeline begins when an engine opens the volume; `sextant restore --timeline` restores an archived one"
+         Start or restart its writer, which begins a new timeline; `sextant restore --timeline` restores \
+         an archived one"
     )]
     Diverged {
         /// The volume's name.
@@ -104,10 +105,10 @@ fn explain_undated(period: &UndatedPeriod) -> String {
         format!("'{}+00'", time.naive_utc())
     };
     format!(
-        "the cluster's clocks had gone back at that time, so it is unknown which commits preceded it. No data \
-         is lost: ask for {} to get none of the commits in doubt, or for {} to get all of them",
+        "the cluster's clocks had gone back at that time, so it is unknown which commits preceded it. \
+         Nothing is lost: ask for {} to get none of the commits in doubt, or for {} to get all",
         text(period.from),
-        period.to.map_or_else(|| "no time".to_owned(), text)
+        period.to.map_or_else(|| "the newest point".to_owned(), text)
     )
 }
 

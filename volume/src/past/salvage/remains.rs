@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use futures_util::{StreamExt, stream};
 use sextant_history::archive::Archive;
+use sextant_history::fork::archived_ends;
 use sextant_history::page::GroupHistory;
 use sextant_history::timeline::{self, Lineage, lineage_of};
 use sextant_history::volume::{VolumeHistory, VolumeHistoryError};
@@ -13,6 +14,7 @@ use sextant_redo::{Batch, Lsn, NodeId, PageId, PgId, RecordLinks, SegmentId, Tru
 
 use super::SalvageError;
 use super::sources::{GroupSources, Survivor};
+use crate::past::fork::has_other_records;
 use crate::past::nodes::{Nodes, States, newest_openings};
 use crate::past::settle::last_lsns;
 
@@ -52,6 +54,13 @@ impl<'a> Remains<'a> {
                 return Err(SalvageError::Diverged);
             }
             history = crate::past::point::open_history(archive, key, &[]).await?;
+            if let Some(history) = &history {
+                let ends = archived_ends(history).await.map_err(VolumeHistoryError::from)?;
+                let differs = has_other_records(archive, ends, (&nodes, &states)).await;
+                if differs.map_err(VolumeHistoryError::from)? {
+                    return Err(SalvageError::Diverged);
+                }
+            }
         }
         let archived = match &history {
             Some(history) => history.newest_point().await?,
