@@ -5,6 +5,7 @@
 //! | module | purpose |
 //! | --- | --- |
 //! | `archive_schedule` | decides a segment's next step, without clock or I/O |
+//! | `pass` | the order in which groups take their turns |
 //! | `gather` | reads log and page images for a run in the background |
 //! | `archive_writer`, `archive_worker` | build, store and merge runs and lists on a separate thread |
 //! | `retention_policy` | volume descriptions and the retention window |
@@ -42,6 +43,7 @@ mod hold;
 mod identity;
 mod lost_pins;
 mod metadata_backup;
+mod pass;
 mod report;
 mod retention_policy;
 #[cfg(test)]
@@ -61,6 +63,7 @@ use archive_writer::{ArchiveWriter, HistoryError, Opener};
 pub use clock::AgreedClock;
 pub(crate) use hold::ArchiveHold;
 use identity::Identity;
+use pass::Pass;
 use report::Report;
 use sextant_history::archive;
 use sextant_history::archive::{Archive, ArchiveError};
@@ -274,16 +277,7 @@ impl Archiver {
                 self.report_unkept_coverage().await;
                 self.audit_due.set(Some(self.now() + AUDIT));
             }
-            let mut has_more = false;
-            for segment in self.unsettled() {
-                // A waiting client sees no progress until group 0 is archived, and a pass can take long.
-                let first = SegmentId { pg: PgId(0), ..segment };
-                if first != segment && self.is_first_run_awaited(first) {
-                    has_more |= self.run_due_steps(first).await;
-                }
-                has_more |= self.run_due_steps(segment).await;
-            }
-            if !has_more {
+            if !self.run_pass().await {
                 tokio::select! {
                     biased;
                     () = self.node.log.hold.archiving_requested() => {}
@@ -293,11 +287,20 @@ impl Archiver {
         }
     }
 
-    /// Whether a client waits for a group that has no archived log, as far as this node knows.
-    fn is_first_run_awaited(&self, id: SegmentId) -> bool {
-        let is_empty =
-            |schedule: &ArchiveSchedule| schedule.known().is_none_or(|known| known.archived == Lsn::ZERO);
-        self.node.log.hold.is_wanted(id) && self.schedules.borrow().get(&id).is_some_and(is_empty)
+    /// Gives each unsettled segment a turn. Returns true if more may be due immediately.
+    async fn run_pass(&self) -> bool {
+        let (mut pass, mut ordered_at, mut has_more) = (Pass::over(self.unsettled()), self.now(), false);
+        while let Some(id) = pass.take_turn() {
+            if self.run_due_steps(id).await {
+                pass.on_run(id);
+                has_more = true;
+            }
+            if self.now() >= ordered_at + POLL_INTERVAL {
+                pass.prefer(self.unsettled().into_iter().filter(|id| self.node.log.hold.is_wanted(*id)));
+                ordered_at = self.now();
+            }
+        }
+        has_more
     }
 
     fn forget_dropped(&self) {
