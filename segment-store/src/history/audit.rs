@@ -255,17 +255,12 @@ impl Archiver {
         let Some(Findings { known, lost, read, went_back }) = found else { return Ok(None) };
         *budget = budget.saturating_sub(read);
         if went_back {
-            let loss = format!(
-                "the archive of volume {} went back to an earlier state. Its log is archived again, but \
-                 restore points that were named since then may be lost",
-                id.volume
-            );
-            tracing::error!(segment = ?id, "{loss}");
-            self.report().set_lost(self.now(), loss);
+            self.report_rollback(id);
         }
         let mut known = Some(known);
         if let Some((_, why)) = lost.first() {
             self.report().set_damaged(id, self.now(), Some(why.clone()));
+            self.suspect_others(id);
             let mut repairs = Vec::new();
             for (run, why) in lost {
                 let rebuilt = match self.rebuild(id, &run).await {

@@ -11,6 +11,7 @@
 //! | `retention_policy` | volume descriptions and the retention window |
 //! | `volume_chain` | advances the LSN up to which a whole volume is archived |
 //! | `audit` | finds and repairs missing or damaged objects |
+//! | `rollback` | notices an archive that went back, without waiting for the audit |
 //! | `timelines` | starts a new timeline when storage has gone back in time |
 //! | `forks` | closes a timeline whose log differs from that of a segment |
 //! | `gaps` | reports restorable times, and resumes after log was lost |
@@ -46,6 +47,7 @@ mod metadata_backup;
 mod pass;
 mod report;
 mod retention_policy;
+mod rollback;
 #[cfg(test)]
 mod tests;
 mod timelines;
@@ -112,6 +114,7 @@ pub(crate) struct Archiver {
     openings: RefCell<BTreeMap<VolumeId, timelines::OpeningChecks>>,
     /// The LSN up to which each segment's log is known to be the archived one.
     compared: RefCell<BTreeMap<SegmentId, Lsn>>,
+    rollback: RefCell<rollback::RollbackWatch>,
 }
 
 /// A node's archiving options.
@@ -254,6 +257,7 @@ impl Archiver {
             audited_clone: Cell::default(),
             openings: RefCell::default(),
             compared: RefCell::default(),
+            rollback: RefCell::default(),
         });
         host.spawn(Box::pin(keeper.run()));
         host.spawn(Box::pin(watch_space(node.clone(), has_room)));
@@ -277,7 +281,8 @@ impl Archiver {
                 self.report_unkept_coverage().await;
                 self.audit_due.set(Some(self.now() + AUDIT));
             }
-            if !self.run_pass().await {
+            let has_suspects = self.watch_for_rollback().await;
+            if !self.run_pass().await && !has_suspects {
                 tokio::select! {
                     biased;
                     () = self.node.log.hold.archiving_requested() => {}
@@ -296,6 +301,7 @@ impl Archiver {
                 has_more = true;
             }
             if self.now() >= ordered_at + POLL_INTERVAL {
+                has_more |= self.watch_for_rollback().await;
                 pass.prefer(self.unsettled().into_iter().filter(|id| self.node.log.hold.is_wanted(*id)));
                 ordered_at = self.now();
             }
@@ -363,20 +369,25 @@ impl Archiver {
         let mut budget = AUDIT_BYTES;
         for id in kept.into_iter().take(AUDIT_GROUPS) {
             self.audited.set(Some(id));
-            if !self.is_on_timeline(id).await || !self.continues_archive(id).await {
-                continue;
-            }
-            // For a group that another node archives, `audit` returns `None`. That makes the schedule reread
-            // the group's list, which reveals whether the list is lost.
-            let outcome = self.audit(id, &mut budget).await;
-            self.conclude_audit(id, outcome);
-            self.report_coverage(id).await;
-            if id.pg == PgId(0) {
-                self.expire_abandoned(id.volume).await;
-            }
+            self.audit_group(id, &mut budget).await;
             if budget == 0 {
                 break;
             }
+        }
+    }
+
+    async fn audit_group(&self, id: SegmentId, budget: &mut u64) {
+        let can_repair = self.schedules.borrow().get(&id).is_some_and(|it| self.backlog(id, it).is_some());
+        if !can_repair || !self.is_on_timeline(id).await || !self.continues_archive(id).await {
+            return;
+        }
+        // For a group that another node archives, `audit` returns `None`. That makes the schedule reread
+        // the group's list, which reveals whether the list is lost.
+        let outcome = Box::pin(self.audit(id, budget)).await;
+        self.conclude_audit(id, outcome);
+        self.report_coverage(id).await;
+        if id.pg == PgId(0) {
+            self.expire_abandoned(id.volume).await;
         }
     }
 
@@ -415,6 +426,17 @@ impl Archiver {
                 ArchiveStep::Run => self.archive(id, known).await,
             };
             let is_done = matches!(outcome, Ok(Some(_)));
+            // After a failure, such as an outage for the archive's restore, the audit has no list to compare.
+            if let (Ok(Some(found)), Some(own)) = (&outcome, known)
+                && [own.keeper, found.keeper] == [self.node.identity.node; 2]
+                && found.number < own.number
+                && found.archived < own.archived
+                && self.audit_due.get().is_some()
+            {
+                self.report_rollback(id);
+                self.suspect_others(id);
+                self.node.log.hold.request_archiving(id);
+            }
             self.conclude(id, next, outcome);
             // Yield to the other groups after each run.
             if next == ArchiveStep::Run {
@@ -577,6 +599,7 @@ impl Archiver {
             self.node.log.hold.hurry_flag(log_bytes >= RUN_BYTES || self.node.log.hold.is_wanted(id));
         // Record the progress now, even if the remaining steps fail.
         self.set_compared(id, made.archived);
+        self.rollback.borrow_mut().newest = Some(id);
         if log_bytes < RUN_BYTES {
             self.node.log.hold.clear_request(id);
         }

@@ -30,6 +30,8 @@ pub(crate) struct Report {
     lost_origins: BTreeMap<SegmentId, (Duration, String)>,
     /// The time and description of the last lost run that could not be rebuilt.
     lost: Option<(Duration, String)>,
+    /// Since when groups await an audit after a loss, and a description.
+    suspects: Option<(Duration, String)>,
     /// The arrival time of the oldest unarchived log of each group that this node archives.
     unarchived: BTreeMap<SegmentId, Duration>,
     /// The restorable times of each group that this node archives, or that no node does.
@@ -64,6 +66,13 @@ impl Report {
 
     pub(super) fn set_lost(&mut self, now: Duration, what: String) {
         self.lost = Some((now, what));
+    }
+
+    pub(super) fn set_suspects(&mut self, now: Duration, groups: usize) {
+        let since = self.suspects.take().map_or(now, |(since, _)| since);
+        let what =
+            || format!("the archive has lost objects, and {groups} protection groups are still unchecked");
+        self.suspects = (groups > 0).then(|| (since, what()));
     }
 
     pub(super) fn set_unarchived(&mut self, segment: SegmentId, since: Option<Duration>) {
@@ -114,7 +123,7 @@ impl Report {
         let failing = self.failing.values().filter(|(since, _)| now >= *since + AWAY);
         let away = failing.min_by_key(|(since, _)| *since).cloned().or(silent);
         let lost = self.lost.as_ref().filter(|(at, _)| now < *at + LOSS_REPORTED);
-        let damaged = self.damaged.values().min().or(lost).cloned();
+        let damaged = self.damaged.values().min().or(lost).or(self.suspects.as_ref()).cloned();
         let oldest = self.unarchived.iter().min_by_key(|(_, since)| **since);
         let behind = oldest.filter(|(_, since)| now >= **since + BEHIND).map(|(segment, since)| {
             (

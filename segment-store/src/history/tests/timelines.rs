@@ -137,3 +137,39 @@ fn an_archive_that_went_back_is_repaired_and_reported() {
         }
     });
 }
+
+#[test]
+fn a_rollback_among_many_groups_is_reported_until_all_are_repaired() {
+    block_on(async {
+        let (copies, epochs) = (Copies::new(1).await, crate::testing::epochs(1));
+        let (node, archive) = (&copies.nodes[0], &copies.archive);
+        let id = |pg: u32| SegmentId { pg: PgId(100 + pg), ..SEGMENT };
+        for segment in (0..64).map(id) {
+            let (mut writer, kind) = (Writer::of(segment, 1), sextant_redo::SegmentKind::Full);
+            submit(node, vec![Request::CreateSegment { segment, epochs, kind }]).await.expect("created");
+            let Request::Append(mut write) = append(1, writer.batch(&[(1, 1)])) else { unreachable!() };
+            write.segment = segment;
+            submit(node, vec![Request::Append(write)]).await.expect("written");
+            let advance = Request::Advance { segment, epochs, vdl: writer.last, pgmrpl: Lsn::ZERO };
+            submit(node, vec![advance]).await.expect("durable");
+        }
+        copies.keep_audited(node);
+        let runs_of = |pg| Group { segment: id(pg), ..GROUP }.object("run-");
+        copies.until_object(&runs_of(63)).await;
+        let reported = || node.log.hold.report.borrow().publish(Duration::ZERO).to_string();
+        for name in archive.names().iter().filter(|name| name.contains("/run-")) {
+            archive.delete(name).await.expect("deleted");
+        }
+        let mut turns = 0..100_000;
+        while !reported().contains("unchecked") {
+            assert!(turns.next().is_some(), "{}", reported());
+            tokio::task::yield_now().await;
+        }
+        while reported().contains("damaged") {
+            assert!(turns.next().is_some(), "{}", reported());
+            tokio::task::yield_now().await;
+        }
+        let names = archive.names();
+        assert!((0..64).map(runs_of).all(|runs| names.iter().any(|name| name.starts_with(&runs))));
+    });
+}
