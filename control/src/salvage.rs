@@ -16,7 +16,7 @@ use sextant_volume::past::salvage::{self, GroupRemains, Salvage};
 use sextant_volume::{IfMissing, OpenOptions, Volume};
 
 use crate::Consent;
-use crate::branch::{ArchiveLocation, BranchError, exchange, pins, replace, source};
+use crate::branch::{ArchiveLocation, BranchError, exchange, pins, replace_damaged, source};
 use crate::managed::Manager;
 use crate::moment::{self, time};
 
@@ -126,7 +126,8 @@ pub fn salvage<'a>(
         rename(manager, &draft, left.as_ref().unwrap_or(&to)).await?;
         let mut url = None;
         if let Some(left) = &left {
-            replace(client, place, &to, left, &manager.notices).await?;
+            let has_quorum = plan.groups_without_quorum.is_empty();
+            replace_damaged(client, place, (&to, left), has_quorum, &manager.notices).await?;
         } else if has_endpoint {
             url = manager.adopt(&to, None).await;
         }

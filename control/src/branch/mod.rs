@@ -19,6 +19,6 @@ pub(crate) mod source;
 
 pub use error::BranchError;
 pub use location::ArchiveLocation;
-pub(crate) use names::{exchange, replace};
+pub(crate) use names::{exchange, replace, replace_damaged};
 pub use point::BranchPoint;
 pub use source::archive_of_branches;

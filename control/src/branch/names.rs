@@ -11,6 +11,8 @@ use crate::notices::Notices;
 
 /// How long storage may take to fence a writer.
 const TIMEOUT: Duration = Duration::from_secs(20);
+/// The same for a volume without a quorum. Its opening cannot finish, but tells the survivors the new epoch.
+const TIMEOUT_WITHOUT_QUORUM: Duration = Duration::from_secs(2);
 
 /// Gives `name` to the volume `other`, fences the writer of the previous volume, and records both names in the archive.
 pub(crate) async fn replace(
@@ -18,6 +20,17 @@ pub(crate) async fn replace(
     place: Option<&ArchiveLocation>,
     name: &str,
     other: &str,
+    notices: &Notices,
+) -> Result<(), BranchError> {
+    replace_damaged(client, place, (name, other), true, notices).await
+}
+
+/// Like [`replace`], where the previous volume may have lost its read quorum.
+pub(crate) async fn replace_damaged(
+    client: &MetaClient,
+    place: Option<&ArchiveLocation>,
+    (name, other): (&str, &str),
+    has_quorum: bool,
     notices: &Notices,
 ) -> Result<(), BranchError> {
     let time = client.cluster_time().await;
@@ -36,7 +49,7 @@ pub(crate) async fn replace(
             place.record_name(&view, other, exchanged).await;
         }
     };
-    tokio::join!(record, fence(client, other, notices));
+    tokio::join!(record, fence(client, other, has_quorum, notices));
     Ok(())
 }
 
@@ -68,8 +81,15 @@ async fn copy_settings(client: &MetaClient, from: &VolumeInfo, to: &VolumeInfo) 
 
 /// Fences the writer of the volume that a rewind replaced. A writer cut off from the metadata group would
 /// otherwise keep writing.
-async fn fence(client: &MetaClient, left: &str, notices: &Notices) {
-    match caretaker::open(client, left, "sextant rewind", TIMEOUT).await {
+async fn fence(client: &MetaClient, left: &str, has_quorum: bool, notices: &Notices) {
+    let opening = caretaker::open(client, left, "sextant rewind", TIMEOUT);
+    let limit = if has_quorum { Duration::MAX } else { TIMEOUT_WITHOUT_QUORUM };
+    let Ok(opened) = tokio::time::timeout(limit, opening).await else {
+        return notices.send(&format!(
+            "\"{left}\" has too few copies to fence its writer. Stop that engine before lost nodes return"
+        ));
+    };
+    match opened {
         Ok(volume) => volume.close().await,
         Err(error) => notices.send(&format!(
             "the volume names were swapped, but storage has not fenced the writer of \"{left}\": {error}. An engine that cannot reach \
