@@ -20,6 +20,7 @@
 //! | `metadata_backup` | copies the backup of the metadata to the archive |
 //! | `identity` | the marker of the archive that this node writes to |
 //! | `report` | the archive status for operators |
+//! | `timed_archive` | measures how long requests stay unanswered |
 //! | `hold` | retains log for the archive |
 //!
 //! Invariants:
@@ -50,6 +51,7 @@ mod retention_policy;
 mod rollback;
 #[cfg(test)]
 mod tests;
+mod timed_archive;
 mod timelines;
 mod volume_chain;
 
@@ -190,9 +192,10 @@ pub(crate) fn start(node: &Rc<Node>, config: &SegmentConfig, peers: Rc<TcpPeers>
     node.context.host.spawn(Box::pin(retention_policy::adopt_branches(meta.clone(), may_be_encrypted)));
     // The archive thread has its own runtime, so it needs its own connections.
     let meta = MetaClient::new(config.meta.clone());
+    let timer = node.log.hold.report.borrow().requests.clone();
     let writer = move || {
-        let writer =
-            ArchiveWriter::new(of, opener(address), Box::new(unix_time), random).with_identity(identity);
+        let writer = ArchiveWriter::new(of, opener(address, timer), Box::new(unix_time), random)
+            .with_identity(identity);
         let writer =
             writer.with_describer(retention_policy::describer(meta.clone(), hours)).with_window(hours);
         let writer = writer.with_agreed_clock(Some(Box::new(clock::MembersClock::new(meta.clone()))));
@@ -221,8 +224,8 @@ fn open(address: &str) -> Result<Rc<dyn Archive>, ArchiveError> {
     Ok(Rc::new(archive::open(address)?))
 }
 
-fn opener(address: String) -> Opener {
-    Box::new(move || open(&address))
+fn opener(address: String, timer: timed_archive::RequestTimer) -> Opener {
+    Box::new(move || Ok(timer.wrap(open(&address)?)))
 }
 
 fn unix_time() -> u64 {

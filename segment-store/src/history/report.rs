@@ -7,10 +7,13 @@ use serde_json::{Value, json};
 use sextant_redo::{SegmentId, VolumeId};
 
 use super::gaps::RestorableSpan;
+use super::timed_archive::RequestTimer;
 use crate::metrics::METRICS;
 
 /// A failure is reported once it has lasted this long.
 const AWAY: Duration = Duration::from_secs(5);
+/// The archive counts as hung once it has answered no request for this long.
+const HUNG: Duration = Duration::from_secs(20);
 /// The archive is reported as lagging when log stays unarchived for this long. Log is normally archived
 /// within one minute.
 const BEHIND: Duration = Duration::from_secs(120);
@@ -38,6 +41,7 @@ pub(crate) struct Report {
     restorable: BTreeMap<SegmentId, RestorableSpan>,
     /// When the last archiving step ended. `None` without an archive.
     active: Option<Duration>,
+    pub(super) requests: RequestTimer,
 }
 
 fn note<K: Ord>(all: &mut BTreeMap<K, (Duration, String)>, key: K, now: Duration, what: Option<String>) {
@@ -118,7 +122,8 @@ impl Report {
     /// Updates the gauges and returns the problems for /health, at most one of each kind. Returns null without an archive.
     pub(crate) fn publish(&self, now: Duration) -> Value {
         let Some(active) = self.active else { return Value::Null };
-        let silent = (now >= active + BEHIND)
+        let is_hung = self.requests.unanswered_for().is_some_and(|time| time >= HUNG);
+        let silent = (is_hung || now >= active + BEHIND)
             .then(|| (active, "a request to the archive has not been answered".to_owned()));
         let failing = self.failing.values().filter(|(since, _)| now >= *since + AWAY);
         let away = failing.min_by_key(|(since, _)| *since).cloned().or(silent);

@@ -395,8 +395,9 @@ fn a_folder_is_written_by_a_thread_of_its_own() {
         let folder = tempfile::tempdir().expect("a folder");
         let address = folder.path().to_str().expect("UTF-8").to_owned();
         let of = (IDENTITY.cluster, copies.nodes[0].identity.node);
-        let archive_writer =
-            move || ArchiveWriter::new(of, super::opener(address), Box::new(super::unix_time), 7);
+        let archive_writer = move || {
+            ArchiveWriter::new(of, super::opener(address, Default::default()), Box::new(super::unix_time), 7)
+        };
         let worker = ArchiveWorker::start(archive_writer).expect("a thread");
         Archiver::start(&copies.nodes[0], worker, Options::holding(1 << 30));
         let archive = StoredArchive::open_folder(folder.path()).expect("a folder");
