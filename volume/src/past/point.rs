@@ -55,7 +55,8 @@ pub enum PointError {
         period: UndatedPeriod,
     },
     /// The name matches several volumes.
-    #[error("\"{name}\" matches several volumes in the archive. Specify one by its ID, with --cluster if they belong to different clusters: {}", .candidates.join("; "))]
+    #[error("\"{name}\" matches several volumes in the archive. `sextant history status` shows their times. \
+             Specify one by its ID, with --cluster if they belong to different clusters: {}", .candidates.join("; "))]
     Ambiguous {
         /// The requested name.
         name: String,
