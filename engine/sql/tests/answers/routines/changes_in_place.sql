@@ -83,3 +83,8 @@ end $$;
 --> DO
 --. NOTICE: 22004 f
 --. NOTICE: 22004
+
+-- Several subscripts give a NULL array its dimensions, which then cannot grow.
+do $$ declare a int[]; begin a[1][2] := 3; raise notice '%', a; a[2][2] := 1; end $$;
+--! 2202E array subscript out of range
+--. NOTICE: [1:1][2:2]={{3}}
