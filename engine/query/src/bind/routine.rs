@@ -499,7 +499,8 @@ impl Binder<'_> {
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, self.no_sets));
         }
         let shape = callee.result_shape.clone().or_else(|| self.shape_of_type(ty));
-        if ty.oid == oids::RECORD && shape.is_none() {
+        // The last query of an SQL function gives its records their columns.
+        if ty.oid == oids::RECORD && shape.is_none() && routine.language != sextant_catalog::Language::Sql {
             let message = "function returning record called in context that cannot accept type record";
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
         }

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use sextant_catalog::{DeclaredType, FIRST_USER_OID, RowBatch};
 use sextant_executor::{ReturnedRows, ReturnedRowsBuilder};
 use sextant_expr::DomainConstraints;
-use sextant_plpgsql::CallTypes;
 use sextant_plpgsql::code::Query;
+use sextant_plpgsql::{CallTypes, checked_row};
 use sextant_query::bind::needs_no_conversion;
 use sextant_session::{Column, StatementKind};
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, sqlstate};
@@ -216,7 +216,7 @@ impl Runner<'_> {
     pub(super) async fn result_row(
         &mut self,
         mut row: Vec<Datum>,
-        from: &RowShape,
+        from: &Arc<RowShape>,
         conversion: &ResultConversion,
     ) -> SqlResult<Vec<Datum>> {
         if !conversion.has_result_types {
@@ -235,8 +235,12 @@ impl Runner<'_> {
     }
 
     /// Converts one row to the function's result type.
-    async fn coerce_result_row(&mut self, row: Vec<Datum>, from: &RowShape) -> SqlResult<Vec<Datum>> {
+    async fn coerce_result_row(&mut self, row: Vec<Datum>, from: &Arc<RowShape>) -> SqlResult<Vec<Datum>> {
         let Some(to) = self.code.types.columns.clone() else {
+            let is_one_row = matches!(&from.fields[..], [only] if only.ty.is_row());
+            if self.code.types.result.oid == SqlType::RECORD.oid && !is_one_row {
+                return Ok(vec![checked_row(from.clone(), row)?]);
+            }
             let ty = from.fields.first().map_or(self.code.types.result, |field| field.ty);
             let value = row.into_iter().next().unwrap_or_default();
             return Ok(vec![self.coerce(value, ty, self.code.types.result).await?]);

@@ -85,3 +85,11 @@ create function zones() returns setof text set timezone = 'Asia/Tokyo' language 
 select z, z = current_setting('timezone') from (select zones() z) s limit 2;
 --> Asia/Tokyo|f
 --> Asia/Tokyo|f
+
+-- In a select list, the records of an SQL function need no column definitions.
+create function pairs() returns setof record language sql as $$ values (1, 'a'), (2, 'b') $$;
+--> CREATE FUNCTION
+
+select pairs();
+--> (1,a)
+--> (2,b)
