@@ -17,7 +17,8 @@ fn failed<E>(_: E) -> io::Error {
 impl Cipher {
     pub(super) fn new() -> io::Result<Cipher> {
         let mut key = [0; AES_256_KEY_LEN];
-        aws_lc_rs::rand::fill(&mut key).map_err(failed)?;
+        // The cipher library's own generator spends tens of milliseconds on its first use.
+        getrandom::fill(&mut key).map_err(failed)?;
         let key = UnboundCipherKey::new(&AES_256, &key).and_then(EncryptingKey::ctr);
         key.map(Cipher).map_err(failed)
     }
