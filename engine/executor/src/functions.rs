@@ -1,11 +1,12 @@
 //! Executes set-returning functions in FROM and in a select list, where they run once for each input row. Several functions run in
 //! lockstep: when one ends, its columns are NULL until all have ended.
 
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
 use sextant_catalog::RowBatch;
-use sextant_expr::{FunctionScanItem, RowsSource};
+use sextant_expr::{ColumnMapping, FunctionScanItem, RowsSource};
 use sextant_session::routine_body::{BodyKind, parsed_body};
 use sextant_tables::yielding;
 use sextant_tables::yielding::YieldCheck;
@@ -14,6 +15,7 @@ use sextant_values::{Datum, SqlResult};
 
 use super::ExecCx;
 use super::node::{BATCH, BATCH_BYTES, Node};
+use crate::modify::returned::ReturnedRows;
 use crate::routines::PartialSet;
 
 /// Set-returning functions that run in lockstep. An entry is `None` once its function has ended.
@@ -25,6 +27,8 @@ enum Source {
     BuiltIn(Mutex<Rows>),
     /// A user-defined function: its next row, and the remaining rows.
     UserDefined(Option<Vec<Datum>>, PartialSet),
+    /// The remaining values of `generate_series` over `integer` with a step of one, which need no allocation.
+    Integers(RangeInclusive<i32>),
 }
 
 impl Running {
@@ -38,6 +42,12 @@ impl Running {
         let mut sources = Vec::with_capacity(items.len());
         for item in items {
             let args = cx.values(item.source.exprs(), row).await?;
+            if let (RowsSource::Call(_), [Datum::Int4(first), Datum::Int4(last)]) = (&item.source, &args[..])
+                && item.source.name() == "generate_series"
+            {
+                sources.push(Some(Source::Integers(*first..=*last)));
+                continue;
+            }
             let RowsSource::Routine(call, declared) = &item.source else {
                 let rows: Rows = match &item.source {
                     RowsSource::Call(call) => call.begin(&args, &cx.eval_context())?,
@@ -88,6 +98,14 @@ impl Running {
             let next = match running.as_mut() {
                 Some(Source::BuiltIn(rows)) => rows.get_mut().next().transpose()?,
                 Some(Source::UserDefined(at_hand, _)) => at_hand.take(),
+                Some(Source::Integers(range)) => {
+                    if let Some(n) = range.next() {
+                        has_row = true;
+                        out.push(Datum::Int4(n));
+                        continue;
+                    }
+                    None
+                }
                 None => None,
             };
             match next {
@@ -170,6 +188,29 @@ impl FunctionScanNode {
             None => self.running.insert(Running::begin(items, &[], self.is_on_demand, cx).await?),
         };
         let (mut out, mut room) = (RowBatch::new(self.width), BatchLimits::new());
+        // The rows of a single function need no lockstep.
+        if !self.ordinality && matches!(items[..], [FunctionScanItem { form: ColumnMapping::Values(_), .. }])
+        {
+            match &mut running.0[0] {
+                Some(Source::Integers(range)) => {
+                    out.reserve(range.size_hint().0.min(BATCH));
+                    range.by_ref().take(BATCH).for_each(|n| out.push([Datum::Int4(n)]));
+                    if out.len() < BATCH {
+                        running.0[0] = None;
+                    }
+                    return Ok((!out.is_empty()).then_some(out));
+                }
+                Some(Source::UserDefined(None, PartialSet { rows, rest: None })) => {
+                    let batch = rows.next_batch().await?;
+                    if batch.is_none() || matches!(rows, ReturnedRows::Memory { rows, .. } if rows.len() == 0)
+                    {
+                        running.0[0] = None;
+                    }
+                    return Ok(batch);
+                }
+                _ => {}
+            }
+        }
         loop {
             if !running.fetch(&out, cx).await? {
                 return Ok(Some(out));

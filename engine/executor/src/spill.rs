@@ -156,6 +156,13 @@ impl Spool {
         Ok(())
     }
 
+    pub(super) async fn push_all(&mut self, rows: &RowBatch) -> SqlResult<()> {
+        for n in 0..rows.len() {
+            self.push(rows.row(n)).await?;
+        }
+        Ok(())
+    }
+
     /// Flushes the remaining rows and returns the spilled rows for reading.
     pub(super) async fn finish(self) -> SqlResult<SpilledRun> {
         Ok(SpilledRun { run: self.writer.finish().await?, file: self.file, level: LEVELS })

@@ -25,6 +25,9 @@ impl ReturnedRowsBuilder {
     }
 
     pub async fn push_batch(&mut self, rows: RowBatch, cx: &ExecCx<'_>) -> SqlResult<()> {
+        if let Some(spool) = &mut self.spool {
+            return Box::pin(spool.push_all(&rows)).await;
+        }
         let budget = self.budget.get_or_insert_with(|| budget(cx));
         for row in rows.into_rows() {
             if let Some(spool) = &mut self.spool {
@@ -35,10 +38,15 @@ impl ReturnedRowsBuilder {
             self.rows.push(row);
             if budget.is_full() {
                 let spool = self.spool.insert(Box::new(Spool::new(budget)?));
-                for row in std::mem::take(&mut self.rows) {
-                    budget.release(row_size(&row));
-                    Box::pin(spool.push(&row)).await?;
-                }
+                let held = std::mem::take(&mut self.rows);
+                budget.release(held.iter().map(|row| row_size(row)).sum());
+                Box::pin(async move {
+                    for row in held {
+                        spool.push(&row).await?;
+                    }
+                    SqlResult::Ok(())
+                })
+                .await?;
             }
         }
         Ok(())
@@ -100,6 +108,7 @@ impl ReturnedRows {
         match self {
             ReturnedRows::Memory { width, rows } => {
                 let mut batch = RowBatch::new(*width);
+                batch.reserve(rows.len().min(BATCH));
                 rows.take(BATCH).for_each(|row| batch.push(row));
                 Ok((!batch.is_empty()).then_some(batch))
             }
