@@ -213,7 +213,12 @@ impl Pass {
                 continue;
             };
             for (n, call) in plan.calls.iter().enumerate() {
+                let only;
                 let args = match plain_args(call, row) {
+                    None if call.filter.is_none() && call.args.len() == 1 => {
+                        only = evaluate!(cx, &eval, &call.args[0], row);
+                        Some(std::slice::from_ref(&*only))
+                    }
                     None => compute_args(call, row, &eval, cx, &mut buffer).await?,
                     plain => plain,
                 };

@@ -40,6 +40,7 @@ impl Slot {
     }
 
     /// Decides whether to aggregate these arguments. A DISTINCT aggregate skips arguments that it has already seen.
+    #[inline]
     pub(super) fn check_distinct(
         &mut self,
         call: &AggregateCall,

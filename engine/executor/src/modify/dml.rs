@@ -211,6 +211,11 @@ impl ModifyTable {
                     Some(conflict) => Box::pin(self.insert_values_or(&rows[0], conflict, cx, changed)),
                 }
             }
+            ModifyKind::Insert(Plan::Project(input, values), None)
+                if matches!(**input, Plan::One) && watch.is_none() =>
+            {
+                Box::pin(self.insert_values(values, cx, changed))
+            }
             ModifyKind::Insert(source, None) => {
                 Box::pin(self.run_insert(self.source_node(source, watch), cx, changed))
             }

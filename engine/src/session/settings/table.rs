@@ -180,7 +180,12 @@ pub(super) fn shown(name: &str, number: f64, unit: Unit) -> String {
 
 /// Returns the index of `name` in [`TABLE`].
 pub(super) fn find(name: &str) -> Option<usize> {
-    TABLE.binary_search_by(|row| compare(row.name, name)).ok()
+    static BY_USUAL_SPELLING: LazyLock<foldhash::HashMap<String, usize>> = LazyLock::new(|| {
+        let names = TABLE.iter().map(|row| row.name).enumerate();
+        names.flat_map(|(at, name)| [(name.to_owned(), at), (name.to_ascii_lowercase(), at)]).collect()
+    });
+    let in_any_case = || TABLE.binary_search_by(|row| compare(row.name, name)).ok();
+    BY_USUAL_SPELLING.get(name).copied().or_else(in_any_case)
 }
 
 fn compare(a: &str, b: &str) -> Ordering {

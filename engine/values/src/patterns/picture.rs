@@ -39,10 +39,6 @@ pub(super) enum Key {
 }
 
 const NAMES: &[(&str, Key)] = &[
-    (",", Key::Comma),
-    (".", Key::Point),
-    ("0", Key::Zero),
-    ("9", Key::Nine),
     ("B", Key::Blank),
     ("C", Key::Ignored),
     ("D", Key::Point),
@@ -62,7 +58,13 @@ const NAMES: &[(&str, Key)] = &[
 ];
 
 fn keyword(text: &str) -> Option<(Key, usize)> {
-    let first = text.bytes().next()?.to_ascii_uppercase();
+    let first = match text.bytes().next()? {
+        b',' => return Some((Key::Comma, 1)),
+        b'.' => return Some((Key::Point, 1)),
+        b'0' => return Some((Key::Zero, 1)),
+        b'9' => return Some((Key::Nine, 1)),
+        other => other.to_ascii_uppercase(),
+    };
     NAMES.iter().filter(|(name, _)| name.as_bytes()[0] == first).find_map(|(name, key)| {
         let head = text.get(..name.len())?;
         let lower = head.bytes().eq(name.bytes().map(|letter| letter.to_ascii_lowercase()));
@@ -116,14 +118,13 @@ fn refuse(message: &str) -> SqlResult<()> {
 
 impl NumberTemplate {
     pub(super) fn read(pattern: &str) -> SqlResult<NumberTemplate> {
-        let mut picture =
-            NumberTemplate { nodes: super::read(pattern, keyword), ..NumberTemplate::default() };
-        for node in picture.nodes.clone() {
+        let (mut picture, nodes) = (NumberTemplate::default(), super::read(pattern, keyword));
+        for node in &nodes {
             if let Node::Field(key) = node {
-                picture.note(key)?;
+                picture.note(*key)?;
             }
         }
-        Ok(picture)
+        Ok(NumberTemplate { nodes, ..picture })
     }
 
     fn note(&mut self, key: Key) -> SqlResult<()> {
