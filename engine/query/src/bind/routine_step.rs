@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::Language;
+use sextant_catalog::{Language, Relation};
 use sextant_expr::{DomainConstraints, Expr, InputCollation, any_evaluated};
 use sextant_parser::ast::{self, IndirectionStep};
 use sextant_plpgsql::code::{Code, Destination, Evaluation, Slot, Source, Target, Variable, VariableKind};
@@ -47,10 +47,19 @@ pub fn needs_no_conversion(from: SqlType, to: SqlType) -> bool {
 impl Binder<'_> {
     /// Binds `SELECT expression` as an expression. Returns `None` if it must run as a query.
     pub fn bind_simple_value(&mut self, query: &ast::Query) -> SqlResult<Option<TypedExpr>> {
+        Ok(self.bind_value_with_sequences(query)?.filter(|_| self.table_locks.is_empty()))
+    }
+
+    /// Like [`Binder::bind_simple_value`], for a caller that locks the sequences in `table_locks`.
+    pub fn bind_value_with_sequences(&mut self, query: &ast::Query) -> SqlResult<Option<TypedExpr>> {
         let Some(value) = self.query_as_expression(query)? else { return Ok(None) };
         let ignores_ddl = self.function_table_locks.is_empty() && self.row_types_to_watch().is_empty()
             || self.only_passes_rows(&value.expr);
-        let is_simple = self.subqueries.is_empty() && self.table_locks.is_empty() && ignores_ddl;
+        let is_sequence =
+            |oid: u32| matches!(self.catalog_snapshot.relation(oid), Some(Relation::Sequence(_)));
+        let is_simple = self.subqueries.is_empty()
+            && self.table_locks.iter().all(|(oid, _)| is_sequence(*oid))
+            && ignores_ddl;
         Ok(Some(value).filter(|value| is_simple && !value.expr.has_subquery()))
     }
 

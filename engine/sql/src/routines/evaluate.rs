@@ -67,6 +67,9 @@ impl Runner<'_> {
             Box::pin(self.run_value_query(query, evaluation, expression, plan.step.is_some())).await?;
         }
         let finished = self.finish_step(&plan, None).await;
+        if !plan.sequences.is_empty() {
+            self.txn.record_read_dependency(self.ctx.sequence_lsn());
+        }
         self.call.machine.frame.slots[self.code.query_value] = Datum::Null;
         finished
     }

@@ -14,6 +14,7 @@ use sextant_query::bind::{
     Binder, TypedExpr, guards, is_record_error, passes_transition_rows, variables_in_frame,
 };
 use sextant_session::{ParsedStatement, SessionInfo, TransitionTable, VariableUse, Variables, parse};
+use sextant_tables::txn::TableLock;
 use sextant_values::functions::Volatility;
 use sextant_values::{Array, Datum, RowShape, SqlError, SqlResult, SqlType};
 
@@ -24,7 +25,7 @@ use super::results::ResultConversion;
 use super::runner::Runner;
 use super::utility::{as_query, disallowed_statement_error};
 use crate::PreparedPlan;
-use crate::prepare::prepare_again;
+use crate::prepare::{lock_tables, prepare_again};
 
 /// The number of plans that an instruction keeps for different records or settings.
 const VARIANTS_MAX: usize = 8;
@@ -71,6 +72,8 @@ pub(super) struct Plan {
     pub(super) needs_new_snapshot: bool,
     /// Whether the step may change a setting, a lock or something else that a rollback undoes.
     has_effects: bool,
+    /// The sequences that must be locked before a step without a query runs.
+    pub(super) sequences: Vec<(u32, TableLock)>,
 }
 
 /// The statement that an instruction runs.
@@ -157,7 +160,11 @@ impl Runner<'_> {
     /// Returns the installed plan if it is valid and needs no further lock.
     fn locked_plan(&mut self) -> Option<Arc<Plan>> {
         let plan = self.call.plans[self.address()].clone().filter(|_| self.call.machine.passes_guards())?;
-        let Work::Query(query) = &plan.work else { return Some(plan) };
+        let Work::Query(query) = &plan.work else {
+            let is_ready = plan.sequences.is_empty()
+                || self.txn.has_recently_locked(&plan.sequences) && !self.follow_catalog();
+            return is_ready.then_some(plan);
+        };
         let is_ready = query.prepared.is_locked(self.txn)
             && !query.prepared.has_other_replication_role(&self.ctx)
             && !self.follow_catalog()
@@ -172,7 +179,13 @@ impl Runner<'_> {
                 Some(plan) => plan,
                 None => Box::pin(self.install_plan()).await?,
             };
-            let Work::Query(query) = &plan.work else { return Ok(plan) };
+            let Work::Query(query) = &plan.work else {
+                lock_tables(self.txn, &plan.sequences).await?;
+                if plan.sequences.is_empty() || !self.follow_catalog() {
+                    return Ok(plan);
+                }
+                continue;
+            };
             // Under another replication role other rules fire, and the statement may read other variables.
             let is_current = !query.prepared.has_other_replication_role(&self.ctx)
                 && query.prepared.lock(self.db, self.txn).await?;
@@ -304,6 +317,7 @@ impl Runner<'_> {
             step: None,
             needs_new_snapshot: false,
             has_effects: false,
+            sequences: Vec::new(),
         };
         let planned = match &code.instructions[address].op {
             Op::Evaluate(evaluation) => self.plan_evaluation(evaluation, &variables, &mut plan).await,
@@ -412,10 +426,14 @@ impl Runner<'_> {
             Value::Simple(expression, statement) => {
                 let Some(Statement::Query(query)) = statement.tree.as_deref() else { return Ok(()) };
                 binder = binder.with_statement(statement);
-                let bound = sextant_resources::interruptible(|| binder.bind_simple_value(query))?;
+                let bound = sextant_resources::interruptible(|| match self.db.is_replica() {
+                    true => binder.bind_simple_value(query),
+                    false => binder.bind_value_with_sequences(query),
+                })?;
                 match bound.map_err(|error| within_expression(error, expression, &evaluation.destination))? {
                     // On a replica, only a statement can take a snapshot.
                     Some(value) if !(self.db.is_replica() && calls_stable_routine(&value.expr)) => {
+                        plan.sequences.clone_from(&binder.table_locks);
                         Some(value)
                     }
                     _ => return Ok(()),
@@ -434,7 +452,7 @@ impl Runner<'_> {
         plan.uses.extend(&binder.used_variables);
         plan.validities.push(Arc::new(recorder.finish(binder.catalog_snapshot.clone())));
         plan.needs_new_snapshot = !self.db.is_replica() && step.operands().any(calls_stable_routine);
-        plan.has_effects = step.operands().any(has_effects);
+        plan.has_effects = !plan.sequences.is_empty() || step.operands().any(has_effects);
         plan.step = Some(Arc::new(step));
         Ok(())
     }
