@@ -22,7 +22,7 @@ use sextant_tables::txn::Transaction;
 use sextant_values::{Datum, SqlError, SqlResult};
 
 use super::check::compilation_error;
-use super::dynamic::DynamicPlan;
+use super::dynamic::DynamicPlans;
 use super::notices::{CallStack, Position};
 use super::plans::{Plan, PlanVariants};
 use crate::prepare::may_have_relative_time;
@@ -102,7 +102,7 @@ pub(super) struct Activation {
     pub(super) program: Arc<Program>,
     /// The plan of each instruction that is known to be valid for `catalog_version` and `session`.
     pub(super) plans: Vec<Option<Arc<Plan>>>,
-    pub(super) dynamic_plans: Vec<DynamicPlan>,
+    pub(super) dynamic_plans: DynamicPlans,
     pub(super) catalog_version: u64,
     pub(super) session: Arc<SessionInfo>,
     pub(super) position: Arc<Position>,
@@ -281,7 +281,7 @@ impl Instance {
             machine: Machine::new(program.code.clone()),
             instance: Arc::downgrade(self),
             plans: vec![None; program.code.instructions.len()],
-            dynamic_plans: Vec::new(),
+            dynamic_plans: DynamicPlans::default(),
             catalog_version: program.validity.catalog_version(),
             session: ctx.session_info_arc().clone(),
             position: Arc::new(Position::new(program.code.clone())),

@@ -8,6 +8,7 @@ use sextant_plpgsql::code::{Address, DynamicQuery, IntoRow};
 use sextant_session::{ParsedStatement, StatementKind, Variables, parse};
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
+use super::literals::Template;
 use super::plans::PlannedQuery;
 use super::queries::{into_without_rows, too_many_rows, within_statement};
 use super::runner::Runner;
@@ -17,12 +18,41 @@ use crate::prepare::prepare;
 /// The number of dynamic statements whose plans a call keeps, and the longest text of one.
 const PLANS_MAX: usize = 32;
 const PLANNED_BYTES_MAX: usize = 4096;
+/// Commands that differ only in their values get a shared plan after this many have been planned.
+const COMMANDS_BEFORE_SHARING: u32 = 4;
+/// The classes of errors that do not follow from a statement's text: conflicts, lack of resources, timeouts,
+/// cancellations and system errors.
+const INTERRUPTIONS: [&str; 5] = ["40", "53", "55", "57", "58"];
 
 /// A plan with its parameters, or else the first keyword of a statement that has no plan.
 pub(super) type Planned = Result<(Arc<PlannedQuery>, Vec<Datum>), String>;
 
+/// The recent plans of a call's dynamic statements, oldest first.
+#[derive(Default)]
+pub(super) struct DynamicPlans {
+    by_text: Vec<DynamicPlan>,
+    by_template: Vec<TemplatePlan>,
+}
+
+impl DynamicPlans {
+    pub(super) fn clear(&mut self) {
+        self.by_text.clear();
+        self.by_template.clear();
+    }
+}
+
+/// What one transaction knows about the commands with one [`Template`].
+struct TemplatePlan {
+    text: String,
+    types: Vec<u32>,
+    transaction_start: i64,
+    /// The number of commands that were planned with their literals.
+    planned: u32,
+    query: Option<Arc<PlannedQuery>>,
+}
+
 /// A recent plan of a dynamic statement.
-pub(super) struct DynamicPlan {
+struct DynamicPlan {
     address: Address,
     types: Vec<u32>,
     /// A literal such as `'now'` has another value in a later transaction.
@@ -52,12 +82,17 @@ impl Runner<'_> {
     /// Returns the plan that a new planning of the command would give, if the call still has it.
     async fn recent_plan(&mut self, command: &Dynamic) -> SqlResult<Option<Arc<PlannedQuery>>> {
         let now = (self.address(), self.ctx.transaction_start);
-        let known = self.call.dynamic_plans.iter().rfind(|plan| {
+        let known = self.call.dynamic_plans.by_text.iter().rfind(|plan| {
             (plan.address, plan.transaction_start) == now
                 && *plan.query.prepared.statement().source == *command.text
                 && plan.types.iter().eq(&command.types)
         });
         let Some(query) = known.map(|plan| plan.query.clone()) else { return Ok(None) };
+        self.if_current(query).await
+    }
+
+    /// Locks the tables of a kept plan, and returns it unless it has become stale.
+    async fn if_current(&mut self, query: Arc<PlannedQuery>) -> SqlResult<Option<Arc<PlannedQuery>>> {
         let is_current = (query.prepared.is_locked(self.txn)
             || Box::pin(query.prepared.lock(self.db, self.txn)).await?)
             && !query.prepared.is_stale(self.db, Some(self.txn));
@@ -94,7 +129,7 @@ impl Runner<'_> {
             && matches!(statement.kind, K::Query | K::Insert | K::Update | K::Delete)
         {
             let (address, transaction_start) = (self.address(), self.ctx.transaction_start);
-            let plans = &mut self.call.dynamic_plans;
+            let plans = &mut self.call.dynamic_plans.by_text;
             plans.drain(..plans.len().saturating_sub(PLANS_MAX - 1));
             plans.push(DynamicPlan {
                 address,
@@ -135,7 +170,10 @@ impl Runner<'_> {
                 let ran = self.run_query(&query.prepared, command.values.clone(), None).await;
                 Some((query, ran.map_err(|error| within_statement(error, &command.text))?))
             }
-            None => Box::pin(self.run_command(&command)).await?,
+            None => match self.template_of(&command) {
+                Some(template) => Box::pin(self.run_template(&command, &template)).await?,
+                None => Box::pin(self.run_command(&command)).await?,
+            },
         };
         self.frame().row_count = last.as_ref().map_or(0, |(_, ran)| ran.count);
         let Some(into) = into else { return Ok(()) };
@@ -144,6 +182,77 @@ impl Runner<'_> {
             return Err(self.with_parameters(too_many_rows(), &query.prepared, Some(&command.values)));
         }
         self.store_row(&query, ran.first, into, Some(&command.values))
+    }
+
+    fn template_of<'t>(&self, command: &'t Dynamic) -> Option<Template<'t>> {
+        let may_share =
+            command.types.is_empty() && command.text.len() <= PLANNED_BYTES_MAX && !self.ctx.computes_key();
+        if may_share { Template::of(&command.text) } else { None }
+    }
+
+    /// Returns the entry of a template, and adds it if necessary.
+    fn template_plan(&mut self, template: &Template<'_>) -> &mut TemplatePlan {
+        let (all, transaction_start) = (&mut self.call.dynamic_plans.by_template, self.ctx.transaction_start);
+        let known = all.iter().rposition(|plan| {
+            plan.transaction_start == transaction_start
+                && plan.text == template.text
+                && plan.types == template.types
+        });
+        let at = known.unwrap_or_else(|| {
+            all.drain(..all.len().saturating_sub(PLANS_MAX - 1));
+            let (text, types) = (template.text.clone(), template.types.clone());
+            all.push(TemplatePlan { text, types, transaction_start, planned: 0, query: None });
+            all.len() - 1
+        });
+        &mut all[at]
+    }
+
+    /// Runs a command with the plan of its template, if that has one and the literals are valid.
+    async fn run_template(
+        &mut self,
+        command: &Dynamic,
+        template: &Template<'_>,
+    ) -> SqlResult<Option<(Arc<PlannedQuery>, FirstRow)>> {
+        let within = |error| within_statement(error, &command.text);
+        let known = self.template_plan(template).query.clone();
+        if let Some(query) = known
+            && let Some(query) = self.if_current(query).await.map_err(within)?
+            && let Some(values) = template.values(&query.prepared.parameters, &self.ctx)
+        {
+            let ran = self.run_query(&query.prepared, values, None).await.map_err(within)?;
+            return Ok(Some((query, ran)));
+        }
+        let last = Box::pin(self.run_command(command)).await?;
+        let entry = self.template_plan(template);
+        entry.planned = entry.planned.saturating_add(1);
+        if entry.planned == COMMANDS_BEFORE_SHARING
+            && let Some((literal, _)) = &last
+        {
+            Box::pin(self.plan_template(template, literal)).await.map_err(within)?;
+        }
+        Ok(last)
+    }
+
+    /// Gives a template its plan, if that is as good as the plan of a command with literals.
+    async fn plan_template(&mut self, template: &Template<'_>, literal: &PlannedQuery) -> SqlResult<()> {
+        let general =
+            Dynamic { text: template.text.clone(), values: Vec::new(), types: template.types.clone() };
+        match self.plan_only(&general).await {
+            Ok(Some(query)) if query.prepared.can_replace(&literal.prepared, &general.types)? => {
+                self.template_plan(template).query = Some(query);
+                Ok(())
+            }
+            Err(error) if INTERRUPTIONS.iter().any(|class| error.sqlstate.starts_with(class)) => Err(error),
+            // Any other error means that the statement needs its literals.
+            _ => Ok(()),
+        }
+    }
+
+    /// Plans a command of one statement without running it.
+    async fn plan_only(&mut self, command: &Dynamic) -> SqlResult<Option<Arc<PlannedQuery>>> {
+        let Some(statement) = parse(&command.text)?.pop() else { return Ok(None) };
+        let planned = self.plan_dynamic(&mut as_query(statement)?, command, false).await?;
+        Ok(planned.ok().map(|(query, _)| query))
     }
 
     async fn run_command(&mut self, command: &Dynamic) -> SqlResult<Option<(Arc<PlannedQuery>, FirstRow)>> {

@@ -16,6 +16,7 @@
 //! | `runner` | the exits of the machine, and savepoints |
 //! | `plans`, `evaluate` | the plans of instructions; the steps that need the transaction |
 //! | `queries`, `dynamic`, `procedure`, `utility` | SQL statements, EXECUTE, CALL, and statements without a plan |
+//! | `literals` | commands of EXECUTE that differ only in their values |
 //! | `cursor`, `session_objects` | cursors; the session's prepared statements and cursors |
 //! | `results`, `sql`, `open_set` | returned rows; SQL-language functions, and those that run on demand |
 //! | `notices` | notices and the call stack |
@@ -32,6 +33,7 @@ mod dynamic;
 mod evaluate;
 mod internal;
 mod keys;
+mod literals;
 mod notices;
 mod open_set;
 mod plans;
