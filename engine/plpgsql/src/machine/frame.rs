@@ -103,7 +103,20 @@ pub(crate) fn store(place: &mut Datum, value: Datum) {
     if place.is_plain() {
         forget(replace(place, value));
     } else {
+        if let Datum::Array(array) = place {
+            clear_unshared(array);
+        }
         *place = value;
+    }
+}
+
+/// Empties an array that is about to be freed, without the call of a destructor for each plain element.
+#[inline(never)]
+fn clear_unshared(array: &mut Arc<Array>) {
+    if let Some(array) = Arc::get_mut(array)
+        && array.items.iter().all(Datum::is_plain)
+    {
+        array.items.drain(..).for_each(forget);
     }
 }
 
