@@ -32,6 +32,9 @@ fn setting(cx: &EvalCx<'_>, name: &str, missing_ok: bool) -> SqlResult<Datum> {
     if let Some(path) = sextant_session::session::changed_settings::routine_search_path(cx.ctx, name) {
         return Ok(Datum::text(path));
     }
+    if let Some(value) = cx.ctx.routine_style(name) {
+        return Ok(Datum::text(value));
+    }
     if !name.contains('.') {
         cx.ctx.check_show_privilege(&*view(cx)?, name)?;
     }

@@ -68,6 +68,11 @@ pub fn tracked_settings() -> impl Iterator<Item = &'static str> {
         .chain(PLPGSQL_SETTINGS)
 }
 
+/// Whether a setting only decides how values are read and shown.
+pub(super) fn is_style(name: &str) -> bool {
+    FormatSettings::SETTINGS.iter().any(|style| style.eq_ignore_ascii_case(name))
+}
+
 /// The log of a session's changes to the settings that running routines must apply.
 #[derive(Debug, Default)]
 pub struct ChangedSettings {
@@ -294,11 +299,22 @@ impl SavedSettings {
 
     /// Restores the saved settings when the routine ends. As in PostgreSQL, a SET without LOCAL overrides the SET clause and persists.
     pub fn restore(self, ctx: &SessionContext) {
+        if self.values.is_empty() {
+            return;
+        }
+        // If the routine's styles are the only changes in this statement, its end leaves none to apply.
+        let (log, styles) =
+            (ctx.changed_settings(), self.values.iter().filter(|(name, _)| is_style(name)).count());
+        let leaves_no_change = log.settled.load(Ordering::Relaxed) == self.change_count
+            && log.change_count() == self.change_count + styles as u64;
         for (name, old) in self.values {
             let has_changed = name != PATH || ctx.changed_settings().has_changed(PATH, self.change_count);
             if has_changed && !ctx.settings().is_some_and(|all| all.has_session_change(&name, self.mark)) {
                 old.restore(ctx, &name);
             }
+        }
+        if leaves_no_change {
+            log.settle();
         }
     }
 }

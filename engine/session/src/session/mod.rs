@@ -105,6 +105,8 @@ pub struct SessionContext {
     pub applied_setting_changes: u64,
     /// The routine's own `search_path`, and the value of `applied_setting_changes` when it was set.
     pub(crate) routine_path: Option<(u64, Arc<str>)>,
+    /// The styles of a routine that runs without a transaction, and so has not changed the session's settings.
+    routine_styles: Option<routine_context::RoutineStyles>,
     /// The name of the current role, if it changed during the running statement.
     switched_role_name: Option<Arc<str>>,
     /// The transaction's start time for `now()`, in microseconds since 2000-01-01 UTC.
@@ -256,6 +258,7 @@ impl SessionContext {
             event: None,
             applied_setting_changes: 0,
             routine_path: None,
+            routine_styles: None,
             switched_role_name: None,
             transaction_start: now,
             transaction_timer: None,

@@ -256,6 +256,9 @@ impl SessionContext {
 
     /// Returns a setting's current value, including changes that a routine made within this statement.
     pub fn setting(&self, name: &str) -> Option<String> {
+        if let Some(value) = self.routine_style(name) {
+            return Some(value.to_owned());
+        }
         match self.settings() {
             Some(settings) => settings.show(name).ok(),
             None => self.session().settings.get(name).cloned(),

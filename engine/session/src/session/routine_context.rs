@@ -6,12 +6,15 @@ use std::sync::Arc;
 use sextant_catalog::{CatalogSnapshot, RoutineInfo};
 
 use super::ExecutionPaths;
-use super::changed_settings::{PATH, apply_routine_search_path};
+use super::changed_settings::{PATH, apply_routine_search_path, is_style};
 use super::date_style::{date_style, shown_date_style};
 use crate::{SessionContext, SessionInfo};
 
 /// The role `pg_read_all_data`. In a catalog without relations, it can only look names up in every schema.
 const KEY_ROLE: u32 = 6181;
+
+/// The names and shown values of a routine's SET clauses for styles, such as the time zone.
+pub(super) type RoutineStyles = Arc<Vec<(String, String)>>;
 
 /// The role and settings that a routine has entered. They can be entered again without computing them.
 #[derive(Debug, Clone)]
@@ -21,6 +24,8 @@ pub struct RoutineIdentity {
     role_name: Option<Arc<str>>,
     execution_paths: ExecutionPaths,
     work_memory: (usize, f64),
+    /// Present if the routine sets nothing but styles and the search path.
+    styles: Option<RoutineStyles>,
 }
 
 impl SessionContext {
@@ -82,14 +87,37 @@ impl SessionContext {
 
     /// Returns the role and settings of a routine that has just been entered.
     #[must_use]
-    pub fn routine_identity(&self) -> RoutineIdentity {
+    pub fn routine_identity(&self, routine: &RoutineInfo) -> RoutineIdentity {
+        let shown = |name: &str| {
+            Some((name.to_owned(), self.settings()?.show(name).ok().filter(|_| is_style(name))?))
+        };
+        let names = routine.set_clauses().map(|(name, _)| name).filter(|name| *name != PATH);
         RoutineIdentity {
+            styles: names.map(shown).collect::<Option<Vec<_>>>().map(Arc::new),
             session: self.session.clone(),
             path: super::changed_settings::routine_search_path(self, PATH).map(Arc::from),
             role_name: self.switched_role_name.clone(),
             execution_paths: self.execution_paths,
             work_memory: self.work_memory,
         }
+    }
+
+    /// Makes this context show a routine's styles, without a change to the session's settings. Returns false
+    /// if the routine's SET clauses must run instead.
+    pub fn show_styles_of(&mut self, identity: &RoutineIdentity) -> bool {
+        let is_enough = self.routine_styles.is_none() && identity.styles.is_some();
+        if is_enough {
+            self.routine_styles.clone_from(&identity.styles);
+        }
+        is_enough
+    }
+
+    /// Returns the value that [`SessionContext::show_styles_of`] has given a setting.
+    #[must_use]
+    pub fn routine_style(&self, name: &str) -> Option<&str> {
+        let (_, value) =
+            self.routine_styles.as_ref()?.iter().find(|(own, _)| own.eq_ignore_ascii_case(name))?;
+        Some(value)
     }
 
     /// Enters an identity that was computed from the same session attributes and catalog.

@@ -355,10 +355,10 @@ impl Instance {
         })
     }
 
-    /// Starts a routine with a role or search path of its own, if it has entered them from this caller before.
+    /// Starts a routine with its own role, search path or styles, if this caller has entered them before.
     #[inline(never)]
     fn call_in_own_context(&self, args: &[Datum], cx: &EvalCx<'_>) -> Option<CallOutcome> {
-        if self.changes_session || cx.ctx.has_pending_setting_changes() {
+        if cx.ctx.has_pending_setting_changes() {
             return None;
         }
         let (db, version) = (cx.db?, cx.ctx.catalog_snapshot()?.version);
@@ -367,6 +367,9 @@ impl Instance {
             .as_ref()
             .filter(|(caller, at, _)| *at == version && Arc::ptr_eq(caller, cx.ctx.session_info_arc()))?;
         let mut ctx = cx.ctx.for_nested_call().ok()?;
+        if self.changes_session && !ctx.show_styles_of(identity) {
+            return None;
+        }
         ctx.assume_identity(identity);
         drop(known);
         self.call_in(args, &EvalCx::new(db, &ctx, &[]))

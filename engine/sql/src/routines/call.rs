@@ -222,6 +222,6 @@ fn enter_context(
     }
     let saved =
         if sets_nothing { SavedSettings::default() } else { apply_routine_settings(ctx, routine, &view)? };
-    *instance.identity.lock() = Some((caller, view.version, ctx.routine_identity()));
+    *instance.identity.lock() = Some((caller, view.version, ctx.routine_identity(routine)));
     Ok(saved)
 }
