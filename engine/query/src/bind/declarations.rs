@@ -72,7 +72,7 @@ impl Binder<'_> {
             }
             DataType::Named(name) => self.resolve_type_or_row_type(name)?,
             DataType::RowOf(names) => {
-                if let Some(row) = builtin_row(self, names) {
+                if let Some(row) = builtin_row(self, names).or_else(|| self.composite_type_named(names)) {
                     return Ok(plain(row));
                 }
                 let row = relation(self, names)?.oid() + sextant_values::types::ROW_TYPE_OID_OFFSET;
@@ -90,11 +90,14 @@ impl Binder<'_> {
                         .iter()
                         .find(|(name, _)| name == column)
                         .map(|(_, ty)| ResolvedType { ty: *ty, user_type: None }),
-                    None => relation(self, of)?
-                        .columns()
-                        .iter()
-                        .find(|known| known.name == *column && !known.dropped)
-                        .map(|known| ResolvedType { ty: known.ty, user_type: known.declared.clone() }),
+                    None => {
+                        let columns = match self.composite_type_named(of) {
+                            Some(row) => self.composite_fields(row),
+                            None => relation(self, of)?.columns().to_vec(),
+                        };
+                        let found = columns.iter().find(|known| known.name == *column && !known.dropped);
+                        found.map(|known| ResolvedType { ty: known.ty, user_type: known.declared.clone() })
+                    }
                 };
                 known.ok_or_else(|| {
                     let message =

@@ -183,6 +183,15 @@ impl Binder<'_> {
         Ok(found.and_then(|of| self.row_type(of.oid() + ROW_TYPE_OID_OFFSET)))
     }
 
+    /// Looks up a type from CREATE TYPE ... AS, unless the search path finds a relation of that name first.
+    pub(super) fn composite_type_named(&self, names: &[String]) -> Option<SqlType> {
+        let (name, qualifier) = names.split_last()?;
+        let schema = qualifier.last().map(String::as_str);
+        let found = find_type(&self.catalog_snapshot, self.ctx, schema, name).ok()??;
+        let is_composite = found.domain().is_none() && found.value_type().is_composite();
+        (is_composite && self.row_type_named(schema, name).ok()?.is_none()).then(|| found.value_type())
+    }
+
     /// Returns a type's name as error messages spell it.
     pub fn type_display_name(&self, ty: SqlType) -> String {
         if let Some(inner) = ty.element().filter(|_| ty.is_nested_array()) {
