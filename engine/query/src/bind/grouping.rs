@@ -13,6 +13,7 @@ use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::select::Output;
 use super::set_returning::SetReturningCalls;
+use super::system_columns::is_system_column;
 use super::{Binder, Scope, ScopeColumn, TypedExpr};
 
 /// The maximum number of grouping sets, as in PostgreSQL.
@@ -139,12 +140,23 @@ impl Binder<'_> {
         outputs: &[Output],
         scope: &Scope,
     ) -> SqlResult<(TypedExpr, Option<usize>)> {
-        // In GROUP BY, an input column takes precedence over an output column of the same name.
-        let (bound, output) = match self.expr(expr, scope) {
-            Ok(typed) if !matches!(typed.expr, Expr::Const(_)) => (typed, None),
-            other => match self.output_reference(expr, outputs, "GROUP BY")? {
-                Some(n) => (outputs[n].typed.clone(), Some(n)),
-                None => (other?, None),
+        // In GROUP BY, an input column takes precedence over an output column of the same name. Variables and
+        // the columns of enclosing queries do not.
+        let is_input = |name: &str| scope.resolve_column(None, name).is_ok() || is_system_column(name);
+        let named = match &expr.kind {
+            ExprKind::Column(names) if matches!(&names[..], [name] if !is_input(name)) => {
+                self.output_reference(expr, outputs, "GROUP BY")?
+            }
+            _ => None,
+        };
+        let (bound, output) = match named {
+            Some(n) => (outputs[n].typed.clone(), Some(n)),
+            None => match self.expr(expr, scope) {
+                Ok(typed) if !matches!(typed.expr, Expr::Const(_)) => (typed, None),
+                other => match self.output_reference(expr, outputs, "GROUP BY")? {
+                    Some(n) => (outputs[n].typed.clone(), Some(n)),
+                    None => (other?, None),
+                },
             },
         };
         if bound.expr.any_subexpr(&mut |e| matches!(e, Expr::Aggregate(_))) {
