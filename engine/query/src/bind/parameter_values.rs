@@ -37,6 +37,7 @@ fn substitute(expr: &mut Expr, values: &[Datum]) -> bool {
         Expr::And(parts) => without_constants(parts, false),
         Expr::Or(parts) => without_constants(parts, true),
         Expr::Coalesce(parts) => without_leading_nulls(parts),
+        Expr::Case(arms, otherwise) => decided_branch(arms, otherwise),
         Expr::InSubquery(..) | Expr::Row(..) => None,
         _ if is_constant => immutable::constant(expr).map(Expr::Const),
         _ => None,
@@ -56,6 +57,15 @@ fn without_constants(parts: &mut Vec<Expr>, decisive: bool) -> Option<Expr> {
     }
     parts.retain(|part| *part != constant(!decisive));
     (parts.len() <= 1).then(|| parts.pop().unwrap_or(constant(!decisive)))
+}
+
+/// Returns the branch of a CASE that its constant conditions select, if they do.
+fn decided_branch(arms: &[(Expr, Expr)], otherwise: &Expr) -> Option<Expr> {
+    match arms.iter().find(|(when, _)| !matches!(when, Expr::Const(Datum::Null | Datum::Bool(false)))) {
+        Some((Expr::Const(_), then)) => Some(then.clone()),
+        Some(_) => None,
+        None => Some(otherwise.clone()),
+    }
 }
 
 fn without_leading_nulls(parts: &[Expr]) -> Option<Expr> {

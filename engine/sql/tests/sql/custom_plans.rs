@@ -29,6 +29,7 @@ async fn parameter_values_choose_indexes_unless_the_plan_must_be_generic() {
         ("code like $1", Datum::text("c199%"), "tasks_code_idx", 11),
         ("code like $1 || '%'", Datum::text("c199"), "tasks_code_idx", 11),
         ("$1::int is null or owner = $1", Datum::Int4(7), "tasks_owner_idx", 4),
+        ("case when $1 > 0 then owner = $1 else true end", Datum::Int4(7), "tasks_owner_idx", 4),
         ("owner = coalesce($1, owner)", Datum::Int4(7), "tasks_owner_idx", 4),
     ] {
         let query = format!("select id from tasks where {condition}");
@@ -46,6 +47,7 @@ async fn custom_and_generic_plans_give_the_same_rows() {
     let mut c = tasks().await;
     for query in [
         "select count(*) from tasks where $1::int is null or owner = $1",
+        "select count(*) from tasks where case when $1 > 0 then owner = $1 when $1 = 0 then id < 9 end",
         "select count(*) from tasks where not (owner = $1 and $1 > 3)",
         "select count(*) from tasks where $1 <> 0 and owner = 100 / $1",
         "select count(*) from tasks where owner in ($1, 2) or id = any (array[$1 + 1])",
