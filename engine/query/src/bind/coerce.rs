@@ -115,7 +115,7 @@ impl Binder<'_> {
     }
 
     /// Converts a table's row to the row type of one of its inheritance or partition ancestors.
-    fn to_ancestor_row(&self, row: &TypedExpr, to: SqlType) -> Option<TypedExpr> {
+    pub(super) fn to_ancestor_row(&self, row: &TypedExpr, to: SqlType) -> Option<TypedExpr> {
         let table = |ty: SqlType| {
             self.catalog_snapshot
                 .table(ty.oid.checked_sub(ROW_TYPE_OID_OFFSET).filter(|_| ty.is_composite())?)

@@ -13,7 +13,7 @@
 //! | `outer_refs` | references to columns of enclosing queries |
 //! | `presence` | whole-row references on the nullable side of outer joins |
 //! | `set_returning` | set-returning functions |
-//! | `routine`, `arguments`, `inline_body`, `declarations`, `variables` | calls of user-defined routines, and the variables inside them |
+//! | `routine`, `procedure_call`, `arguments`, `inline_body`, `declarations`, `variables` | calls of user-defined routines, and the variables inside them |
 //! | `deprecated` | exports of earlier releases |
 //! | `routine_code`, `routine_step`, `key_body` | compiled routines, their instructions, and their use in index and partition keys |
 //! | `overload` | the choice between built-in and user-defined functions of one name |
@@ -94,6 +94,7 @@ mod policy;
 mod predicate;
 mod presence;
 mod privileges;
+mod procedure_call;
 mod query;
 mod recursive;
 mod redefine;

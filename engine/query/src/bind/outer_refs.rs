@@ -227,9 +227,7 @@ impl Binder<'_> {
             None => error.sqlstate == sqlstate::UNDEFINED_COLUMN,
         };
         if !is_open(&error) {
-            let row = table.and_then(|table| self.whole_row(table, scope));
-            let called = row.map(|row| self.field_as_function_call(&row, name)).transpose()?.flatten();
-            return called.ok_or(error);
+            return self.call_on_whole_row((table, name), scope)?.ok_or(error);
         }
         for level in (0..self.around.len()).rev().filter(|n| !self.around[*n].hidden).collect::<Vec<_>>() {
             match self.around[level].scope.resolve_column(table, name) {
@@ -250,13 +248,26 @@ impl Binder<'_> {
                         }
                     }
                     if !is_open(&error) {
-                        return Err(error);
+                        if self.catalog_snapshot.routines_named(name).is_empty() {
+                            return Err(error);
+                        }
+                        return self.call_on_whole_row((table, name), scope)?.ok_or(error);
                     }
                 }
             }
         }
         let row = if table.is_none() { self.whole_row(name, scope) } else { None };
         row.ok_or(error)
+    }
+
+    /// Binds `t.f` as `f(t)`, if there is such a function.
+    fn call_on_whole_row(
+        &mut self,
+        (table, name): (Option<&str>, &str),
+        scope: &Scope,
+    ) -> SqlResult<Option<TypedExpr>> {
+        let row = table.and_then(|table| self.whole_row(table, scope));
+        row.map_or(Ok(None), |row| self.field_as_function_call(&row, name))
     }
 
     /// Expands `t.*` in a select list, where `t` is a table of an enclosing query.

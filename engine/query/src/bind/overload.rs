@@ -163,6 +163,38 @@ impl Binder<'_> {
         !is_stored && !is_support_call && !chosen.is_builtin() && candidates.iter().any(is_rival)
     }
 
+    /// Converts rows of partitions and child tables to the row types of their ancestors, if only that makes a
+    /// candidate match.
+    pub(super) fn with_ancestor_rows(
+        &mut self,
+        call: &FunctionCall,
+        (candidates, given): (&[Candidate], &[SqlType]),
+        args: Vec<TypedExpr>,
+    ) -> SqlResult<Vec<TypedExpr>> {
+        if self.db.is_none()
+            || !given.iter().any(|ty| ty.is_composite())
+            || !matches!(resolve(candidates, given), Err(OverloadError::None))
+        {
+            return Ok(args);
+        }
+        let mut found: Option<Vec<SqlType>> = None;
+        for candidate in candidates {
+            let converted = args.iter().enumerate().map(|(n, arg)| {
+                candidate.arg(n).filter(|to| self.to_ancestor_row(arg, *to).is_some()).unwrap_or(arg.ty)
+            });
+            let types: Vec<SqlType> = converted.collect();
+            if resolve([candidate], &types).is_ok() && *found.get_or_insert_with(|| types.clone()) != types {
+                return Err(self.unresolved(call.name.name(), given, OverloadError::Ambiguous));
+            }
+        }
+        let Some(types) = found else { return Ok(args) };
+        let converted = args.into_iter().zip(types).map(|(arg, ty)| match arg.ty.oid == ty.oid {
+            true => Ok(arg),
+            false => self.coerce(arg, ty, cast::Context::Implicit),
+        });
+        converted.collect()
+    }
+
     /// Resolves a call of overloads whose parameters differ only in domains. Returns `None` if there are no such overloads.
     pub(super) fn best_for_domains(
         &self,

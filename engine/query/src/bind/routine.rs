@@ -89,7 +89,7 @@ impl Candidate {
     }
 
     /// Matches a call's arguments to a routine's parameters. Returns `None` if they do not fit.
-    fn of(routine: &Arc<RoutineInfo>, call: &FunctionCall) -> Option<Candidate> {
+    pub(super) fn of(routine: &Arc<RoutineInfo>, call: &FunctionCall) -> Option<Candidate> {
         let inputs: Vec<_> = routine.inputs().collect();
         let given = call.args.len();
         let mut places = Vec::with_capacity(given);
@@ -207,6 +207,7 @@ impl Binder<'_> {
         if !by_call && self.resolves_to_builtin(call, &candidates, &given) {
             return Ok(RoutineResolution::Other(args));
         }
+        let args = self.with_ancestor_rows(call, (&candidates, &given), args)?;
         let found = match self.best_for_domains(call, (&candidates, &given), &args)? {
             Some(routine) => self.routine_for(call, &[routine], args, by_call),
             None => self.routine_for(call, routines, args, by_call),
@@ -602,70 +603,6 @@ impl Binder<'_> {
         self.coerce(typed, ty, Context::Assignment).map(|_| ())
     }
 
-    /// Resolves the procedure of a CALL statement and binds its arguments.
-    pub fn bind_procedure_call(&mut self, call: &FunctionCall) -> SqlResult<RoutineCall> {
-        let name = ast_name(&call.name);
-        self.check_schema_of_routine(&call.name)?;
-        let routines = self.routines_by_name(&call.name);
-        // CALL lists arguments for OUT parameters too, but their values are ignored.
-        let mut inner = call.clone();
-        let kept = |routine: &Arc<RoutineInfo>| -> Option<Vec<ast::Argument>> {
-            let of = |(n, arg): (usize, &ast::Argument)| match &arg.name {
-                Some(name) => routine.parameters.iter().find(|one| one.name.as_ref() == Some(name)),
-                None => {
-                    routine.parameters.get(n).or(routine.parameters.last().filter(|_| routine.is_variadic()))
-                }
-            };
-            let parameters = call.args.iter().enumerate().map(of).collect::<Option<Vec<_>>>()?;
-            let outputs = routine.parameters.iter().filter(|one| !one.way.is_input()).count();
-            let inputs = call.args.iter().zip(&parameters).filter(|(_, one)| one.way.is_input());
-            let inputs: Vec<ast::Argument> = inputs.map(|(arg, _)| arg.clone()).collect();
-            (call.args.len() - inputs.len() == outputs).then_some(inputs)
-        };
-        let procedures = routines.iter().filter(|routine| routine.is_procedure);
-        inner.args = procedures.filter_map(kept).next().unwrap_or_else(|| call.args.clone());
-        match self.routine_or_args(&inner, &routines, &Scope::default(), true)? {
-            RoutineResolution::Routine(callee, args, _) => {
-                self.check_polymorphic_outputs(call, &callee)?;
-                Ok(RoutineCall { callee, args })
-            }
-            RoutineResolution::Other(args) => {
-                let types: Vec<String> = args.iter().map(|arg| self.type_display_name(arg.ty)).collect();
-                if sextant_functions::exists(&name) || !aggregates::overloads(&name).is_empty() {
-                    let message = format!("{name}({}) is not a procedure", types.join(", "));
-                    return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message)
-                        .hint("To call a function, use SELECT."));
-                }
-                Err(self.with_position(undefined_procedure(&name, &types), call.name.at))
-            }
-        }
-    }
-
-    /// Checks that the arguments for polymorphic OUT parameters have the types that the inputs give them.
-    fn check_polymorphic_outputs(&mut self, call: &FunctionCall, callee: &Callee) -> SqlResult<()> {
-        let routine = &callee.routine;
-        if !routine.outputs().any(|output| is_polymorphic(output.of.ty)) {
-            return Ok(());
-        }
-        let given = self.given_arguments(call, &Scope::default())?;
-        let fits = call.args.iter().zip(&given).enumerate().all(|(n, (written, given))| {
-            let by_name =
-                routine.parameters.iter().find(|one| written.name.is_some() && one.name == written.name);
-            let output = by_name
-                .or(routine.parameters.get(n))
-                .filter(|one| !one.way.is_input() && is_polymorphic(one.of.ty));
-            output.is_none_or(|one| {
-                [oids::UNKNOWN, resolve_polymorphic(one.of.ty, routine, &callee.arg_types).oid]
-                    .contains(&given.ty.oid)
-            })
-        });
-        if fits {
-            return Ok(());
-        }
-        let types: Vec<String> = given.iter().map(|arg| self.type_display_name(arg.ty)).collect();
-        Err(self.with_position(undefined_procedure(&ast_name(&call.name), &types), call.name.at))
-    }
-
     /// Returns the OID under which a call is stored in the catalog, or `None` if the call must be stored by name.
     pub(super) fn stored_routine_oid(&self, call: &FunctionCall) -> Option<u32> {
         if let Some(chosen) =
@@ -700,17 +637,7 @@ const AT_TOP: &str = "set-returning functions must appear at top level of FROM";
 /// An internal error message, which signals to `query_as_expression` that the expression needs a full query.
 const ONLY_QUERY: &str = "this expression can only be evaluated as part of a query";
 
-fn undefined_procedure(name: &str, types: &[String]) -> SqlError {
-    SqlError::new(
-        sqlstate::UNDEFINED_FUNCTION,
-        format!("procedure {name}({}) does not exist", types.join(", ")),
-    )
-    .hint(
-        "No procedure matches the given name and argument types. You might need to add explicit type casts.",
-    )
-}
-
-fn ast_name(name: &ObjectName) -> String {
+pub(super) fn ast_name(name: &ObjectName) -> String {
     sextant_catalog::identifiers::display_name(name)
 }
 

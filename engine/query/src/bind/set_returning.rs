@@ -47,7 +47,10 @@ impl Binder<'_> {
             let calls = separated(function);
             let alias = from.alias.filter(|_| is_one && calls.len() == 1).map(|alias| alias.name.clone());
             let name = alias.unwrap_or_else(|| output_name(&self.catalog_snapshot, function));
-            for call in calls {
+            for mut call in calls {
+                if let ExprKind::Call(call) = &mut call.kind {
+                    call.args.retain(|arg| self.void_parameter(arg).is_none());
+                }
                 let first_operand = self.operand_domains.len();
                 let bound = self.table_function(&call, columns, &name);
                 let (item, own) = bound.map_err(|error| self.with_position(error, function.at))?;

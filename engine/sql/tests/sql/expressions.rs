@@ -125,6 +125,32 @@ async fn parameters_are_inferred() {
 }
 
 #[tokio::test]
+async fn parameters_hold_the_places_of_out_arguments() {
+    const VOID: u32 = 2278;
+    let mut c = fresh().await;
+    c.run(&[
+        "create procedure with_out(a int, out b int) language sql as 'select a + 1'",
+        "create procedure with_inout(a int, inout b int) language sql as 'select a + 1'",
+        "create function successor(a int, out b int) language sql as 'select a + 1'",
+    ])
+    .await;
+    for (sql, declared, inferred) in [
+        ("call with_out($1, $2)", 0, 23),
+        ("call with_out(b => $2::int, a => $1)", 0, 23),
+        // JDBC's CallableStatement sends these.
+        ("call with_out($1, $2)", VOID, 23),
+        ("call with_inout($1, $2)", VOID, 23),
+        ("select * from successor($1, $2) as result", VOID, VOID),
+        ("select * from abs($2, $1 + 1) as result", VOID, VOID),
+    ] {
+        let prepared = c.prepare(sql, &[23, declared]).await.unwrap();
+        assert_eq!(prepared.parameters[1].oid, inferred, "{sql}");
+        let (rows, _) = c.execute(&prepared, vec![Datum::Int4(1), Datum::Null]).await.unwrap();
+        assert_eq!(rows, [[Datum::Int4(2)]], "{sql}");
+    }
+}
+
+#[tokio::test]
 async fn declared_types_convert() {
     let mut c = fresh().await;
     c.run(&["create table t (id int primary key, c char(5))", "insert into t values (1, 'a'), (2, 'b')"])
