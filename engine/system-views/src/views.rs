@@ -276,7 +276,7 @@ pub const ALL: &[SystemView] = &[
          rank() OVER (PARTITION BY n.nspname, c.relname, e.mask, t.tgtype & 1, t.tgtype & 66 ORDER BY t.tgname)::int4 \
          AS action_order, \
          (CASE WHEN pg_has_role(c.relowner, 'USAGE') \
-         THEN substring(pg_get_triggerdef(t.oid) from 'WHEN (.*) EXECUTE FUNCTION') END)::varchar AS action_condition, \
+         THEN substring(pg_get_triggerdef(t.oid) from 'WHEN [(](.*)[)] EXECUTE FUNCTION') END)::varchar AS action_condition, \
          substring(pg_get_triggerdef(t.oid) from 'EXECUTE FUNCTION .*$')::varchar AS action_statement, \
          (CASE t.tgtype & 1 WHEN 1 THEN 'ROW' ELSE 'STATEMENT' END)::varchar AS action_orientation, \
          (CASE t.tgtype & 66 WHEN 2 THEN 'BEFORE' WHEN 64 THEN 'INSTEAD OF' ELSE 'AFTER' END)::varchar AS action_timing, \

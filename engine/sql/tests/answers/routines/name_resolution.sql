@@ -98,3 +98,9 @@ call pick(1);
 do $$ declare n int := 5; t text; begin call pick(1, n); call pick(1, t); raise notice '% %', n, t; end $$;
 --> DO
 --. NOTICE: 6 one result
+
+create trigger large_sale after update on early_sales for each row when (new.amount > 100) execute function report_sale();
+--> CREATE TRIGGER
+
+select distinct action_condition from information_schema.triggers where trigger_name = 'large_sale';
+--> (new.amount > 100)
