@@ -8,7 +8,7 @@ use std::cmp::Ordering;
 
 use sextant_expr::{Call, Cast, Comparison, EvalCx, Expr, FunctionImpl, Interrupt};
 use sextant_values::functions::CallContext;
-use sextant_values::operators::{ADD, Binary, DIV, MUL, REM, SUB};
+use sextant_values::operators::{ADD, BIT_AND, BIT_OR, BIT_XOR, Binary, DIV, MUL, REM, SUB};
 use sextant_values::{Datum, SqlType, oids};
 
 use crate::code::Slot;
@@ -259,6 +259,9 @@ fn arithmetic(operator: &'static Binary, pair: (Formula, Formula)) -> Option<For
         Kind::Int8 if is(&MUL) => combined(kind, pair, Word::checked_mul),
         Kind::Int8 if is(&DIV) => combined(kind, pair, Word::checked_div),
         Kind::Int8 if is(&REM) => combined(kind, pair, Word::checked_rem),
+        Kind::Int4 | Kind::Int8 if is(&BIT_AND) => combined(kind, pair, |a, b| Some(a & b)),
+        Kind::Int4 | Kind::Int8 if is(&BIT_OR) => combined(kind, pair, |a, b| Some(a | b)),
+        Kind::Int4 | Kind::Int8 if is(&BIT_XOR) => combined(kind, pair, |a, b| Some(a ^ b)),
         Kind::Float8 if is(&ADD) => combined(kind, pair, move |a, b| checked(float(a) + float(b), a, b)),
         Kind::Float8 if is(&SUB) => combined(kind, pair, move |a, b| checked(float(a) - float(b), a, b)),
         Kind::Float8 if is(&MUL) => combined(kind, pair, move |a, b| checked(float(a) * float(b), a, b)),
@@ -344,7 +347,17 @@ fn function(call: &Call, types: SlotTypes<'_>) -> Option<Formula> {
         1 => argument(0).map(|only| computed(kind, move |input| apply(input, &[value(&only, input)?]))),
         2 => {
             let (a, b) = (argument(0)?, argument(1)?);
-            Some(computed(kind, move |input| apply(input, &[value(&a, input)?, value(&b, input)?])))
+            Some(match (call.function.name, kind) {
+                ("<<", Kind::Int4) => {
+                    combined(kind, (a, b), |n, by| Some(Word::from((n as i32).wrapping_shl(by as u32))))
+                }
+                (">>", Kind::Int4) => {
+                    combined(kind, (a, b), |n, by| Some(Word::from((n as i32).wrapping_shr(by as u32))))
+                }
+                ("<<", Kind::Int8) => combined(kind, (a, b), |n, by| Some(n.wrapping_shl(by as u32))),
+                (">>", Kind::Int8) => combined(kind, (a, b), |n, by| Some(n.wrapping_shr(by as u32))),
+                _ => computed(kind, move |input| apply(input, &[value(&a, input)?, value(&b, input)?])),
+            })
         }
         _ => None,
     }

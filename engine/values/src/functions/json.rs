@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use super::{CallContext, Function, Rows, ScalarBody, SetReturningBody, SetReturningFunction, one_column};
 use crate::json::{
-    Document, Json, JsonContents, append_json_with_newlines, datum_to_node, populate_record, without_nulls,
+    Document, Json, JsonContents, Number, append_json_with_newlines, datum_to_node, populate_record,
+    without_nulls,
 };
 use crate::{Datum, SqlError, SqlResult, SqlType, function, sqlstate};
 
@@ -30,6 +31,9 @@ fn part(found: Option<Document<'_>>) -> SqlResult<Datum> {
 
 /// Converts an extracted JSON value to text, or to NULL if nothing was found.
 fn text_part(found: Option<Document<'_>>) -> SqlResult<Datum> {
+    if let Some(Document::Encoded(Json::Number(Number::Integer(n)))) = found {
+        return Ok(Datum::text(itoa::Buffer::new().format(n)));
+    }
     let text = found.map_or(Ok(None), Document::to_sql_text)?;
     Ok(text.map_or(Datum::Null, Datum::text))
 }
