@@ -6,15 +6,20 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::mem::discriminant;
 use std::sync::Arc;
 
+use sextant_catalog::KeySource;
 use sextant_expr::Expr;
 
-use super::{AccessPath, Bounds, CtePlan, IndexAccess, Plan, Scan, SubqueryPlans};
+use super::{AccessPath, Bounds, CtePlan, IndexAccess, KeyValues, Plan, Scan, SubqueryPlans};
+
+/// A key is rare if at most this fraction of the rows have it.
+const RARE_KEY_FRACTION: f64 = 0.01;
 
 /// The operators and access paths of the plans that have been added.
 #[derive(Default)]
 pub struct PlanShape {
     hasher: DefaultHasher,
     may_depend_on_parameters: bool,
+    has_decisive_parameters: bool,
     /// The addresses of the CTEs and correlated subqueries that have been added.
     visited: HashSet<usize>,
 }
@@ -23,7 +28,24 @@ fn has_parameter(expr: &Expr) -> bool {
     expr.any_subexpr(&mut |part| matches!(part, Expr::Param(_)))
 }
 
+/// Whether a scan uses parameters only to look up keys in an index whose first column has no frequent value.
+fn finds_rare_keys(scan: &Scan) -> bool {
+    let AccessPath::Index(access) = &scan.access else { return false };
+    let KeySource::Column(first) = access.index.columns[0].source else { return false };
+    let Some(statistics) = scan.table.table_statistics() else { return false };
+    matches!(access.equality_prefix.first(), Some(KeyValues::Values(_)))
+        && !scan.remaining_filter.as_ref().is_some_and(has_parameter)
+        && statistics.columns.iter().any(|of| {
+            of.column == first && of.common.first().is_none_or(|(_, fraction)| *fraction <= RARE_KEY_FRACTION)
+        })
+}
+
 impl PlanShape {
+    /// Like [`PlanShape::may_depend_on_parameters`], but false for keys that the statistics show to be rare.
+    pub fn has_decisive_parameters(&self) -> bool {
+        self.has_decisive_parameters
+    }
+
     /// Returns a number that is equal for equal shapes.
     pub fn signature(&self) -> u64 {
         self.hasher.finish()
@@ -47,6 +69,7 @@ impl PlanShape {
                 if matches!(**input, Plan::Sort(..) | Plan::Incremental(..)) =>
             {
                 self.may_depend_on_parameters |= has_parameter(limit);
+                self.has_decisive_parameters |= has_parameter(limit);
             }
             _ => discriminant(plan).hash(&mut self.hasher),
         }
@@ -54,8 +77,10 @@ impl PlanShape {
     }
 
     pub fn add_scan(&mut self, scan: &Scan) {
-        self.may_depend_on_parameters |=
-            !scan.access.is_point() && scan.filter.as_ref().is_some_and(has_parameter);
+        if !scan.access.is_point() && scan.filter.as_ref().is_some_and(has_parameter) {
+            self.may_depend_on_parameters = true;
+            self.has_decisive_parameters |= !finds_rare_keys(scan);
+        }
         (scan.table.oid, discriminant(&scan.access)).hash(&mut self.hasher);
         match &scan.access {
             AccessPath::Union { scans, .. } => scans.iter().for_each(|access| self.add_index_scan(access)),

@@ -110,13 +110,14 @@ impl PreparedPlan {
     /// Whether this plan can replace that of the same statement with literals, whatever their values.
     /// `types` are the parameter types with which it was prepared.
     pub(crate) fn can_replace(&self, literal: &PreparedPlan, types: &[u32]) -> SqlResult<bool> {
+        let shape = self.shape()?;
         Ok(matches!(self.task, Task::Query(_) | Task::Change(_))
             && *self.declared == *types
             && self.parameters.len() == types.len()
             && self.columns == literal.columns
             && self.tables == literal.tables
-            && self.generic_signature()?.is_none()
-            && self.shape()?.signature() == literal.shape()?.signature())
+            && !shape.has_decisive_parameters()
+            && shape.signature() == literal.shape()?.signature())
     }
 
     fn generic_signature(&self) -> SqlResult<Option<u64>> {

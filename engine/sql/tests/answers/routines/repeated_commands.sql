@@ -234,3 +234,35 @@ select n, in_tokyo(n), shown() from generate_series(1, 10) n order by 1;
 --> 8|Asia/Tokyo ISO, MDY 1970-01-01 09:00:00+09|UTC ISO, MDY 1970-01-01 00:00:00+00
 --> 9|Europe/Paris ISO, MDY 1970-01-01 01:00:00+01|UTC ISO, MDY 1970-01-01 00:00:00+00
 --> 10|Asia/Tokyo ISO, MDY 1970-01-01 09:00:00+09|UTC ISO, MDY 1970-01-01 00:00:00+00
+
+-- Lookups of rare keys share a plan too.
+create table parts as select g / 3 as kit, g as weight from generate_series(1, 1500) g;
+--> SELECT 1500
+
+create index on parts (kit);
+--> CREATE INDEX
+
+analyze parts;
+--> ANALYZE
+
+select array_agg(result) from run_each('select sum(weight) from parts where kit = %s',
+    variadic array(select g::text from generate_series(488, 501) g)) result;
+--> {"1 (4395)","1 (4404)","1 (4413)","1 (4422)","1 (4431)","1 (4440)","1 (4449)","1 (4458)","1 (4467)","1 (4476)","1 (4485)","1 (4494)","1 (1500)","1 ()"}
+
+-- Bit operators in a loop keep the width and the sign of their type.
+do $$
+declare small int := -7; large bigint := -7;
+begin
+    for i in -2..70 loop
+        small := small # (small << i) # (-99991 >> i) # (small >> 3 | i) # (i & -3);
+        large := large # (large << i) # (-99999999991 >> i) # (large >> 3 | i) # (large & 12);
+        if i % 14 = 0 then raise notice '% %', small, large; end if;
+    end loop;
+end $$;
+--> DO
+--. NOTICE: -134117738 -576460652303423497
+--. NOTICE: 1192275121 9019171157938087032
+--. NOTICE: -1878537651 -6910978700670174905
+--. NOTICE: 214175151 7231306503146903431
+--. NOTICE: 771737438 4295643639020863237
+--. NOTICE: 1255947994 8355020554973588190
