@@ -4,7 +4,7 @@
 use std::fs::File;
 use std::io;
 use std::os::unix::fs::{FileExt, MetadataExt};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::{Duration, Instant};
 
@@ -17,6 +17,34 @@ const PROBE_INTERVAL: Duration = Duration::from_secs(3);
 const REPORT_INTERVAL: Duration = Duration::from_millis(500);
 /// The file in the data folder that the probes overwrite. Its contents have no meaning.
 const PROBE_FILE: &str = "probe";
+
+static WATCHED: Mutex<Vec<Weak<WatchedFile>>> = Mutex::new(Vec::new());
+
+/// An open file that a restart needs. If it is deleted while this value exists, its folder's probes fail.
+#[derive(Debug)]
+pub struct WatchedFile {
+    dir: PathBuf,
+    pub file: Arc<File>,
+}
+
+impl WatchedFile {
+    /// Starts to watch a file. `dir` is its folder, as given to [`WriteTimer::probe`].
+    #[must_use]
+    pub fn new(dir: &Path, file: File) -> Arc<WatchedFile> {
+        let watched = Arc::new(WatchedFile { dir: dir.to_owned(), file: Arc::new(file) });
+        let mut all = WATCHED.lock().unwrap_or_else(PoisonError::into_inner);
+        all.retain(|other| other.strong_count() > 0);
+        all.push(Arc::downgrade(&watched));
+        watched
+    }
+}
+
+fn has_deleted_file(dir: &Path) -> bool {
+    // The lock must not be held while a hung disk is asked.
+    let all = WATCHED.lock().unwrap_or_else(PoisonError::into_inner).clone();
+    let mut own = all.iter().filter_map(Weak::upgrade).filter(|watched| watched.dir == dir);
+    own.any(|watched| watched.file.metadata().is_ok_and(|found| found.nlink() == 0))
+}
 
 /// The start of the write that one thread is waiting for. Clones share it.
 #[derive(Debug, Clone, Default)]
@@ -63,9 +91,9 @@ fn lock_file_id(dir: &Path) -> Option<(u64, u64)> {
 }
 
 /// Whether a folder is still the one with the lock file `lock`, and takes a write. Open files accept writes
-/// even after their folder was deleted or replaced, but a restart would not find them.
+/// even after they or their folder were deleted or replaced, but a restart would not find them.
 fn is_working(dir: &Path, lock: Option<(u64, u64)>) -> bool {
-    if lock.is_some() && lock_file_id(dir) != lock {
+    if (lock.is_some() && lock_file_id(dir) != lock) || has_deleted_file(dir) {
         return false;
     }
     let file = File::options().write(true).create(true).truncate(false).open(dir.join(PROBE_FILE));
@@ -98,7 +126,7 @@ pub async fn report(is_hung: impl Fn() -> bool) {
         if was_hung {
             let limit_s = HUNG_AFTER.as_secs();
             let what =
-                format!("a write to its disk has not completed within {limit_s} s, or its folder is gone");
+                format!("a write to its disk has not completed within {limit_s} s, or its files are gone");
             tracing::error!("this process counts as failed, because {what}. Check or replace the disk");
             conditions::raise(Kind::DiskHung, "", what);
         } else {
@@ -111,6 +139,19 @@ pub async fn report(is_hung: impl Fn() -> bool) {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_folder_has_failed_while_a_file_in_use_is_deleted() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let dir = folder.path();
+        let watched = WatchedFile::new(dir, File::create(dir.join("log-1")).expect("a file"));
+        std::fs::rename(dir.join("log-1"), dir.join("log-2")).expect("recycled");
+        assert!(is_working(dir, None));
+        std::fs::remove_file(dir.join("log-2")).expect("deleted");
+        assert!(!is_working(dir, None));
+        drop(watched);
+        assert!(is_working(dir, None));
+    }
 
     #[test]
     fn a_deleted_or_replaced_folder_has_failed() {

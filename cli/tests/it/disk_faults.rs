@@ -116,13 +116,26 @@ async fn nodes_that_start_with_a_full_archive_say_which_times_it_has() {
     cluster.connect().await.batch_execute("CREATE TABLE big (t text)").await.expect("a table");
     cluster.sextant(&["history", "keep", "main", "--name", "last"]).expect("archived");
     disks[0].fill().expect("full");
+    cluster.connect().await.batch_execute(LOAD).await.expect("commits go on");
     cluster.role("segment").iter().for_each(|node| node.kill());
     until_problem(&cluster, "archive_away");
     wait_until("times can be restored", || health(&cluster)["restorable"]["main"].is_object());
-    cluster.connect().await.batch_execute(LOAD).await.expect("commits go on");
     disks[0].remove_ballast().expect("space");
     until_healthy(&cluster);
     cluster.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn processes_whose_open_files_are_deleted_count_as_failed() {
+    let cluster = Cluster::started();
+    let client = cluster.connect().await;
+    until_healthy(&cluster);
+    for file in ["segment-1/log-000001.sxl", "meta-1/meta.redb"] {
+        std::fs::remove_file(cluster.data().join(file)).expect(file);
+    }
+    until_problem_count(&cluster, "disk_hung", 2);
+    client.batch_execute("CREATE TABLE big (t text)").await.expect("a commit");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -89,7 +89,7 @@ impl Disk {
             };
             io::Error::new(kind, format!("{}: {error}", path.display()))
         })?;
-        Disk::start(db, health)
+        Disk::start(db, health.with_watched_file()?)
     }
 
     /// Opens the store on a custom backend, for fault injection.

@@ -1,12 +1,14 @@
 //! Keeps a member running when something else fills its disk, and takes it out of the group while its disk hangs.
 
+use std::fs::File;
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
 
 use sextant_node::conditions::{self, Kind};
 use sextant_node::disk_reserve::{DiskReserve, hold_space};
-use sextant_node::disk_watch::WriteTimer;
+use sextant_node::disk_watch::{WatchedFile, WriteTimer};
 
 /// The smallest reserve. A larger file gets one of its own size, because redb grows a file by doubling it.
 const RESERVE_BYTES_MIN: u64 = 16 << 20;
@@ -19,6 +21,7 @@ pub(super) struct DiskHealth {
     file: PathBuf,
     reserve: Option<DiskReserve>,
     probes: WriteTimer,
+    _watched: Option<Arc<WatchedFile>>,
     pub(super) commits: WriteTimer,
 }
 
@@ -28,9 +31,15 @@ impl DiskHealth {
         let dir = path.parent().unwrap_or(Path::new("."));
         let bytes = std::fs::metadata(path).map_or(0, |file| file.len()).max(RESERVE_BYTES_MIN);
         let (reserve, probes) = (Some(DiskReserve::new(dir, bytes)), WriteTimer::probe(dir)?);
-        let health = DiskHealth { file: path.to_owned(), reserve, probes, commits: WriteTimer::default() };
+        let health = DiskHealth { file: path.to_owned(), reserve, probes, ..DiskHealth::default() };
         health.adjust_reserve();
         Ok(health)
+    }
+
+    /// Also watches for the deletion of the metadata file, which must exist by now.
+    pub(super) fn with_watched_file(self) -> io::Result<DiskHealth> {
+        let watched = WatchedFile::new(self.file.parent().unwrap_or(Path::new(".")), File::open(&self.file)?);
+        Ok(DiskHealth { _watched: Some(watched), ..self })
     }
 
     /// Releases or restores the reserve. Call this before each write, because a failed write ends the member.

@@ -9,6 +9,8 @@ use std::os::unix::fs::{FileExt, MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use sextant_node::disk_watch::WatchedFile;
+
 use super::{AlignedBuf, FileId, ZeroFillLimit};
 
 /// Bytes per write when zero-filling a new file. A concurrent log write waits for at most one such write.
@@ -16,11 +18,11 @@ const ZERO_CHUNK: usize = 256 << 10;
 /// The extension of a file that is still being created.
 const MAKING: &str = "new";
 
-/// The open files of one data folder.
+/// The open files of one data folder. Close a file before deleting it, or the disk counts as failed.
 #[derive(Debug)]
 pub(super) struct Files {
     dir: PathBuf,
-    open: RefCell<BTreeMap<FileId, Arc<File>>>,
+    open: RefCell<BTreeMap<FileId, Arc<WatchedFile>>>,
     next: std::cell::Cell<u32>,
 }
 
@@ -48,7 +50,7 @@ impl Files {
     pub(super) fn add(&self, file: File) -> FileId {
         let id = FileId(self.next.get());
         self.next.set(id.0 + 1);
-        self.open.borrow_mut().insert(id, Arc::new(file));
+        self.open.borrow_mut().insert(id, WatchedFile::new(&self.dir, file));
         id
     }
 
@@ -69,7 +71,8 @@ impl Files {
 
     pub(super) fn get(&self, id: FileId) -> io::Result<Arc<File>> {
         let open = self.open.borrow();
-        open.get(&id).cloned().ok_or_else(|| io::Error::new(io::ErrorKind::NotFound, "the file is closed"))
+        let file = open.get(&id).map(|watched| watched.file.clone());
+        file.ok_or_else(|| io::Error::new(io::ErrorKind::NotFound, "the file is closed"))
     }
 
     pub(super) fn load(&self, name: &str) -> io::Result<Option<Vec<u8>>> {
