@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use sextant_meta::region::RegionChange;
+use sextant_meta::vitals::VitalsRequest;
 use sextant_meta::{MetaClient, MetaError, VolumeInfo};
 
 use super::{ArchiveLocation, BranchError};
@@ -36,12 +37,20 @@ pub(crate) async fn replace_damaged(
     let time = client.cluster_time().await;
     exchange(client, name, other).await?;
     let exchanged = time.now_micros();
-    if let Ok(Some(ms)) = client.volume(name).await.map(|volume| volume.region.rpo_ms) {
+    let volume = client.volume(name).await.ok();
+    if let Some(ms) = volume.as_ref().and_then(|volume| volume.region.rpo_ms) {
         notices.send(&format!(
             "\"{name}\" keeps its bound of {ms} ms on loss between regions, so its commits wait until another \
-             region follows the new volume. Run `sextant region follow` there, or lift the bound with \
+             region follows the new volume. Run `sextant region follow --anew` there, or lift the bound with \
              `sextant region bound {name} none`"
 ));
+    } else if let Some(volume) = volume
+        && client.vitals(VitalsRequest::Leader).await.is_ok_and(|vitals| vitals.followed.contains(&volume.id))
+    {
+        notices.send(&format!(
+            "the region that followed \"{name}\" keeps the replaced data. Run `sextant region follow --anew` \
+             there, so that it replicates the new volume"
+        ));
     }
     let record = async {
         if let (Some(place), Ok(view)) = (place, client.cluster().await) {

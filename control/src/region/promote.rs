@@ -84,7 +84,10 @@ pub fn promote(
                 format!("volume \"{name}\" does not have all pages yet, so there is nothing to promote");
             return Err(RegionError::NotReady { what });
         }
-        let loss = loss(&region);
+        let loss = match region["problem"].as_str() {
+            Some(problem) => format!("{}. Replication has stopped: {problem}", loss(&region)),
+            None => loss(&region),
+        };
         if consent == Consent::Missing {
             return Err(RegionError::NotConfirmed { name, loss });
         }
