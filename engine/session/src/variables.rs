@@ -114,6 +114,11 @@ impl ValueDomain {
             .map_or(ValueDomain::Base, |info| ValueDomain::Of(info.oid))
     }
 
+    /// Returns the domain's OID, if the value is known to have one.
+    pub fn oid(self) -> Option<u32> {
+        if let ValueDomain::Of(oid) = self { Some(oid) } else { None }
+    }
+
     /// Returns the domain with which to declare a column for values of type `ty`.
     pub fn for_column(self, ty: SqlType, view: &CatalogSnapshot) -> Option<Arc<TypeInfo>> {
         let ValueDomain::Of(oid) = self else { return None };

@@ -121,7 +121,7 @@ impl RoutineCursor {
     }
 
     pub(crate) fn row_shape(&mut self) -> &Arc<RowShape> {
-        self.shape.get_or_insert_with(|| crate::routines::shape_of(&self.prepared.columns))
+        self.shape.get_or_insert_with(|| crate::routines::shape_of(&self.prepared))
     }
 
     /// Whether the cursor holds the row after its current one.

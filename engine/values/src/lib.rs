@@ -41,6 +41,7 @@ mod descriptor;
 mod enumeration;
 mod error;
 pub mod extensions;
+mod field_domains;
 mod formatting;
 pub mod functions;
 pub mod geometry;

@@ -255,7 +255,8 @@ impl Binder<'_> {
         }
         let types: Vec<SqlType> =
             values.iter().map(|of| self.with_default_collation(of.ty).unwrap_or(of.ty)).collect();
-        let shape = Arc::new(RowShape::anonymous(&types));
+        let domains = values.iter().map(|value| value.domain);
+        let shape = Arc::new(self.with_field_domains(RowShape::anonymous(&types), domains));
         Ok(TypedExpr::new(
             Expr::Row(shape, values.into_iter().map(|value| value.expr).collect()),
             SqlType::RECORD,
@@ -316,7 +317,7 @@ impl Binder<'_> {
             };
             let name =
                 row.column_aliases.as_ref().and_then(|aliases| aliases.get(n)).map_or(name, String::clone);
-            Some((name, part(&row.expr, n, field.ty).with_domain(self.domain_of_field(row.ty, n))))
+            Some((name, part(&row.expr, n, field.ty).with_domain(self.domain_of_field(&shape, n))))
         };
         Ok(shape.fields.iter().enumerate().filter_map(field).collect())
     }
@@ -397,7 +398,7 @@ impl Binder<'_> {
             None => self.field_position(row.ty, &shape, name)?,
         };
         self.notation = Some(Notation::Field(self.is_relation_row(row)));
-        Some(part(&row.expr, n, shape.fields[n].ty).with_domain(self.domain_of_field(row.ty, n)))
+        Some(part(&row.expr, n, shape.fields[n].ty).with_domain(self.domain_of_field(&shape, n)))
     }
 }
 

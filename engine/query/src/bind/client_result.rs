@@ -31,6 +31,7 @@ impl Binder<'_> {
                 column.type_oid = info.declared_oid(column.ty);
             }
         }
+        self.result_domains.clone_from(&bound.domains);
         Ok(bound)
     }
 

@@ -273,6 +273,7 @@ impl Binder<'_> {
         }
         let outputs = self.outputs(items, &dml_scope.scope)?;
         let columns = returning_columns(&outputs, &dml_scope.scope);
+        self.result_domains = outputs.iter().map(|output| output.typed.domain).collect();
         Ok(Returning {
             exprs: outputs
                 .into_iter()

@@ -313,6 +313,8 @@ pub struct Binder<'a> {
     is_conditional: bool,
     /// The data-modifying CTEs in order, each with its reader.
     pub modifying_ctes: Vec<(Arc<Cte>, BoundModifyingCte)>,
+    /// The domains of the columns of the outermost query or RETURNING list that was bound last.
+    pub result_domains: Vec<ValueDomain>,
     /// The CTEs in scope, innermost last.
     common: Vec<with::CteBinding>,
     /// The aggregate calls of the current query, or `None` where aggregates are not allowed.
@@ -454,6 +456,7 @@ impl<'a> Binder<'a> {
             within_expressions: 0,
             is_conditional: false,
             modifying_ctes: Vec::new(),
+            result_domains: Vec::new(),
             common: Vec::new(),
             aggregates: None,
             no_aggregate: "aggregate functions are not allowed here",

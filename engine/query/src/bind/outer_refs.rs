@@ -392,6 +392,7 @@ impl Binder<'_> {
             }
         };
         let ty = shape.ty;
+        let shape = self.with_field_domains(shape, columns.iter().map(|(_, column)| column.domain));
         let names = columns.iter().map(|(_, column)| &column.name);
         let column_aliases = names
             .clone()

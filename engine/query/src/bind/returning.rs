@@ -113,6 +113,7 @@ impl Binder<'_> {
         }
         let (outputs, has_versions) = (self.outputs(items, &scope)?, !added.is_empty());
         let columns = returning_columns(&outputs, &scope);
+        self.result_domains = outputs.iter().map(|output| output.typed.domain).collect();
         let inputs = (0..dml_scope.scope.columns.len()).map(|n| {
             let mut input = dml_scope.to_runtime_row(target, Expr::Column(n));
             input.shift_columns(&|n| if has_versions { n + 2 * width + 1 } else { n });

@@ -372,7 +372,12 @@ impl Binder<'_> {
                 name: field.name.clone(),
                 ty: in_call(field.ty, resolve_polymorphic(field.ty, routine, &types)),
             };
-            Arc::new(RowShape { ty: shape.ty, fields: shape.fields.iter().map(settled).collect() })
+            let domains = routine.outputs().map(|output| {
+                let declared = output.of.domain(&self.catalog_snapshot).map(|info| info.oid);
+                declared.or(domain_in_call(output.of.ty, polymorphic_domains))
+            });
+            let fields = shape.fields.iter().map(settled).collect();
+            Arc::new(RowShape { ty: shape.ty, fields }.with_domains(domains))
         });
         self.inlined_calls = if self.direct == 0 { 0 } else { self.inlined_calls + 1 };
         let direct = match routine.gives_rows || routine.is_procedure || shape.is_some() {

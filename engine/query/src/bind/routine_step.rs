@@ -318,7 +318,10 @@ impl Binder<'_> {
         let ty = shape.fields[n].ty;
         let old = self.used(VariableUse { variable_index: *slot, field_index: Some(n) }, ty);
         let new = self.assign_at_path(old, rest, value, name, None).map_err(|error| error.position(1))?;
-        let declared = self.composite_fields(shape.ty).get(n).and_then(|field| field.declared.clone());
+        let declared = match shape.field_domain(n) {
+            Some(oid) => ValueDomain::Of(oid).for_column(ty, &self.catalog_snapshot),
+            None => self.composite_fields(shape.ty).get(n).and_then(|field| field.declared.clone()),
+        };
         let new = checked(new, self.declared_rules(ty, declared.as_deref())?);
         let new = self.over_slots(new);
         let Some(rules) = self.constraints_of(variable, shape.ty, false)? else {

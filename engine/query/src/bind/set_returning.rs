@@ -375,7 +375,8 @@ impl Binder<'_> {
         {
             let fields: Vec<_> =
                 shape.fields.iter().map(|field| (&field.name, field.ty.oid, field.ty.typmod)).collect();
-            let modifier = (FixedState::default().hash_one(fields) >> 33) as i32;
+            // The shape's own modifier is negative, and tells the domains of the fields.
+            let modifier = (FixedState::default().hash_one(fields) >> 33) as i32 ^ !shape.ty.typmod.min(-1);
             if *self.records.entry(modifier).or_insert_with(|| shape.clone()) == shape {
                 row.ty.typmod = modifier;
             }

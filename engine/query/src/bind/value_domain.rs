@@ -222,7 +222,7 @@ impl Binder<'_> {
         let operands = self.take_operand_domains(first_operand);
         let is_scalar = columns.fields.len() == 1;
         let column = |n: usize| match (source, &function.kind) {
-            _ if columns.ty.is_composite() => self.domain_of_field(columns.ty, n),
+            _ if columns.ty.is_composite() => self.domain_of_field(columns, n),
             (RowsSource::Routine(call, None), kind) => {
                 self.domain_of_call(&call.callee.routine, kind, &operands)
             }
@@ -249,8 +249,21 @@ impl Binder<'_> {
         self.bind_view_scan(view).map(|bound| bound.domains).unwrap_or_default()
     }
 
+    /// Records the domains of an anonymous row's fields, if a routine may assign the row to a `record`.
+    pub(super) fn with_field_domains(
+        &self,
+        shape: RowShape,
+        domains: impl Iterator<Item = ValueDomain>,
+    ) -> RowShape {
+        if self.variables.is_some() { shape.with_domains(domains.map(ValueDomain::oid)) } else { shape }
+    }
+
     /// Returns the domain of field `n` of a row type.
-    pub(super) fn domain_of_field(&self, row: SqlType, n: usize) -> ValueDomain {
+    pub(super) fn domain_of_field(&self, shape: &RowShape, n: usize) -> ValueDomain {
+        if let Some(oid) = shape.field_domain(n) {
+            return ValueDomain::Of(oid);
+        }
+        let row = shape.ty;
         let oid =
             row.oid.checked_sub(sextant_values::types::ROW_TYPE_OID_OFFSET).filter(|_| row.is_composite());
         // The columns of a view do not store their domains.

@@ -176,7 +176,7 @@ impl Binder<'_> {
         });
         let domain =
             self.variables.as_ref().and_then(|all| match (&all.types[one.variable_index], one.field_index) {
-                (VariableType::Row(shape), Some(field)) => Some(self.domain_of_field(shape.ty, field)),
+                (VariableType::Row(shape), Some(field)) => Some(self.domain_of_field(shape, field)),
                 _ => all.domains.get(one.variable_index).copied(),
             });
         TypedExpr::new(Expr::Param(n), ty).with_domain(domain.unwrap_or_default())

@@ -213,7 +213,7 @@ impl Binder<'_> {
             }
         };
         let rel = Rel::Values { rows: Vec::new(), width: columns.len() };
-        Ok((BoundQuery { rel, columns, domains: Vec::new() }, change))
+        Ok((BoundQuery { rel, columns, domains: std::mem::take(&mut self.result_domains) }, change))
     }
 
     /// Runs `f` with `name` bound to the working table of a recursive CTE. `last` is `None` for the non-recursive term.

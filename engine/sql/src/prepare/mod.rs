@@ -43,7 +43,7 @@ use sextant_session::database::statement_stats::StatementStatsEntry;
 use sextant_session::session::debug_switches::RewriteMode;
 use sextant_session::{
     Column, OpenDatabase, ParsedStatement, RowLocation, SessionContext, SessionInfo, StatementKind,
-    VariableUse,
+    ValueDomain, VariableUse,
 };
 use sextant_tables::txn::{LockWait, TableLock, Transaction};
 use sextant_values::types::ARRAY_TYPE_OID_OFFSET;
@@ -63,6 +63,8 @@ pub struct PreparedPlan {
     declared: Box<[u32]>,
     /// The result columns. Empty for statements that return no rows.
     pub columns: Vec<Column>,
+    /// The domains of the result columns, as far as they are known.
+    pub(crate) column_domains: Vec<ValueDomain>,
     /// The kind of statement.
     pub kind: StatementKind,
     task: Task,
@@ -327,6 +329,7 @@ impl PreparedPlan {
             parameters: parameters.types,
             declared: declared.into(),
             used: parameters.used,
+            column_domains: steps.column_domains(),
             ..PreparedPlan::unbound(ctx, view, statement, (Task::Rules(steps), columns))
         }
     }
@@ -375,6 +378,7 @@ impl PreparedPlan {
             parameters: Vec::new(),
             declared: Box::default(),
             columns,
+            column_domains: Vec::new(),
             kind: statement.kind.clone(),
             task,
             before: InitPlans::default(),
@@ -507,6 +511,7 @@ async fn bind(
     let bound = interruptible(|| match tree {
         ast::Statement::Query(query) if statement.returns_row_ids => {
             binder.bind_cursor_query(query).map(|bound| {
+                binder.result_domains = bound.domains;
                 (Task::Query(sextant_planner::plan(bound.rel, ctx.execution_paths().rewrites)), bound.columns)
             })
         }
@@ -538,6 +543,7 @@ async fn bind(
         .or_else(|| view.has_rules().then(|| ctx.has_replica_replication_role()));
     let places = std::mem::take(&mut binder.cursor_table_oids);
     let used = std::mem::take(&mut binder.used_variables);
+    let column_domains = std::mem::take(&mut binder.result_domains);
     for column in columns.iter_mut().filter(|column| column.type_oid == column.ty.oid) {
         column.type_oid = view.type_oid(column.ty);
     }
@@ -552,6 +558,7 @@ async fn bind(
         first_catalog,
         parameters,
         columns,
+        column_domains,
         kind: statement.kind.clone(),
         task,
         before,

@@ -181,6 +181,10 @@ impl RuleSteps {
         self.returning_step.map_or_else(Vec::new, |n| self.steps[n].prepared.columns.clone())
     }
 
+    pub(crate) fn column_domains(&self) -> Vec<sextant_session::ValueDomain> {
+        self.returning_step.map_or_else(Vec::new, |n| self.steps[n].prepared.column_domains.clone())
+    }
+
     /// Runs all steps. Returns the row count for the command tag and the RETURNING rows.
     pub(crate) async fn run(
         &self,

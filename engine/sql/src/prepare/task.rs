@@ -86,6 +86,7 @@ pub(super) fn task(binder: &mut Binder<'_>, tree: &ast::Statement) -> SqlResult<
                 _ => return Err(SqlError::unsupported("EXPLAIN of this statement")),
             };
             let column = options.result_column();
+            binder.result_domains.clear();
             let explain = Explain { target: explained, options, planning_time: began.elapsed() };
             (Task::Explain(Box::new(explain)), vec![column])
         }

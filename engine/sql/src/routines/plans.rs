@@ -100,7 +100,7 @@ impl PlannedQuery {
         };
         let cursor_variable = current_of(&prepared).and_then(find);
         Arc::new(PlannedQuery {
-            shape: shape_of(&prepared.columns),
+            shape: shape_of(&prepared),
             prepared,
             cursor_variable,
             conversion: OnceLock::new(),

@@ -15,10 +15,11 @@ use super::runner::Runner;
 use crate::prepare::{Execution, RowUse, execute};
 use crate::{PreparedPlan, cursors};
 
-/// Returns the record type of a result with these columns.
-pub(crate) fn shape_of(columns: &[Column]) -> Arc<RowShape> {
+/// Returns the record type of a statement's rows.
+pub(crate) fn shape_of(prepared: &PreparedPlan) -> Arc<RowShape> {
     let field = |column: &Column| RowField { name: column.name.clone(), ty: column.ty };
-    Arc::new(RowShape { ty: SqlType::RECORD, fields: columns.iter().map(field).collect() })
+    let shape = RowShape { ty: SqlType::RECORD, fields: prepared.columns.iter().map(field).collect() };
+    Arc::new(shape.with_domains(prepared.column_domains.iter().map(|domain| domain.oid())))
 }
 
 pub(super) fn returns_rows(prepared: &PreparedPlan) -> bool {

@@ -51,7 +51,9 @@ impl Runner<'_> {
                 self.require_volatile(if *is_move { "MOVE" } else { "FETCH" })?;
                 let query = cursors::cursor_query(self.txn, name).ok_or_else(|| undefined_cursor(name))?;
                 let columns = if *is_move { Vec::new() } else { query.columns.clone() };
-                let plan = PreparedPlan::for_fetch(&self.ctx, query.catalog_snapshot(), statement, columns);
+                let mut plan =
+                    PreparedPlan::for_fetch(&self.ctx, query.catalog_snapshot(), statement, columns);
+                plan.column_domains.clone_from(&query.column_domains);
                 Ok(Some((Arc::new(plan), Vec::new())))
             }
             _ => Ok(None),
