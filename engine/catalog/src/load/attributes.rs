@@ -117,7 +117,7 @@ impl<'l> Attributes<'l> {
         let declared = view.user_type_info(SqlType::from_oid_unchecked(of)).cloned();
         let known = match &declared {
             Some(declared) if of == own => Some(declared.value_type()),
-            Some(declared) if declared.domain().is_some() => declared.value_type().array(),
+            Some(declared) if declared.domain().is_some() => declared.value_type().array_of_domain(),
             // The type of a dropped column may have been dropped too. Only its stored width matters then.
             None if row.flag("attisdropped") && of >= FIRST_USER_OID => {
                 Some(type_of_width(row.number("attlen")))

@@ -7,7 +7,7 @@ use sextant_expr::Expr;
 use sextant_expr::rel::Rel;
 use sextant_parser::ast;
 use sextant_parser::ast::Alias;
-use sextant_session::{Column, ValueDomain};
+use sextant_session::Column;
 use sextant_tables::txn::TableLock;
 use sextant_values::cast::Context;
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
@@ -105,20 +105,6 @@ impl Binder<'_> {
             converted.flatten().map_or(Expr::Column(n), |typed| typed.expr)
         };
         Rel::Project(Box::new(rel), (0..declared.columns.len()).map(column).collect())
-    }
-
-    /// Makes the nested arrays among a query's columns multidimensional, so that a table can store them.
-    pub fn with_storable_arrays(&mut self, query: BoundQuery) -> BoundQuery {
-        let BoundQuery { rel, mut columns, mut domains } = query;
-        let found = scope_from_columns(&columns, &domains, "");
-        for (n, column) in columns.iter_mut().enumerate().filter(|(_, column)| column.ty.is_nested_array()) {
-            *column = Column::new(&*column.name, storable_type(column.ty));
-            if let Some(domain) = domains.get_mut(n) {
-                *domain = ValueDomain::Base;
-            }
-        }
-        let rel = self.with_column_types(rel, &found, &scope_from_columns(&columns, &domains, ""));
-        BoundQuery { rel, columns, domains }
     }
 
     /// Binds a query that returns all rows of a view.
@@ -238,14 +224,12 @@ pub fn view_columns(bound: &[Column], named: &[String]) -> SqlResult<Vec<ColumnI
     Ok(columns)
 }
 
-/// Replaces the types that the catalog cannot store: the row type of a system catalog by `record`, and a nested
-/// array by a multidimensional one.
+/// Replaces the row type of a system catalog, which the catalog cannot store, by `record`.
 fn storable_type(ty: SqlType) -> SqlType {
     let row = ty.element().unwrap_or(ty);
     match sextant_system_views::all().any(|relation| relation.oid + ROW_TYPE_OID_OFFSET == row.oid) {
         true if ty.is_array() => SqlType::RECORD.array().unwrap_or(ty),
         true => SqlType::RECORD,
-        false if ty.is_nested_array() => row,
         false => ty,
     }
 }

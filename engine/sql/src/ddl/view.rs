@@ -16,6 +16,7 @@ use sextant_values::collation::DEFAULT_COLLATION;
 use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::Ddl;
+use super::table::create_as::domain_of_nested_array;
 use super::view_options::{check_option, view_options};
 use crate::prepare::lock_tables;
 
@@ -56,7 +57,10 @@ impl Ddl<'_> {
                 let domain = domain.for_column(column.ty, &self.view());
                 self.check_type_usage(domain.as_ref())?;
             }
-            let columns = view_columns(&bound.columns, &create.columns)?;
+            let mut columns = view_columns(&bound.columns, &create.columns)?;
+            for (n, column) in columns.iter_mut().enumerate() {
+                column.declared = domain_of_nested_array(&bound.columns[n], bound.domains.get(n), &view)?;
+            }
             let definition = ViewDefinition::new(&self.spellings.with_normalized_literals(&query), meant)?;
             if check_option(&options).is_some() {
                 self.require_auto_updatable(&columns, &definition)?;
@@ -71,7 +75,6 @@ impl Ddl<'_> {
                         false => ty.name_with_modifier(),
                     })?;
                     let definition = Arc::new(definition);
-                    let mut columns = columns;
                     for (column, old) in columns.iter_mut().zip(&old.columns) {
                         column.default.clone_from(&old.default);
                     }

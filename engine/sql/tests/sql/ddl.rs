@@ -273,7 +273,7 @@ async fn definitions_that_postgresql_rejects_draw_one_warning() {
 async fn types_that_the_catalog_cannot_keep_are_rejected() {
     let mut c = fresh().await;
     c.run(&["create domain list as int[]"]).await;
-    for sql in ["create table t (a list[])", "create table p (a int) partition by list ((row(a)::p))"] {
+    for sql in ["create domain d as list[]", "create table p (a int) partition by list ((row(a)::p))"] {
         assert_eq!(c.err(sql).await.sqlstate, sqlstate::FEATURE_NOT_SUPPORTED, "{sql}");
     }
 }

@@ -88,15 +88,6 @@ pub(crate) fn refuse_system_column_name(name: &str) -> SqlResult<()> {
     Err(SqlError::new(sqlstate::DUPLICATE_COLUMN, message))
 }
 
-/// Fails with 0A000 for a nested array, which the catalog cannot store as the type of a column or domain.
-pub(crate) fn refuse_nested_array(ty: SqlType) -> SqlResult<()> {
-    match ty.is_nested_array() {
-        true => Err(SqlError::unsupported("storing an array of a domain over an array")
-            .hint("Use a multidimensional array.")),
-        false => Ok(()),
-    }
-}
-
 /// Whether a type is a pseudo-type, such as `record`, or an array of one.
 pub(crate) fn is_pseudo_type(ty: SqlType) -> bool {
     ty.oid == oids::UNKNOWN || ty.element().unwrap_or(ty).category() == TypeCategory::Pseudo
@@ -568,9 +559,11 @@ impl Ddl<'_> {
         }
         // For a domain from an earlier release, `d[]` resolves to `d` itself.
         let element = declared.user_type.as_ref().filter(|_| !name.array_bounds.is_empty());
-        refuse_nested_array(
-            element.and_then(|user| user.value_type().array_of_domain()).unwrap_or(declared.ty),
-        )?;
+        if element.is_some_and(|user| user.value_type().oid == declared.ty.oid) {
+            return Err(SqlError::unsupported("storing an array of this domain over an array").hint(
+                "The domain is from an earlier release. Create it again, or use a multidimensional array.",
+            ));
+        }
         Ok(declared)
     }
 

@@ -4,7 +4,10 @@ use std::borrow::Cow;
 use std::sync::Arc;
 use std::time::Instant;
 
-use sextant_catalog::{FIRST_USER_OID, NewColumn, NewTable, TableInfo, ViewInfo, ViewReference, relation};
+use sextant_catalog::{
+    CatalogSnapshot, FIRST_USER_OID, NewColumn, NewTable, TableInfo, TypeInfo, ViewInfo, ViewReference,
+    relation,
+};
 use sextant_executor::subquery::InitPlans;
 use sextant_executor::{ExecCx, Node, SubplanCache};
 use sextant_expr::rel::Rel;
@@ -43,6 +46,21 @@ pub(crate) struct BoundSource {
     pub(crate) resolved_names: Vec<ViewReference>,
 }
 
+/// Returns the domain of the elements if a query's column is a nested array, which is stored as its array type.
+pub(crate) fn domain_of_nested_array(
+    column: &Column,
+    domain: Option<&ValueDomain>,
+    view: &CatalogSnapshot,
+) -> SqlResult<Option<Arc<TypeInfo>>> {
+    if !column.ty.is_nested_array() {
+        return Ok(None);
+    }
+    domain.and_then(|domain| domain.for_column(column.ty, view)).map(Some).ok_or_else(|| {
+        let message = format!("could not determine the element domain of column \"{}\"", column.name);
+        SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message).hint("Cast the column to its array type.")
+    })
+}
+
 impl Ddl<'_> {
     /// Executes CREATE TABLE AS or CREATE MATERIALIZED VIEW and returns the command tag.
     pub(crate) async fn create_table_as(&mut self, create: &CreateTableAs) -> SqlResult<Cow<'static, str>> {
@@ -62,6 +80,9 @@ impl Ddl<'_> {
             false => (self.source(SourceQuery::Query(query)).await?, None),
         };
         self.check_column_type_usage(&source.columns)?;
+        for (n, column) in source.columns.iter().enumerate() {
+            domain_of_nested_array(column, source.domains.get(n), &self.view())?;
+        }
         let mut columns = self.columns_of(&source.columns, &create.columns)?;
         for (column, domain) in columns.iter_mut().zip(&source.domains) {
             if let Some(domain) = domain.for_column(column.ty, &self.view()) {
@@ -123,7 +144,6 @@ impl Ddl<'_> {
                     SourceQuery::View(view) => binder.bind_view_scan(view).map(|bound| (bound, Vec::new())),
                 })?;
                 let bound = bound.and_then(|bound| binder.check_privileges().map(|()| bound));
-                let bound = bound.map(|(bound, meant)| (binder.with_storable_arrays(bound), meant));
                 let of_user = binder.table_locks.iter().filter(|(oid, _)| *oid >= FIRST_USER_OID);
                 let tables: Vec<_> = of_user.copied().collect();
                 let source = bound.map(|(bound, meant)| {
@@ -165,7 +185,6 @@ impl Ddl<'_> {
                 return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
             }
             self.view().refuse_storing_builtin_rows(column.ty)?;
-            super::create::refuse_nested_array(column.ty)?;
             super::create::refuse_system_column_name(&name)?;
             refuse_indeterminate(&name, column.ty)?;
             let element = column.ty.element().unwrap_or(column.ty);

@@ -17,7 +17,7 @@ use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use crate::ddl::Ddl;
-use crate::ddl::table::create::{is_pseudo_type, refuse_nested_array};
+use crate::ddl::table::create::is_pseudo_type;
 use crate::routines::plain_cx;
 
 impl Ddl<'_> {
@@ -30,7 +30,10 @@ impl Ddl<'_> {
             return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message));
         }
         self.view().refuse_storing_builtin_rows(base.ty)?;
-        refuse_nested_array(base.ty)?;
+        if base.ty.is_nested_array() {
+            return Err(SqlError::unsupported("a domain over an array of a domain over an array")
+                .hint("Use a multidimensional array."));
+        }
         self.lock_used_type(base.user_type.as_ref()).await?;
         let ty = self.with_collation(base.ty, create.collation.as_ref())?;
         self.lock_collation(ty).await?;

@@ -114,12 +114,12 @@ select scaled_inline(9.5::tenths);
 select scaled_query(9.5::tenths);
 --! 23514 value for domain tenths violates check constraint "tenths_check"
 
--- CREATE TABLE AS accepts an array of a domain over an array. Its type differs: see sql-differences.md.
+-- CREATE TABLE AS keeps an array of a domain over an array.
 create domain int_list as int[];
 --> CREATE DOMAIN
 
-create table int_lists as select array['{1,2}'::int_list, '{3,4}'::int_list] as lists;
+create table int_lists as select array['{1,2}'::int_list, '{3}'::int_list] as lists;
 --> SELECT 1
 
-select array_length(lists, 1) from int_lists;
---> 2
+select lists, lists[2], (lists[1])[2], pg_typeof(lists) from int_lists;
+--> {"{1,2}","{3}"}|{3}|2|int_list[]
