@@ -3,8 +3,9 @@
 //! An index expression is evaluated without a session. A function that is declared IMMUTABLE may still have a string body that
 //! depends on the session's search path or settings, and the index then holds other values than the session's queries compute.
 
-use sextant_catalog::RoutineInfo;
+use sextant_catalog::{CatalogSnapshot, RoutineInfo};
 use sextant_values::functions::Volatility;
+use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{Datum, FormatSettings, SqlType, TypeCategory, oids};
 
 use super::{Call, Callee, Expr, is_printed_as_name};
@@ -120,6 +121,21 @@ fn is_alike(stored: &Callee, asked: &Callee) -> bool {
                 &mut |part| matches!(part, Expr::Routine(call) if may_differ(&call.callee, a, b)),
             ),
         }
+}
+
+impl Expr {
+    /// Returns the OIDs of the relations whose rows the expression builds, as a whole-row reference does.
+    pub fn relations_of_rows(&self, view: &CatalogSnapshot) -> Vec<u32> {
+        let mut found = Vec::new();
+        self.any_subexpr(&mut |part| {
+            if let Expr::Row(shape, _) = part {
+                let oid = shape.ty.oid.checked_sub(ROW_TYPE_OID_OFFSET);
+                found.extend(oid.filter(|oid| view.relation(*oid).is_some()));
+            }
+            false
+        });
+        found
+    }
 }
 
 impl Callee {

@@ -13,7 +13,8 @@ use sextant_catalog::{
 use sextant_expr::immutable::{DETACHED_SESSION, WithTextSearch, may_use_user_text_search};
 use sextant_expr::{EvalCx, Expr, any_in_key};
 use sextant_functions::{DeparseScope, SystemTrigger, procedures};
-use sextant_parser::ast::Query;
+use sextant_parser::ast::{self, ExprKind, Query};
+use sextant_parser::{Node, walk_expression};
 use sextant_redo::Lsn;
 use sextant_system_views::{privilege_views, typed_views, usage_views, views};
 use sextant_tables::txn::TransactionSystem;
@@ -82,6 +83,19 @@ impl Calls {
     }
 }
 
+/// Returns the routines that a stored expression calls directly.
+fn named_routines(mut tree: ast::Expr, view: &CatalogSnapshot) -> Vec<Arc<RoutineInfo>> {
+    let mut found = Vec::new();
+    walk_expression(&mut tree, &mut |node| {
+        if let Node::Expr(ast::Expr { kind: ExprKind::Call(call), .. }) = node {
+            found.extend(
+                stored_expr::routine_oid_in_name(&call.name).and_then(|oid| view.routine(oid)).cloned(),
+            );
+        }
+    });
+    found
+}
+
 /// Fails with 0A000 if a key calls a function that cannot run without a session.
 pub(crate) fn require_computable(key: &Expr) -> SqlResult<()> {
     let mut refused = None;
@@ -114,19 +128,26 @@ impl QueryLayer for BuiltinQueryLayer {
     ) -> SqlResult<BoundRowExpr> {
         let (tree, scope) =
             (stored_expr::parse_stored_expression(text)?, Scope::of_columns(columns, table, 0));
-        let mut types = Arc::new(view.without_relations());
-        // Each binding shows further functions, whose bodies may need further row types.
-        let (expr, ty, calls) = loop {
-            let mut binder = Binder::detached(&DETACHED_SESSION, types.clone());
-            let (expr, ty) = binder.bind_row_expression(&tree, &scope)?;
-            let mut calls = Calls::default();
-            calls.collect(&expr, false);
-            let wider = view.for_keys(&calls.routines);
-            if wider.relation_and_schema_counts().0 <= types.relation_and_schema_counts().0 {
-                break (expr, binder.with_default_collation(ty)?, calls);
-            }
-            types = Arc::new(wider);
-        };
+        let bind =
+            |mut types: Arc<CatalogSnapshot>| -> SqlResult<(Expr, SqlType, Calls, Arc<CatalogSnapshot>)> {
+                // Each binding shows further functions, whose bodies may need further row types.
+                loop {
+                    let mut binder = Binder::detached(&DETACHED_SESSION, types.clone());
+                    let (expr, ty) = binder.bind_row_expression(&tree, &scope)?;
+                    let mut calls = Calls::default();
+                    calls.collect(&expr, false);
+                    let wider = view.for_keys(&calls.routines);
+                    if wider.relation_and_schema_counts().0 <= types.relation_and_schema_counts().0 {
+                        return Ok((expr, binder.with_default_collation(ty)?, calls, types));
+                    }
+                    types = Arc::new(wider);
+                }
+            };
+        // Only a key that passes a whole row may itself use the row types of its functions.
+        let (expr, ty, calls, types) = bind(Arc::new(view.without_relations())).or_else(|error| {
+            let bound = bind(Arc::new(view.for_keys(&named_routines(tree.clone(), view))));
+            bound.ok().filter(|(expr, ..)| !expr.relations_of_rows(view).is_empty()).ok_or(error)
+        })?;
         require_computable(&expr)?;
         let mut inputs = Vec::new();
         expr.collect_columns(&mut inputs);

@@ -277,7 +277,7 @@ impl CatalogSnapshot {
 
 impl TableInfo {
     /// Returns the expressions of the table's indexes and partition key.
-    fn index_expressions(&self) -> impl Iterator<Item = &Arc<IndexExpr>> {
+    pub fn index_expressions(&self) -> impl Iterator<Item = &Arc<IndexExpr>> {
         let keys = self.indexes.iter().flat_map(|index| &index.columns);
         let keys = keys.chain(self.partitioning.iter().flat_map(|by| &by.keys));
         let predicates = self.indexes.iter().flat_map(|index| &index.predicate);

@@ -163,10 +163,19 @@ impl Binder<'_> {
         let shape = NameResolver::new(Some(&self.catalog_snapshot), &[]).row_shape(to.oid).ok_or_else(
             || match self.db {
                 Some(_) => refused(self),
-                None => SqlError::unsupported("a table's whole row in an index or partition key")
+                None => SqlError::unsupported("this use of a table's row in an index or partition key")
                     .hint("Pass the function the columns that it needs."),
             },
         )?;
+        // A key is bound without its table, so the whole row gets its type only here. It needs no checks.
+        if self.db.is_none()
+            && self.direct == 0
+            && given.fields == shape.fields
+            && values.iter().all(|value| matches!(value, Expr::Column(_)))
+            && self.catalog_snapshot.relation(to.oid - ROW_TYPE_OID_OFFSET).is_some()
+        {
+            return Ok(TypedExpr::new(Expr::Row(shape, values), to));
+        }
         self.note_in(|notes| notes.constructed_rows.extend(at.map(|at| (at.0, to.oid))));
 
         let positions =

@@ -335,6 +335,16 @@ fn formula(view: &Arc<CatalogSnapshot>, table: &TableInfo, text: &str, bound: &E
         "index expression is nested too deeply",
     )?;
     let formula = IndexExpr::from_text(text, &table.name, &table.columns, view)?;
+    let rows = bound.relations_of_rows(view);
+    if rows != index_expr_tree(&formula).relations_of_rows(view)
+        || rows.iter().any(|oid| *oid != table.oid || table.partitioning.is_some())
+    {
+        return Err(SqlError::unsupported("this use of a table's row in an index or partition key")
+            .detail(
+                "An index can pass the row only to a parameter of its type, and not on a partitioned table.",
+            )
+            .hint("Pass the function the columns that it needs."));
+    }
     if index_expr_tree(&formula) != bound {
         let is_collated = |part: &Expr| matches!(part, Expr::Routine(call) if call.callee.input_collation.0.is_some_and(|own| !own.is_default()));
         if bound.any_subexpr(&mut |part| is_collated(part)) {

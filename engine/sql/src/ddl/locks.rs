@@ -19,6 +19,7 @@ use sextant_session::{Notice, OpenDatabase, SessionContext};
 use sextant_tables::txn::{LockWait, RowLock, TableLock, Transaction, TxnError};
 use sextant_values::SqlResult;
 
+use super::index::whole_row::refuse_changed_row;
 use super::{Ddl, DdlInput};
 
 /// The state of the catalog at the start of one attempt to run a DDL statement.
@@ -195,7 +196,9 @@ impl Ddl<'_> {
         {
             return Err(dropped_role(self.ctx.role()));
         }
-        view.check_nested_fields(self.db.catalog.changed_oids(self.txn, attempt.changes, before))?;
+        let changed = self.db.catalog.changed_oids(self.txn, attempt.changes, before);
+        changed.iter().try_for_each(|oid| refuse_changed_row(*oid, before, &view))?;
+        view.check_nested_fields(changed)?;
         self.db.catalog.reload_changed_objects(self.txn, attempt.changes).await?;
         self.adopt_key_functions(attempt.changes, before).await?;
         self.warn_of_unportable_definitions(attempt.changes, before);
