@@ -200,7 +200,7 @@ impl Ddl<'_> {
         changed.iter().try_for_each(|oid| refuse_changed_row(*oid, before, &view))?;
         view.check_nested_fields(changed)?;
         self.db.catalog.reload_changed_objects(self.txn, attempt.changes).await?;
-        self.adopt_key_functions(attempt.changes, before).await?;
+        self.adopt_level_of_changes(attempt.changes, before).await?;
         self.warn_of_unportable_definitions(attempt.changes, before);
         Ok(())
     }

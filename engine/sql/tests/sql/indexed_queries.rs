@@ -174,3 +174,29 @@ async fn indexed_plans_give_the_rows_of_literal_plans() {
     }
     assert!(unseen.is_empty(), "no plan had {unseen:?}");
 }
+
+#[tokio::test]
+async fn an_index_on_the_whole_row_keeps_the_columns_fixed() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create table t (a int, b int)",
+        "create table p (a int) partition by list (a)",
+        "create function f(t) returns text immutable language sql as 'select $1::text'",
+        "create function g(p) returns int immutable language sql as 'select $1.a'",
+        "create function h(anyelement) returns int immutable language sql as 'select 1'",
+        "create index whole on t (f(t))",
+    ])
+    .await;
+    for sql in [
+        "alter table t add c int",
+        "alter table t drop b",
+        "alter table t rename b to c",
+        "alter table t alter b type numeric",
+        "create index on p (g(p))",
+        "create index on t (g(row(a)))",
+        "create index on t (h(t))",
+    ] {
+        assert_eq!(c.err(sql).await.sqlstate, "0A000", "{sql}");
+    }
+    c.run(&["drop index whole", "alter table t add c int"]).await;
+}

@@ -33,6 +33,7 @@ mod inverted;
 mod join_order;
 mod joins;
 mod large;
+mod levels;
 mod loads;
 mod old_definitions;
 mod paths;

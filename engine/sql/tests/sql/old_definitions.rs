@@ -1,6 +1,6 @@
-//! Tests that definitions which release 0.2.0 stored with unresolved names are bound when the database is opened.
+//! Tests that the definitions which earlier releases stored keep their meaning.
 
-use sextant_catalog::{CacheSlot, RoutineBody, RoutineInfo};
+use sextant_catalog::{CacheSlot, Property, RoutineBody, RoutineInfo};
 
 use super::*;
 
@@ -53,4 +53,38 @@ async fn old_definitions_are_bound_once() {
     c.check(&expected).await;
     assert_eq!(c.err("select dangling()").await.sqlstate, "42P01");
     open(&store.crash()).await.check(&expected).await;
+}
+
+/// The expected values are those of release 0.3.0.
+#[tokio::test]
+async fn arrays_of_an_old_domain_stay_multidimensional() {
+    let store = prepared_store();
+    let mut c = open(&store).await;
+    c.run(&["create domain d as int[]"]).await;
+    let oid = c.db.catalog.view(None).find_type(catalog::PUBLIC, "d").unwrap().oid;
+    let mut txn = c.db.txns.begin(Isolation::ReadCommitted);
+    txn.begin_statement();
+    c.db.catalog.set_property(&mut txn, (oid, 0), Property::ArraysInSignatures, "t").await.unwrap();
+    txn.commit().await.unwrap();
+    c.run(&[
+        "create table t (a d check ((array[a, a])[1][1] > 0), b d)",
+        "create unique index on t (((array[a, a])[1][2]))",
+        "insert into t values ('{1,2}', '{3,4}')",
+        "create table copied as select array[a, b] from t",
+        "create view v as select array[a, b], cardinality(array[a, b]), '{5}'::d[] as e from t",
+        "create function f(x d) returns int language plpgsql
+         as 'declare v d[] := array[x, x]; begin return v[1][2]; end'",
+    ])
+    .await;
+    for mut c in [c, open(&store.crash()).await] {
+        c.check(&[
+            ("table copied", "{{1,2},{3,4}}"),
+            ("table v", "{{1,2},{3,4}}|4|{5}"),
+            ("select f(a) from t", "2"),
+        ])
+        .await;
+        assert_eq!(c.err("insert into t values ('{7,2}')").await.sqlstate, "23505");
+        assert_eq!(c.err("insert into t values ('{0,9}')").await.sqlstate, "23514");
+        assert_eq!(c.err("create table u (a d[])").await.sqlstate, "0A000");
+    }
 }

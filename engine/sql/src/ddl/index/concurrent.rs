@@ -49,7 +49,7 @@ pub(crate) async fn create_concurrently(
     let index =
         db.catalog.register_concurrent_index_with_clauses(ddl.txn, &table, (new, clauses.clone())).await?;
     ddl.complete_index(&table, &name, clauses).await?;
-    ddl.adopt_key_functions(0, &before).await?;
+    ddl.adopt_level_of_changes(0, &before).await?;
     events.commit(txn).await?;
     // Wait for transactions that locked the table earlier: they may write rows without maintaining the new index.
     guard.wait_for_table_lockers(table.oid, TableLock::Share).await?;
