@@ -203,6 +203,9 @@ impl Expr {
                     cx.subquery(*n, entry).map_err(|stop| stop.at(0))?;
                 }
                 let values = cx.subquery_values(*n)?;
+                if values.has_no_rows() && needle.is_volatile() {
+                    return boolean(Some(*not));
+                }
                 let needle = needle.run(row, cx, entry).map_err(|stop| stop.at(1))?;
                 boolean(values.contains(&needle, *ty)?.map(|found| found != *not))
             }

@@ -34,8 +34,46 @@ impl Quantified {
     }
 
     pub(super) fn run(&self, row: &[Datum], cx: &EvalCx<'_>, entry: &mut impl Entry) -> Step<Option<bool>> {
+        if self.is_subquery && self.left_operand.is_volatile() {
+            let (_, array) = first_operand(&self.array, row, cx, entry)?;
+            return self.compare_volatile(&array, row, cx, entry).map_err(|stop| stop.holding(0, &array));
+        }
         let (_, left) = first_operand(&self.left_operand, row, cx, entry)?;
         self.compare_with_array(&left, row, cx, entry).map_err(|stop| stop.holding(0, &left))
+    }
+
+    /// Evaluates a volatile left operand as PostgreSQL does: once if the rows of the subquery can be hashed,
+    /// and otherwise for each of them.
+    #[cold]
+    fn compare_volatile(
+        &self,
+        array: &Datum,
+        row: &[Datum],
+        cx: &EvalCx<'_>,
+        entry: &mut impl Entry,
+    ) -> Step<Option<bool>> {
+        let Some(items) = array.as_array().map(|array| &array.items[..]) else { return Ok(None) };
+        let is_equality = self.membership_test_type().is_some() || self.field_pairs().is_some();
+        let is_correlated = matches!(&self.array, Expr::SubPlan(plan) if !plan.outer_refs.is_empty());
+        if is_equality && !is_correlated && !items.is_empty() {
+            let (_, left) = first_operand(&self.left_operand, row, cx, entry)?;
+            return self.compare_with_array(&left, row, cx, entry).map_err(|stop| stop.holding(0, &left));
+        }
+        let position = entry.position();
+        let mut has_null = position % 2 == 1;
+        for (n, item) in items.iter().enumerate().skip(position / 2) {
+            in_list::count_element(n)?;
+            let position = 2 * n + usize::from(has_null);
+            let (_, left) =
+                first_operand(&self.left_operand, row, cx, entry).map_err(|stop| stop.at(position))?;
+            let pair = [left.into_owned(), item.clone()];
+            let holds = self.comparison.truth(&pair, cx, entry);
+            match holds.map_err(|stop| stop.holding(0, &pair[0]).at(position))? {
+                Some(holds) if holds != self.requires_all => return Ok(Some(holds)),
+                holds => has_null |= holds.is_none(),
+            }
+        }
+        Ok((!has_null).then_some(self.requires_all))
     }
 
     fn compare_with_array(

@@ -176,9 +176,13 @@ impl SubqueryValueSet {
         self.retained_values.as_deref()
     }
 
+    pub(super) fn has_no_rows(&self) -> bool {
+        self.keys.is_empty() && !self.has_null
+    }
+
     /// Whether the set contains `value`. Returns `None` if a NULL makes the result unknown.
     pub(super) fn contains(&self, value: &Datum, ty: SqlType) -> SqlResult<Option<bool>> {
-        if self.keys.is_empty() && !self.has_null {
+        if self.has_no_rows() {
             return Ok(Some(false));
         }
         if !value.is_null() && self.keys.contains(&bytes(value, ty))? {

@@ -112,6 +112,10 @@ impl SetClause {
         SetClause { affected_key_columns: changed.filter(of_key).collect(), assignments: values }
     }
 
+    pub(super) fn has_side_effects(&self) -> bool {
+        self.assignments.iter().any(|(_, value)| value.has_side_effects())
+    }
+
     /// Returns the columns that are assigned.
     pub fn assigned_columns(&self) -> impl Iterator<Item = usize> {
         self.assignments.iter().map(|(column, _)| *column)
@@ -514,6 +518,10 @@ impl ModifyTable {
             let old = match target.lock_version(RowLock::NoKeyUpdate, bytes, cx).await? {
                 TargetVersion::Seen => None,
                 TargetVersion::Newest(row) => Some(row),
+                TargetVersion::SelfModified if sets.has_side_effects() => {
+                    // PostgreSQL computes the new row before it finds that the join has matched it already.
+                    return Box::pin(self.set_row(sets, target.seen, cx)).await.map(|_| None);
+                }
                 TargetVersion::SelfModified | TargetVersion::Gone => return Ok(None),
             };
             let new =

@@ -18,6 +18,7 @@ use super::locking::{Locks, id_column, table_column};
 use super::partition::LeafTables;
 use super::returning::Returning;
 use super::view::{DmlKind, DmlTarget};
+use super::volatile_conditions::factor_volatile_or;
 use super::{Binder, BoundCheck, RowSecurityChecks, Scope, TypedExpr, undefined_column};
 
 /// How a data-modifying statement finds its target rows.
@@ -251,7 +252,7 @@ impl Binder<'_> {
     }
 
     pub(super) fn where_condition(&mut self, typed: super::TypedExpr) -> SqlResult<Expr> {
-        let condition = self.condition(typed, "WHERE")?;
+        let condition = factor_volatile_or(self.condition(typed, "WHERE")?);
         if self.may_be_stopped() && !self.is_conditional && self.recorder.is_none() && self.notes.is_none() {
             self.evaluate_constant_arithmetic(&condition)?;
         }

@@ -20,6 +20,7 @@ use sextant_values::{Comparison, Datum, SqlError, SqlResult, SqlType, sqlstate};
 use super::locking::{Locks, id_column, is_hidden, table_column};
 use super::privileges::read_privileges;
 use super::set_returning::TableFunctions;
+use super::volatile_conditions::factor_volatile_or;
 use super::{Binder, Scope, ScopeColumn, TypedExpr, undefined_table};
 
 /// `2202H`: invalid argument for a TABLESAMPLE method.
@@ -308,7 +309,7 @@ impl Binder<'_> {
                 let why = "set-returning functions are not allowed in JOIN conditions";
                 let bind = |binder: &mut Self| binder.without_lateral(|binder| binder.expr(condition, scope));
                 let typed = self.without_sets(why, bind)?;
-                let condition = self.condition(typed, "JOIN/ON")?;
+                let condition = factor_volatile_or(self.condition(typed, "JOIN/ON")?);
                 return Ok((Some(self.with_parameter_values(condition)), Vec::new()));
             }
             JoinCondition::Using(columns, alias) => (columns.clone(), alias.as_deref()),

@@ -128,6 +128,7 @@ mod verify;
 mod view;
 mod view_rows;
 mod view_stack;
+mod volatile_conditions;
 mod window;
 mod with;
 mod xml;

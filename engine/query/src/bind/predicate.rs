@@ -35,7 +35,7 @@ impl Binder<'_> {
             }
             ExprKind::InList { arg, list, negated } => {
                 let (needle, items) = (self.expr(arg, scope)?, self.exprs(list, scope)?);
-                self.in_list(needle, items, *negated)
+                self.written_in_list(needle, items, *negated)
             }
             ExprKind::InQuery { arg, query, negated } => self.in_subquery(arg, query, *negated, scope),
             ExprKind::Quantified(comparison) => self.quantified(comparison, scope),
@@ -147,7 +147,7 @@ impl Binder<'_> {
         Ok(condition(if not { Expr::Not(Box::new(any)) } else { any }))
     }
 
-    fn in_list(
+    pub(super) fn in_list(
         &mut self,
         mut needle: TypedExpr,
         mut items: Vec<TypedExpr>,

@@ -16,6 +16,7 @@ use sextant_values::{Collation, SqlError, SqlResult, SqlType, sqlstate};
 use super::locking::{Locks, is_hidden, is_id, is_table, skip_updated_rows};
 use super::operator::symbol_of;
 use super::set_returning::SetReturningCalls;
+use super::volatile_conditions::factor_volatile_or;
 use super::{Binder, BoundQuery, Scope, ScopeColumn, TypedExpr};
 
 /// A column of a select list.
@@ -99,7 +100,7 @@ impl Binder<'_> {
                         let why = "window functions are not allowed in HAVING";
                         binder.without_windows(why, |binder| binder.expr(condition, &scope))
                     })?;
-                Some(self.condition(typed, "HAVING")?)
+                Some(factor_volatile_or(self.condition(typed, "HAVING")?))
             }
             None => None,
         };
