@@ -169,7 +169,9 @@ impl Node {
                 )))
             }
             Plan::Window(input, windowing) => {
-                Node::Window(Box::new(WindowNode::new(new(input), windowing.clone())))
+                let uses_state =
+                    windowing.calls.iter().flat_map(|(call, _)| call.exprs()).any(Expr::uses_session_state);
+                Node::Window(Box::new(WindowNode::new(observed(input, uses_state), windowing.clone())))
             }
             Plan::Sort(input, keys) => Node::Sort(Box::new(SortNode::new(new(input), keys.clone()))),
             Plan::Lock(input, marks) => Node::Lock(Box::new(LockRowsNode::new(new(input), marks.clone()))),
@@ -281,6 +283,7 @@ impl Node {
             Node::Join(join) => join.hint_early_stop(),
             Node::Distinct(distinct) => distinct.hint_early_stop(),
             Node::Apply(apply) => apply.hint_early_stop(),
+            Node::Window(window) => window.hint_early_stop(),
             Node::Lock(lock) => lock.hint_early_stop(),
             Node::DistinctOn(input, ..) => input.hint_early_stop(false),
             Node::Filter(input, filter) => {

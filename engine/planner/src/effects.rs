@@ -21,6 +21,9 @@ impl Plan {
             Plan::Project(_, exprs) => exprs.iter().any(has_ordered_effects),
             Plan::Values(rows, _) => rows.iter().flatten().any(has_ordered_effects),
             Plan::Functions(items, _) | Plan::ProjectSet(_, items) => any_volatile(items),
+            Plan::Window(_, group) => {
+                group.calls.iter().flat_map(|(call, _)| call.exprs()).any(has_ordered_effects)
+            }
             Plan::CteScan(cte, _) => cte.rel.is_volatile(),
             _ => false,
         };

@@ -9,18 +9,19 @@ use sextant_values::Datum;
 use super::pushdown::keeps_groups_whole;
 use super::{Plan, Request, filtered};
 
-/// Computes the volatile and costly arguments once for each row that passes their FILTER, because a row can be in
-/// many frames.
+/// Computes the costly arguments once for each row that passes their FILTER, because a row can be in many
+/// frames. As in PostgreSQL, volatile ones are computed at each use.
 pub(super) fn precompute_arguments(mut input: Rel, windowing: &mut WindowGroup) -> Rel {
-    for (call, _) in &mut windowing.calls {
+    for (call, _) in windowing.calls.iter_mut().filter(|(call, _)| !call.is_volatile()) {
         let WindowCall::Aggregate(call) = call else { continue };
         input = super::precompute_in_projection(input, call.filter.iter_mut());
         let Some(filter) = call.filter.clone() else { continue };
-        for arg in call.args.iter_mut().filter(|arg| arg.is_costly() || arg.is_volatile()) {
+        for arg in call.args.iter_mut().filter(|arg| arg.is_costly()) {
             *arg = Expr::Case(vec![(filter.clone(), arg.clone())], Box::new(Expr::Const(Datum::Null)));
         }
     }
-    super::precompute_in_projection(input, windowing.calls.iter_mut().flat_map(|(call, _)| call.exprs_mut()))
+    let calls = windowing.calls.iter_mut().filter(|(call, _)| !call.is_volatile());
+    super::precompute_in_projection(input, calls.flat_map(|(call, _)| call.exprs_mut()))
 }
 
 pub(super) fn build(input: Rel, mut windowing: WindowGroup, request: Request) -> Plan {

@@ -160,6 +160,28 @@ impl WindowCallState {
         }
     }
 
+    /// Starts a volatile aggregate again if rows have left its frame, because their arguments cannot be computed
+    /// again to remove them. Returns the first row that it lacks.
+    pub(super) fn restart_if_moved(&mut self, call: &AggregateCall, start: usize) -> usize {
+        self.running.take_if(|running| running.rows.start != start);
+        self.running.get_or_insert_with(|| Running::new(call, start)).rows.end
+    }
+
+    /// Adds row `n` to an aggregate if that is the first row that it lacks.
+    pub(super) async fn add_row(
+        &mut self,
+        call: &AggregateCall,
+        n: usize,
+        rows: &mut Partition,
+        cx: &mut ExecCx<'_>,
+    ) -> SqlResult<()> {
+        if let Some(running) = self.running.as_mut().filter(|running| running.rows.end == n) {
+            running.take(call, n..n + 1, false, rows, cx).await?;
+            (running.rows.end, running.result) = (n + 1, None);
+        }
+        Ok(())
+    }
+
     async fn aggregate(
         &mut self,
         call: &AggregateCall,

@@ -16,7 +16,8 @@ mod rows;
 use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
-use sextant_expr::rel::WindowGroup;
+use sextant_expr::rel::{WindowCall, WindowGroup};
+use sextant_parser::ast::FrameExclusion;
 use sextant_tables::yielding;
 use sextant_values::{Datum, SqlResult};
 
@@ -41,12 +42,31 @@ pub struct WindowNode {
     edges: Vec<FrameBounds>,
     /// The state of each window call.
     progress: Vec<WindowCallState>,
+    /// The positions of the calls with volatile arguments.
+    volatile: Vec<usize>,
+    /// Whether the consumer may stop early, so that later rows must not have side effects yet.
+    is_on_demand: bool,
 }
 
 impl WindowNode {
     pub(super) fn new(input: Node, plan: Arc<WindowGroup>) -> WindowNode {
         let rows = Partition::new(input, plan.clone());
-        WindowNode { plan, rows, offsets: None, edges: Vec::new(), progress: Vec::new() }
+        let volatile = (0..plan.calls.len()).filter(|n| plan.calls[*n].0.is_volatile()).collect();
+        WindowNode {
+            plan,
+            rows,
+            offsets: None,
+            edges: Vec::new(),
+            progress: Vec::new(),
+            volatile,
+            is_on_demand: false,
+        }
+    }
+
+    /// See [`Node::hint_early_stop`].
+    pub(super) fn hint_early_stop(&mut self) {
+        self.is_on_demand = true;
+        self.rows.hint_early_stop();
     }
 
     pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
@@ -68,6 +88,9 @@ impl WindowNode {
             bytes += results.iter().map(Datum::heap_bytes).sum::<usize>();
             let out = out.get_or_insert_with(|| RowBatch::new(row.len() + results.len()));
             out.push(row.iter().cloned().chain(results));
+            if !self.volatile.is_empty() || self.is_on_demand && self.rows.needs_input() {
+                break;
+            }
         }
         Ok(out)
     }
@@ -104,10 +127,59 @@ impl WindowNode {
                 self.edges[n].find(frame, &offsets[n], &mut self.rows, cx).await?;
             }
         }
+        if self.is_on_demand {
+            // PostgreSQL finds the end of an aggregate's frame by reading the row after it.
+            for (call, frame) in &plan.calls {
+                if matches!(call, WindowCall::Aggregate(_)) {
+                    self.rows.reaches(self.edges[*frame].end, cx).await?;
+                }
+            }
+        }
         let mut results = Vec::with_capacity(plan.calls.len());
+        let mut postponed = Vec::new();
         for ((call, frame), progress) in plan.calls.iter().zip(&mut self.progress) {
-            results.push(progress.value(call, &self.edges[*frame], &mut self.rows, cx).await?);
+            if self.volatile.contains(&results.len()) && matches!(call, WindowCall::Aggregate(_)) {
+                postponed.push(results.len());
+                results.push(Datum::Null);
+            } else {
+                results.push(progress.value(call, &self.edges[*frame], &mut self.rows, cx).await?);
+            }
+        }
+        if !postponed.is_empty() {
+            Box::pin(self.volatile_aggregates(&postponed, &mut results, cx)).await?;
         }
         Ok(results)
+    }
+
+    /// Computes the aggregates at these positions. As in PostgreSQL, all take a row before any takes the next.
+    async fn volatile_aggregates(
+        &mut self,
+        positions: &[usize],
+        results: &mut [Datum],
+        cx: &mut ExecCx<'_>,
+    ) -> SqlResult<()> {
+        let (mut growing, mut first, mut last) = (Vec::new(), usize::MAX, 0);
+        for &n in positions {
+            if let (WindowCall::Aggregate(call), frame) = &self.plan.calls[n]
+                && self.plan.frames[*frame].exclude == FrameExclusion::NoOthers
+            {
+                let edges = &self.edges[*frame];
+                first = first.min(self.progress[n].restart_if_moved(call, edges.start));
+                last = last.max(edges.end);
+                growing.push((n, call, edges.end));
+            }
+        }
+        for row in first..last {
+            for &(n, call, end) in &growing {
+                if row < end {
+                    self.progress[n].add_row(call, row, &mut self.rows, cx).await?;
+                }
+            }
+        }
+        for &n in positions {
+            let (call, frame) = &self.plan.calls[n];
+            results[n] = self.progress[n].value(call, &self.edges[*frame], &mut self.rows, cx).await?;
+        }
+        Ok(())
     }
 }

@@ -66,6 +66,15 @@ impl Partition {
         }
     }
 
+    pub(super) fn hint_early_stop(&mut self) {
+        self.input.hint_early_stop(false);
+    }
+
+    /// Whether reading another row would run the input.
+    pub(super) fn needs_input(&self) -> bool {
+        self.batch.as_slice().is_empty() && !self.is_over
+    }
+
     async fn read(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<Vec<Datum>>> {
         loop {
             if let Some(row) = self.ahead.take().or_else(|| self.batch.next()) {

@@ -25,6 +25,10 @@ impl WindowCall {
         }
     }
 
+    pub fn is_volatile(&self) -> bool {
+        self.exprs().into_iter().any(Expr::is_volatile)
+    }
+
     /// Switches a user-defined aggregate to moving-aggregate mode, for frames whose start moves. Calls with volatile arguments are
     /// unchanged.
     pub fn moving(self) -> WindowCall {
