@@ -187,9 +187,9 @@ impl<'a> ExecCx<'a> {
         }
     }
 
-    /// Stores the rows that a data-modifying CTE returned, for the CTE's readers.
-    pub(crate) fn store_cte_rows(&self, reader: &Arc<Cte>, rows: ReturnedRows) -> SqlResult<()> {
-        self.subplan_cache()?.put_cte_rows(reader, CteRows::new(Node::Returned(Box::new(rows)), Vec::new()));
+    /// Stores the source of the rows that a data-modifying CTE returns, for the CTE's readers.
+    pub(crate) fn store_cte_rows(&self, reader: &Arc<Cte>, rows: Node) -> SqlResult<()> {
+        self.subplan_cache()?.put_cte_rows(reader, CteRows::new(rows, Vec::new()));
         Ok(())
     }
 

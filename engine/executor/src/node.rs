@@ -33,6 +33,7 @@ use crate::instrument::InstrumentedNode;
 use crate::limit::Limit;
 use crate::merge_append::MergeAppendNode;
 use crate::modify::returned::ReturnedRows;
+use crate::modify::stepped::SteppedChange;
 use crate::projection::{Projection, needs_row_at_a_time, start_row};
 use crate::row_mark_copy::RowMarkCopyNode;
 use crate::vectorized::Cutoff;
@@ -79,6 +80,8 @@ pub enum Node {
     LoadedBuildRows(Box<LoadedBuildRows>),
     /// The RETURNING rows of a data-modifying statement that has already run.
     Returned(Box<ReturnedRows>),
+    /// The RETURNING rows of a data-modifying CTE that runs as they are read.
+    Stepped(Arc<SteppedChange>),
     Aggregate(Box<AggregateNode>),
     Window(Box<WindowNode>),
     Sort(Box<SortNode>),
@@ -444,6 +447,7 @@ impl Node {
             Node::Recursive(recursive) => step!(recursive.next(cx).await),
             Node::WorkTableScan(working) => step!(working.next(cx).await),
             Node::LoadedBuildRows(rows) => step!(rows.next_batch(cx).await),
+            Node::Stepped(change) => step!(change.next(cx).await),
             Node::Returned(rows) => step!(rows.next_batch().await),
             Node::ReadAhead(batches, rest) => step!(match (batches.pop_front(), rest) {
                 (Some(batch), _) => Ok(Some(batch)),

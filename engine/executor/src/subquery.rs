@@ -142,7 +142,9 @@ pub struct InitPlans {
 pub struct ModifyingCte {
     /// The CTE through which the statement reads the RETURNING rows.
     pub(crate) reader: Arc<Cte>,
-    pub(crate) change: ModifyTable,
+    pub(crate) change: Arc<ModifyTable>,
+    /// Whether the rest of the statement may notice the side effects of each row.
+    is_observed: bool,
 }
 
 impl InitPlans {
@@ -160,12 +162,22 @@ impl InitPlans {
         changes.sort_by_key(|(reader, ..)| reader.order_after_main_statement());
         let change = |(reader, bound)| ModifyingCte {
             reader,
-            change: ModifyTable::from_modifying_cte(bound, rewrites),
+            change: Arc::new(ModifyTable::from_modifying_cte(bound, rewrites)),
+            is_observed: false,
         };
         InitPlans {
             subqueries: subqueries.into_iter().map(|bound| PlannedSubquery::new(bound, rewrites)).collect(),
             modifying_ctes: changes.into_iter().map(change).collect(),
         }
+    }
+
+    /// Lets the CTEs with side effects run as they are read, if the statement may read the session's state.
+    #[must_use]
+    pub fn observed_if(mut self, reads_session_state: bool) -> InitPlans {
+        for cte in &mut self.modifying_ctes {
+            cte.is_observed = reads_session_state && cte.change.has_effects_for_each_row();
+        }
+        self
     }
 
     pub fn is_empty(&self) -> bool {
@@ -181,7 +193,11 @@ impl InitPlans {
         let (slots, mut made) =
             (self.register_subqueries(cx.subplan_cache()?), PendingCteEvents::new(postponed));
         for change in first {
-            Box::pin(made.run_cte(change, &mut ExecCx { subquery_results: &slots, ..cx.reborrow() })).await?;
+            let mut cx = ExecCx { subquery_results: &slots, ..cx.reborrow() };
+            match change.is_observed {
+                true => Box::pin(made.start_cte(change, &mut cx)).await?,
+                false => Box::pin(made.run_cte(change, &mut cx)).await?,
+            }
         }
         Ok((slots, made))
     }

@@ -110,6 +110,20 @@ impl Sequences {
         Some((value, position.logged))
     }
 
+    /// Takes back the `count` values up to `last`, which the caller has drawn in a row and not used, and returns
+    /// the value before them. Returns `None` and changes nothing if the sequence has moved on.
+    pub fn return_values(&self, sequence: &SequenceInfo, last: i64, count: i64) -> Option<i64> {
+        let kept = last.checked_sub(count.checked_mul(sequence.increment)?)?;
+        let mut positions = self.positions.lock();
+        let position = positions.get_mut(&sequence.file)?;
+        if position.last != Some(last) || position.next != following(sequence, last) {
+            return None;
+        }
+        (position.last, position.next) = (Some(kept), following(sequence, kept));
+        position.left += count;
+        Some(kept)
+    }
+
     async fn reserve(&self, sequence: &SequenceInfo) -> SqlResult<Position> {
         let key = sequence.file.to_be_bytes();
         let step = |mtr: &mut MiniTxn<'_>| {

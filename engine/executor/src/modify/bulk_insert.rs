@@ -277,13 +277,20 @@ pub async fn finish(txn: &mut Transaction, result: SqlResult<()>) -> SqlResult<(
 }
 
 /// Whether an error is caused by a row's data, as opposed to a connection, transaction, resource or internal failure.
-fn is_about_data(error: &SqlError) -> bool {
+pub(super) fn is_about_data(error: &SqlError) -> bool {
     !["08", "40", "53", "55", "57", "58", "XX"].iter().any(|class| error.sqlstate.starts_with(class))
 }
 
 /// Takes the ordinal of the row whose buffered key caused the last error, if any.
 pub fn take_failed_row_number(txn: &mut Transaction) -> Option<u64> {
     txn.attached_mut::<PendingIndexKeys>()?.failed.take()
+}
+
+/// Like [`take_failed_row_number`], but returns the number of rows that were written after that row.
+pub(super) fn take_rows_after_failed(txn: &mut Transaction) -> Option<u64> {
+    let loading = txn.attached_mut::<PendingIndexKeys>()?;
+    let failed = loading.failed.take()?;
+    loading.rows.checked_sub(failed + 1)
 }
 
 /// An index entry that the batched insertion rejected, and that must be inserted individually.

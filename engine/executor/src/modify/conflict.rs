@@ -15,33 +15,8 @@ use super::dml::{ModifyProgress, ModifyTable, OnConflictPlan, SetClause};
 use super::policies::{PolicyRowKind, check_policies};
 use super::target::decode_newest_columns;
 use crate::ExecCx;
-use crate::node::Node;
 
 impl ModifyTable {
-    pub(crate) async fn run_insert_or(
-        &self,
-        mut node: Node,
-        conflict: &OnConflictPlan,
-        cx: &mut ExecCx<'_>,
-        changed: &mut ModifyProgress,
-    ) -> SqlResult<()> {
-        let one_by_one = self.has_before_insert_triggers();
-        while !node.is_exhausted()
-            && let Some(batch) = node.next_boxed(cx).await?
-        {
-            if !one_by_one && (batch.len() == 1 || !self.sees_earlier_rows()) {
-                self.insert_all_or(batch, conflict, cx, changed).await?;
-                continue;
-            }
-            for row in batch.into_rows() {
-                if let Some((leaf, row)) = self.row_to_insert(row, cx).await? {
-                    self.insert_or(leaf, row, conflict, cx, changed).await?;
-                }
-            }
-        }
-        Ok(())
-    }
-
     /// Runs the statement for a single row of VALUES.
     pub(super) async fn insert_values_or(
         &self,
@@ -55,24 +30,7 @@ impl ModifyTable {
         self.insert_or(leaf, row, conflict, cx, changed).await
     }
 
-    async fn insert_all_or(
-        &self,
-        rows: RowBatch,
-        conflict: &OnConflictPlan,
-        cx: &mut ExecCx<'_>,
-        changed: &mut ModifyProgress,
-    ) -> SqlResult<()> {
-        for (leaf, rows) in
-            self.leaf_tables.route_and_validate_all(rows, &self.policy_checks.inserted_row_checks, cx).await?
-        {
-            for row in rows.into_rows() {
-                self.insert_or(leaf, row, conflict, cx, changed).await?;
-            }
-        }
-        Ok(())
-    }
-
-    async fn insert_or(
+    pub(super) async fn insert_or(
         &self,
         leaf: usize,
         row: Vec<Datum>,

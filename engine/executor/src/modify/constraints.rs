@@ -16,6 +16,7 @@ pub trait EnforceConstraints {
     async fn compute_generated_columns(&self, row: &mut [Datum], cx: &mut ExecCx<'_>) -> SqlResult<()>;
 
     /// Computes the generated columns of every row in a batch.
+    #[deprecated(since = "0.4.0", note = "call `compute_generated_columns` for each row")]
     async fn compute_generated_columns_for_batch(
         &self,
         rows: RowBatch,

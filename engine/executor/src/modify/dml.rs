@@ -98,7 +98,7 @@ pub struct ModifyResult {
 /// The row count, RETURNING rows and pending foreign key and trigger work that a running statement has accumulated.
 pub struct ModifyProgress {
     pub(super) count: u64,
-    returned: ReturnedRowsBuilder,
+    pub(super) returned: ReturnedRowsBuilder,
     pub(crate) keys: AfterEventQueue,
 }
 
@@ -136,6 +136,22 @@ impl ModifyTable {
         watch: Option<&Instrumentation>,
         earlier: &PendingCteEvents<'_>,
     ) -> SqlResult<(ModifyResult, AfterEventQueue)> {
+        let mut changed = self.begin(cx, earlier).await?;
+        self.change_rows(cx, watch, &mut changed).await?;
+        self.record_activity(changed.count);
+        let returned = match self.returning.is_empty() {
+            true => ReturnedRows::empty(),
+            false => Box::pin(changed.returned.finish()).await?,
+        };
+        Ok((ModifyResult { row_count: changed.count, returned_rows: returned }, changed.keys))
+    }
+
+    /// Does what precedes the first row, such as firing the BEFORE STATEMENT triggers.
+    pub(super) async fn begin(
+        &self,
+        cx: &mut ExecCx<'_>,
+        earlier: &PendingCteEvents<'_>,
+    ) -> SqlResult<ModifyProgress> {
         let returned = ReturnedRowsBuilder::new(self.returning.len());
         let mut changed = ModifyProgress { count: 0, returned, keys: AfterEventQueue::default() };
         changed.keys.has_child_tables = self.leaf_tables.has_child_tables();
@@ -153,18 +169,16 @@ impl ModifyTable {
             Box::pin(self.fire_before_statement(triggers, earlier, cx)).await?;
         }
         self.check_replica_identity(cx)?;
-        self.change_rows(cx, watch, &mut changed).await?;
+        Ok(changed)
+    }
+
+    pub(super) fn record_activity(&self, count: u64) {
         if !matches!(self.kind, ModifyKind::Insert(..)) {
             // Spread the count evenly over the partitions; the statistics need not be exact.
             let leaves = self.leaf_tables.as_slice();
-            let each = changed.count.div_ceil(leaves.len().max(1) as u64);
+            let each = count.div_ceil(leaves.len().max(1) as u64);
             leaves.iter().for_each(|leaf| leaf.table.activity.record_changes(each));
         }
-        let returned = match self.returning.is_empty() {
-            true => ReturnedRows::empty(),
-            false => Box::pin(changed.returned.finish()).await?,
-        };
-        Ok((ModifyResult { row_count: changed.count, returned_rows: returned }, changed.keys))
     }
 
     /// Returns the columns that the statement's UPDATE actions assign.
@@ -215,16 +229,8 @@ impl ModifyTable {
                     Some(conflict) => Box::pin(self.insert_values_or(&rows[0], conflict, cx, changed)),
                 }
             }
-            ModifyKind::Insert(Plan::Project(input, values), None)
-                if matches!(**input, Plan::One) && watch.is_none() =>
-            {
-                Box::pin(self.insert_values(values, cx, changed))
-            }
-            ModifyKind::Insert(source, None) => {
-                Box::pin(self.run_insert(self.source_node(source, watch), cx, changed))
-            }
-            ModifyKind::Insert(source, Some(conflict)) => {
-                Box::pin(self.run_insert_or(self.source_node(source, watch), conflict, cx, changed))
+            ModifyKind::Insert(source, conflict) => {
+                Box::pin(self.run_insert(self.source_node(source, watch), conflict.as_ref(), cx, changed))
             }
             ModifyKind::Update(rows, _) | ModifyKind::Delete(rows) => {
                 let found = match rows {
@@ -266,7 +272,7 @@ impl ModifyTable {
     }
 
     /// Locks and then updates or deletes the row that the snapshot has `seen`.
-    async fn change_row(
+    pub(super) async fn change_row(
         &self,
         rows: &TargetRows,
         (at, seen): ((usize, RowId), &[Datum]),

@@ -9,6 +9,7 @@ use sextant_values::{Datum, SqlResult};
 use super::bulk_insert::{self, UNBUFFERED_ROWS};
 use super::dml::{ModifyKind, ModifyProgress, ModifyTable, OnConflictPlan, RoutedRow};
 use super::triggers::fire_before;
+use super::unused_values::SourceProgress;
 use crate::ExecCx;
 use crate::node::Node;
 
@@ -62,35 +63,51 @@ impl ModifyTable {
     pub(super) async fn run_insert(
         &self,
         node: Node,
+        conflict: Option<&OnConflictPlan>,
         cx: &mut ExecCx<'_>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
-        let result = self.insert_from(node, cx, changed).await;
+        let mut progress = SourceProgress::default();
+        let mut result = self.insert_from(node, conflict, &mut progress, cx, changed).await;
         if bulk_insert::has_pending_keys(cx.txn) {
-            Box::pin(bulk_insert::finish(cx.txn, result)).await
-        } else {
-            result
+            result = Box::pin(bulk_insert::finish(cx.txn, result)).await;
         }
+        if let (Err(_), ModifyKind::Insert(source, _)) = (&result, &self.kind) {
+            progress.return_unused_values(source, bulk_insert::take_rows_after_failed(cx.txn), cx);
+        }
+        result
     }
 
     async fn insert_from(
         &self,
         mut node: Node,
+        conflict: Option<&OnConflictPlan>,
+        progress: &mut SourceProgress,
         cx: &mut ExecCx<'_>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
-        let (one_by_one, needs_ids) = (self.has_before_insert_triggers(), self.needs_row_ids());
+        // A check option is tested after the write, and a batch would not tell which row has failed.
+        let one_by_one = self.has_before_insert_triggers() || !self.view_checks.is_empty();
+        let needs_ids = self.needs_row_ids();
         while !node.is_exhausted()
             && let Some(batch) = node.next_boxed(cx).await?
         {
+            progress.record_batch(&batch);
             if !one_by_one && batch.len() > 1 && !self.sees_earlier_rows() {
-                Box::pin(self.insert_rows(batch, cx, changed)).await?;
+                Box::pin(self.insert_rows(batch, conflict, progress, cx, changed)).await?;
                 continue;
             }
             for row in batch.into_rows() {
                 yielding::yield_if_due_amortized().await;
                 let command = cx.txn.command_id();
-                let Some((leaf, row)) = self.row_to_insert(row, cx).await? else { continue };
+                let routed =
+                    self.row_to_insert(row, cx).await.inspect_err(|_| progress.has_rejected = true)?;
+                progress.accepted += 1;
+                let Some((leaf, row)) = routed else { continue };
+                if let Some(conflict) = conflict {
+                    Box::pin(self.insert_or(leaf, row, conflict, cx, changed)).await?;
+                    continue;
+                }
                 let (table, one) = (&self.leaf_tables.get(leaf).table, RowBatch::from_row(row));
                 // A trigger that has just run a statement will probably flush the buffer for every row.
                 if !needs_ids && changed.count >= UNBUFFERED_ROWS && cx.txn.command_id() == command {
@@ -157,15 +174,31 @@ impl ModifyTable {
     async fn insert_rows(
         &self,
         rows: RowBatch,
+        conflict: Option<&OnConflictPlan>,
+        progress: &mut SourceProgress,
         cx: &mut ExecCx<'_>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
-        let policies = &self.policy_checks.inserted_row_checks;
-        for (leaf, rows) in self.leaf_tables.route_and_validate_all(rows, policies, cx).await? {
-            self.write_rows(leaf, &rows, cx).await?;
-            self.after_insert(leaf, (rows, &[]), cx, changed).await?;
+        let (policies, mut parts) = (&self.policy_checks.inserted_row_checks, Vec::new());
+        let validated = self.leaf_tables.route_and_validate_all(rows, policies, &mut parts, cx).await;
+        if validated.as_ref().is_err_and(|error| !bulk_insert::is_about_data(error)) {
+            return validated;
         }
-        Ok(())
+        // The rows before an invalid one are written, because their own errors come first.
+        for (leaf, rows) in parts {
+            if let Some(conflict) = conflict {
+                for row in rows.into_rows() {
+                    progress.accepted += 1;
+                    self.insert_or(leaf, row, conflict, cx, changed).await?;
+                }
+            } else {
+                progress.accepted += rows.len() as u64;
+                self.write_rows(leaf, &rows, cx).await?;
+                self.after_insert(leaf, (rows, &[]), cx, changed).await?;
+            }
+        }
+        progress.has_rejected = validated.is_err();
+        validated
     }
 
     async fn write_rows(&self, leaf: usize, rows: &RowBatch, cx: &mut ExecCx<'_>) -> SqlResult<()> {

@@ -245,23 +245,30 @@ impl TargetLeafTables {
         check_policies(self.table(), policies, (&shared, PolicyRowKind::New), cx).await
     }
 
-    /// Routes and validates a batch of new rows. Consecutive rows for the same leaf table are returned as one batch.
+    /// Routes and validates a batch of new rows, and appends those before the first error to `parts`. Consecutive
+    /// rows for the same leaf table form one batch.
     pub(crate) async fn route_and_validate_all(
         &self,
-        rows: RowBatch,
+        mut rows: RowBatch,
         policies: &[PolicyCheck],
+        parts: &mut Vec<(usize, RowBatch)>,
         cx: &mut ExecCx<'_>,
-    ) -> SqlResult<Vec<(usize, RowBatch)>> {
-        if !self.has_child_tables() {
-            let leaf = &self.all[0];
-            let rows = leaf.constraints.compute_generated_columns_for_batch(rows, cx).await?;
-            for row in rows.rows() {
-                check_policies(&leaf.table, policies, (row, PolicyRowKind::New), cx).await?;
-                leaf.constraints.validate_row(&leaf.table, row, cx).await?;
+    ) -> SqlResult<()> {
+        if !self.has_child_tables() && self.all[0].constraints.generated_columns.is_empty() {
+            let (leaf, mut valid) = (&self.all[0], 0);
+            let result = async {
+                for row in rows.rows() {
+                    check_policies(&leaf.table, policies, (row, PolicyRowKind::New), cx).await?;
+                    leaf.constraints.validate_row(&leaf.table, row, cx).await?;
+                    valid += 1;
+                }
+                SqlResult::Ok(())
             }
-            return Ok(vec![(0, rows)]);
+            .await;
+            rows.truncate(valid);
+            parts.extend((valid > 0).then_some((0, rows)));
+            return result;
         }
-        let mut parts: Vec<(usize, RowBatch)> = Vec::new();
         for row in rows.into_rows() {
             let (at, own) = self.route_and_validate(row, None, policies, cx).await?;
             if parts.last().is_none_or(|(last, _)| *last != at) {
@@ -271,6 +278,6 @@ impl TargetLeafTables {
                 batch.push(own);
             }
         }
-        Ok(parts)
+        Ok(())
     }
 }

@@ -19,5 +19,7 @@ pub(crate) mod refresh;
 pub(crate) mod returned;
 pub(crate) mod self_modified;
 pub mod statement;
+pub(crate) mod stepped;
 pub(crate) mod target;
 pub(crate) mod triggers;
+mod unused_values;

@@ -33,6 +33,24 @@ fn columns_read_by_update(
     columns
 }
 
+/// Computes a query's select list together with defaults that have side effects, as PostgreSQL does. An error
+/// in the list then follows the defaults of the earlier rows and columns.
+fn with_defaults_in_select_list(source: Plan) -> Plan {
+    let Plan::Project(query, row) = source else { return source };
+    let mut read = Vec::new();
+    row.iter().for_each(|value| value.collect_columns(&mut read));
+    read.sort_unstable();
+    let can_merge = row.iter().any(Expr::has_side_effects) && read.is_sorted_by(|a, b| a < b);
+    match *query {
+        Plan::Project(input, list) if can_merge && !list.iter().any(Expr::is_volatile) => {
+            let mut row = Arc::unwrap_or_clone(row);
+            row.iter_mut().for_each(|value| value.substitute_columns(&list));
+            Plan::Project(input, Arc::new(row))
+        }
+        query => Plan::Project(Box::new(query), row),
+    }
+}
+
 impl ModifyTable {
     pub fn from_modifying_cte(bound: BoundModifyingCte, rewrites: RewriteMode) -> ModifyTable {
         match bound {
@@ -47,7 +65,7 @@ impl ModifyTable {
         let width = bound.table.columns.len();
         let source = match bound.source {
             InsertSource::Values(rows) => Plan::Values(Arc::new(rows), width),
-            InsertSource::Query(rel) => sextant_planner::plan(rel, rewrites),
+            InsertSource::Query(rel) => with_defaults_in_select_list(sextant_planner::plan(rel, rewrites)),
         };
         let leaves = TargetLeafTables::new(bound.leaf_tables);
         let conflict = bound.on_conflict.map(|OnConflict { arbiter_index_oids, has_target, do_update }| {

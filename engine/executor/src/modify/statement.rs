@@ -12,9 +12,10 @@ use sextant_volume_interface::BoxFuture;
 use super::deferred;
 use super::dml::{ModifyKind, ModifyResult, ModifyTable, OnConflictPlan};
 use super::foreign_keys::{AfterEventQueue, run_queues};
+use super::stepped::SteppedChange;
 use super::triggers::{FireTriggers, TransitionTables};
-use crate::ExecCx;
 use crate::subquery::ModifyingCte;
+use crate::{ExecCx, Node};
 
 /// Data-modifying CTEs that have run, with their queued checks and AFTER triggers. The checks and triggers wait until the whole
 /// statement has modified its rows, because one CTE may delete referenced rows while another part of the statement deletes the
@@ -25,18 +26,31 @@ pub struct PendingCteEvents<'c> {
     finished: Vec<(&'c ModifyTable, AfterEventQueue)>,
     /// The CTEs that run after the main statement, in order.
     postponed: &'c [ModifyingCte],
+    /// The CTEs that run as they are read, each with the position of its still empty queue in `finished`.
+    stepped: Vec<(usize, Arc<SteppedChange>)>,
 }
 
 impl<'c> PendingCteEvents<'c> {
     pub(crate) fn new(postponed: &'c [ModifyingCte]) -> PendingCteEvents<'c> {
-        PendingCteEvents { finished: Vec::new(), postponed }
+        PendingCteEvents { finished: Vec::new(), postponed, stepped: Vec::new() }
     }
 
     /// Runs a CTE and queues its checks and triggers. The rest of the statement sees only its RETURNING rows, not its changes.
     pub(crate) async fn run_cte(&mut self, cte: &'c ModifyingCte, cx: &mut ExecCx<'_>) -> SqlResult<()> {
         let (changed, keys) = cte.change.modify_rows(cx, None, self).await?;
-        self.finished.push((&cte.change, keys));
-        cx.store_cte_rows(&cte.reader, changed.returned_rows)
+        self.finished.push((&*cte.change, keys));
+        cx.store_cte_rows(&cte.reader, Node::Returned(Box::new(changed.returned_rows)))
+    }
+
+    /// Like [`PendingCteEvents::run_cte`], but modifies each row only when the statement reads it.
+    pub(crate) async fn start_cte(&mut self, cte: &'c ModifyingCte, cx: &mut ExecCx<'_>) -> SqlResult<()> {
+        let changed = cte.change.begin(cx, self).await?;
+        let mut keys = AfterEventQueue::default();
+        keys.transition_tables.clone_from(&changed.keys.transition_tables);
+        let change = Arc::new(SteppedChange::new(cte.change.clone(), changed));
+        self.stepped.push((self.finished.len(), change.clone()));
+        self.finished.push((&*cte.change, keys));
+        cx.store_cte_rows(&cte.reader, Node::Stepped(change))
     }
 
     /// Returns the transition tables of a table, which all parts of a statement share.
@@ -47,13 +61,20 @@ impl<'c> PendingCteEvents<'c> {
 
     /// Whether CTEs, triggers, checks or referential actions may be waiting for the end of the statement.
     pub fn has_queued_events(&self) -> bool {
-        !self.postponed.is_empty() || self.finished.iter().any(|(_, keys)| !keys.is_empty())
+        !self.postponed.is_empty()
+            || !self.stepped.is_empty()
+            || self.finished.iter().any(|(_, keys)| !keys.is_empty())
     }
 
     /// Runs the postponed CTEs, and then the queued checks and AFTER triggers of all parts of the statement.
     pub async fn run_queued(mut self, cx: &mut ExecCx<'_>) -> SqlResult<()> {
         for cte in self.postponed {
             Box::pin(self.run_cte(cte, cx)).await?;
+        }
+        // A CTE can read only earlier ones, whose remaining rows are discarded here.
+        while let Some((position, change)) = self.stepped.pop() {
+            let keys = Box::pin(change.complete(cx)).await?;
+            self.finished[position].1 = keys;
         }
         if self.finished.is_empty() {
             return Ok(());

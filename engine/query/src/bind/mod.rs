@@ -316,6 +316,8 @@ pub struct Binder<'a> {
     pub modifying_ctes: Vec<(Arc<Cte>, BoundModifyingCte)>,
     /// The domains of the columns of the outermost query or RETURNING list that was bound last.
     pub result_domains: Vec<ValueDomain>,
+    /// Whether a call that was bound after a data-modifying CTE may read a sequence, a setting or a table.
+    pub observes_modifying_ctes: bool,
     /// The CTEs in scope, innermost last.
     common: Vec<with::CteBinding>,
     /// The aggregate calls of the current query, or `None` where aggregates are not allowed.
@@ -458,6 +460,7 @@ impl<'a> Binder<'a> {
             is_conditional: false,
             modifying_ctes: Vec::new(),
             result_domains: Vec::new(),
+            observes_modifying_ctes: false,
             common: Vec::new(),
             aggregates: None,
             no_aggregate: "aggregate functions are not allowed here",

@@ -11,6 +11,7 @@ use sextant_parser::ast;
 use sextant_parser::ast::{FunctionCall, ObjectName, QueryBody};
 use sextant_session::{VariableUse, Variables, is_polymorphic};
 use sextant_values::cast::Context;
+use sextant_values::functions::Volatility;
 use sextant_values::functions::resolve::{Callable, OverloadError, PolymorphicTypes, resolve};
 use sextant_values::{RowField, RowShape, SqlError, SqlResult, SqlType, oids, sqlstate};
 
@@ -384,6 +385,9 @@ impl Binder<'_> {
             true => None,
             false => self.direct(routine, &types, result, polymorphic_domains),
         };
+        self.observes_modifying_ctes |= !self.modifying_ctes.is_empty()
+            && routine.volatility != Volatility::Immutable
+            && direct.as_ref().is_none_or(Expr::uses_session_state);
         if direct.as_ref().is_none_or(Expr::is_costly) {
             let outputs = shape.iter().flat_map(|shape| &shape.fields).map(|field| field.ty);
             self.use_signature(routine, types.iter().copied().chain([result]).chain(outputs));

@@ -549,6 +549,7 @@ async fn bind(
     }
     let before = interruptible(|| {
         InitPlans::new(binder.subqueries, binder.modifying_ctes, ctx.execution_paths().rewrites)
+            .observed_if(binder.observes_modifying_ctes)
     })?;
     let tally = matches!(task, Task::Query(_) | Task::Change(_))
         .then(|| db.statements.get_or_create(&statement.text));

@@ -147,7 +147,8 @@ impl Ddl<'_> {
                 let of_user = binder.table_locks.iter().filter(|(oid, _)| *oid >= FIRST_USER_OID);
                 let tables: Vec<_> = of_user.copied().collect();
                 let source = bound.map(|(bound, meant)| {
-                    let before = InitPlans::new(binder.subqueries, binder.modifying_ctes, rewrites);
+                    let before = InitPlans::new(binder.subqueries, binder.modifying_ctes, rewrites)
+                        .observed_if(binder.observes_modifying_ctes);
                     BoundSource {
                         rel: bound.rel,
                         columns: bound.columns,
