@@ -1,0 +1,66 @@
+-- Columns that are arrays of a domain over an array.
+create domain list as int[] check (cardinality(value) < 4);
+--> CREATE DOMAIN
+
+create table t (id int, lists list[] unique);
+--> CREATE TABLE
+
+insert into t values (1, '{"{1,2}","{3}",NULL}'), (2, array['{4}'::list]);
+--> INSERT 0 2
+
+insert into t values (3, '{"{1,2,3,4}"}');
+--! 23514 value for domain list violates check constraint "list_check"
+
+insert into t values (3, '{"{4}"}');
+--! 23505 duplicate key value violates unique constraint "t_lists_key"
+--. DETAIL: Key (lists)=({"{4}"}) already exists.
+
+update t set lists[2] = '{5,6}' where id = 2;
+--> UPDATE 1
+
+update t set lists[2] = '{5,6,7,8}' where id = 2;
+--! 23514 value for domain list violates check constraint "list_check"
+
+create view v as select id, lists, array[lists[2], '{}'::list] as others from t;
+--> CREATE VIEW
+
+create materialized view m as select * from v;
+--> SELECT 2
+
+select *, others[1], pg_typeof(others) from v order by id;
+--> 1|{"{1,2}","{3}",NULL}|{"{3}","{}"}|{3}|list[]
+--> 2|{"{4}","{5,6}"}|{"{5,6}","{}"}|{5,6}|list[]
+
+select *, (others[1])[1] from m order by id;
+--> 1|{"{1,2}","{3}",NULL}|{"{3}","{}"}|3
+--> 2|{"{4}","{5,6}"}|{"{5,6}","{}"}|5
+
+select attname, format_type(atttypid, atttypmod) from pg_attribute where attrelid in ('v'::regclass, 'm'::regclass) and attnum > 1 order by 1;
+--> lists|list[]
+--> lists|list[]
+--> others|list[]
+--> others|list[]
+
+alter table t add more list[] default '{"{7}","{8,9}"}';
+--> ALTER TABLE
+
+select id, more[2] from t where lists = '{"{4}","{5,6}"}';
+--> 2|{8,9}
+
+create type mood as enum ('sad', 'glad');
+--> CREATE TYPE
+
+create domain moods as mood[];
+--> CREATE DOMAIN
+
+create type diary as (days moods[]);
+--> CREATE TYPE
+
+create table diaries as select array['{sad}'::moods, '{sad,glad}'::moods] as days, row(array['{glad}'::moods])::diary as diary;
+--> SELECT 1
+
+alter type mood rename value 'glad' to 'happy';
+--> ALTER TYPE
+
+select * from diaries;
+--> {"{sad}","{sad,happy}"}|("{""{happy}""}")
