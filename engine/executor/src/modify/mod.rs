@@ -9,6 +9,7 @@ pub mod deferred;
 pub(crate) mod dml;
 pub mod foreign_keys;
 mod insert;
+mod insert_source;
 pub(crate) mod instead;
 pub mod leaves;
 pub(crate) mod merge;

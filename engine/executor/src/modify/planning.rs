@@ -13,6 +13,7 @@ use sextant_session::session::debug_switches::RewriteMode;
 
 use super::conflict::arbiters_of;
 use super::dml::{ModifyKind, ModifyTable, OnConflictPlan, SetClause};
+use super::insert_source::{with_constant_error_first, with_defaults_in_select_list};
 use super::leaves::TargetLeafTables;
 use super::merge::Merge;
 use super::target::{TargetRows, constraint_columns, sees_all};
@@ -31,24 +32,6 @@ fn columns_read_by_update(
     view_checks.iter().for_each(|check| check.condition.collect_columns(&mut columns));
     policy_checks.collect_columns(&mut columns);
     columns
-}
-
-/// Computes a query's select list together with defaults that have side effects, as PostgreSQL does. An error
-/// in the list then follows the defaults of the earlier rows and columns.
-fn with_defaults_in_select_list(source: Plan) -> Plan {
-    let Plan::Project(query, row) = source else { return source };
-    let mut read = Vec::new();
-    row.iter().for_each(|value| value.collect_columns(&mut read));
-    read.sort_unstable();
-    let can_merge = row.iter().any(Expr::has_side_effects) && read.is_sorted_by(|a, b| a < b);
-    match *query {
-        Plan::Project(input, list) if can_merge && !list.iter().any(Expr::is_volatile) => {
-            let mut row = Arc::unwrap_or_clone(row);
-            row.iter_mut().for_each(|value| value.substitute_columns(&list));
-            Plan::Project(input, Arc::new(row))
-        }
-        query => Plan::Project(Box::new(query), row),
-    }
 }
 
 impl ModifyTable {
@@ -87,7 +70,7 @@ impl ModifyTable {
         });
         ModifyTable {
             table: bound.table,
-            kind: ModifyKind::Insert(source, conflict),
+            kind: ModifyKind::Insert(with_constant_error_first(source), conflict),
             leaf_tables: leaves,
             foreign_key_graph: bound.foreign_key_graph,
             replaced: replaced(&bound.returning.exprs),

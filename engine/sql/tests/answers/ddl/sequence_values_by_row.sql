@@ -83,3 +83,13 @@ insert into t (a) select 600 / (3 - g) from generate_series(1, 9) g;
 
 select currval('t_id_seq'), nextval('t_id_seq');
 --> 635|636
+
+-- A constant fails before any value is drawn.
+insert into t (a) values (20), (5000000000);
+--! 22003 integer out of range
+
+insert into t (a) select 1 / 0 from child;
+--! 22012 division by zero
+
+select nextval('t_id_seq');
+--> 637
