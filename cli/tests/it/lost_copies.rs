@@ -168,3 +168,23 @@ async fn an_operator_accepts_one_of_four_old_folders() {
     assert_eq!(add_row(&connect_to(port).await).await, 2);
     wait_for_stale_folders(&cluster, 0);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn folders_with_the_current_generation_and_an_old_log_are_stale() {
+    let (cluster, nodes) = cluster_with_rows(&["--no-archive"]).await;
+    let (client, restarted) = (cluster.connect().await, restart_with_backup(&cluster, &nodes[..4]));
+    nodes[4..].iter().for_each(Process::kill);
+    assert_eq!(add_row(&client).await, 1);
+    drop(restarted);
+    // Each node stores a generation before it accepts the second row.
+    let restarted = start(&cluster, &nodes[..4]);
+    assert_eq!(add_row(&client).await, 2);
+    drop(restarted);
+    for node in &nodes[..4] {
+        let in_backup = cluster.folder().join(&node.name).join("generation.json");
+        std::fs::copy(node.data.join("generation.json"), in_backup).expect("the generation is copied");
+    }
+    let _old = start_from_backup(&cluster, &nodes[..4]);
+    wait_for_stale_folders(&cluster, 4);
+}

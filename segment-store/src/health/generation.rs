@@ -6,6 +6,7 @@
 //! - The generation is raised only after the stored one has been compared with the record, so an old folder
 //!   cannot outgrow the record unnoticed.
 //! - The generation and the list of stale copies are stored together, so a restart forgets neither.
+//! - A generation counts only while the folder has the log that preceded it.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -55,6 +56,9 @@ pub trait FolderWitness {
 struct Stored {
     generation: u64,
     stale: Vec<(VolumeId, PgId)>,
+    /// The write groups below this sequence number were durable when the generation was stored.
+    #[serde(default)]
+    log_sequence: u64,
 }
 
 struct Folder {
@@ -74,7 +78,16 @@ struct Folder {
 pub(super) fn start(health: Rc<Health>, witness: Rc<dyn FolderWitness>) -> oneshot::Receiver<()> {
     // A missing or damaged file counts as generation 0, so the copies are compared with their peers.
     let bytes = health.context.disk.load(GENERATION_FILE).ok().flatten().unwrap_or_default();
-    let Stored { generation, stale } = serde_json::from_slice(&bytes).unwrap_or_default();
+    let Stored { mut generation, stale, log_sequence } = serde_json::from_slice(&bytes).unwrap_or_default();
+    let found = health.log.hot.borrow().position().sequence;
+    if found < log_sequence {
+        tracing::error!(
+            found,
+            expected = log_sequence,
+            "the newest log files are missing or old, so the data folder counts as an old copy"
+        );
+        generation = 0;
+    }
     health.segments.borrow_mut().trust_mut().check = FolderCheck::Pending;
     isolate(&health, stale.into_iter().map(|(volume, pg)| SegmentId { volume, pg }));
     let (host, (admit, admits)) = (health.context.host.clone(), oneshot::channel());
@@ -222,7 +235,9 @@ impl Folder {
         self.paced_until = self.paced_until.max(context.host.now()) + INTERVAL;
         let stale = self.health.segments.borrow().trust().stale.keys().map(|id| (id.volume, id.pg)).collect();
         let generation = self.known.saturating_add(1);
-        let bytes = serde_json::to_vec(&Stored { generation, stale }).expect("numbers can be serialized");
+        let log_sequence = self.health.log.hot.borrow().position().sequence;
+        let stored = Stored { generation, stale, log_sequence };
+        let bytes = serde_json::to_vec(&stored).expect("numbers can be serialized");
         match context.disk.replace(GENERATION_FILE, bytes).await {
             Ok(()) => (self.stored, self.known, self.covered) = (generation, generation, Some(progress)),
             Err(error) => tracing::debug!(%error, "cannot store the folder's generation; retrying"),
