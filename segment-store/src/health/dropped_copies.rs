@@ -9,6 +9,7 @@
 //!   delayed request of a superseded writer. It blocks the correct segment, so it is obsolete too.
 //! - The metadata is only one witness. An obsolete segment with any log stays in [`super::quarantine`] until
 //!   a write quorum of the members has that log, or until its term has ended and such a quorum exists.
+//!   A read quorum with that log suffices if no more members answer, because their repair may need this node.
 //! - The node reports a copy as gone only when it has none. If it becomes a member again, it does so under a higher epoch and with
 //!   a new copy.
 
@@ -31,6 +32,7 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The maximum number of segments per check. A node with more checks them round-robin.
 const SEGMENTS_PER_POLL: usize = 1024;
 const WRITE_QUORUM: usize = 4;
+const READ_QUORUM: usize = 3;
 
 /// Drops obsolete segments periodically until the node fails.
 pub(super) async fn run(health: Rc<Health>) {
@@ -74,7 +76,12 @@ async fn drop_replaced(health: &Health, segments: &[SegmentId], quarantine: &mut
             // A group that the metadata forgot and placed anew reaches higher LSNs without this log.
             let is_same_group = has_seat || told.epoch > MembershipEpoch(1);
             let mut shown = states_of(health, &mine, others, &mut silent).await;
-            if !quarantine.has_expired(segment) {
+            let needs_spare = shown.len() == READ_QUORUM && quarantine.has_waited_for_quorum(segment);
+            let (needed, needs_log) = match needs_spare && needed > READ_QUORUM {
+                true => (READ_QUORUM, true),
+                false => (needed, !quarantine.has_expired(segment)),
+            };
+            if needs_log {
                 shown.retain(|(_, theirs)| is_same_group && has_log_of(health, theirs, &mine));
             }
             if shown.len() < needed || !shown.iter().any(|(node, _)| told.full.contains(node)) {

@@ -20,6 +20,9 @@ const SAVE_EVERY: u64 = 600;
 /// The maximum number of polls between two inquiries about a copy.
 const INQUIRE_EVERY: u64 = 30;
 
+/// The number of polls for which a copy waits for a write quorum to answer.
+const QUORUM_WAIT: u64 = 10;
+
 #[derive(Debug, Default, Clone, Copy, Serialize, Deserialize)]
 struct Stay {
     age: u64,
@@ -53,6 +56,10 @@ impl Quarantine {
             stay.inquiry = stay.age + (stay.age / 16).clamp(1, INQUIRE_EVERY);
         }
         is_due
+    }
+
+    pub(super) fn has_waited_for_quorum(&self, segment: SegmentId) -> bool {
+        self.stays.get(&segment).is_some_and(|stay| stay.age >= QUORUM_WAIT)
     }
 
     pub(super) fn has_expired(&self, segment: SegmentId) -> bool {

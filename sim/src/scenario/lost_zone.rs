@@ -1,6 +1,6 @@
 //! A zone and one more node are lost, and the volume is repaired from the three copies that remain.
 
-use sextant_redo::{SegmentLayout, VolumeEpoch};
+use sextant_redo::{MembershipEpoch, SegmentLayout, VolumeEpoch};
 
 use super::lost_full_segments::small_log_with_tails;
 use super::stale_writer::sender;
@@ -123,6 +123,38 @@ pub(super) const WITH_STRANDED_TAIL: Scenario = Scenario {
                 |w| w.add_nodes_beside(&[4, 5]),
             ),
             Step::new("commits resume", |w| w.acked_since() > 50, |_| ()),
+        ]
+    },
+};
+
+pub(super) const WITH_FORMER_MEMBER: Scenario = Scenario {
+    name: "lost-zone-and-former-member",
+    shows: "a replaced node frees its old copy, so that it can be the only spare node of a repair",
+    catches: &[Mutant::RepairNeedsFour],
+    profile: |profile| {
+        (profile.self_healing, profile.groups, profile.fault_time) = (true, 1, 60 * SECOND);
+    },
+    steps: || {
+        vec![
+            Step::new(
+                "node 2 goes down, and an empty node joins",
+                |w| w.acked_count() > 20,
+                |w| {
+                    w.power_off(&[2]);
+                    w.add_nodes_beside(&[2]);
+                },
+            ),
+            Step::new("node 2 is replaced", |w| w.have_recorded(MembershipEpoch(3)), |w| w.remember_now()),
+            Step::new(
+                "it returns as three nodes are lost",
+                |w| w.since_remembered() > SECOND,
+                |w| {
+                    w.power_on();
+                    w.lose_nodes(LOST);
+                    w.remember_acked();
+                },
+            ),
+            Step::new("the zone gets new nodes", |w| w.acked_since() > 200, |w| w.add_nodes_beside(&[4, 5])),
         ]
     },
 };

@@ -115,6 +115,7 @@ pub const ALL: &[&Scenario] = &[
     &lost_grant::SCENARIO,
     &lost_keeper::SCENARIO,
     &lost_zone::REVERTED_REPAIR,
+    &lost_zone::WITH_FORMER_MEMBER,
     &lost_zone::WITH_OLD_WRITER,
     &lost_zone::WITH_STRANDED_TAIL,
     &lost_zone::WITH_WRITER,
