@@ -49,6 +49,7 @@ impl Report {
             stale_nodes: facts.nodes.keys().copied().filter(is_stale).collect(),
             replica_lags_s: view.standbys.iter().filter_map(|standby| replica_lag(standby, facts)).collect(),
             is_upgrade_unfinished: has_data && view.level < FeatureLevel::DISASTER_RECOVERY,
+            absences: facts.absences.clone(),
             now_s: facts.now_ms / 1000,
         };
         report.with_findings(limits)

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde::Deserialize;
 use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use sextant_meta::managed::ManagedVolumes;
 use sextant_meta::vitals::Endpoints;
@@ -31,6 +31,7 @@ pub struct Facts {
     pub endpoints: Endpoints,
     /// The volumes that another region should follow.
     pub followed: BTreeSet<VolumeId>,
+    pub absences: Absences,
     pub events: Vec<Event>,
     /// The name of each process with a certificate, and the Unix second at which that expires.
     pub certificates: Vec<(String, u64)>,
@@ -51,6 +52,7 @@ impl Facts {
             managed: ManagedVolumes::default(),
             endpoints: Endpoints::default(),
             followed: BTreeSet::new(),
+            absences: Absences::default(),
             events: Vec::new(),
             certificates: Vec::new(),
             now_ms: 0,
@@ -64,6 +66,16 @@ impl Facts {
     pub(crate) fn engine(&self, http: &str) -> Option<&EngineFacts> {
         self.engines.get(http)?.as_ref().ok()
     }
+}
+
+/// What the metadata leader's process has seen before and misses now, each for a number of seconds.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Absences {
+    /// The address of the routers.
+    pub router_s: Option<(String, u64)>,
+    /// The names of the volumes that have lost their last replica.
+    pub replicas_s: Vec<(String, u64)>,
 }
 
 /// The result of asking a process.

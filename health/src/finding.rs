@@ -34,6 +34,8 @@ kinds! {
     NO_SQL "no_sql" "no-sql",
     RESTING "resting" "no-sql",
     REPLICA_LAGS "replica_lags" "a-replica-lags",
+    NO_REPLICA "no_replica" "the-last-replica-is-gone",
+    NO_ROUTER "no_router" "no-router-answers",
     SLOTS_FULL "slots_full" "an-engine-takes-no-clients",
     SESSIONS_STUCK "sessions_stuck" "an-engine-takes-no-clients",
     FEW_ZONES "few_zones" "a-volume-spans-too-few-zones",

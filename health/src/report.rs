@@ -12,7 +12,7 @@ use sextant_redo::{
 };
 use sextant_volume::quorum::{MemberSet, QuorumSet};
 
-use crate::facts::{Answer, ProcessFacts};
+use crate::facts::{Absences, Answer, ProcessFacts};
 use crate::{Problem, STALLED_AFTER_S};
 
 /// The status of a whole cluster.
@@ -53,6 +53,7 @@ pub struct Observations {
     pub(crate) replica_lags_s: Vec<(String, u64)>,
     /// Whether the cluster has data, and a feature level that does not detect state that went backwards.
     pub(crate) is_upgrade_unfinished: bool,
+    pub(crate) absences: Absences,
     pub(crate) now_s: u64,
 }
 

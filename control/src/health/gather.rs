@@ -38,7 +38,9 @@ pub(super) async fn facts(client: &MetaClient, view: &ClusterView) -> Result<Fac
         members(client, addresses),
     );
     let (managed, vitals, events) = of_leader?;
+    let absences = vitals.findings.and_then(|all| serde_json::from_value(all["absences"].clone()).ok());
     Ok(Facts {
+        absences: absences.unwrap_or_default(),
         segments,
         nodes,
         engines,

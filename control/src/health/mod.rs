@@ -2,15 +2,17 @@
 //!
 //! | module | purpose |
 //! | --- | --- |
+//! | `absences` | notices that routers or replicas have gone |
 //! | `gather` | asks all processes at once |
 //! | [`monitor`] | repeats the check in the metadata leader's process, for the alerts and the console |
 //!
 //! Invariants: a check changes nothing, and finishes within seconds even if processes hang.
 
+mod absences;
 mod gather;
 pub mod monitor;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
@@ -45,6 +47,9 @@ pub struct Verdict {
     /// The number of protection groups, on which the cost of a check depends.
     #[serde(skip)]
     pub group_count: usize,
+    /// Whether each volume with a writer has a replica, by name. `None` without a metadata leader.
+    #[serde(skip)]
+    pub has_replica: Option<BTreeMap<String, bool>>,
 }
 
 /// Looks at one cluster.
@@ -106,6 +111,7 @@ impl Inspector {
                     healthy: report.problems.is_empty(),
                     looked_at: report.summary(),
                     group_count: report.volumes.iter().map(|volume| volume.pgs.len()).sum(),
+                    has_replica: Some(has_replica(&report)),
                     problems: report.problems,
                     notices: report.notices,
                     restorable: report
@@ -124,6 +130,12 @@ impl Inspector {
             }
         })
     }
+}
+
+fn has_replica(report: &Report) -> BTreeMap<String, bool> {
+    let replicated: BTreeSet<_> = report.standbys.iter().map(|standby| standby.volume).collect();
+    let written = report.volumes.iter().filter(|volume| volume.writer.is_some());
+    written.map(|volume| (volume.name.clone(), replicated.contains(&volume.id))).collect()
 }
 
 fn is_well(member: &MemberFacts) -> bool {

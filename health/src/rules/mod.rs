@@ -7,10 +7,12 @@
 //! | `nodes` | silent storage nodes, full disks, damage, copies that do not advance |
 //! | `metadata` | silent and lagging members, and a group without a leader |
 //! | `processes` | processes that do not answer, wrong clocks, a missing controller |
+//! | `absences` | routers and replicas that have gone |
 //! | `conditions` | what processes have found in themselves |
 //! | `archive` | a missing, unreachable, damaged or lagging archive |
 //! | `failovers`, `certificates` | repeated failovers, and certificates that expire soon |
 
+mod absences;
 mod archive;
 mod certificates;
 mod conditions;
@@ -63,6 +65,7 @@ impl Report {
         found.extend(nodes::find(&self, limits));
         found.extend(metadata::find(&self, limits));
         found.extend(processes::find(&self.observations));
+        found.extend(absences::find(&self.observations.absences));
         found.extend(engines::find(&self, limits));
         found.extend(archive::find(&self));
         found.extend(failovers::find(&self.observations.failovers));
