@@ -130,6 +130,37 @@ fn cost_in_pages(geometry: Geometry) -> u64 {
     geometry.pages_per_pg.clamp(most / SMALL_GROUPS_PER_REPLACEMENT, most)
 }
 
+/// Returns the commands that move automatic replacements from the `exhausted` nodes, whose disks are full, to
+/// `roomy` ones. A successor stays if there is no such node, because an operator may enlarge its disk.
+pub(crate) fn plan_around_full_disks(
+    state: &MetaState,
+    heard: &NodeLiveness,
+    after: Duration,
+    exhausted: &BTreeSet<NodeId>,
+    roomy: &BTreeSet<NodeId>,
+) -> Vec<Command> {
+    if exhausted.is_empty() {
+        return Vec::new();
+    }
+    let (lost, load) = (lost_nodes(state, heard, after), state.segments_per_node());
+    let is_stuck = |r: &&Replacement| r.automatic && !r.hydrated && exhausted.contains(&r.new);
+    let mut steps = Vec::new();
+    for (id, volume) in &state.volumes {
+        for (pg, group) in volume.pgs.iter().enumerate() {
+            let at = (*id, PgId(pg as u32));
+            let stuck: Vec<&Replacement> = group.replacements.iter().filter(is_stuck).collect();
+            if let Some(movable) = stuck.iter().find(|r| state.spare_for(&load, at, r.old, roomy).is_ok()) {
+                steps.push(revert(at, group, movable));
+            } else if stuck.len() == 1 && group.replacements.len() == 1 && needs_repair(group, heard) {
+                let other = find_lost_member((state, &load), at, group, &lost, roomy);
+                steps.extend(other.map(|old| begin(at, group, old, heard)));
+            }
+        }
+    }
+    steps.truncate(STEPS_MAX);
+    steps
+}
+
 /// Returns those of the group's six members that are alive. Successors are not included.
 fn survivors(group: &PgRecord, heard: &NodeLiveness) -> Vec<PgMember> {
     let survives = |member: &PgMember| heard.alive.contains(&member.node) && !group.is_successor(member.node);
@@ -403,6 +434,25 @@ mod tests {
             let group = state.group((VOLUME, PgId(0))).expect("there");
             assert_eq!(group.replacements.iter().map(|r| r.old.0).collect::<Vec<_>>(), [21, 30]);
         }
+    }
+
+    #[test]
+    fn a_successor_with_a_full_disk_holds_up_no_repair() {
+        let mut state = state(4, 1);
+        let lost = heard(&state, &[(20, 400), (30, 400), (31, 400)]);
+        take(&mut state, &lost);
+        let at = (VOLUME, PgId(0));
+        let group = state.group(at).expect("there");
+        let plan = |exhausted: u64, roomy: u64| {
+            plan_around_full_disks(&state, &lost, AFTER, &[NodeId(exhausted)].into(), &[NodeId(roomy)].into())
+        };
+        assert!(
+            matches!(plan(22, 23)[..], [Command::RevertReplacement { new: NodeId(22), .. }]),
+            "{group:?}"
+        );
+        assert!(matches!(plan(22, 32)[..], [Command::BeginReplacement { old: NodeId(30), .. }]));
+        assert!(plan(22, 12).is_empty(), "no copy is lost in that zone");
+        assert!(plan(33, 23).is_empty(), "the successor has room");
     }
 
     fn begin_as_operator(state: &mut MetaState, old: u64) {

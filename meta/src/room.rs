@@ -33,6 +33,11 @@ impl DiskUsage {
     fn is_nearly_full(self) -> bool {
         self.free_bytes < self.total_bytes / NEARLY_FULL_DIVISOR
     }
+
+    /// Whether so little is free that a new copy may never complete. A tenth of a large disk holds many.
+    pub(crate) fn is_exhausted(self) -> bool {
+        self.is_nearly_full() && self.free_bytes < 1 << 30
+    }
 }
 
 /// A storage node's suitability for new segments, ordered from best to worst.

@@ -124,7 +124,13 @@ async fn replace_lost(member: &Member, group: &Group, since: MonotonicTime) {
         after => Duration::from_secs(after),
     };
     let heard = member.without_maintenance(member.node_liveness(since));
-    let steps = member.store.read(|state| replacement::plan_replacements(state, &heard, after));
+    let mut steps = member.store.read(|state| replacement::plan_replacements(state, &heard, after));
+    if steps.is_empty() {
+        let (exhausted, roomy) = member.exhausted_and_roomy_nodes();
+        steps = member
+            .store
+            .read(|state| replacement::plan_around_full_disks(state, &heard, after, &exhausted, &roomy));
+    }
     // The steps of one round share their flushes, but also their successors, so a plan takes several rounds.
     for round in steps.chunks(steps.len().div_ceil(replacement::AUTOMATIC_REPLACEMENTS_MAX).max(1)) {
         let mut proposals = Vec::new();

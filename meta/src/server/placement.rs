@@ -6,7 +6,7 @@ use sextant_redo::{FeatureLevel, NodeId, PgId, VolumeId};
 
 use super::Member;
 use crate::room;
-use crate::room::{DiskUsage, PlacementCandidate};
+use crate::room::{DiskUsage, PlacementCandidate, PlacementFitness};
 use crate::state::Command;
 
 /// The maximum number of protection groups that one command adds. The limit exists because lease renewals
@@ -23,6 +23,21 @@ impl Member {
     pub(super) fn ranked_nodes(&self) -> Vec<PlacementCandidate> {
         let (alive, rooms) = (self.alive(), self.presence().disk_usage());
         self.store.read(|state| room::rank_nodes(state, &alive, &rooms))
+    }
+
+    /// Returns the nodes whose disks are too full to complete a new copy, and those that can take one.
+    pub(super) fn exhausted_and_roomy_nodes(&self) -> (BTreeSet<NodeId>, BTreeSet<NodeId>) {
+        let (mut exhausted, mut roomy) = (BTreeSet::new(), BTreeSet::new());
+        if self.presence().disk_usage().into_values().any(DiskUsage::is_exhausted) {
+            for place in self.ranked_nodes() {
+                if place.room.is_some_and(DiskUsage::is_exhausted) {
+                    exhausted.insert(place.node);
+                } else if place.room.is_some() && place.fitness == PlacementFitness::Able {
+                    roomy.insert(place.node);
+                }
+            }
+        }
+        (exhausted, roomy)
     }
 
     /// Returns the live nodes on which to place a new protection group of `volume`.
