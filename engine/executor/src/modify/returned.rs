@@ -14,14 +14,16 @@ use crate::spill::{SpilledRowReader, Spool, budget, row_size};
 /// A buffer that collects result rows and spills them to disk beyond `work_mem`.
 pub struct ReturnedRowsBuilder {
     width: usize,
-    rows: Vec<Vec<Datum>>,
+    /// The rows in memory, and their size.
+    batches: Vec<RowBatch>,
+    bytes: usize,
     budget: Option<Budget>,
     spool: Option<Box<Spool>>,
 }
 
 impl ReturnedRowsBuilder {
     pub fn new(width: usize) -> ReturnedRowsBuilder {
-        ReturnedRowsBuilder { width, rows: Vec::new(), budget: None, spool: None }
+        ReturnedRowsBuilder { width, batches: Vec::new(), bytes: 0, budget: None, spool: None }
     }
 
     pub async fn push_batch(&mut self, rows: RowBatch, cx: &ExecCx<'_>) -> SqlResult<()> {
@@ -29,25 +31,19 @@ impl ReturnedRowsBuilder {
             return Box::pin(spool.push_all(&rows)).await;
         }
         let budget = self.budget.get_or_insert_with(|| budget(cx));
-        for row in rows.into_rows() {
-            if let Some(spool) = &mut self.spool {
-                Box::pin(spool.push(&row)).await?;
-                continue;
+        let bytes: usize = rows.rows().map(row_size).sum();
+        budget.charge(bytes);
+        self.bytes += bytes;
+        match self.batches.last_mut() {
+            Some(last) if last.len() < BATCH && last.width() == rows.width() => rows.append_to(last, &[]),
+            _ => self.batches.push(rows),
+        }
+        if budget.is_full() {
+            let spool = self.spool.insert(Box::new(Spool::new(budget)?));
+            for batch in std::mem::take(&mut self.batches) {
+                Box::pin(spool.push_all(&batch)).await?;
             }
-            budget.charge(row_size(&row));
-            self.rows.push(row);
-            if budget.is_full() {
-                let spool = self.spool.insert(Box::new(Spool::new(budget)?));
-                let held = std::mem::take(&mut self.rows);
-                budget.release(held.iter().map(|row| row_size(row)).sum());
-                Box::pin(async move {
-                    for row in held {
-                        spool.push(&row).await?;
-                    }
-                    SqlResult::Ok(())
-                })
-                .await?;
-            }
+            budget.release(std::mem::take(&mut self.bytes));
         }
         Ok(())
     }
@@ -78,7 +74,11 @@ impl ReturnedRowsBuilder {
                 let run = Box::pin(spool.finish()).await?;
                 ReturnedRows::Stored(Box::new(run.read(self.width, budget.block_size())))
             }
-            _ => ReturnedRows::Memory { width: self.width, rows: self.rows.into_iter() },
+            _ => {
+                let mut rows = Vec::with_capacity(self.batches.iter().map(RowBatch::len).sum());
+                self.batches.into_iter().for_each(|batch| rows.extend(batch.into_rows()));
+                ReturnedRows::Memory { width: self.width, rows: rows.into_iter() }
+            }
         })
     }
 }
