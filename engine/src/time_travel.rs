@@ -131,8 +131,13 @@ impl TimeTravel {
 /// Returns the warning that the session sees the data as of `micros` instead of the requested time.
 fn earlier_state_warning(micros: Option<u64>) -> SqlError {
     let shown = micros.map_or_else(|| "an earlier time".to_owned(), timestamp_text);
-    SqlError::new(sqlstate::WARNING, format!("the session sees the data as of {shown}, without any later commits")).detail(
-        "The volume did not exist yet at the requested time, or that time is after the last archived commit of a dropped volume.",
+    SqlError::new(
+        sqlstate::WARNING,
+        format!("the session sees the data as of {shown}, without any later commits"),
+    )
+    .detail(
+        "The volume did not exist yet at the requested time, that time is after the last archived commit of \
+         a dropped volume or an abandoned timeline, or the next commit is dated in the future.",
     )
 }
 

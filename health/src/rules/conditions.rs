@@ -82,7 +82,10 @@ fn remedy(raised: Raised) -> &'static str {
             "Free disk space for its log, or restart the program that reads its output"
         }
         Raised::Damage => "Start any silent storage nodes. If the damage recurs, replace the disk",
-        Raised::ClockSkew => "Repair the time synchronisation of the host whose clock is wrong",
+        Raised::ClockSkew => {
+            "Repair the time synchronisation of the host whose clock is wrong. If only a volume's commit \
+             times stay far ahead, move to a clone of it"
+        }
         Raised::StaleFolder => {
             "Keep all storage nodes running: this one catches up if three copies are intact"
         }
@@ -99,7 +102,7 @@ fn remedy(raised: Raised) -> &'static str {
             "Keep the archive available, so that the storage nodes can archive all pages again"
         }
         Raised::PastArchiveGap => {
-            "Find out why the archive lost log. Raise archive_hold_bytes for long outages"
+            "If the archive lost log, find out why. Raise archive_hold_bytes for long outages"
         }
         Raised::RunnerFailing => "Look at the controller's log, and at its rights to start engines",
         Raised::Certificate => "Renew it with `sextant certs`, and put it into the process's tls_dir",
