@@ -144,7 +144,7 @@ pub struct ModifyingCte {
     pub(crate) reader: Arc<Cte>,
     pub(crate) change: Arc<ModifyTable>,
     /// Whether the rest of the statement may notice the side effects of each row.
-    is_observed: bool,
+    pub(crate) is_observed: bool,
 }
 
 impl InitPlans {
@@ -171,11 +171,12 @@ impl InitPlans {
         }
     }
 
-    /// Lets the CTEs with side effects run as they are read, if the statement may read the session's state.
+    /// Lets those of the `observed` CTEs that have side effects run as they are read.
     #[must_use]
-    pub fn observed_if(mut self, reads_session_state: bool) -> InitPlans {
+    pub fn with_observed(mut self, observed: &[Arc<Cte>]) -> InitPlans {
         for cte in &mut self.modifying_ctes {
-            cte.is_observed = reads_session_state && cte.change.has_effects_for_each_row();
+            cte.is_observed = observed.iter().any(|one| Arc::ptr_eq(one, &cte.reader))
+                && cte.change.has_effects_for_each_row();
         }
         self
     }
@@ -194,10 +195,7 @@ impl InitPlans {
             (self.register_subqueries(cx.subplan_cache()?), PendingCteEvents::new(postponed));
         for change in first {
             let mut cx = ExecCx { subquery_results: &slots, ..cx.reborrow() };
-            match change.is_observed {
-                true => Box::pin(made.start_cte(change, &mut cx)).await?,
-                false => Box::pin(made.run_cte(change, &mut cx)).await?,
-            }
+            Box::pin(made.run_cte(change, &mut cx)).await?;
         }
         Ok((slots, made))
     }

@@ -154,7 +154,8 @@ impl QueryLayer for BuiltinQueryLayer {
         inputs.sort_unstable();
         inputs.dedup();
         let cx = EvalCx::detached(&DETACHED_SESSION).with_view(&types);
-        let shown = deparse::index_key(&cx, &types, DeparseScope::Columns(0, table, columns), text, true)?;
+        let oid = expr.relations_of_rows(&types).first().copied().unwrap_or(0);
+        let shown = deparse::index_key(&cx, &types, DeparseScope::Columns(oid, table, columns), text, true)?;
         let holds_text_search = may_use_user_text_search(&expr);
         Ok(BoundRowExpr {
             expr: match holds_text_search {

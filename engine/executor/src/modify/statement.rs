@@ -37,13 +37,16 @@ impl<'c> PendingCteEvents<'c> {
 
     /// Runs a CTE and queues its checks and triggers. The rest of the statement sees only its RETURNING rows, not its changes.
     pub(crate) async fn run_cte(&mut self, cte: &'c ModifyingCte, cx: &mut ExecCx<'_>) -> SqlResult<()> {
+        if cte.is_observed {
+            return self.start_cte(cte, cx).await;
+        }
         let (changed, keys) = cte.change.modify_rows(cx, None, self).await?;
         self.finished.push((&*cte.change, keys));
         cx.store_cte_rows(&cte.reader, Node::Returned(Box::new(changed.returned_rows)))
     }
 
-    /// Like [`PendingCteEvents::run_cte`], but modifies each row only when the statement reads it.
-    pub(crate) async fn start_cte(&mut self, cte: &'c ModifyingCte, cx: &mut ExecCx<'_>) -> SqlResult<()> {
+    /// Starts a CTE that modifies each row only when the statement reads it.
+    async fn start_cte(&mut self, cte: &'c ModifyingCte, cx: &mut ExecCx<'_>) -> SqlResult<()> {
         let changed = cte.change.begin(cx, self).await?;
         let mut keys = AfterEventQueue::default();
         keys.transition_tables.clone_from(&changed.keys.transition_tables);

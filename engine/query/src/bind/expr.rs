@@ -39,9 +39,7 @@ impl Binder<'_> {
                     ));
                 }
                 typed.domain = self.derive_domain(expr, &typed, first_operand);
-                self.observes_modifying_ctes |= !self.modifying_ctes.is_empty()
-                    && matches!(typed.expr, Expr::Call(_))
-                    && typed.expr.uses_session_state();
+                self.note_session_state(&typed.expr);
                 if !matches!(expr.kind, ExprKind::Column(_) | ExprKind::Star(_)) {
                     typed.column_aliases = None;
                 }

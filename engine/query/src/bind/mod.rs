@@ -317,7 +317,11 @@ pub struct Binder<'a> {
     /// The domains of the columns of the outermost query or RETURNING list that was bound last.
     pub result_domains: Vec<ValueDomain>,
     /// Whether a call that was bound after a data-modifying CTE may read a sequence, a setting or a table.
-    pub observes_modifying_ctes: bool,
+    observes_modifying_ctes: bool,
+    /// The data-modifying CTEs that have a reader.
+    read_modifying_ctes: Vec<Arc<Cte>>,
+    /// Each sequence that the statement advances, with the number of such CTEs before its first use.
+    drawn_sequences: Vec<(u32, usize)>,
     /// The CTEs in scope, innermost last.
     common: Vec<with::CteBinding>,
     /// The aggregate calls of the current query, or `None` where aggregates are not allowed.
@@ -461,6 +465,8 @@ impl<'a> Binder<'a> {
             modifying_ctes: Vec::new(),
             result_domains: Vec::new(),
             observes_modifying_ctes: false,
+            read_modifying_ctes: Vec::new(),
+            drawn_sequences: Vec::new(),
             common: Vec::new(),
             aggregates: None,
             no_aggregate: "aggregate functions are not allowed here",

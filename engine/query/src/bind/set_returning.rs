@@ -40,7 +40,7 @@ impl Binder<'_> {
     /// Binds a function item in FROM, including ROWS FROM and WITH ORDINALITY.
     pub(super) fn table_functions(&mut self, from: &TableFunctions<'_>) -> SqlResult<(Rel, Scope)> {
         let (mut items, mut fields, mut known) = (Vec::new(), Vec::new(), Vec::new());
-        let (mut domains, mut column_domains) = (Vec::new(), Vec::new());
+        let (mut domains, mut column_domains) = (Vec::new(), Vec::<ValueDomain>::new());
         let is_one = from.functions.len() == 1;
         for (function, columns) in from.functions {
             let columns = if is_one && !from.columns.is_empty() { from.columns } else { columns };
@@ -59,6 +59,9 @@ impl Binder<'_> {
                     domains = self.json_field_rules(&call, columns, own.ty)?;
                 }
                 column_domains.extend(self.function_column_domains(&call, &item.source, &own, first_operand));
+                for (domain, column) in column_domains.iter_mut().zip(columns).filter(|_| is_one) {
+                    *domain = ValueDomain::declared(self.resolve_type_name(&column.ty)?.user_type.as_deref());
+                }
                 items.push(item);
                 known.extend(self.fields_given(&own));
                 fields.extend(own.fields);

@@ -62,6 +62,13 @@ impl Binder<'_> {
         let known = self.common.len();
         let result = self.common_tables(with).and_then(|()| f(self));
         postpone_unread_changes(&self.common[known..]);
+        for read in self.common[known..].iter().filter(|common| common.used) {
+            if let Source::Query { query, .. } = &read.source
+                && query.changes_rows
+            {
+                self.read_modifying_ctes.push(query.clone());
+            }
+        }
         for unused in self.common.drain(known..).filter(|common| !common.used) {
             if matches!(&unused.source, Source::Query { query, .. } if !query.changes_rows) {
                 // The CTE is never read, so its subqueries must not run.
@@ -71,6 +78,26 @@ impl Binder<'_> {
             }
         }
         result
+    }
+
+    /// Records whether a node that has just been bound may notice the side effects of an earlier CTE.
+    pub(super) fn note_session_state(&mut self, node: &Expr) {
+        let part = self.modifying_ctes.len();
+        match node {
+            Expr::Call(_) if part > 0 => self.observes_modifying_ctes |= node.uses_session_state(),
+            Expr::NextVal(sequence) => {
+                match self.drawn_sequences.iter().find(|(oid, _)| *oid == sequence.oid) {
+                    Some((_, first)) => self.observes_modifying_ctes |= *first < part,
+                    None => self.drawn_sequences.push((sequence.oid, part)),
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Returns the data-modifying CTEs whose readers may notice the side effects of each row.
+    pub fn observed_ctes(&self) -> Vec<Arc<Cte>> {
+        if self.observes_modifying_ctes { self.read_modifying_ctes.clone() } else { Vec::new() }
     }
 
     fn common_tables(&mut self, with: &With) -> SqlResult<()> {

@@ -547,9 +547,10 @@ async fn bind(
     for column in columns.iter_mut().filter(|column| column.type_oid == column.ty.oid) {
         column.type_oid = view.type_oid(column.ty);
     }
+    let observed = binder.observed_ctes();
     let before = interruptible(|| {
         InitPlans::new(binder.subqueries, binder.modifying_ctes, ctx.execution_paths().rewrites)
-            .observed_if(binder.observes_modifying_ctes)
+            .with_observed(&observed)
     })?;
     let tally = matches!(task, Task::Query(_) | Task::Change(_))
         .then(|| db.statements.get_or_create(&statement.text));

@@ -55,7 +55,14 @@ pub(crate) fn domain_of_nested_array(
     if !column.ty.is_nested_array() {
         return Ok(None);
     }
-    domain.and_then(|domain| domain.for_column(column.ty, view)).map(Some).ok_or_else(|| {
+    // Where the binder has lost track of the domain, the type may still allow only one.
+    let only = || {
+        let mut all =
+            view.types().filter(|info| info.is_element_of(column.ty) && view.has_nested_arrays(info.oid));
+        let first = all.next()?;
+        view.type_info(first.oid).filter(|_| all.next().is_none()).cloned()
+    };
+    domain.and_then(|domain| domain.for_column(column.ty, view)).or_else(only).map(Some).ok_or_else(|| {
         let message = format!("could not determine the element domain of column \"{}\"", column.name);
         SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message).hint("Cast the column to its array type.")
     })
@@ -80,12 +87,11 @@ impl Ddl<'_> {
             false => (self.source(SourceQuery::Query(query)).await?, None),
         };
         self.check_column_type_usage(&source.columns)?;
-        for (n, column) in source.columns.iter().enumerate() {
-            domain_of_nested_array(column, source.domains.get(n), &self.view())?;
-        }
         let mut columns = self.columns_of(&source.columns, &create.columns)?;
-        for (column, domain) in columns.iter_mut().zip(&source.domains) {
-            if let Some(domain) = domain.for_column(column.ty, &self.view()) {
+        for (n, column) in columns.iter_mut().enumerate() {
+            let (domain, view) = (source.domains.get(n), self.view());
+            let nested = domain_of_nested_array(&source.columns[n], domain, &view)?;
+            if let Some(domain) = nested.or_else(|| domain?.for_column(column.ty, &view)) {
                 self.lock_used_type(Some(&domain)).await?;
                 column.declared = Some(domain);
             }
@@ -146,9 +152,10 @@ impl Ddl<'_> {
                 let bound = bound.and_then(|bound| binder.check_privileges().map(|()| bound));
                 let of_user = binder.table_locks.iter().filter(|(oid, _)| *oid >= FIRST_USER_OID);
                 let tables: Vec<_> = of_user.copied().collect();
+                let observed = binder.observed_ctes();
                 let source = bound.map(|(bound, meant)| {
                     let before = InitPlans::new(binder.subqueries, binder.modifying_ctes, rewrites)
-                        .observed_if(binder.observes_modifying_ctes);
+                        .with_observed(&observed);
                     BoundSource {
                         rel: bound.rel,
                         columns: bound.columns,

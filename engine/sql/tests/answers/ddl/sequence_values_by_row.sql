@@ -93,3 +93,8 @@ insert into t (a) select 1 / 0 from child;
 
 select nextval('t_id_seq');
 --> 637
+
+-- Two parts of a statement draw from one sequence in turn.
+with i as (insert into t (a) values (30), (31) returning id) insert into t (a) select id from i returning *;
+--> 639|638
+--> 641|640

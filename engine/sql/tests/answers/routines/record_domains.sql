@@ -53,3 +53,6 @@ do $$ declare r record; begin r := (select s from (select a from t) s); r.a := 0
 do $$ declare r record; begin select a into r from t; select b as a into r from t; r.a := 0; raise notice '%', r; end $$;
 --> DO
 --. NOTICE: (0)
+
+do $$ declare r record; begin select * into r from json_to_record('{"a": 1}') as j (a positive); r.a := 0; end $$;
+--! 23514 value for domain positive violates check constraint "positive_check"

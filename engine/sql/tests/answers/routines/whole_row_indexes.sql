@@ -28,7 +28,8 @@ select pg_get_indexdef('by_name'::regclass), pg_get_indexdef('even'::regclass);
 
 insert into people values (51, 'a7', 'b');
 --! 23505 duplicate key value violates unique constraint "by_name"
---. DETAIL: Key (full_name(people.*))=(a7 b) already exists.
+--- DETAIL: Key (full_name(people.*))=(a7 b) already exists.
+--+ DETAIL: Key (answers.full_name(people.*))=(a7 b) already exists.
 
 update people set last = 'c' where id = 7;
 --> UPDATE 1

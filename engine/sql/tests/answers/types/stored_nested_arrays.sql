@@ -64,3 +64,10 @@ alter type mood rename value 'glad' to 'happy';
 
 select * from diaries;
 --> {"{sad}","{sad,happy}"}|("{""{happy}""}")
+
+create table padded as select lists from t where id = 2 union all select null;
+--> SELECT 2
+
+select lists[2], pg_typeof(lists) from padded order by 1;
+--> {5,6}|list[]
+--> -|list[]
