@@ -37,7 +37,13 @@ pub(super) async fn check(
         let is_in_body =
             |sqlstate: &str| ["0A", "20", "21", "2F", "42"].iter().any(|class| sqlstate.starts_with(class));
         let keys = match keys {
-            Err(error) if is_in_body(error.sqlstate) => Err(error),
+            Err(error) if is_in_body(error.sqlstate) => {
+                let problem =
+                    format!("correct the function of index {} first, which fails: {}", name(), error.message);
+                let repair = format!("REINDEX INDEX {};", name());
+                findings.push(of.finding("missing_index_entry", row.id, problem, repair));
+                continue;
+            }
             keys => violation(keys)?,
         };
         let (has_null, mut keys) = match keys {

@@ -459,3 +459,18 @@ async fn a_move_that_a_replica_trigger_could_skip_is_commented_out() {
     let findings = c.findings("sextant_check_rows('one', 0, 100)").await;
     assert!(findings[0]["repair"].as_str().unwrap().starts_with("-- First disable"), "{findings:#?}");
 }
+
+#[tokio::test]
+async fn faulty_index_function_is_no_reason_to_delete_rows() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create table t (n int)",
+        "insert into t values (1)",
+        "create function f(n int) returns int immutable language plpgsql as 'begin return n; end'",
+        "create index i on t (f(n))",
+        "create or replace function f(n int) returns int immutable language plpgsql as 'begin end'",
+    ])
+    .await;
+    let findings = c.findings("sextant_check_rows('t', 0, 100)").await;
+    assert_eq!(findings.iter().map(|one| &one["repair"]).collect::<Vec<_>>(), ["REINDEX INDEX public.i;"]);
+}
