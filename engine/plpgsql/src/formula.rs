@@ -332,6 +332,23 @@ fn element(call: &Call, types: SlotTypes<'_>) -> Option<Formula> {
     }
 }
 
+/// Returns what a function of one double computes if its result is an ordinary number.
+fn float_function(call: &Call) -> Option<fn(f64) -> f64> {
+    if call.arg_types.first()?.oid != oids::FLOAT8 {
+        return None;
+    }
+    match call.function.name {
+        "sqrt" => Some(f64::sqrt),
+        "sin" => Some(f64::sin),
+        "cos" => Some(f64::cos),
+        "asin" => Some(f64::asin),
+        "radians" => Some(f64::to_radians),
+        "abs" => Some(f64::abs),
+        "floor" => Some(f64::floor),
+        _ => None,
+    }
+}
+
 /// Compiles a built-in function from one or two words to a word, which cannot take long.
 fn function(call: &Call, types: SlotTypes<'_>) -> Option<Formula> {
     let FunctionImpl::Values(run) = call.function.run else { return None };
@@ -344,6 +361,14 @@ fn function(call: &Call, types: SlotTypes<'_>) -> Option<Formula> {
     };
     let value = |of: &Formula, input: &Input<'_>| of.word(input).map(|word| of.kind.datum(word));
     match call.args.len() {
+        1 if let Some(plain) = float_function(call) => {
+            let only = argument(0)?;
+            Some(computed(kind, move |input| {
+                let x = float(only.word(input)?);
+                let result = plain(x);
+                if result.is_normal() { Some(bits(result)) } else { apply(input, &[Datum::Float8(x)]) }
+            }))
+        }
         1 => argument(0).map(|only| computed(kind, move |input| apply(input, &[value(&only, input)?]))),
         2 => {
             let (a, b) = (argument(0)?, argument(1)?);
