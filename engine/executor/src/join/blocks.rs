@@ -9,12 +9,13 @@ use sextant_planner::Join;
 use sextant_tables::spill::Budget;
 use sextant_tables::yielding;
 use sextant_tables::yielding::YieldCheck;
-use sextant_values::{Datum, SqlResult};
+use sextant_values::{Datum, SqlError, SqlResult};
 
 use super::rows::{InputRow, JoinRows, join_key, meet};
 use super::table::Table;
 use crate::ExecCx;
 use crate::node::BATCH;
+use crate::postponed_error::BatchStart;
 use crate::spill::{Source, SpilledRowReader, SpilledRun};
 
 /// The state of a block nested loop join.
@@ -43,6 +44,8 @@ enum Phase {
     Alone(usize),
     /// Emitting the unmatched right rows of a full join, after the last block.
     Rest(Box<SpilledRowReader>, usize),
+    /// The error that follows the last batch.
+    Failed(SqlError),
     Done,
 }
 
@@ -107,7 +110,16 @@ impl BlockNestedLoop {
                 }
                 Phase::Pass(passing) => {
                     let marks = (&mut self.matched[..], &mut self.found[..]);
-                    if passing.fill(&self.join, &self.table, marks, cx, &mut out).await? {
+                    let start = BatchStart::now(cx);
+                    let filled = passing.fill(&self.join, &self.table, marks, cx, &mut out).await;
+                    let has_more = match filled {
+                        Ok(has_more) => has_more,
+                        Err(error) => {
+                            self.phase = Phase::Failed(start.postpone(error, &out, cx)?);
+                            return Ok(Some(out));
+                        }
+                    };
+                    if has_more {
                         if out.len() < BATCH {
                             yielding::yield_if_due().await;
                         }
@@ -141,6 +153,7 @@ impl BlockNestedLoop {
                     }
                     None => self.phase = Phase::Done,
                 },
+                Phase::Failed(error) => return Err(error.clone()),
                 Phase::Done => return Ok((!out.is_empty()).then_some(out)),
             }
             if out.len() >= BATCH {
@@ -209,10 +222,14 @@ impl Passing {
                 }
             };
             while let Some(n) = candidate {
-                let is_done = matched[n] && join.kind.outputs_left_only();
-                if !is_done
-                    && meet(join, (table.row(n), right), &eval, cx, (&mut self.scratch, &mut *out)).await?
-                {
+                let (is_done, joined) = (matched[n] && join.kind.outputs_left_only(), out.len());
+                let is_match = match is_done {
+                    true => Ok(false),
+                    false => {
+                        meet(join, (table.row(n), right), &eval, cx, (&mut self.scratch, &mut *out)).await
+                    }
+                };
+                if is_match.inspect_err(|_| out.truncate(joined))? {
                     matched[n] = true;
                     if let Some(mark) = found.get_mut(self.first + self.row) {
                         *mark = true;

@@ -34,7 +34,7 @@ select kept('select g from six where checked(g)');
 select cardinality(kept('select g from many where 6 / (700 - v) >= 0'));
 --> 700
 
-select kept('select a.g from six a left join six b on a.g = b.g and 6 / (8 - a.g - b.g) > 0');
+select kept('select b.g from (select min(g) g from six) a left join six b on 6 / (5 - a.g - b.g) > 0');
 --> {1,2,3,-1}
 
 select kept('select x from six, lateral (select 12 / (5 - g - h) x from generate_series(1, 2) h offset 0) s');
