@@ -1,11 +1,13 @@
 //! System information functions about the server, the catalog and the session.
 
+use std::borrow::Cow;
 use std::sync::Arc;
 
 use sextant_catalog::{
     CatalogSnapshot, EXTENSIONS, Extension, NameResolver, ObjectAddress, OperatorClass, Strategy, operators,
 };
 use sextant_expr::{EvalCx, SESSION_ARGUMENT_BYTES};
+use sextant_session::SessionContext;
 use sextant_values::functions::Function;
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, function, oids, sqlstate};
 
@@ -84,9 +86,18 @@ fn partition_key(cx: &EvalCx<'_>, table: u32) -> SqlResult<Datum> {
 }
 
 /// Returns the first schema in the search path that exists and that the current role may use.
+/// Returns the context with the role and search path that the running statement has set so far.
+fn latest(ctx: &SessionContext) -> SqlResult<Cow<'_, SessionContext>> {
+    Ok(if ctx.has_pending_setting_changes() {
+        Cow::Owned(ctx.for_nested_call()?)
+    } else {
+        Cow::Borrowed(ctx)
+    })
+}
+
 fn current_schema(cx: &EvalCx<'_>) -> SqlResult<Datum> {
-    let view = view(cx)?;
-    let mut path = cx.ctx.effective_search_path(&view).filter_map(|oid| view.namespace_name(oid));
+    let (view, ctx) = (view(cx)?, latest(cx.ctx)?);
+    let mut path = ctx.effective_search_path(&view).filter_map(|oid| view.namespace_name(oid));
     Ok(path.find(|name| *name != cx.ctx.temporary_schema()).map_or(Datum::Null, Datum::text))
 }
 
@@ -183,9 +194,8 @@ fn to_oid(cx: &EvalCx<'_>, ty: SqlType, name: &Datum) -> SqlResult<Datum> {
 
 /// Returns the schemas in the search path that exist and that the current role may use.
 fn current_schemas(cx: &EvalCx<'_>, implicit: bool) -> SqlResult<Datum> {
-    let view = view(cx)?;
-    let path: Vec<&str> =
-        cx.ctx.listed_search_path(&view).filter_map(|oid| view.namespace_name(oid)).collect();
+    let (view, ctx) = (view(cx)?, latest(cx.ctx)?);
+    let path: Vec<&str> = ctx.listed_search_path(&view).filter_map(|oid| view.namespace_name(oid)).collect();
     let system = (implicit && !path.contains(&"pg_catalog")).then_some("pg_catalog");
     Ok(Datum::array(Array::from_items(
         SqlType::NAME,
@@ -231,9 +241,9 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "current_schema", [] -> NAME, |cx, _| current_schema(cx)),
     function!(stable "current_database", [] -> NAME, |cx, _| Ok(Datum::text(cx.ctx.session().database.as_str()))),
     function!(stable "current_catalog", [] -> NAME, |cx, _| Ok(Datum::text(cx.ctx.session().database.as_str()))),
-    function!(stable "current_user", [] -> NAME, |cx, _| role_name(cx, cx.ctx.session().role)),
+    function!(stable "current_user", [] -> NAME, |cx, _| role_name(cx, latest(cx.ctx)?.session().role)),
     function!(stable "session_user", [] -> NAME, |cx, _| role_name(cx, cx.ctx.session().session_role)),
-    function!(stable "user", [] -> NAME, |cx, _| role_name(cx, cx.ctx.session().role)),
+    function!(stable "user", [] -> NAME, |cx, _| role_name(cx, latest(cx.ctx)?.session().role)),
     function!(stable "pg_backend_pid", [] -> INT4, |cx, _| Ok(Datum::Int4(cx.ctx.session().backend_pid))),
     function!(stable "pg_is_in_recovery", [] -> BOOL, |cx, _| Ok(Datum::Bool(cx.ctx.session().in_recovery))),
     function!(stable "current_setting", [TEXT] -> TEXT, |cx, a| setting(cx, text(&a[0]), false)),

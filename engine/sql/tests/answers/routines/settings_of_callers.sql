@@ -71,3 +71,13 @@ select own_path(n), current_schema from generate_series(1, 4) n;
 --> first_tenant first_tenant|answers
 --> first_tenant first_tenant1|answers
 --> first_tenant first_tenant|answers
+
+-- A statement shows the search path and role that it has set itself.
+select current_schema, set_config('search_path', 'first_tenant', true), current_schema, current_schemas(false);
+--> answers|first_tenant|first_tenant|{first_tenant}
+
+select current_user = session_user, set_config('role', 'pg_monitor', true), current_user;
+--> t|pg_monitor|pg_monitor
+
+select current_schema, current_user = session_user;
+--> answers|t
