@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use sextant_catalog::RowBatch;
-use sextant_expr::{ColumnMapping, FunctionScanItem, RowsSource};
+use sextant_expr::{ColumnMapping, Expr, FunctionScanItem, RowsSource};
 use sextant_session::routine_body::{BodyKind, parsed_body};
 use sextant_tables::yielding;
 use sextant_tables::yielding::YieldCheck;
@@ -243,6 +243,10 @@ pub struct ProjectSetNode {
     is_stepwise: bool,
     /// Whether SQL functions compute their rows only as the consumer asks for them.
     is_on_demand: bool,
+    /// The select list above, if it has side effects.
+    select_list: Option<Arc<Vec<Expr>>>,
+    /// Whether `select_list` must still be evaluated for the previous input row.
+    has_ended_row: bool,
 }
 
 impl ProjectSetNode {
@@ -258,7 +262,32 @@ impl ProjectSetNode {
             running: None,
             is_stepwise,
             is_on_demand,
+            select_list: None,
+            has_ended_row: false,
         }
+    }
+
+    pub(super) fn set_select_list(&mut self, list: &Arc<Vec<Expr>>) {
+        if list.iter().any(Expr::has_side_effects) {
+            self.select_list = Some(list.clone());
+        }
+    }
+
+    /// Evaluates the other columns once more and discards them, as PostgreSQL does in the attempt that finds
+    /// the sets exhausted. It does not if a set is part of a larger expression.
+    async fn end_row(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<()> {
+        let Some(list) = self.select_list.clone() else { return Ok(()) };
+        let width = self.batch.width();
+        let has_inner_set = list.iter().any(|expr| {
+            !matches!(expr, Expr::Column(_))
+                && expr.any_subexpr(&mut |part| matches!(part, Expr::Column(n) if *n >= width))
+        });
+        for expr in list.iter() {
+            if !has_inner_set && expr.has_side_effects() {
+                cx.value(expr, self.batch.row(self.row - 1)).await?;
+            }
+        }
+        Ok(())
     }
 
     /// Hints that the consumer will stop early; see [`Node::hint_early_stop`].
@@ -269,6 +298,9 @@ impl ProjectSetNode {
 
     pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         loop {
+            if std::mem::take(&mut self.has_ended_row) {
+                Box::pin(self.end_row(cx)).await?;
+            }
             if self.row == self.batch.len() {
                 let Some(batch) = self.input.next_boxed(cx).await? else { return Ok(None) };
                 (self.batch, self.row) = (batch, 0);
@@ -301,7 +333,8 @@ impl ProjectSetNode {
             if !has_row {
                 self.running = None;
                 self.row += 1;
-                if self.is_stepwise && !out.is_empty() {
+                self.has_ended_row = self.select_list.is_some();
+                if self.has_ended_row || self.is_stepwise && !out.is_empty() {
                     break;
                 }
             }

@@ -143,7 +143,10 @@ impl Node {
                 Node::Filter(Box::new(observed(input, filter.uses_session_state())), filter.clone())
             }
             Plan::Project(input, exprs) => {
-                let input = observed(input, exprs.iter().any(Expr::uses_session_state));
+                let mut input = observed(input, exprs.iter().any(Expr::uses_session_state));
+                if let Node::ProjectSet(sets) = input.bare_mut() {
+                    sets.set_select_list(exprs);
+                }
                 return Node::Project(Box::new(Projection::new(input, exprs.clone())));
             }
             Plan::Join(left, right, join) => {

@@ -238,6 +238,13 @@ pub(super) fn above_limit(input: Rel, limit: Option<Expr>, offset: Option<Expr>)
         Rel::Lock(inner) if limit.is_some() => above_lock(*inner),
         other => other,
     };
+    // Side effects beside set-returning functions also follow the end of each set, so they stay next to them.
+    if let Rel::Project(inner, exprs) = &input
+        && matches!(**inner, Rel::ProjectSet(..))
+        && exprs.iter().any(Expr::has_side_effects)
+    {
+        return Rel::Limit { input: Box::new(input), limit, offset };
+    }
     let known = |count: &Option<Expr>| match count {
         Some(Expr::Const(Datum::Int8(count))) => Some(*count),
         _ => None,

@@ -16,7 +16,11 @@ pub(super) fn with_defaults_in_select_list(source: Plan) -> Plan {
     read.sort_unstable();
     let can_merge = row.iter().any(Expr::has_side_effects) && read.is_sorted_by(|a, b| a < b);
     match *query {
-        Plan::Project(input, list) if can_merge && !list.iter().any(Expr::is_volatile) => {
+        Plan::Project(input, list)
+            if can_merge
+                && !matches!(*input, Plan::ProjectSet(..))
+                && !list.iter().any(Expr::is_volatile) =>
+        {
             let mut row = Arc::unwrap_or_clone(row);
             row.iter_mut().for_each(|value| value.substitute_columns(&list));
             Plan::Project(input, Arc::new(row))

@@ -10,6 +10,7 @@ use sextant_values::cast::Context;
 use sextant_values::{Comparison, SqlError, SqlResult, SqlType, TypeCategory, oids, sqlstate};
 
 use super::operator::is_integer;
+use super::volatile_conditions::null_test;
 use super::{Binder, Scope, TypedExpr};
 
 impl Binder<'_> {
@@ -20,7 +21,7 @@ impl Binder<'_> {
             ExprKind::IsNull { arg, negated } => {
                 let typed = self.expr(arg, scope)?;
                 let typed = self.unknown_to_text(typed)?;
-                Ok(condition(Expr::IsNull(*negated, Box::new(typed.expr))))
+                Ok(condition(null_test(typed.expr, *negated)))
             }
             ExprKind::IsBool { arg, value, negated } => self.is_bool(arg, *value, *negated, scope),
             ExprKind::IsDistinct { left, right, negated } if is_row(left) && is_row(right) => {

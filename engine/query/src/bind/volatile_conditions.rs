@@ -2,7 +2,7 @@
 //! calls run.
 
 use sextant_expr::Expr;
-use sextant_values::{Datum, SqlResult, SqlType};
+use sextant_values::{Datum, RowShape, SqlResult, SqlType};
 
 use super::{Binder, TypedExpr};
 
@@ -41,6 +41,21 @@ pub(super) fn factor_volatile_or(condition: Expr) -> Expr {
     shared.extend(rest.map(Expr::Or));
     shared.sort_by_key(Expr::is_costly);
     Expr::from_conjuncts(shared).unwrap_or(Expr::Const(Datum::Bool(true)))
+}
+
+/// Builds IS NULL or IS NOT NULL. The test of a volatile row constructor stops at the field that decides it.
+pub(super) fn null_test(value: Expr, not: bool) -> Expr {
+    match value {
+        Expr::Row(shape, fields) if fields.iter().any(Expr::is_volatile) => {
+            // Each field stays in a row, so that a composite one is not itself tested field by field.
+            let tests = fields.into_iter().zip(&shape.fields).map(|(value, field)| {
+                let row = Expr::Row(RowShape::anonymous(&[field.ty]).into(), vec![value]);
+                Expr::IsNull(not, Box::new(row))
+            });
+            Expr::And(tests.collect())
+        }
+        value => Expr::IsNull(not, Box::new(value)),
+    }
 }
 
 impl Binder<'_> {

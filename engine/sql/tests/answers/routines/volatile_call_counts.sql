@@ -111,6 +111,24 @@ select calls('select lead(n(id), n(2), n(-1)) over (order by id) from t');
 select calls('select first_value(n(id)) over (order by id) from t');
 --> (1)(1)(1)(1)(1) 1 1 1 1 1
 
+select calls('select row(n(1), n(2)) is null, row(n(3), nullif(n(0), 0), n(4)) is not null');
+--> (f,f) 1 3 0
+
+select calls('select n(id), generate_series(2, id) from t where id < 4');
+--> (2,2)(3,2)(3,3) 1 2 2 3 3 3
+
+select calls('select n(id), generate_series(1, 2) from t limit 3');
+--> (1,1)(1,2)(2,1) 1 1 1 2
+
+select calls('select n(id), generate_series(1, 2) + 1 from t where id < 3');
+--> (1,2)(1,3)(2,2)(2,3) 1 1 2 2
+
+select calls('select n(g), g from (select generate_series(1, 2) g) s');
+--> (1,1)(2,2) 1 2
+
+select calls('select n(0), g from (select generate_series(1, 2) g) s');
+--> (0,1)(0,2) 0 0
+
 select calls('update t set v=n(g) from generate_series(1, 2) g where id=1 returning id, v');
 --> (1,1) 1 2
 
