@@ -12,8 +12,10 @@ use std::process::Command;
 
 use flate2::read::GzDecoder;
 use sextant_meta::backup::MetadataBackup;
+use sextant_redo::{ClusterId, VolumeId};
 use sextant_testkit::cluster::{Cluster, LOG_FILE_BYTES};
 use sextant_testkit::{Ports, connect_to, output, wait_until};
+use sextant_volume::past::{PointError, restore_point_at_time};
 use tokio_postgres::{Client, NoTls, SimpleQueryMessage};
 
 use crate::audit::trail_with;
@@ -554,6 +556,27 @@ async fn a_data_folder_of_format_22_has_both_timelines_and_its_metadata_backups(
     cluster.sextant(&restore).expect("the first timeline is restored");
     let (_engine, port) = cluster.engine_for("old", "old", 1, &[]);
     check(&connect_to(port).await, &[(rows, "abandoned,base")]).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_data_folder_of_format_23_has_its_nested_arrays_row_index_and_undated_commit() {
+    let mut cluster = unpacked("format-23.tar.gz", 23800);
+    let archive = cluster.data().join("archive").display().to_string();
+    let key = (ClusterId(0xbc18_c049_9f40_8e9b_0ba1_5c9e_a632_365a), VolumeId(15));
+    let found = Box::pin(restore_point_at_time(&archive, key, Some(1_798_852_932_000_000), None)).await;
+    assert!(matches!(found, Err(PointError::Undated { .. })), "{found:?}");
+    let backup = std::fs::read(cluster.data().join("segment-1/metadata-backup")).expect("readable");
+    let backup = serde_json::to_value(MetadataBackup::decode(&backup).expect("a backup")).expect("JSON");
+    assert_eq!(backup["state"]["followed"], serde_json::json!([15]));
+
+    cluster.start(&[]);
+    let answers = [
+        ("select lists, lists[2], pg_typeof(lists) from nested", r#"{"{1,2}","{3}"}|{3}|list[]"#),
+        ("insert into people values ('a', 'b'), ('e', 'f') on conflict do nothing returning first", "e"),
+        ("select full_name(people) from people order by 1", "a b\nc d\ne f\nun dated"),
+    ];
+    check(&cluster.connect().await, &answers).await;
+    cluster.stop();
 }
 
 pub(crate) async fn database(cluster: &Cluster, name: &str) -> Client {

@@ -1,4 +1,4 @@
-//! Pins the parts of format 22 that its kept data folder does not contain. The bytes and names never change.
+//! Pins messages and archive objects of format 23. The bytes and names never change.
 
 use bytes::Bytes;
 use sextant_history::archive::MemoryArchive;

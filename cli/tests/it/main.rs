@@ -29,7 +29,7 @@
 //! | [`scaling`] | replicas are autoscaled without disturbing clients |
 //! | [`healing`] | storage nodes repair missing or damaged data from their peers, without an engine |
 //! | [`kept_data`] | data folders of earlier formats open intact |
-//! | [`kept_encodings`] | messages and archive objects that those folders lack keep their encodings |
+//! | [`kept_encodings`] | messages and archive objects keep their encodings |
 //! | [`checking`] | a broken definition affects no others, and `sextant check` shows how to repair it |
 //! | [`tails`] | a volume of three full segments and three tails gives the same guarantees |
 //! | [`encrypted`] | storage nodes leave no plaintext on disk and require their key |
