@@ -19,6 +19,7 @@ use sextant_volume_interface::BoxFuture;
 
 use super::constraints::check_views;
 use super::foreign_keys::{AfterEventQueue, TriggeringStatement};
+use super::insert_source::failing_constant;
 use super::leaves::{LeafTable, TargetLeafTables};
 use super::merge::Merge;
 use super::moving::move_row;
@@ -138,6 +139,12 @@ impl ModifyTable {
     ) -> SqlResult<(ModifyResult, AfterEventQueue)> {
         let mut changed = self.begin(cx, earlier).await?;
         self.change_rows(cx, watch, &mut changed).await?;
+        // As in PostgreSQL, a constant that does not fit its column is an error even if no row gets it.
+        if let (0, ModifyKind::Update(_, sets)) = (changed.count, &self.kind)
+            && let Some(constant) = sets.assignments.iter().find_map(|(_, value)| failing_constant(value))
+        {
+            constant.eval(&[], &cx.eval_context())?;
+        }
         self.record_activity(changed.count);
         let returned = match self.returning.is_empty() {
             true => ReturnedRows::empty(),
@@ -511,6 +518,22 @@ impl ModifyTable {
         returned(&self.returning, &shared, cx, changed).await
     }
 
+    /// Locks a row whose SET clause has not been evaluated yet. PostgreSQL evaluates it before it finds that the
+    /// row has changed, so its side effects also happen for the version that is not updated.
+    pub(super) async fn lock_before_set(
+        &self,
+        target: &Target<'_>,
+        sets: &SetClause,
+        bytes: &mut Vec<u8>,
+        cx: &mut ExecCx<'_>,
+    ) -> SqlResult<TargetVersion> {
+        let version = target.lock_version(RowLock::NoKeyUpdate, bytes, cx).await?;
+        if !matches!(version, TargetVersion::Seen) && sets.has_side_effects() {
+            Box::pin(self.set_row(sets, target.seen, cx)).await?;
+        }
+        Ok(version)
+    }
+
     /// Locks a row and computes its new version. Returns the old and the new row, or `None` if the row was deleted or no longer
     /// qualifies.
     async fn lock_to_update(
@@ -521,13 +544,9 @@ impl ModifyTable {
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<Option<LockedUpdate>> {
         if sets.affected_key_columns.is_empty() && !self.leaf_tables.has_child_tables() {
-            let old = match target.lock_version(RowLock::NoKeyUpdate, bytes, cx).await? {
+            let old = match self.lock_before_set(target, sets, bytes, cx).await? {
                 TargetVersion::Seen => None,
                 TargetVersion::Newest(row) => Some(row),
-                TargetVersion::SelfModified if sets.has_side_effects() => {
-                    // PostgreSQL computes the new row before it finds that the join has matched it already.
-                    return Box::pin(self.set_row(sets, target.seen, cx)).await.map(|_| None);
-                }
                 TargetVersion::SelfModified | TargetVersion::Gone => return Ok(None),
             };
             let new =

@@ -30,7 +30,7 @@ pub(super) fn with_defaults_in_select_list(source: Plan) -> Plan {
 }
 
 /// Returns the cast or arithmetic on constants that a column's value consists of, if that fails.
-fn failing_constant(value: &Expr) -> Option<&Expr> {
+pub(super) fn failing_constant(value: &Expr) -> Option<&Expr> {
     let mut varies =
         |part: &Expr| !matches!(part, Expr::Const(_) | Expr::Cast(_) | Expr::Unary(..) | Expr::Binary(..));
     match value {

@@ -164,3 +164,20 @@ async fn concurrent_increments_are_all_there() {
     }
     assert_eq!(a.sql("select n from t where id = 1").await, "410");
 }
+
+/// PostgreSQL evaluates SET for the visible version of the row, and again for the newest one.
+#[tokio::test]
+async fn set_is_evaluated_twice_after_a_lock_wait() {
+    let mut first = fresh().await;
+    first.run(&["create table t (v bigint)", "insert into t values (0)", "create sequence s"]).await;
+    let mut second = Client::new(&first.db);
+    first.begin(Isolation::ReadCommitted);
+    first.run(&["update t set v = 100"]).await;
+    let commit = async {
+        until_blocked(&first.db).await;
+        first.commit().await;
+    };
+    let update = ["update t set v = v + nextval('s')"];
+    tokio::join!(second.run(&update), commit);
+    second.check(&[("select v from t", "102")]).await;
+}

@@ -134,3 +134,20 @@ select calls('update t set v=n(g) from generate_series(1, 2) g where id=1 return
 
 select calls('update t set id=n(g+10) from generate_series(1, 2) g where id=1 returning id, v');
 --> (11,1) 11 12
+
+create function keep() returns trigger language plpgsql as $$ begin return new; end $$;
+--> CREATE FUNCTION
+
+create trigger keep before update on t for each row execute function keep();
+--> CREATE TRIGGER
+
+select calls('update t set v = n(g) from generate_series(1, 2) g where id = 2 returning id, v');
+--> (2,1) 1 2
+
+-- A call sees the effects of a LATERAL subquery for its own row.
+select calls('select length(current_setting(''test.calls'')) from generate_series(1, 3) g, lateral (select n(g)) s');
+--> (2)(4)(6) 1 2 3
+
+-- A constant is evaluated even if no row gets it.
+update t set v = 5000000000 where id = -1;
+--! 22003 integer out of range
