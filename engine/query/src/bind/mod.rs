@@ -383,6 +383,8 @@ pub struct Binder<'a> {
     inlined_calls: usize,
     /// The functions whose bodies are being bound, outermost first.
     open_routines: Vec<u32>,
+    /// Whether RETURN converts the fields of a row to the result's types, which the keys of release 0.3.0 rely on.
+    pub converts_returned_fields: bool,
     /// Whether the expression is that of a new index or partition key.
     defines_key: bool,
     /// The number of stored definitions that are being bound, one inside another.
@@ -499,6 +501,7 @@ impl<'a> Binder<'a> {
             untyped_json_aggregate: None,
             inlined_calls: 0,
             open_routines: Vec::new(),
+            converts_returned_fields: false,
             defines_key: false,
             stored_depth: 0,
             nested_definitions: 0,

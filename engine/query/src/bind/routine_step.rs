@@ -259,7 +259,9 @@ impl Binder<'_> {
                     None => "returned record type does not match expected record type",
                 };
                 let wanted: Vec<SqlType> = to.fields.iter().map(|field| field.ty).collect();
-                self.require_column_types(from, &wanted, message)?;
+                if !self.converts_returned_fields || from.fields.len() != wanted.len() {
+                    self.require_column_types(from, &wanted, message)?;
+                }
                 self.row_step(code, code.result, given, to)
             }
             (VariableKind::Row(to), None) => {

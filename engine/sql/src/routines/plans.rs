@@ -421,6 +421,10 @@ impl Runner<'_> {
     ) -> SqlResult<()> {
         let (recorder, mut binder) = (LookupRecorder::start(), self.binder()?);
         binder.variables = Some(variables.clone());
+        if let (Destination::Result, Some(routine)) = (&evaluation.destination, &self.instance.routine) {
+            binder.converts_returned_fields =
+                self.ctx.computes_key() || binder.catalog_snapshot.is_called_by_key(routine.oid);
+        }
         let value = match value {
             Value::Given(value) => value.map(|value| *value),
             Value::Simple(expression, statement) => {

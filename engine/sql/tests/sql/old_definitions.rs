@@ -88,3 +88,19 @@ async fn arrays_of_an_old_domain_stay_multidimensional() {
         assert_eq!(c.err("create table u (a d[])").await.sqlstate, "0A000");
     }
 }
+
+#[tokio::test]
+async fn a_function_in_an_index_may_return_a_row_of_convertible_types() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create type pair as (n int, s text)",
+        "create function loose(n int) returns pair immutable language plpgsql
+         as $$ begin return row(n::bigint, 'x'::varchar); end $$",
+        "create table t (n int)",
+    ])
+    .await;
+    assert_eq!(c.err("select loose(1)").await.sqlstate, "42804");
+    c.run(&["create unique index on t (loose(n))", "insert into t values (1), (2)"]).await;
+    assert_eq!(c.err("update t set n = 1 where n = 2").await.sqlstate, "23505");
+    assert_eq!(c.sql("select n from t where loose(n) = loose(2)").await, "2");
+}
