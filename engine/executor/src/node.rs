@@ -520,6 +520,15 @@ async fn system_rows(
     let rows = match rows {
         Some(rows) => rows,
         None => {
+            // Routines may have opened and closed cursors since the client's statement began.
+            let mut current = None;
+            if cx.ctx.is_in_routine()
+                && scan.relation.name == "pg_cursors"
+                && let Some(cursors) = cx.routines.open_cursors(cx.txn)
+            {
+                current.insert(Box::new(cx.ctx.clone())).set_cursors(cursors);
+            }
+            let mut cx = ExecCx { ctx: current.as_deref().unwrap_or(cx.ctx), ..cx.reborrow() };
             let keys = cx.scan_keys(scan.waiting_keys()).await?;
             rows.insert(scan.rows_for_keys(&keys)?.into_iter())
         }

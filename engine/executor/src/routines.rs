@@ -52,6 +52,11 @@ pub trait Routines: Sync {
         Box::pin(async move { Ok(PartialSet { rows: rows.await?, rest: None }) })
     }
 
+    /// Lists the cursors that a running routine can use, or returns `None` if it leaves them to the session.
+    fn open_cursors(&self, _txn: &Transaction) -> Option<Vec<CursorInfo>> {
+        None
+    }
+
     /// Finds a cursor that a routine has opened, for WHERE CURRENT OF.
     fn cursor(&self, txn: &Transaction, name: &str) -> Option<CursorInfo>;
 

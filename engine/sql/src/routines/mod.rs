@@ -109,6 +109,10 @@ impl Routines for Interpreter {
         Box::pin(open_set::first_rows(callee, args, declared, cx))
     }
 
+    fn open_cursors(&self, txn: &Transaction) -> Option<Vec<CursorInfo>> {
+        Some(crate::cursors::routine_cursors(txn))
+    }
+
     fn cursor(&self, txn: &Transaction, name: &str) -> Option<CursorInfo> {
         crate::cursors::find_for_current_of(txn, name)
     }
