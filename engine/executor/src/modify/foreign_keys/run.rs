@@ -46,9 +46,7 @@ pub(crate) async fn run_queues(
         may_be_outdated: has_run_others(cx),
     };
     for (foreign_key_graph, mut queue) in queues {
-        // Spilled events can be read only once, so such a queue defers each event when its turn comes.
-        let is_spilled = |event: &AfterEvent| matches!(event, AfterEvent::FireStored(_));
-        if queue.todo.iter().any(is_deferrable) && !queue.todo.iter().any(is_spilled) {
+        if queue.todo.iter().any(is_deferrable) {
             Box::pin(queue_deferred(&mut queue.todo, cx)).await?;
         }
         runner.push(foreign_key_graph, queue);

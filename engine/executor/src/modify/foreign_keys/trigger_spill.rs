@@ -54,9 +54,13 @@ impl AfterEventQueue {
             None => self.waiting.spool.insert(Box::new(Spool::new(&budget_of(&db.spill, ctx))?)),
         };
         for todo in self.todo.split_off(self.waiting.seen) {
-            let AfterEvent::Fire(row) = todo else {
-                self.todo.push(todo);
-                continue;
+            // Deferrable events stay in memory, because they move to the queue for COMMIT before any fires.
+            let row = match todo {
+                AfterEvent::Fire(row) if !row.is_deferrable() => row,
+                other => {
+                    self.todo.push(other);
+                    continue;
+                }
             };
             spool.push(&record(*row)).await?;
             match self.todo.last_mut() {
