@@ -138,11 +138,15 @@ impl FeatureLevel {
     pub const EXTENSIONS: FeatureLevel = FeatureLevel(32);
 
     /// A cluster can recover from permanent losses and from state that went backwards: the messages, commands
-    /// and records of format 22.
+    /// and records of formats 22 and 23.
     pub const DISASTER_RECOVERY: FeatureLevel = FeatureLevel(33);
 
+    /// Storage costs follow what changed instead of the size of a volume: the messages, commands and files of
+    /// format 24.
+    pub const LARGE_VOLUMES: FeatureLevel = FeatureLevel(34);
+
     /// The feature level of this build: the highest level defined in this module.
-    pub const CURRENT: FeatureLevel = FeatureLevel::DISASTER_RECOVERY;
+    pub const CURRENT: FeatureLevel = FeatureLevel::LARGE_VOLUMES;
 
     /// Whether a build of this level supports `feature`.
     #[must_use]

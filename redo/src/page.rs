@@ -67,6 +67,21 @@ impl Page {
     pub fn lsn(&self) -> Lsn {
         lsn(&self.0)
     }
+
+    /// Returns the image, with its checksum, of a page that the record at `lsn` deallocated.
+    #[must_use]
+    pub fn deallocated(id: PageId, lsn: Lsn) -> Page {
+        let mut page = Page::zero();
+        set_lsn_and_id(&mut page.0, id, lsn);
+        set_checksum(&mut page.0);
+        page
+    }
+
+    /// See [`is_deallocated`].
+    #[must_use]
+    pub fn is_deallocated(&self) -> bool {
+        is_deallocated(&self.0)
+    }
 }
 
 impl std::fmt::Debug for Page {
@@ -91,6 +106,14 @@ pub fn lsn(page: &[u8; PAGE_SIZE]) -> Lsn {
 #[must_use]
 pub fn id(page: &[u8; PAGE_SIZE]) -> PageId {
     PageId(u64_at(page, 8))
+}
+
+/// Whether the page was written and now has an empty body, so that [`Page::deallocated`] rebuilds it from its
+/// ID and LSN. Unlike the zero page, it hides the page of a branch's origin.
+#[must_use]
+pub fn is_deallocated(page: &[u8; PAGE_SIZE]) -> bool {
+    static EMPTY: [u8; PAGE_SIZE - CRC_END] = [0; PAGE_SIZE - CRC_END];
+    lsn(page) != Lsn::ZERO && page[CRC_END..] == EMPTY
 }
 
 /// Sets page LSN and page id, as every applied record does.
@@ -158,6 +181,15 @@ mod tests {
             bad.0[at] ^= 0x10;
             assert!(matches!(verify(&bad.0, PageId(7)), Err(PageError::Checksum { .. })), "byte {at}");
         }
+    }
+
+    #[test]
+    fn only_a_written_page_with_an_empty_body_is_deallocated() {
+        let mut page = Page::deallocated(PageId(7), Lsn(99));
+        assert!(page.is_deallocated() && !Page::zero().is_deallocated());
+        assert_eq!((verify(&page.0, PageId(7)), page.lsn()), (Ok(()), Lsn(99)));
+        page.0[PAGE_SIZE - 1] = 1;
+        assert!(!page.is_deallocated());
     }
 
     #[test]

@@ -52,6 +52,12 @@ fn in_body(offset: usize, len: usize) -> Result<(), DecodeError> {
     if fits { Ok(()) } else { Err(DecodeError::OutOfRange { what: "patch range" }) }
 }
 
+impl Patch<'static> {
+    /// The patch that empties a free page, so that storage needs no space for it. See
+    /// [`crate::page::is_deallocated`].
+    pub const DEALLOCATE: Patch<'static> = Patch::Image { body: &[] };
+}
+
 /// No-op markers in a page's first record in a branch, which describe the page's state in the origin.
 impl Patch<'static> {
     /// A marker after an image patch: the image is the origin's version of the page.

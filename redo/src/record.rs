@@ -9,7 +9,7 @@
 
 use crate::codec::{DecodeError, Reader, put_varints, varint_len};
 use crate::mtr::PageChange;
-use crate::patch::Patches;
+use crate::patch::{Patch, Patches};
 use crate::{Lsn, PageId};
 
 const FLAG_CPL: u8 = 1;
@@ -50,6 +50,13 @@ impl<'a> Record<'a> {
     #[must_use]
     pub fn patches(&self) -> Patches<'a> {
         Patches::new(self.patches)
+    }
+
+    /// Whether the record leaves its page deallocated, whatever the page held before.
+    #[must_use]
+    pub fn deallocates(&self) -> bool {
+        let changes = self.patches().filter(|patch| !matches!(patch, Ok(Patch::Fill { len: 0, .. })));
+        changes.last() == Some(Ok(Patch::DEALLOCATE))
     }
 
     /// Reads the next record of a batch. `before` is the LSN of the previous record in that batch.
