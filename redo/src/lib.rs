@@ -18,6 +18,7 @@
 //! | [`points`] | computes VCL and VDL from record links |
 //! | [`statement`] | statement IDs in requests, for correlating logs |
 //! | [`excerpt`] | filter and projection pushdown to storage nodes |
+//! | [`compression`] | compression of log for the network |
 //! | [`frame`] | the envelope of every message on a Sextant TCP connection |
 //! | [`wire`] | requests and replies between the engine (or a peer) and a storage node |
 //!
@@ -29,6 +30,7 @@ pub mod apply;
 pub mod batch;
 pub mod batch_name;
 pub mod codec;
+pub mod compression;
 mod deprecated;
 pub mod excerpt;
 pub mod frame;

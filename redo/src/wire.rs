@@ -6,6 +6,7 @@ mod message;
 mod packed_status;
 mod reply;
 mod request;
+pub mod round;
 
 pub use error::SegmentError;
 pub use reply::{PageResult, PagesReply, Reply, SegmentState};
