@@ -14,6 +14,7 @@
 //! | [`cpu`] | CPU time by process role |
 //! | `restart` | time from a crash under load to the first commit, compared with PostgreSQL |
 //! | `growth` | a fixed working set in growing amounts of data |
+//! | `storage` | disk space beside PostgreSQL; costs at two sizes; a large volume through repair and restore |
 //! | `groups` | commits while the volume adds protection groups |
 //! | `failover`, `lag` | failover time under load; replica lag |
 //! | `region` | cross-region replication and promotion |
@@ -77,6 +78,7 @@ pub mod run;
 mod scan;
 mod soak;
 mod sql;
+mod storage;
 pub mod table;
 mod tpch;
 mod vector;
@@ -145,7 +147,8 @@ pub struct BenchArgs {
     pub gib: Option<u32>,
     /// Comma-separated sizes in MiB. restart: log written before the kill (default 64,1024; --quick 8,32). growth: total data size
     /// (default 1024,4096; --quick 64,256). drop: table size (default 1024; --quick 128). branches: the parent
-    /// (default 4096; --quick 64).
+    /// (default 4096; --quick 64). scale: the two volumes (default 512,5120; --quick 128,1280). large: the volume
+    /// (default 40960; --quick 1024).
     #[arg(long, value_delimiter = ',')]
     pub mib: Vec<u32>,
     /// Number of paused databases in `capacity`. Default 200, with --quick 10. For `branches`, of idle ones: 500, or 20.

@@ -89,6 +89,12 @@ pub enum BenchName {
     Soak,
     /// Functions, procedures and triggers, compared with one PostgreSQL server.
     Routines,
+    /// Disk space of the six copies, compared with one PostgreSQL server, and its return after DROP.
+    Footprint,
+    /// The cost of the same changes in a volume and in one of ten times its size.
+    Scale,
+    /// A volume of 40 GiB through a lost zone, repair, a branch and a restore, with checksums.
+    Large,
 }
 
 impl BenchName {
@@ -133,6 +139,9 @@ impl BenchName {
                 | Pooling
                 | BenchName::Soak
                 | BenchName::Routines
+                | BenchName::Footprint
+                | BenchName::Scale
+                | BenchName::Large
         );
         !is_other && !self.is_storage_benchmark()
     }
@@ -143,9 +152,11 @@ impl BenchName {
         use clap::ValueEnum;
         match self {
             BenchName::All => {
-                // `all` does not need PgBouncer or pgvector, and does not spend an hour on `soak`.
+                // `all` does not need PgBouncer or pgvector, and does not spend an hour on `soak`. It also leaves
+                // out the benchmarks that wait for storage nodes to settle.
                 let is_there = |name: &BenchName| {
                     ![self, BenchName::Pooling, BenchName::Soak, BenchName::Vector].contains(name)
+                        && ![BenchName::Footprint, BenchName::Scale, BenchName::Large].contains(name)
                         && (*name != BenchName::Tpch || cfg!(feature = "tpch"))
                 };
                 Self::value_variants().iter().copied().filter(is_there).collect()
@@ -208,6 +219,9 @@ impl BenchName {
             None if self == BenchName::Pooling => "pooling",
             None if self == BenchName::Soak => "soak",
             None if self == BenchName::Routines => "routines",
+            None if self == BenchName::Footprint => "footprint",
+            None if self == BenchName::Scale => "scale",
+            None if self == BenchName::Large => "large",
             None => "all",
         }
     }

@@ -12,7 +12,7 @@ use crate::{
     encryption, failover, groups, growth, html, lag, loads, options, pooling, queries, region, replication,
     restart, scan, tpch,
 };
-use crate::{gist, routines, vector};
+use crate::{gist, routines, storage, vector};
 
 /// The results of one benchmark.
 #[derive(Debug, Clone, Serialize)]
@@ -92,6 +92,9 @@ fn other(
         BenchName::Analytics => BenchResult::Table(crate::analytics::run(args, sextant)?),
         BenchName::Queries => BenchResult::Table(queries::run(args, sextant)?),
         BenchName::Routines => BenchResult::Table(routines::run(args, sextant)?),
+        BenchName::Footprint => BenchResult::Table(storage::footprint::run(args, sextant)?),
+        BenchName::Scale => BenchResult::Table(storage::scale::run(args, sextant)?),
+        BenchName::Large => BenchResult::Table(storage::large::run(args, sextant)?),
         BenchName::Tpch => BenchResult::Table(tpch::run(args, sextant)?),
         _ => BenchResult::Table(device::run(name, args, sextant)?),
     };

@@ -19,6 +19,12 @@ pub(crate) fn runtime() -> Result<Runtime, BenchError> {
     Builder::new_current_thread().enable_all().build().map_err(BenchError::io("cannot start a runtime"))
 }
 
+/// Runs `statement` on a new connection.
+pub(crate) fn execute(target: &ConnectionParams, statement: &str) -> Result<(), BenchError> {
+    let run = async { connect(target).await?.batch_execute(statement).await };
+    block_on(async { run.await.map_err(failed(statement)) })
+}
+
 /// Returns the size of the database in MiB.
 pub(crate) fn database_mib(target: &ConnectionParams) -> Result<f64, BenchError> {
     let read = async {

@@ -2,11 +2,13 @@
 
 mod postgres;
 mod sextant;
+mod storage_nodes;
 mod zoned;
 
 pub use postgres::{Postgres, Replication};
 pub use sextant::SextantCluster;
 pub(crate) use sextant::{Engine, ExtraEngine, cache_hit_ratio, default_cache};
+pub(crate) use storage_nodes::{STORAGE_ROLE, StorageNodes};
 pub(crate) use zoned::ZonedCluster;
 
 use std::process::Command;

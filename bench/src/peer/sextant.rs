@@ -38,12 +38,13 @@ struct ClusterFile {
 
 /// A process listed in `cluster.json`.
 #[derive(Debug, Deserialize)]
-struct Member {
-    name: String,
-    role: String,
-    pid: Option<u32>,
+pub(super) struct Member {
+    pub(super) name: String,
+    pub(super) role: String,
+    pub(super) az: Option<u8>,
+    pub(super) pid: Option<u32>,
     address: SocketAddr,
-    http: SocketAddr,
+    pub(super) http: SocketAddr,
 }
 
 /// A running engine process.
@@ -220,7 +221,7 @@ impl SextantCluster {
         self.folder.path().join("cluster")
     }
 
-    fn members(&self) -> Result<Vec<Member>, BenchError> {
+    pub(super) fn members(&self) -> Result<Vec<Member>, BenchError> {
         let file = self.data_dir().join("cluster.json");
         let what = format!("cannot read {}", file.display());
         let bytes = std::fs::read(&file).map_err(BenchError::io(what))?;
@@ -509,7 +510,7 @@ pub(super) fn get(http: SocketAddr, path: &str) -> std::io::Result<String> {
 }
 
 /// Returns the sum of a metric over all labels.
-fn total(metrics: &str, name: &str) -> f64 {
+pub(super) fn total(metrics: &str, name: &str) -> f64 {
     let of_name = metrics.lines().filter(|line| line.starts_with(name));
     of_name.filter_map(|line| line.rsplit_once(' ')?.1.parse::<f64>().ok()).sum()
 }

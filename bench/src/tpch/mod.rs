@@ -64,12 +64,7 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, Bench
         let message = "this binary was built without TPC-H's data. Rebuild it with: cargo run --release --features tpch -- bench tpch";
         return Err(BenchError::Peer(message.to_owned()));
     }
-    let scale = args.tpch_scale.unwrap_or(if args.quick { 0.01 } else { 0.1 });
-    if !(0.001..=10.0).contains(&scale) {
-        let message =
-            format!("--tpch-scale is {scale}; it must lie between 0.001 and 10 (scale 1 is about 1 GB)");
-        return Err(BenchError::Peer(message));
-    }
+    let scale = scale_factor(args)?;
     let (rounds, _) = args.rounds();
     let mut table =
         ResultTable::new("TPC-H: median milliseconds per query, compared with standalone PostgreSQL");
@@ -94,7 +89,17 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, Bench
     Ok(table)
 }
 
-async fn load(client: &Client, scale: f64) -> Result<(), BenchError> {
+pub(crate) fn scale_factor(args: &BenchArgs) -> Result<f64, BenchError> {
+    let scale = args.tpch_scale.unwrap_or(if args.quick { 0.01 } else { 0.1 });
+    if !(0.001..=10.0).contains(&scale) {
+        let message =
+            format!("--tpch-scale is {scale}; it must lie between 0.001 and 10 (scale 1 is about 1 GB)");
+        return Err(BenchError::Peer(message));
+    }
+    Ok(scale)
+}
+
+pub(crate) async fn load(client: &Client, scale: f64) -> Result<(), BenchError> {
     client.batch_execute(SCHEMA).await.map_err(failed("cannot create the TPC-H tables"))?;
     #[cfg(feature = "tpch")]
     data::copy(client, scale).await?;

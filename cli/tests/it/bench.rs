@@ -105,6 +105,28 @@ fn routines_give_postgresqls_answers() {
 
 #[test]
 #[ignore = "long tier"]
+fn six_copies_are_compressed_and_their_space_returns() {
+    let Some(printed) = run(&["footprint", "--quick", "--rows", "50000"]) else { return };
+    assert!(figure(&printed, "footprint_documents_vs_pg") <= 2.0, "{printed}");
+    assert!(figure(&printed, "footprint_documents_returned") >= 0.8, "{printed}");
+}
+
+#[test]
+#[ignore = "long tier"]
+fn scale_measures_both_sizes() {
+    let Some(printed) = run(&["scale", "--mib", "16,160", "--rounds", "1"]) else { return };
+    assert!(figure(&printed, "scale_copied_after_absence_growth") > 0.0, "{printed}");
+}
+
+#[test]
+#[ignore = "long tier"]
+fn a_volume_keeps_its_checksum_through_repair_branch_and_restore() {
+    let Some(printed) = run(&["large", "--mib", "64"]) else { return };
+    assert!(figure(&printed, "large_database_mib") >= 64.0, "{printed}");
+}
+
+#[test]
+#[ignore = "long tier"]
 fn loads_leave_all_their_rows_on_every_side() {
     let Some(printed) = run(&["load", "--rows", "20000", "--rounds", "1"]) else { return };
     assert!(figure(&printed, "load_vs_pg_quorum") > 0.0 && figure(&printed, "load_random_vs_pg_alone") > 0.0);
