@@ -88,6 +88,7 @@ impl Admission {
             }
             Action::ReadPage(ticket, wanted, plan) => self.reads.serve_page(ticket, wanted, plan),
             Action::ReadPages(ticket, wanted) => self.reads.serve_pages(ticket, wanted),
+            Action::ReadPageLsns(ticket, segment, plans) => self.reads.serve_lsns(ticket, segment, plans),
             Action::ReadLog(ticket, plan) => self.reads.serve_log(ticket, plan),
             Action::CopyPages(ticket, wanted) => self.reads.serve_copy(ticket, wanted),
             Action::Ready => {

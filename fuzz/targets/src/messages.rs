@@ -133,6 +133,7 @@ pub fn message_seeds() -> Vec<Vec<u8>> {
         Request::Archive { segment },
         Request::IsVouched { volume: segment.volume },
         Request::Vouch { volume: segment.volume },
+        Request::ReadPageLsns { segment, epochs, required_scl: Lsn(5), pages: vec![PageId(7)] },
     ];
     let state = SegmentState {
         segment,
@@ -167,6 +168,7 @@ pub fn message_seeds() -> Vec<Vec<u8>> {
         Reply::Status(vec![state.clone(), state]),
         Reply::ObsoleteRanges(vec![VolumeEpoch(2), VolumeEpoch(5)]),
         Reply::Vouched(true),
+        Reply::PageLsns(vec![Lsn(9)]),
     ];
     let what = || "an error".to_owned();
     replies.extend(

@@ -51,6 +51,8 @@ pub enum Reply {
     /// The result for each page of a read with a selection: its filtered form ([`crate::excerpt`]), or `None` if the page must be
     /// read whole.
     Excerpts(Vec<Option<Bytes>>),
+    /// The LSN of each requested page, which is zero if the segment has no record of it.
+    PageLsns(Vec<Lsn>),
     /// The state of the requested segment.
     State(SegmentState),
     /// Record links in chain order.
@@ -122,6 +124,7 @@ const PAGES: u8 = 136;
 const OBSOLETE_RANGES: u8 = 137;
 const PAGE_RESULTS: u8 = 138;
 const EXCERPTS: u8 = 139;
+const PAGE_LSNS: u8 = 158;
 const PACKED_STATUS: u8 = 140;
 const ROOM: u8 = 141;
 const VOUCHED: u8 = 142;
@@ -143,6 +146,7 @@ impl Reply {
             Reply::Hello { .. } => HELLO,
             Reply::Appended { .. } => APPENDED,
             Reply::Page { .. } => PAGE,
+            Reply::PageLsns(_) => PAGE_LSNS,
             Reply::State(_) => STATE,
             Reply::Chain { .. } => CHAIN,
             Reply::Log { .. } => LOG,
@@ -179,6 +183,7 @@ impl Reply {
             Reply::Excerpts(all) => {
                 all.iter().for_each(|one| put_byte_string(&mut out, one.as_deref().unwrap_or_default()));
             }
+            Reply::PageLsns(lsns) => lsns.iter().for_each(|lsn| put_u64(&mut out, lsn.0)),
             Reply::State(state) => put_state(&mut out, state),
             Reply::Chain { links, complete } => put_chain(&mut out, links, *complete),
             Reply::Log { batches, last } => {
@@ -214,6 +219,7 @@ impl Reply {
             }
             PAGE_RESULTS => return page_results(r, payload),
             EXCERPTS => excerpts(r, payload)?,
+            PAGE_LSNS => Reply::PageLsns((0..r.remaining() / 8).map(|_| lsn(r)).collect::<Result<_, _>>()?),
             STATE => Reply::State(state(r)?),
             CHAIN => chain(r)?,
             LOG => {
@@ -423,6 +429,7 @@ mod tests {
         round_trip(Reply::ObsoleteRanges(vec![VolumeEpoch(3), VolumeEpoch(9)]));
         round_trip(Reply::ObsoleteRanges(Vec::new()));
         round_trip(Reply::Room { bytes: 1 << 20 });
+        round_trip(Reply::PageLsns(vec![Lsn::ZERO, Lsn(9)]));
         round_trip(Reply::Vouched(true));
         round_trip(Reply::Vouched(false));
         round_trip(Reply::Error(SegmentError::Fenced { current: VolumeEpoch(8) }));

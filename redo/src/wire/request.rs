@@ -104,6 +104,17 @@ pub enum Request {
         /// [`crate::Feature::Excerpts`].
         selection: Option<Arc<Selection>>,
     },
+    /// Asks for the LSNs of the newest records of up to [`Request::PAGE_LSNS_MAX`] pages, which the node knows
+    /// without reading them. With no pages, it only checks that the segment could serve a read. Requires
+    /// [`crate::FeatureLevel::LARGE_VOLUMES`]. Reply: `PageLsns`.
+    ReadPageLsns {
+        segment: SegmentId,
+        /// Epochs of the reader.
+        epochs: Epochs,
+        /// The LSN up to which the segment must be complete, as for `ReadPage`.
+        required_scl: Lsn,
+        pages: Vec<PageId>,
+    },
     /// Creates an empty segment, or does nothing if it exists. It is only for segments that the metadata service lists as not yet
     /// created, because a segment that lost its disk must never come back empty. Reply: `State`.
     CreateSegment {
@@ -223,6 +234,7 @@ const OBSOLETE_RANGES: u8 = 13;
 const ARCHIVE: u8 = 14;
 const READ_PAGES: u8 = 15;
 const READ_EXCERPTS: u8 = 16;
+const READ_PAGE_LSNS: u8 = 30;
 const IS_VOUCHED: u8 = 17;
 const VOUCH: u8 = 18;
 
@@ -235,6 +247,8 @@ impl Request {
     /// The maximum number of pages per read request. Their images take half a megabyte, an eighth of the largest frame, so
     /// acknowledgements on the same connection are not delayed for long.
     pub const READ_PAGES_MAX: usize = 64;
+    /// The maximum number of pages in a [`Request::ReadPageLsns`].
+    pub const PAGE_LSNS_MAX: usize = 1024;
 
     /// Returns the frame kind.
     #[must_use]
@@ -243,6 +257,7 @@ impl Request {
             Request::Hello { .. } => HELLO,
             Request::Append(_) => APPEND,
             Request::ReadPage { .. } => READ_PAGE,
+            Request::ReadPageLsns { .. } => READ_PAGE_LSNS,
             Request::CreateSegment { .. } => CREATE_SEGMENT,
             Request::OpenSegment { .. } => OPEN_SEGMENT,
             Request::ReadChain { .. } => READ_CHAIN,
@@ -292,6 +307,11 @@ impl Request {
                 out.extend(selection.is_some().then_some(pages.len() as u8));
                 pages.iter().for_each(|page| put_u64(&mut out, page.0));
                 selection.iter().for_each(|selection| selection.encode(&mut out));
+            }
+            Request::ReadPageLsns { segment, epochs, required_scl, pages } => {
+                put_target(&mut out, *segment, *epochs);
+                put_u64(&mut out, required_scl.0);
+                pages.iter().for_each(|page| put_u64(&mut out, page.0));
             }
             Request::CreateSegment { segment, epochs, kind } => {
                 put_target(&mut out, *segment, *epochs);
@@ -375,6 +395,14 @@ impl Request {
                 required_scl: lsn(r)?,
                 pages: pages(r.u8()?.into(), r)?,
                 selection: Some(Arc::new(Selection::decode(r)?)),
+            },
+            READ_PAGE_LSNS => Request::ReadPageLsns {
+                segment: segment(r)?,
+                epochs: epochs(r)?,
+                required_scl: lsn(r)?,
+                pages: (0..Request::PAGE_LSNS_MAX.min(r.remaining() / 8))
+                    .map(|_| r.u64().map(PageId))
+                    .collect::<Result<_, _>>()?,
             },
             CREATE_SEGMENT => {
                 Request::CreateSegment { segment: segment(r)?, epochs: epochs(r)?, kind: kind_of_segment(r)? }
@@ -491,6 +519,9 @@ mod tests {
         round_trip(Request::Archive { segment });
         round_trip(Request::IsVouched { volume: segment.volume });
         round_trip(Request::Vouch { volume: segment.volume });
+        for pages in [Vec::new(), vec![PageId(7); Request::PAGE_LSNS_MAX]] {
+            round_trip(Request::ReadPageLsns { segment, epochs, required_scl: Lsn(5), pages });
+        }
     }
 
     #[test]

@@ -78,6 +78,8 @@ pub enum Action {
     ReadPage(ReplyAddress, PageReadRequest, PagePlan),
     /// Build several pages and reply with all of them.
     ReadPages(ReplyAddress, MultiPageReadRequest),
+    /// Reply with the LSNs that these pages would have if they were built.
+    ReadPageLsns(ReplyAddress, SegmentId, Vec<PagePlan>),
     /// Read the planned batches from the log and reply with them or their links.
     ReadLog(ReplyAddress, LogPlan),
     /// More records can now be materialized into pages.
@@ -234,6 +236,7 @@ impl Store {
             Request::Append(append) => (append.segment, append.epochs),
             Request::ReadPage { segment, epochs, .. }
             | Request::ReadPages { segment, epochs, .. }
+            | Request::ReadPageLsns { segment, epochs, .. }
             | Request::ReadChain { segment, epochs, .. }
             | Request::ReadLog { segment, epochs, .. }
             | Request::Truncate { segment, epochs, .. }
@@ -274,6 +277,13 @@ impl Store {
                 let read_point = read_point.min(slot.segment.scl());
                 let plans = pages.iter().map(|page| slot.pages.plan(*page, read_point)).collect();
                 out.push(Action::ReadPages(ticket, MultiPageReadRequest { segment, plans, selection }));
+                Ok(())
+            }
+            Request::ReadPageLsns { segment, epochs, required_scl, pages } => {
+                let slot = self.slot(segment)?;
+                slot.segment.admit_read(epochs, Lsn::MAX, required_scl)?;
+                let plans = pages.iter().map(|page| slot.pages.plan(*page, slot.segment.scl())).collect();
+                out.push(Action::ReadPageLsns(ticket, segment, plans));
                 Ok(())
             }
             Request::CreateSegment { segment, epochs, kind } => {

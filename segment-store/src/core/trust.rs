@@ -109,6 +109,7 @@ fn addressee(request: &Request) -> Option<(SegmentId, Epochs)> {
         Request::Append(append) => Some((append.segment, append.epochs)),
         Request::ReadPage { segment, epochs, .. }
         | Request::ReadPages { segment, epochs, .. }
+        | Request::ReadPageLsns { segment, epochs, .. }
         | Request::CreateSegment { segment, epochs, .. }
         | Request::OpenSegment { segment, epochs }
         | Request::Gossip { segment, epochs }

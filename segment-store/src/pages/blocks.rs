@@ -56,7 +56,7 @@ impl NodePages {
 
     /// Completes several plans, reading each map block once for adjacent plans. Plans whose block cannot be read are left
     /// unchanged.
-    pub(super) async fn resolve_plans(&self, segment: SegmentId, plans: &mut [PagePlan]) {
+    pub(crate) async fn resolve_plans(&self, segment: SegmentId, plans: &mut [PagePlan]) {
         for some in plans.chunk_by_mut(|plan, next| plan.block == next.block) {
             let Some(block) = some.first().and_then(|plan| plan.block) else { continue };
             if let Ok(bytes) = self.read_block(block).await {

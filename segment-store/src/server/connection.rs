@@ -188,6 +188,7 @@ fn kind(request: &Request) -> &'static str {
         Request::ReadPage { .. } => "read_page",
         Request::ReadPages { selection: None, .. } => "read_pages",
         Request::ReadPages { selection: Some(_), .. } => "read_excerpts",
+        Request::ReadPageLsns { .. } => "read_page_lsns",
         Request::CreateSegment { .. } => "create_segment",
         Request::OpenSegment { .. } => "open_segment",
         Request::ReadChain { .. } => "read_chain",

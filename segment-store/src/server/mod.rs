@@ -4,6 +4,7 @@ mod connection;
 mod log_reads;
 mod outbox;
 mod page_copies;
+mod page_lsns;
 mod page_reads;
 mod read_server;
 mod replies;

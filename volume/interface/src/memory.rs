@@ -307,6 +307,12 @@ impl LogStore for MemoryStore {
         Box::pin(std::future::ready(pages.iter().map(cut).collect::<Vec<_>>()))
     }
 
+    fn read_page_lsns(&self, pages: &[PageId]) -> BoxFuture<'_, Option<Vec<Lsn>>> {
+        let log = self.log.lock();
+        let lsn = |page| log.pages.get(page).and_then(|all| all.last()).map_or(Lsn::ZERO, Page::lsn);
+        Box::pin(std::future::ready(Some(pages.iter().map(lsn).collect::<Vec<_>>())))
+    }
+
     fn ensure_pages(&self, _: PageId) -> BoxFuture<'_, Result<(), VolumeError>> {
         Box::pin(std::future::ready(Ok(())))
     }

@@ -156,6 +156,12 @@ pub trait LogStore: Send + Sync + 'static {
         images::no_excerpts(pages)
     }
 
+    /// Returns the LSNs of uncached pages without reading the pages. The LSN is zero for a page that this
+    /// volume has not written, even if its origin has. Returns `None` if storage cannot tell at present.
+    fn read_page_lsns(&self, _pages: &[PageId]) -> BoxFuture<'_, Option<Vec<Lsn>>> {
+        Box::pin(std::future::ready(None))
+    }
+
     /// Ensures that every page up to and including `last` has a protection group, adding groups as needed.
     fn ensure_pages(&self, last: PageId) -> BoxFuture<'_, Result<(), VolumeError>>;
 

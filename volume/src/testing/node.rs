@@ -274,6 +274,12 @@ fn perform(
             };
             Reply::PageResults(pages.into_iter().map(result).collect::<Result<_, _>>()?)
         }
+        Request::ReadPageLsns { segment, epochs, required_scl, pages } => {
+            let from = inner.segments.get(&segment).ok_or(unknown(segment))?;
+            let images = pages.into_iter().map(|page| from.read_page(epochs, page, Lsn::MAX, required_scl));
+            let lsns = images.map(|read| read.map(|image| page::lsn(image.first_chunk().expect("a page"))));
+            Reply::PageLsns(lsns.collect::<Result<_, _>>()?)
+        }
         Request::CreateSegment { segment, epochs, .. } => Reply::State(
             inner.segments.entry(segment).or_insert_with(|| Segment::new(segment, epochs)).state(),
         ),

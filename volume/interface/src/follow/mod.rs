@@ -12,9 +12,10 @@ mod store;
 
 use std::sync::Arc;
 
+use bytes::Bytes;
 use sextant_redo::excerpt::Selection;
 use sextant_redo::groups::PgInfo;
-use sextant_redo::{ClusterId, Geometry, Lsn, Page, PageId, VolumeEpoch, VolumeId};
+use sextant_redo::{ClusterId, Geometry, Lsn, Page, PageId, PgId, VolumeEpoch, VolumeId};
 
 use crate::{BoxFuture, FilteredPagesFuture, PageImage, VolumeError, images};
 
@@ -66,5 +67,18 @@ pub trait PageSource: Send + Sync + 'static {
         _: &Arc<Selection>,
     ) -> FilteredPagesFuture {
         images::no_excerpts(pages)
+    }
+
+    /// Starts reading a group's durable log in `(after, up_to]`, where `up_to` is one of its records. Yields
+    /// whole batches, concatenated, up to the one that reaches `max_bytes`. Yields `None` if storage no longer
+    /// has that log, or is too old to serve it.
+    fn read_log(
+        &self,
+        _pg: PgId,
+        _after: Lsn,
+        _up_to: Lsn,
+        _max_bytes: u32,
+    ) -> BoxFuture<'_, Result<Option<Bytes>, VolumeError>> {
+        Box::pin(std::future::ready(Ok(None)))
     }
 }
