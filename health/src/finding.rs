@@ -53,6 +53,8 @@ kinds! {
     DISK_HUNG "disk_hung" "a-disk-hangs",
     DISK_FULL "disk_full" "a-disk-is-full-or-fills-up",
     DISK_LOW "disk_low" "a-disk-is-full-or-fills-up",
+    SIZE_LIMIT "size_limit" "a-volume-reaches-a-limit",
+    WRITE_RATE_LIMIT "write_rate_limit" "a-volume-reaches-a-limit",
     RESERVE_IN_USE "reserve_in_use" "a-disk-is-full-or-fills-up",
     DAMAGE "damage" "damage-is-not-repaired",
     STALE_FOLDER "stale_folder" "a-data-folder-is-stale",

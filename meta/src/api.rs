@@ -21,6 +21,7 @@ use sextant_redo::{
 };
 
 use crate::backup::LogPosition;
+use crate::limits::{LimitChange, VolumeSummary};
 use crate::managed::{ControllerInfo, ManagedReply, VolumeChange};
 use crate::packed::PackedGroups;
 use crate::region::{RegionChange, Upstream};
@@ -420,6 +421,10 @@ pub enum Request {
     },
     /// Asks for the engines of a volume's endpoint: [`crate::MetaClient::wake_endpoint`].
     WakeEndpoint { name: String },
+    /// Reads a volume's limits and digest: [`crate::MetaClient::volume_summary`].
+    VolumeSummary { name: String },
+    /// Changes a volume's limits: [`crate::MetaClient::limit_volume`].
+    LimitVolume { name: String, changes: Vec<LimitChange> },
     /// Delivers a storage node's verdict and asks for a backup: [`crate::MetaClient::poll_as_witness`].
     Witness(WitnessPoll),
     /// Carries a part of a node's inventory, which has `total` bytes: [`crate::MetaClient::send_inventory`].
@@ -452,6 +457,7 @@ impl Request {
                 Some(FeatureLevel::DISASTER_RECOVERY)
             }
             Request::Vitals(_) | Request::Followed { .. } => Some(FeatureLevel::DISASTER_RECOVERY),
+            Request::VolumeSummary { .. } | Request::LimitVolume { .. } => Some(FeatureLevel::LARGE_VOLUMES),
             Request::AddGroups { .. } | Request::MarkCopies { .. } => Some(FeatureLevel::GROUP_BATCHES),
             Request::Folder { .. } | Request::AcceptRollback { .. } => Some(FeatureLevel::DISASTER_RECOVERY),
             Request::ManageVolume { .. } | Request::ManagedVolumes { .. } | Request::WakeEndpoint { .. } => {
@@ -604,6 +610,8 @@ pub enum Reply {
     },
     /// The reply to [`Request::ManagedVolumes`].
     Managed(ManagedReply),
+    /// The reply to [`Request::VolumeSummary`] and [`Request::LimitVolume`].
+    VolumeSummary(VolumeSummary),
     /// The reply to [`Request::Witness`].
     Witness(WitnessReply),
     /// The reply to [`Request::Committed`].

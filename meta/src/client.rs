@@ -14,6 +14,7 @@ mod clock;
 mod disk_usage;
 mod folders;
 mod growth;
+mod limits;
 mod managed;
 mod members;
 mod node_admin;

@@ -47,6 +47,7 @@ mod duplicate_node;
 mod error;
 mod facts;
 pub mod lease;
+pub mod limits;
 pub mod managed;
 mod metrics;
 mod overload;

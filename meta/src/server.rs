@@ -19,6 +19,7 @@ mod engines;
 mod folders;
 mod history;
 mod levels;
+mod limits;
 mod liveness;
 mod maintenance;
 mod managed;

@@ -23,6 +23,7 @@ mod dropped_copies;
 mod encryption;
 mod folders;
 mod history;
+mod limits;
 mod maintenance;
 mod managed;
 mod membership;
@@ -56,6 +57,7 @@ use sextant_redo::{
     SegmentLayout, VolumeEpoch, VolumeId,
 };
 
+use crate::limits::VolumeLimits;
 use crate::managed::ManagedVolumes;
 use crate::region::RegionState;
 use crate::{MetaError, Origin, Replacement, Result, VolumeInfo, WriterInfo};
@@ -103,6 +105,9 @@ pub struct MetaState {
     /// The endpoints, expiry times and protection of volumes.
     #[serde(default, skip_serializing_if = "ManagedVolumes::is_unused")]
     pub managed: ManagedVolumes,
+    /// The limits of the volumes that have any, by name.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub limits: BTreeMap<String, VolumeLimits>,
     /// The generation of each storage node's data folder.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub folders: BTreeMap<NodeId, FolderRecord>,
@@ -287,6 +292,7 @@ impl MetaState {
             Command::RequireZones { zones } => self.require_zones(*zones),
             Command::VolumePaused { volume, writer } => self.volume_paused(index, *volume, writer),
             Command::ManageVolume { name, change } => self.manage_volume(index, name, change),
+            Command::LimitVolume { name, changes } => self.limit_volume(name, changes),
             Command::PauseNode { node, until_ms } => self.pause_node(*node, *until_ms),
             Command::MembersSettled { members } => self.members_settled(members),
             Command::Record { after, at_ms, changes } => self.record(*after, *at_ms, changes),

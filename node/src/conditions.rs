@@ -51,6 +51,10 @@ pub enum Kind {
     RunnerFailing,
     /// A certificate or authority expires soon, or cannot be loaded.
     Certificate,
+    /// A volume has reached its size limit, or is close to it.
+    SizeLimit,
+    /// A volume's writes are slowed by its rate limit.
+    WriteRateLimit,
     /// A kind that only a newer build knows.
     #[serde(other)]
     Unknown,

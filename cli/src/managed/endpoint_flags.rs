@@ -33,12 +33,14 @@ fn parse_range<T>(text: &str, parse: fn(&str) -> Result<T, String>) -> Result<Ra
     }
 }
 
-fn parse_bytes(text: &str) -> Result<u64, String> {
+pub(crate) fn parse_bytes(text: &str) -> Result<u64, String> {
     let (number, unit) = text.split_at(text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len()));
     let size = match unit.trim() {
         "" => Some(1),
+        "KiB" | "kB" | "KB" | "K" => Some(1 << 10),
         "MiB" | "MB" | "M" => Some(1 << 20),
         "GiB" | "GB" | "G" => Some(1 << 30),
+        "TiB" | "TB" | "T" => Some(1 << 40),
         _ => None,
     };
     let bytes = number.parse::<u64>().ok().zip(size).and_then(|(number, size)| number.checked_mul(size));

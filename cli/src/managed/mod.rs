@@ -6,6 +6,7 @@ mod tables;
 use std::io::Write;
 
 use clap::{Args, Subcommand};
+pub(crate) use endpoint_flags::parse_bytes;
 use endpoint_flags::{EndpointFlags, Seconds};
 use sextant_control::managed::{DEFAULT_ENDPOINT, ManageError, Manager, NewBranch, Source};
 use sextant_control::moment::{self, Moment, now_ms, parse_duration_or_never};

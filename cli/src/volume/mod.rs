@@ -1,4 +1,4 @@
-//! `sextant volume`: `verify`, `encrypt` and `drop`. `list` and `show` are in [`crate::inventory`], and `create` and `protect` in
+//! `sextant volume`: `verify`, `encrypt`, `limit` and `drop`. `list` and `show` are in [`crate::inventory`], and `create` and `protect` in
 //! [`crate::managed`].
 //!
 //! Invariants of `drop`: the plan is printed first, nothing changes without `--yes`, and a volume with a live
@@ -26,6 +26,7 @@ use crate::target::{Ask, Change, Output, Target, TargetError};
 use crate::verify::{self, Verify};
 use plan::{Plan, State};
 
+mod limit;
 mod plan;
 
 /// Polling interval while waiting for storage nodes to free their copies.
@@ -60,6 +61,8 @@ pub(crate) enum Verb {
         #[command(flatten)]
         target: Target,
     },
+    /// Show or change the limits on a volume's size and write rate. A change needs no restart
+    Limit(limit::Options),
     /// Permanently delete a volume that no engine has open, and free its space
     Drop(Drop),
     #[command(flatten)]
@@ -121,6 +124,7 @@ pub(crate) async fn run(verb: Verb) -> Result<bool, DropError> {
         Verb::Show { name, ask } => inventory::volume(name, ask).await?,
         Verb::Verify { name, verify } => return Ok(verify::run(verify, Some(name)).await?),
         Verb::Encrypt { name, target } => encrypt(&name, target).await?,
+        Verb::Limit(options) => limit::run(options).await?,
         Verb::Drop(drop) => drop_volume(drop).await?,
         Verb::Managed(verb) => managed::volume(verb).await?,
     }

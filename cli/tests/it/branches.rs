@@ -238,6 +238,11 @@ async fn the_api_does_what_its_document_says_and_the_console_uses_it() {
     for (answer, schema) in [(&created, "Branch"), (&created["endpoint"], "Endpoint")] {
         assert_eq!(keys(answer), keys(&document["components"]["schemas"][schema]["properties"]));
     }
+    ask("PATCH /branches/{name}/limits", json!({"size_bytes": 1}), 400);
+    ask("PATCH /branches/{name}/limits", json!({"size_bytes": 1 << 30, "write_bytes_per_s": 1 << 24}), 200);
+    ask("PATCH /branches/{name}/limits", json!({"write_bytes_per_s": null}), 200);
+    let limits = ask("GET /branches/{name}/limits", Value::Null, 200);
+    assert_eq!(limits, json!({"size_bytes": 1 << 30, "write_bytes_per_s": null}));
     let url = created["url"].as_str().expect("a URL");
     // A commit that is already durable when its session looks has waited no time, so one commit is not enough.
     let client = connect(url).await;

@@ -17,6 +17,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::{Map, Value, json};
 use sextant_history::archive::LocalFuture;
 use sextant_meta::MetaError;
+use sextant_meta::limits::{LimitChange, VolumeLimits};
 use sextant_meta::managed::{EndpointSettings, VolumeChange};
 use sextant_node::http::Caller;
 use sextant_node::http_get;
@@ -71,6 +72,7 @@ pub(super) fn routes(manager: Manager, token: Option<String>) -> (Router, impl F
         .route("/api/v1/openapi.json", file("application/json", include_str!("openapi.json")))
         .route("/api/v1/branches", get(list).post(create))
         .route("/api/v1/branches/{name}", get(describe).patch(update).delete(delete))
+        .route("/api/v1/branches/{name}/limits", get(limits).patch(change_limits))
         .route("/api/v1/branches/{name}/reset", post(reset))
         .route("/api/v1/branches/{name}/stop", post(stop))
         .route("/api/v1/branches/{name}/statements", get(statements))
@@ -242,6 +244,16 @@ struct Reset {
     at: Option<String>,
 }
 
+/// Null removes a limit.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct LimitsUpdate {
+    #[serde(default, deserialize_with = "present")]
+    size_bytes: Option<Option<u64>>,
+    #[serde(default, deserialize_with = "present")]
+    write_bytes_per_s: Option<Option<u64>>,
+}
+
 async fn list(client: Admitted) -> Response {
     client.run(StatusCode::OK, async |manager: &Manager| manager.list().await).await
 }
@@ -288,6 +300,25 @@ async fn update(client: Admitted, Path(name): Path<String>, body: Bytes) -> Resp
             manager.change(&name, change).await?;
         }
         manager.describe(&name).await
+    };
+    client.run(StatusCode::OK, operation).await
+}
+
+async fn limits(client: Admitted, Path(name): Path<String>) -> Response {
+    let operation = async move |manager: &Manager| {
+        manager.client.volume_summary(&name).await.map(|summary| summary.limits).map_err(ManageError::Meta)
+    };
+    client.run(StatusCode::OK, operation).await
+}
+
+async fn change_limits(client: Admitted, Path(name): Path<String>, body: Bytes) -> Response {
+    let operation = async move |manager: &Manager| {
+        let asked: LimitsUpdate = parse(&body)?;
+        let changes =
+            [asked.size_bytes.map(LimitChange::Size), asked.write_bytes_per_s.map(LimitChange::WriteRate)];
+        let changes: Vec<LimitChange> = changes.into_iter().flatten().collect();
+        VolumeLimits::default().changed(&changes).map_err(|why| ManageError::Invalid(why.to_owned()))?;
+        manager.client.limit_volume(&name, changes).await.map_err(ManageError::Meta)
     };
     client.run(StatusCode::OK, operation).await
 }

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use sextant_history::archive::LocalFuture;
+use sextant_meta::limits::VolumeLimits;
 use sextant_meta::managed::{ControllerInfo, Endpoint, EndpointSettings, ManagedVolume, Phase, VolumeChange};
 use sextant_meta::{MetaError, VolumeInfo};
 use sextant_redo::{BranchCopyMode, Geometry, SegmentLayout};
@@ -156,7 +157,15 @@ impl Manager {
         let target = url::once_reachable(&controller.url, name, &self.notices).await;
         let script = schema::dump(&url::with_settings(&controller.url, &parent.name, &as_of)).await?;
         self.create_empty(name, Some(parent)).await?;
-        schema::load(&target, script).await
+        schema::load(&target, script).await?;
+        let limits = match self.client.volume_summary(&parent.name).await {
+            Err(MetaError::NotKnownYet { .. }) => VolumeLimits::default(),
+            summary => summary?.limits,
+        };
+        if limits != VolumeLimits::default() {
+            self.client.limit_volume(name, limits.to_changes()).await?;
+        }
+        Ok(())
     }
 
     async fn branch(&self, name: &str) -> Result<ManagedVolume, ManageError> {

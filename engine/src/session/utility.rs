@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::pin::pin;
 use std::sync::Arc;
 
+use sextant_pages::buffer::beyond_size_limit;
 use sextant_parser::ast::TypeName;
 use sextant_sql::catalog::{CatalogSnapshot, NameResolver};
 use sextant_sql::{
@@ -575,7 +576,7 @@ impl Session {
         }
         let txn = self.block.txn.as_mut();
         let tag = {
-            let work = pin!(sextant_sql::vacuum(&self.db, &self.context, txn, spec));
+            let work = pin!(beyond_size_limit(sextant_sql::vacuum(&self.db, &self.context, txn, spec)));
             self.guard.run(wire, work).await
         };
         self.send_pending_notices(wire);

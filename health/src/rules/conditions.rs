@@ -37,6 +37,8 @@ fn classify(condition: &Condition) -> (Kind, Severity) {
         Raised::QuorumRepair => (Kind::NO_WRITE_QUORUM, Critical),
         Raised::RunnerFailing => (Kind::RUNNER_FAILING, Warning),
         Raised::Certificate => (Kind::CERTIFICATE, Warning),
+        Raised::SizeLimit => (Kind::SIZE_LIMIT, Warning),
+        Raised::WriteRateLimit => (Kind::WRITE_RATE_LIMIT, Notice),
         Raised::Unknown => (Kind::UNKNOWN, Warning),
     }
 }
@@ -70,6 +72,8 @@ fn effects(raised: Raised) -> (&'static str, &'static str) {
         Raised::Certificate => {
             ("Writes continue while the processes accept each other's certificates", INTACT)
         }
+        Raised::SizeLimit => ("At the limit, inserts and updates fail. Reads and deletions continue", INTACT),
+        Raised::WriteRateLimit => ("Writes continue at the limited rate", INTACT),
         Raised::Unknown => ("This build does not know the effect", "This build does not know the effect"),
     }
 }
@@ -106,6 +110,8 @@ fn remedy(raised: Raised) -> &'static str {
         }
         Raised::RunnerFailing => "Look at the controller's log, and at its rights to start engines",
         Raised::Certificate => "Renew it with `sextant certs`, and put it into the process's tls_dir",
+        Raised::SizeLimit => "Remove data, or raise the limit with `sextant volume limit`",
+        Raised::WriteRateLimit => "If the load is intended, raise the limit with `sextant volume limit`",
         Raised::Unknown => "Run `sextant health` of the cluster's newest build",
     }
 }

@@ -64,6 +64,10 @@ impl Member {
                 (what, format!("volume {} to {to}", name(volume)))
             }
             Request::ManageVolume { name, change } => return super::managed::audited_change(name, change),
+            Request::LimitVolume { name, changes } => {
+                let changes: Vec<String> = changes.iter().map(ToString::to_string).collect();
+                ("limit volume", format!("volume {name}: {}", changes.join(" and ")))
+            }
             Request::DropVolume { volume } => ("drop volume", format!("volume {}", name(volume))),
             Request::EncryptVolume { volume } => ("encrypt volume", format!("volume {}", name(volume))),
             Request::CreateBranch { name: new, origin, .. } => {

@@ -238,6 +238,8 @@ impl Member {
             Request::VolumePaused { volume, writer } => {
                 group.propose(Command::VolumePaused { volume, writer }).await.map(|_| Reply::Done)
             }
+            Request::VolumeSummary { name } => self.volume_summary(group, &name).await,
+            Request::LimitVolume { name, changes } => self.limit_volume(group, name, changes).await,
             Request::ManageVolume { name, change } => {
                 group.propose(Command::ManageVolume { name, change }).await.map(|_| Reply::Done)
             }

@@ -87,6 +87,7 @@ impl MetaState {
         }
         self.create_with_encryption(id, name, shape, alive)?;
         self.volume_mut(id)?.origin = Some(origin.clone());
+        self.inherit_limits(name, origin);
         self.volume_info(id).map(Applied::Volume)
     }
 

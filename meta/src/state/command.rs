@@ -14,6 +14,7 @@ use sextant_redo::{
 };
 
 use super::{Applied, AuditRecord, ClusterStateChange, FolderReport, NodeRecord};
+use crate::limits::LimitChange;
 use crate::managed::VolumeChange;
 use crate::region::{RegionChange, Upstream};
 use crate::{Origin, Result, WriterInfo};
@@ -322,6 +323,8 @@ pub enum Command {
     },
     /// Changes the endpoint, the expiry time or the protection of a volume. Only the metadata members need to support this command.
     ManageVolume { name: String, change: VolumeChange },
+    /// Changes the limits on a volume's size and write rate.
+    LimitVolume { name: String, changes: Vec<LimitChange> },
     /// Records the generation of a storage node's data folder.
     Folder { node: NodeId, report: FolderReport },
     /// Lets a storage node's stale copies count in quorums as they are.
@@ -358,6 +361,7 @@ impl Command {
             Command::VolumePaused { .. } => Feature::PausedVolumes.level(),
             Command::AddGroups { .. } | Command::MarkCopies { .. } => FeatureLevel::GROUP_BATCHES,
             Command::ManageVolume { .. } => FeatureLevel::ENDPOINTS,
+            Command::LimitVolume { .. } => FeatureLevel::LARGE_VOLUMES,
             Command::Folder { .. } | Command::AcceptRollback { .. } => FeatureLevel::DISASTER_RECOVERY,
             Command::Followed { .. } => FeatureLevel::DISASTER_RECOVERY,
             _ => FeatureLevel::default(),
@@ -437,6 +441,7 @@ impl fmt::Display for Command {
             Command::RequireZones { .. } => "require zones",
             Command::VolumePaused { .. } => "volume paused",
             Command::ManageVolume { .. } => "manage volume",
+            Command::LimitVolume { .. } => "limit volume",
             Command::Folder { .. } => "folder",
             Command::AcceptRollback { .. } => "accept rollback",
         };

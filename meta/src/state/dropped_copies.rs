@@ -16,7 +16,9 @@ impl MetaState {
         if !self.dropped.contains(&id) {
             check_epoch(self.volume(id)?, expected)?;
             self.unmanage_volume(index, id)?;
-            self.volumes.remove(&id);
+            if let Some(volume) = self.volumes.remove(&id) {
+                self.limits.remove(&volume.name);
+            }
             self.encryption.volumes.remove(&id);
             self.followed.remove(&id);
             self.dropped.insert(id);

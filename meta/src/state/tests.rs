@@ -12,6 +12,7 @@ mod branches;
 mod dropped_copies;
 mod encryption;
 mod leaving;
+mod limits;
 mod managed;
 mod recovery;
 mod regions;

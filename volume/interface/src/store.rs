@@ -170,6 +170,14 @@ pub trait LogStore: Send + Sync + 'static {
         true
     }
 
+    /// Returns the limit that an operator has set on the size of the pages in use, in bytes.
+    fn size_limit(&self) -> Option<u64> {
+        None
+    }
+
+    /// Reports the size of the pages in use, for the metrics and findings about [`LogStore::size_limit`].
+    fn record_size(&self, _bytes: u64) {}
+
     /// Sets the lowest LSN that this instance may still read, which determines the PGMRPL.
     fn set_read_floor(&self, lsn: Lsn);
 

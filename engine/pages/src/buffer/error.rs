@@ -32,6 +32,12 @@ pub enum StorageError {
          read; drop or truncate a table, or enlarge the disks"
     )]
     VolumeFull,
+    /// The pages in use have reached the limit that an operator has set.
+    #[error(
+        "the volume has reached its size limit of {limit_mib} MiB. Committed data is safe and can be read; \
+         drop or truncate a table, delete rows and run VACUUM, or raise the limit with `sextant volume limit`"
+    )]
+    SizeLimit { limit_mib: u64 },
     /// A key exceeds the B+tree's maximum key length.
     #[error("a key of {len} bytes is longer than the limit of {limit} bytes; nothing was changed")]
     KeyTooLarge {
@@ -92,6 +98,7 @@ impl StorageError {
         match self {
             StorageError::Volume(error) => error.is_retryable(),
             StorageError::CacheFull { .. } | StorageError::VolumeFull => true,
+            StorageError::SizeLimit { .. } => true,
             _ => false,
         }
     }

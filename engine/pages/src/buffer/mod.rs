@@ -52,7 +52,7 @@ pub use metrics::PoolStats;
 pub(crate) use pool::Wait;
 pub use pool::{BufferPool, FrameLocation, Pin, ReadGuard};
 pub use prefetch_window::PrefetchWindow;
-pub use reserve::using_reserve;
+pub use reserve::{beyond_size_limit, using_reserve};
 pub(crate) use run::LogSpace;
 pub use secondary::SecondaryCache;
 pub use step::{Step, StepInterruption};

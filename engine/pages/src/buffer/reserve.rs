@@ -7,6 +7,7 @@ use super::{BufferPool, StorageError};
 
 tokio::task_local! {
     static MAY_USE_RESERVE: ();
+    static MAY_EXCEED_SIZE_LIMIT: ();
 }
 
 /// Runs `work` with the right to grow a full volume. This is for work that needs a few pages in order to open
@@ -15,7 +16,20 @@ pub fn using_reserve<F: Future>(work: F) -> impl Future<Output = F::Output> {
     MAY_USE_RESERVE.scope((), work)
 }
 
+/// Runs `work`, which frees more than it allocates, without the volume's size limit.
+pub fn beyond_size_limit<F: Future>(work: F) -> impl Future<Output = F::Output> {
+    MAY_EXCEED_SIZE_LIMIT.scope((), work)
+}
+
 impl BufferPool {
+    /// Returns the volume's size limit in bytes, if it has one that binds the current task.
+    #[must_use]
+    pub fn binding_size_limit(&self) -> Option<u64> {
+        self.store.size_limit().filter(|_| {
+            MAY_USE_RESERVE.try_with(|()| ()).is_err() && MAY_EXCEED_SIZE_LIMIT.try_with(|()| ()).is_err()
+        })
+    }
+
     /// Checks that storage may be given a page that it does not hold yet.
     pub(crate) fn check_room_for(&self, page: PageId) -> Result<(), StorageError> {
         let is_allowed = self.store.has_room_for(page) || MAY_USE_RESERVE.try_with(|()| ()).is_ok();

@@ -82,6 +82,7 @@ impl Index {
         table: &Table,
         memory: usize,
     ) -> Result<u64, BuildError> {
+        table.system.check_size_limit(table.oid).await?;
         txn.pinned();
         let command = Command::CreateIndex { index: self.oid, is_concurrent: false };
         let _reporting = progress::begin(command, table.system.database_oid(), table.oid, SCANNING);
@@ -105,6 +106,7 @@ impl Index {
         loop {
             let more = fill(self, &mut sorted, &mut entries, &mut last, &mut claimed).await?;
             let run: Vec<RunEntry<'_>> = entries.iter().map(|e| (&e.key[..], &[][..])).collect();
+            table.system.check_size_limit(table.oid).await?;
             put_run(table.system.pool(), &self.tree, &run).await?;
             count += run.len() as u64;
             entries.clear();
@@ -148,6 +150,7 @@ impl Index {
         table: &Table,
         memory: usize,
     ) -> Result<(), BuildError> {
+        table.system.check_size_limit(table.oid).await?;
         let command = Command::CreateIndex { index: self.oid, is_concurrent: true };
         let _reporting = progress::begin(command, table.system.database_oid(), table.oid, SCANNING);
         let Some(method) = self.method() else { return Ok(self.build_concurrently(txn, table).await?) };
@@ -163,6 +166,7 @@ impl Index {
         let at = IndexStorage { index: self, table };
         let (mut scan, mut count) = (KeyScan::new(at).await?, 0);
         while let Some(keys) = scan.next().await? {
+            table.system.check_size_limit(table.oid).await?;
             count += keys.len() as u64;
             if let Some(method) = self.method() {
                 method.insert(at, &keys).await?;
@@ -268,11 +272,13 @@ impl Index {
             run.push((entry, &[]));
             if run.len() == WRITE_BATCH_ENTRIES {
                 ordered.record_written_run(&run);
+                table.system.check_size_limit(table.oid).await?;
                 put_run(table.system.pool(), &self.tree, &run).await?;
                 run.clear();
             }
         }
         ordered.record_written_run(&run);
+        table.system.check_size_limit(table.oid).await?;
         put_run(table.system.pool(), &self.tree, &run).await?;
         Ok(())
     }

@@ -176,6 +176,7 @@ impl Table {
             oldest.push((row_key(id), Header { undo: None, ..*header }.encode_with_row(bytes)));
         }
         let run: Vec<RunEntry<'_>> = oldest.iter().map(|(key, value)| (&key[..], &value[..])).collect();
+        self.system.check_size_limit(self.oid).await?;
         put_run(self.system.pool(), &self.tree, &run).await?;
         for (row, history) in (first..).map(RowId).zip(histories) {
             for (header, bytes) in &history.versions[1..] {

@@ -256,6 +256,7 @@ impl Table {
         row: RowId,
         new: impl Into<RowBytes<'r>>,
     ) -> Result<(), TxnError> {
+        self.system.check_size_limit(self.oid).await?;
         self.change(txn, row, Some(new.into())).await
     }
 

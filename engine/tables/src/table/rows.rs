@@ -68,6 +68,7 @@ impl Table {
     }
 
     async fn first_version(&self, txn: &mut Transaction, row: RowBytes<'_>) -> Result<Header, TxnError> {
+        self.system.check_size_limit(self.oid).await?;
         let txid = self.frozen_as.unwrap_or(txn.id_for_write().await?);
         Ok(Header { deleted: false, large: row.large, command: txn.command_id(), txid, undo: None })
     }

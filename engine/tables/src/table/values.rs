@@ -184,6 +184,7 @@ impl Table {
                 .collect();
             let run: Vec<RunEntry<'_>> =
                 keys.iter().zip(part.chunks(CHUNK)).map(|(key, chunk)| (&key[..], chunk)).collect();
+            self.system.check_size_limit(self.oid).await?;
             put_run(self.system.pool(), &self.tree, &run).await?;
         }
         Ok(())

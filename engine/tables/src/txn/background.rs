@@ -103,6 +103,7 @@ impl TransactionSystem {
         let age = self.ages.lock().observe(std::time::Instant::now(), oldest, next);
         METRICS.oldest_snapshot_age.set(age.as_secs_f64());
         METRICS.waiting.set(i64::try_from(self.waiter_count()).unwrap_or(i64::MAX));
+        self.report_size().await;
         self.forget_moves().await?;
         self.reclaim_undo().await
     }

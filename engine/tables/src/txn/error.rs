@@ -76,7 +76,7 @@ impl TxnError {
                 | StorageError::KeySourceTooLarge { .. },
             ) => "54000",
             TxnError::Storage(StorageError::CacheFull { .. }) => "53200",
-            TxnError::Storage(StorageError::VolumeFull) => "53100",
+            TxnError::Storage(StorageError::VolumeFull | StorageError::SizeLimit { .. }) => "53100",
             TxnError::Storage(StorageError::Corrupt { .. }) => "XX001",
             TxnError::Storage(StorageError::Volume(VolumeError::ReadOnly)) => "25006",
             TxnError::Storage(_) => "58030",
