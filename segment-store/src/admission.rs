@@ -1,17 +1,17 @@
 //! Request admission: carries out the actions that the core ([`crate::core::Store`]) chooses for each request. It queues log
 //! entries, dispatches reads, and delays appends while the in-memory record index is full.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::time::Duration;
 
 use sextant_node::logging::SLOW_OPERATION_THRESHOLD;
 use sextant_redo::wire::{Append, Reply, Request, SegmentError};
-use sextant_redo::{BatchHeader, BatchName, Lsn, SegmentId};
+use sextant_redo::{BatchHeader, BatchName, Lsn, SegmentId, VolumeId};
 use tokio::sync::Notify;
 use tracing::field::display;
 
-use crate::append_backpressure::HeldAppend;
+use crate::append_backpressure::{HeldAppend, is_light};
 use crate::append_queue::AppendQueue;
 use crate::context::Context;
 use crate::core::{Action, Entry, ReplyAddress};
@@ -33,6 +33,8 @@ pub(crate) struct Admission {
     pub(crate) materializer_wake: Rc<Notify>,
     /// A buffer that is reused between requests to avoid allocation.
     pub(crate) actions: RefCell<Vec<Action>>,
+    /// The number of appends that passed a record index that another volume had filled.
+    pub(crate) passed: Cell<u64>,
 }
 
 impl Admission {
@@ -45,7 +47,11 @@ impl Admission {
             _ => None,
         };
         if let Some(append) = &append
-            && self.queue.bytes() + append.batch.len() as u64 > self.context.options.queue_bytes
+            && !self.queue.accepts(
+                append.segment.volume,
+                append.batch.len() as u64,
+                self.context.options.queue_bytes,
+            )
         {
             self.replies.push(ticket, &Reply::Error(SegmentError::Overloaded));
             return None;
@@ -119,21 +125,36 @@ impl Admission {
     fn has_room(&self, header: &BatchHeader) -> bool {
         let segments = self.segments.borrow();
         let Some(slot) = segments.segments().get(&header.segment) else { return true };
-        let fits_index = !slot.segment.kind().is_full()
-            || self
-                .queue
-                .backpressure
-                .borrow()
-                .admits(segments.pending_record_count(), header.records as usize);
-        fits_index && !self.is_short_of_log() || slot.segment.is_needed_for_recovery(header)
+        let (backpressure, records) = (self.queue.backpressure.borrow(), header.records as usize);
+        let fits_index =
+            !slot.segment.kind().is_full() || backpressure.admits(segments.pending_record_count(), records);
+        let passes = || {
+            let passes =
+                backpressure.lets_pass(segments.pending_records_by_volume(), header.segment.volume, records);
+            self.passed.set(self.passed.get() + u64::from(passes));
+            METRICS.appends_passed.inc_by(passes.into());
+            passes
+        };
+        !self.is_short_of_log() && (fits_index || passes()) || slot.segment.is_needed_for_recovery(header)
     }
 
     /// Whether an append to this segment would be admitted immediately. Checked before fetching log from a peer.
     pub(crate) fn can_admit_append(&self, segment: SegmentId) -> bool {
         let segments = self.segments.borrow();
         let tail = segments.segments().get(&segment).is_some_and(|slot| !slot.segment.kind().is_full());
-        (tail || self.queue.backpressure.borrow().admits(segments.pending_record_count(), 1))
+        let backpressure = self.queue.backpressure.borrow();
+        (tail
+            || backpressure.admits(segments.pending_record_count(), 1)
+            || backpressure.lets_pass(segments.pending_records_by_volume(), segment.volume, 1))
             && !self.is_short_of_log()
+    }
+
+    /// Returns the volumes that fill the record index or wait for it. The others keep appending, so the
+    /// materialization of their pages does not show that these make progress.
+    pub(crate) fn congested_volumes(&self) -> Vec<VolumeId> {
+        let pending = self.segments.borrow().pending_records_by_volume();
+        let heavy = pending.keys().copied().filter(|volume| !is_light(&pending, *volume));
+        heavy.chain(self.queue.backpressure.borrow().held_volumes()).collect()
     }
 
     /// Whether any append is being delayed by back-pressure.
@@ -161,9 +182,14 @@ impl Admission {
     /// Admits as many delayed appends as the record index has room for.
     pub(crate) fn admit_held(&self) {
         let mut held = SlowAppends::default();
-        while !self.is_short_of_log() {
-            let pending = self.segments.borrow().pending_record_count();
-            let Some(next) = self.queue.backpressure.borrow_mut().next_admissible(pending) else { break };
+        while self.is_holding() && !self.is_short_of_log() {
+            let next = {
+                let (segments, mut backpressure) =
+                    (self.segments.borrow(), self.queue.backpressure.borrow_mut());
+                let in_turn = backpressure.next_admissible(segments.pending_record_count());
+                in_turn.or_else(|| backpressure.next_light(segments.pending_records_by_volume()))
+            };
+            let Some(next) = next else { break };
             self.admit_again(next, &mut held);
         }
         held.log_warning();

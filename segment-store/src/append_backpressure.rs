@@ -4,18 +4,32 @@
 //! Invariants:
 //! - Indexed records plus records queued for the log never exceed `max`. The exceptions are single batches that materialization
 //!   needs to make progress ([`AppendBackpressure::take_required`]) and log sent while opening a volume.
-//! - No append overtakes a held one. A segment's appends are admitted in arrival order, except for a batch that the others depend
-//!   on.
+//! - A *light* volume, which has at most half as many records as another, may use an eighth more than `max`.
+//!   Only its appends overtake held ones, so the volume that fills the index is the one that waits.
+//! - A segment's appends are admitted in arrival order, except for a batch that the others depend on.
 //! - A batch that is resent while held is stored only once, and each sender gets a reply.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::ops::Bound;
+use std::ops::{Bound, RangeInclusive};
 use std::time::Duration;
 
 use sextant_redo::wire::Append;
-use sextant_redo::{BatchHeader, SegmentId};
+use sextant_redo::{BatchHeader, PgId, SegmentId, VolumeId};
 
 use crate::core::ReplyAddress;
+
+/// A number of records for each volume.
+type RecordCounts = BTreeMap<VolumeId, usize>;
+
+/// Whether a volume has at most half as many records as another.
+pub(crate) fn is_light(records: &RecordCounts, volume: VolumeId) -> bool {
+    let own = records.get(&volume).copied().unwrap_or(0);
+    records.values().any(|other| own <= other / 2)
+}
+
+fn segments_of(volume: VolumeId) -> RangeInclusive<SegmentId> {
+    SegmentId { volume, pg: PgId(0) }..=SegmentId { volume, pg: PgId(u32::MAX) }
+}
 
 /// An append that is delayed until the record index has room.
 #[derive(Debug)]
@@ -55,8 +69,10 @@ pub(crate) struct AppendBackpressure {
     queued_records: usize,
     held: BTreeMap<SegmentId, VecDeque<HeldAppend>>,
     held_bytes: u64,
-    /// The segment whose append was admitted last, for round-robin admission.
-    last_admitted: Option<SegmentId>,
+    /// The volume whose append was admitted last, for round-robin admission.
+    last_admitted: Option<VolumeId>,
+    /// The same for the segments of each volume.
+    last_segments: BTreeMap<VolumeId, SegmentId>,
 }
 
 impl AppendBackpressure {
@@ -68,6 +84,7 @@ impl AppendBackpressure {
             held: BTreeMap::new(),
             held_bytes: 0,
             last_admitted: None,
+            last_segments: BTreeMap::new(),
         }
     }
 
@@ -81,6 +98,45 @@ impl AppendBackpressure {
     /// Whether a batch with `records` records may be queued now.
     pub(crate) fn admits(&self, pending: usize, records: usize) -> bool {
         self.held.is_empty() && self.has_room(pending, records)
+    }
+
+    fn with_queued(&self, mut pending: RecordCounts) -> RecordCounts {
+        for (segment, records) in &self.queued {
+            *pending.entry(segment.volume).or_default() += records;
+        }
+        pending
+    }
+
+    /// Whether `records` more records fit in the room for light volumes. A volume gets less of that room the
+    /// more it has `taken`, so a second flood leaves some for the others.
+    fn has_room_if_light(&self, taken: &RecordCounts, volume: VolumeId, records: usize) -> bool {
+        let own = taken.get(&volume).copied().unwrap_or(0) + records;
+        let largest = taken.values().copied().max().unwrap_or(0).max(1);
+        let extra = (self.max / 8).saturating_mul(largest.saturating_sub(own)) / largest;
+        own <= largest / 2 && taken.values().sum::<usize>() + records <= self.max + extra
+    }
+
+    /// Whether a batch that [`AppendBackpressure::admits`] refuses may be queued because its volume is light.
+    pub(crate) fn lets_pass(&self, pending: RecordCounts, volume: VolumeId, records: usize) -> bool {
+        self.held.range(segments_of(volume)).next().is_none()
+            && self.has_room_if_light(&self.with_queued(pending), volume, records)
+    }
+
+    /// Returns the first volume after `volume` that has delayed appends.
+    fn held_volume_after(&self, volume: Option<VolumeId>) -> Option<VolumeId> {
+        let from = volume.map_or(Bound::Unbounded, |volume| Bound::Excluded(*segments_of(volume).end()));
+        self.held.range((from, Bound::Unbounded)).next().map(|(segment, _)| segment.volume)
+    }
+
+    pub(crate) fn held_volumes(&self) -> impl Iterator<Item = VolumeId> {
+        std::iter::successors(self.held_volume_after(None), move |volume| {
+            self.held_volume_after(Some(*volume))
+        })
+    }
+
+    pub(crate) fn held_bytes_of(&self, volume: VolumeId) -> u64 {
+        let held = self.held.range(segments_of(volume)).flat_map(|(_, line)| line);
+        held.map(|waiting| waiting.append.batch.len() as u64).sum()
     }
 
     /// Whether any append is being delayed.
@@ -111,17 +167,29 @@ impl AppendBackpressure {
         }
     }
 
-    /// Removes and returns the next delayed append if it fits. Segments are served round-robin.
+    /// Returns the header of a volume's next delayed append. Its segments take turns.
+    fn next_of(&self, volume: VolumeId) -> Option<BatchHeader> {
+        let from = self.last_segments.get(&volume).map(|last| (Bound::Excluded(*last), Bound::Unbounded));
+        let later = from.and_then(|from| self.held.range(from).next()).filter(|(id, _)| id.volume == volume);
+        let (_, line) = later.or_else(|| self.held.range(segments_of(volume)).next())?;
+        Some(line.front()?.header)
+    }
+
+    /// Removes and returns the next delayed append if it fits. Volumes are served round-robin.
     pub(crate) fn next_admissible(&mut self, pending: usize) -> Option<HeldAppend> {
-        let from = self.last_admitted.map_or(Bound::Unbounded, Bound::Excluded);
-        let behind = self.held.range((from, Bound::Unbounded)).next();
-        let (segment, line) = behind.or_else(|| self.held.first_key_value())?;
-        let (segment, records) = (*segment, line.front()?.header.records as usize);
-        if !self.has_room(pending, records) {
-            return None;
-        }
-        self.last_admitted = Some(segment);
-        self.take(segment, 0)
+        let volume = self.held_volume_after(self.last_admitted).or_else(|| self.held_volume_after(None))?;
+        let next = self.next_of(volume).filter(|next| self.has_room(pending, next.records as usize))?;
+        self.last_admitted = Some(volume);
+        self.take(next.segment, 0)
+    }
+
+    /// Removes and returns a delayed append of a light volume, which need not wait for its turn.
+    pub(crate) fn next_light(&mut self, pending: RecordCounts) -> Option<HeldAppend> {
+        let taken = self.with_queued(pending);
+        let fits =
+            |next: &BatchHeader| self.has_room_if_light(&taken, next.segment.volume, next.records as usize);
+        let next = self.held_volumes().filter_map(|volume| self.next_of(volume)).find(fits)?;
+        self.take(next.segment, 0)
     }
 
     /// Removes and returns each segment's first append that satisfies `needs`, skipping segments that have
@@ -140,6 +208,10 @@ impl AppendBackpressure {
         let taken = line.remove(at)?;
         if line.is_empty() {
             self.held.remove(&segment);
+        }
+        self.last_segments.insert(segment.volume, segment);
+        if self.held.is_empty() {
+            self.last_segments.clear();
         }
         self.held_bytes -= taken.append.batch.len() as u64;
         Some(taken)
@@ -183,7 +255,7 @@ impl AppendBackpressure {
 #[cfg(test)]
 mod tests {
     use bytes::Bytes;
-    use sextant_redo::{Lsn, PgId, VolumeEpoch, VolumeId};
+    use sextant_redo::{Lsn, VolumeEpoch};
 
     use super::*;
     use crate::testing::epochs;
@@ -243,6 +315,32 @@ mod tests {
             .map(|w| (w.header.segment.pg.0, w.header.first.0));
         assert_eq!(order.collect::<Vec<_>>(), [(1, 1), (2, 1), (3, 1), (1, 6)]);
         assert!(backpressure.admits(0, 1) && backpressure.held_bytes() == 0);
+    }
+
+    #[test]
+    fn volumes_take_turns_however_many_segments_they_have() {
+        let mut backpressure = AppendBackpressure::new(10);
+        let other = SegmentId { volume: VolumeId(2), pg: PgId(0) };
+        (1..4).for_each(|pg| backpressure.hold_back(waiting(1, header(pg, pg.into(), 1))));
+        for first in [8, 9] {
+            backpressure.hold_back(waiting(2, BatchHeader { segment: other, ..header(0, first, 1) }));
+        }
+        let order: Vec<_> = std::iter::from_fn(|| backpressure.next_admissible(0)).collect();
+        assert_eq!(firsts(&order), [1, 8, 2, 9, 3]);
+    }
+
+    #[test]
+    fn light_volumes_pass_a_full_index_within_a_bound() {
+        let mut backpressure = AppendBackpressure::new(800);
+        let pending = |second| RecordCounts::from([(VolumeId(2), 800), (VolumeId(3), second)]);
+        let passes = |second| [1, 2, 3].map(|id| backpressure.lets_pass(pending(second), VolumeId(id), 5));
+        assert_eq!(passes(1), [true, false, true]);
+        assert_eq!(passes(88), [true, false, false]);
+        assert_eq!(passes(96), [false; 3]);
+        backpressure.hold_back(waiting(1, header(1, 1, 5)));
+        assert!(!backpressure.lets_pass(pending(1), VolumeId(1), 1), "a volume does not overtake itself");
+        assert!(backpressure.next_light(pending(96)).is_none());
+        assert!(backpressure.next_light(pending(1)).is_some());
     }
 
     #[test]

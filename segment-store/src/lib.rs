@@ -6,6 +6,7 @@
 //! | [`core`] | pure state machines: segment chain, epochs, truncation, page index; requests in, actions out |
 //! | [`node`] | assembles a node from its parts |
 //! | `admission`, `append_queue`, `append_backpressure` | request handling; appends are delayed while the record index is full |
+//! | `fair_queue` | the order in which volumes write, and their pauses |
 //! | `log_writer`, `log_preallocator` | the tasks that write the log and preallocate its files |
 //! | [`log`] | the hot log's files, write groups and cache |
 //! | [`pages`] | page reads at a read point, and background materialization |
@@ -23,7 +24,7 @@
 //! The path of an append:
 //! 1. `server/connection.rs::requests` reads the frame. `admission.rs::on_request` has the core check epochs and checksums, and
 //!    delays the append if the record index is full.
-//! 2. `append_queue.rs::push` queues it, and `log_writer.rs::write_next_group` writes everything queued as one group.
+//! 2. `append_queue.rs::push` queues it, and `log_writer.rs::write_next_group` writes what is due as one group.
 //! 3. `log_writer.rs::apply_and_reply` applies the durable group to the chain and the page index, and replies with the SCL.
 //!
 //! The path of a page read: `admission.rs::perform` -> `server/page_reads.rs::serve_page` -> `pages/read.rs::build_page`.
@@ -40,6 +41,7 @@ pub mod core;
 mod deprecated;
 pub mod disk;
 mod error;
+mod fair_queue;
 #[cfg(test)]
 mod faults;
 mod folder_key;

@@ -1,4 +1,4 @@
-//! The log writer task: it makes everything queued durable as one group, applies the group and replies.
+//! The log writer task: it makes the entries that are due durable as one group, applies the group and replies.
 //!
 //! A group is applied and acknowledged while the next one is being written, so the device never idles while entries are queued.
 //!
@@ -27,7 +27,7 @@ use crate::log_preallocator::LogPreallocator;
 use crate::metrics::METRICS;
 use crate::node::Segments;
 use crate::pages::materializer;
-use crate::pages::write_throttle::{WritePressure, WriteThrottle};
+use crate::pages::write_throttle::WritePressure;
 use crate::server::Replies;
 
 /// The state of the task that writes the hot log.
@@ -48,21 +48,11 @@ pub(crate) struct LogWriter {
 impl LogWriter {
     /// Writes the log until the node fails.
     pub(crate) async fn run(self: Rc<LogWriter>) {
-        let host = &self.context.host;
-        let (mut durable, mut throttle) = (None, WriteThrottle::default());
+        let mut durable = None;
         while !self.context.has_failed() {
             if durable.is_none() && self.queue.is_empty() {
                 self.queue.filled().await;
                 continue;
-            }
-            let written = durable.as_ref().map_or(0, |group: &WriteGroup| group.buffer.len());
-            let pause = throttle.pause_after(written, &self.pressure);
-            if !pause.is_zero() {
-                self.extend_log(durable.as_ref());
-                self.apply_and_reply(durable.take());
-                let from = host.now();
-                host.sleep(pause).await;
-                throttle.paused(host.now() - from);
             }
             match self.write_next_group(durable.take()).await {
                 Ok(group) => durable = group,
@@ -78,11 +68,10 @@ impl LogWriter {
         durable: Option<WriteGroup>,
     ) -> Result<Option<WriteGroup>, NodeError> {
         self.extend_log(durable.as_ref());
-        let since = self.queue.since();
         let next = self.queue.next_group(&mut self.log.hot.borrow_mut());
         match next {
             Some(Ok(PreparedWrite::Group(group))) => {
-                let mut written = pin!(self.write_group(group, since));
+                let mut written = pin!(self.write_group(group, self.queue.since()));
                 let mut durable = durable;
                 // The first poll submits the write, so the previous group is applied while the disk works.
                 poll_fn(|context| {
@@ -107,6 +96,7 @@ impl LogWriter {
             }
             None => {
                 self.apply_and_reply(durable);
+                self.queue.rested().await;
                 Ok(None)
             }
         }
@@ -130,6 +120,7 @@ impl LogWriter {
         let now = host.now();
         METRICS.write_seconds.observe((now - started).as_secs_f64());
         log_group_latency(&group, now - since, now - started);
+        self.queue.charge(&group, now - started, |volume| self.pressure.pause_per_mib(volume));
         METRICS.groups.inc();
         METRICS.written_bytes.inc_by(len as u64);
         METRICS.group_bytes.observe(len as f64);

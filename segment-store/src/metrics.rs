@@ -23,6 +23,8 @@ pub(crate) struct Metrics {
     pub(crate) queued_bytes: IntGauge,
     pub(crate) append_waiting_bytes: IntGauge,
     pub(crate) append_wait_seconds: Histogram,
+    pub(crate) appends_passed: IntCounter,
+    pub(crate) throttle_seconds: Histogram,
     pub(crate) append_held_seconds: IntGauge,
     pub(crate) device_full: IntGauge,
     pub(crate) device_full_seconds: IntGauge,
@@ -148,6 +150,15 @@ impl Metrics {
                 "append_wait_seconds",
                 "Time that appends were delayed by page materialization; appends without delay are not counted",
                 exponential_buckets(1e-3, 2.0, 16)?,
+            )?,
+            appends_passed: counter(
+                "append_passed_total",
+                "Appends that were admitted although another volume had filled the record index",
+            )?,
+            throttle_seconds: histogram(
+                "throttle_seconds",
+                "Pauses of the volumes that write most, for materialization or for other volumes' commits",
+                exponential_buckets(1e-3, 2.0, 9)?,
             )?,
             append_held_seconds: gauge(
                 "append_held_seconds",

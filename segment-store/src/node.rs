@@ -132,6 +132,7 @@ impl Node {
             reads: ReadServer::new(reader.clone(), replies.clone()),
             materializer_wake: materializer_wake.clone(),
             actions: RefCell::default(),
+            passed: Cell::new(0),
         });
         let pressure = Rc::new(WritePressure {
             options,
@@ -263,6 +264,12 @@ impl Node {
     #[must_use]
     pub fn queue_len(&self) -> usize {
         self.admission.queue.len()
+    }
+
+    /// Returns how many appends were admitted although another volume had filled the record index.
+    #[must_use]
+    pub fn passed_append_count(&self) -> u64 {
+        self.admission.passed.get()
     }
 
     /// Whether a write has been outstanding for so long that the node counts as failed. It must then send no

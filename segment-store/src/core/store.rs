@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use sextant_redo::excerpt::Selection;
 use sextant_redo::wire::{Append, Epochs, Reply, Request, SegmentError, SegmentState};
-use sextant_redo::{Batch, Lsn, PageId, RecordLocation, SegmentId, SegmentKind, StatementId};
+use sextant_redo::{Batch, Lsn, PageId, RecordLocation, SegmentId, SegmentKind, StatementId, VolumeId};
 
 use super::totals::Totals;
 use super::trust::Trust;
@@ -69,7 +69,7 @@ pub struct LogPlan {
 /// Work that the state machine hands to the node's I/O layer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Action {
-    /// Append the entry to the log after all earlier ones. Once they are all durable, apply it and reply. Without an entry, the
+    /// Append the entry to the log after those of its volume. Once they are all durable, apply it and reply. Without an entry, the
     /// reply only waits for the earlier entries.
     Write(Option<Entry>, Option<(ReplyAddress, DeferredReply)>),
     /// Reply immediately.
@@ -554,6 +554,11 @@ impl Store {
         self.totals.get(&self.segments).pending_records
     }
 
+    /// Returns the number of pending records of each volume that has some.
+    pub(crate) fn pending_records_by_volume(&self) -> BTreeMap<VolumeId, usize> {
+        self.totals.pending_by_volume(&self.segments)
+    }
+
     /// Returns the first log file, at or after `from`, that holds a pending record.
     #[must_use]
     pub fn first_file_with_pending_records(&self, from: u32) -> Option<u32> {
@@ -598,7 +603,9 @@ impl Store {
 
     /// Panics if an invariant is violated.
     pub fn check_invariants(&self) {
-        assert_eq!(self.totals.get(&self.segments), Totals::of(&self.segments).get(&self.segments));
+        let counted = Totals::of(&self.segments);
+        assert_eq!(self.totals.get(&self.segments), counted.get(&self.segments));
+        assert_eq!(self.pending_records_by_volume(), counted.pending_by_volume(&self.segments));
         for (id, slot) in &self.segments {
             assert_eq!(slot.segment.state().segment, *id);
             slot.segment.check_invariants();

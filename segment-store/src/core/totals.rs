@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use sextant_redo::SegmentId;
+use sextant_redo::{SegmentId, VolumeId};
 
 use super::SegmentSlot;
 
@@ -43,23 +43,48 @@ impl Counts {
 #[derive(Debug, Clone, Default)]
 pub(super) struct Totals {
     others: Counts,
+    /// The pending records in `others`, for each volume that has some.
+    by_volume: BTreeMap<VolumeId, usize>,
     changing: Option<SegmentId>,
+}
+
+fn add_pending(by_volume: &mut BTreeMap<VolumeId, usize>, id: SegmentId, slots: &Slots) {
+    let records = slots.get(&id).map_or(0, |slot| slot.pages.pending_record_count());
+    if records > 0 {
+        *by_volume.entry(id.volume).or_default() += records;
+    }
 }
 
 impl Totals {
     /// Computes the totals over all segments.
     pub(super) fn of(slots: &Slots) -> Totals {
         let add = |sum: Counts, slot| sum.combine(Counts::of(slot), usize::saturating_add);
-        Totals { others: slots.values().fold(Counts::default(), add), changing: None }
+        let mut by_volume = BTreeMap::new();
+        slots.keys().for_each(|id| add_pending(&mut by_volume, *id, slots));
+        Totals { others: slots.values().fold(Counts::default(), add), by_volume, changing: None }
     }
 
     /// Must be called before a segment is changed, added or removed.
     pub(super) fn will_change(&mut self, id: SegmentId, slots: &Slots) {
         if self.changing != Some(id) {
             let its = slots.get(&id).map(Counts::of).unwrap_or_default();
-            *self =
-                Totals { others: self.get(slots).combine(its, usize::saturating_sub), changing: Some(id) };
+            self.others = self.get(slots).combine(its, usize::saturating_sub);
+            if let Some(before) = self.changing.replace(id) {
+                add_pending(&mut self.by_volume, before, slots);
+            }
+            match self.by_volume.get_mut(&id.volume) {
+                Some(records) if *records > its.pending_records => *records -= its.pending_records,
+                _ => {
+                    self.by_volume.remove(&id.volume);
+                }
+            }
         }
+    }
+
+    pub(super) fn pending_by_volume(&self, slots: &Slots) -> BTreeMap<VolumeId, usize> {
+        let mut all = self.by_volume.clone();
+        self.changing.into_iter().for_each(|id| add_pending(&mut all, id, slots));
+        all
     }
 
     pub(super) fn get(&self, slots: &Slots) -> Counts {

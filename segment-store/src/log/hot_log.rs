@@ -12,9 +12,9 @@ use super::{FileHeader, GroupHeader, LogIdentity};
 /// The maximum payload of a write group, unless its first entry is larger. The limit bounds how long the next
 /// append waits, and lets a group be applied while it is still in the CPU cache. Two groups fill one memory
 /// slab.
-const GROUP_BYTES_MAX: usize = SLAB_BYTES / 2 - FILE_HEADER - GROUP_HEADER;
+pub(crate) const GROUP_BYTES_MAX: usize = SLAB_BYTES / 2 - FILE_HEADER - GROUP_HEADER;
 
-/// An entry that is queued for the log, or a reply that is sent only after everything queued before it is durable.
+/// An entry that is queued for the log, or a reply that is sent only after its volume's earlier entries are durable.
 #[derive(Debug)]
 pub struct QueuedWrite {
     /// The entry to write.

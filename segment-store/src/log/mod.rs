@@ -23,6 +23,7 @@ mod node_log;
 pub(crate) mod runs;
 
 pub use cache::LogCache;
+pub(crate) use hot_log::GROUP_BYTES_MAX;
 pub use hot_log::{HotLog, LogFull, LogPosition, PreparedWrite, QueuedWrite, WriteGroup};
 pub use layout::{FileHeader, GroupHeader, LayoutError, LogIdentity};
 pub(crate) use node_log::NodeLog;

@@ -1,13 +1,16 @@
 //! Throttles appends so that materialization keeps up. The pause grows as the record index and the log approach their limits, and
-//! with the backlog of hot pages ([`super::hot`]). Short pauses for every sender replace the long stalls that occur at the limit
+//! with the backlog of hot pages ([`super::hot`]). Short pauses replace the long stalls that occur at the limit
 //! ([`crate::append_backpressure`]).
 //!
 //! The materializer's speed is not measured. The pause settles by itself at the length where log arrives as fast as it is
-//! materialized.
+//! materialized. [`crate::fair_queue`] gives the pauses to the volumes that write most.
 
 use std::rc::Rc;
 use std::time::Duration;
 
+use sextant_redo::VolumeId;
+
+use crate::append_backpressure::is_light;
 use crate::append_queue::AppendQueue;
 use crate::log::NodeLog;
 use crate::node::{NodeOptions, Segments};
@@ -25,10 +28,6 @@ const RECORD_INDEX: (f64, f64) = (0.75, 1.0);
 const HOT_PAGES: (f64, f64) = (0.2, 0.6);
 /// The pause per MiB of log written, at maximum pressure.
 const PAUSE_PER_MIB: Duration = Duration::from_millis(60);
-/// The longest pause before one write group, whose senders are waiting for a reply.
-const PAUSE_MAX: Duration = Duration::from_millis(200);
-/// Shorter pauses are accumulated, because this is the timer resolution.
-const PAUSE_MIN: Duration = Duration::from_millis(1);
 
 /// Maps `now` linearly so that `start` is 0 and `end` is 1. A negative result means no pressure.
 fn pressure(now: f64, (start, end): (f64, f64)) -> f64 {
@@ -65,36 +64,27 @@ impl WritePressure {
         self.of_log() > 0.0 || self.of_record_index() > 0.0 || self.queue.backpressure.borrow().is_holding()
     }
 
-    /// Returns the pressure that determines the next pause. It ignores what a pause cannot relieve: a full
-    /// disk, where no image can be written, and old log that cannot be freed yet.
-    fn total(&self) -> f64 {
-        if self.pages.is_device_full() {
+    /// Returns the pressure of the record index, unless other volumes have filled it.
+    fn of_records_of(&self, volume: VolumeId) -> f64 {
+        let pressure = self.of_record_index();
+        let is_spared = || {
+            let pending = self.segments.borrow().pending_records_by_volume();
+            let has_few = pending.get(&volume).is_none_or(|own| *own < self.options.pending_records_max / 16);
+            has_few && is_light(&pending, volume)
+        };
+        if pressure > 0.0 && is_spared() { 0.0 } else { pressure }
+    }
+
+    /// Returns a volume's pause per MiB of log. It ignores what a pause cannot relieve: a full disk, where no
+    /// image can be written, and old log that cannot be freed yet.
+    pub(crate) fn pause_per_mib(&self, volume: VolumeId) -> Duration {
+        let pressure: f64 = if self.pages.is_device_full() {
             0.0
         } else if self.log.pinned_until.get().is_some() {
-            self.of_record_index()
+            self.of_records_of(volume)
         } else {
-            self.of_log().max(self.of_record_index()).max(self.of_hot_pages())
-        }
-    }
-}
-
-/// Turns the pressure into pauses of the log writer.
-#[derive(Debug, Default)]
-pub(crate) struct WriteThrottle {
-    owed: Duration,
-}
-
-impl WriteThrottle {
-    /// Returns how long to pause after writing a group of `bytes` bytes.
-    pub(crate) fn pause_after(&mut self, bytes: usize, pressure: &WritePressure) -> Duration {
-        let mib = bytes as f64 / f64::from(1 << 20);
-        let pause = PAUSE_PER_MIB.mul_f64(pressure.total().clamp(0.0, 1.0) * mib);
-        self.owed = (self.owed + pause).min(PAUSE_MAX);
-        if self.owed < PAUSE_MIN { Duration::ZERO } else { self.owed }
-    }
-
-    /// Subtracts a completed pause from the pause time that is still owed.
-    pub(crate) fn paused(&mut self, time: Duration) {
-        self.owed = self.owed.saturating_sub(time);
+            self.of_log().max(self.of_records_of(volume)).max(self.of_hot_pages())
+        };
+        PAUSE_PER_MIB.mul_f64(pressure.clamp(0.0, 1.0))
     }
 }

@@ -22,6 +22,8 @@ use crate::node::Node;
 
 /// The number of bytes to process from one connection before yielding to other tasks.
 const TURN_BYTES: usize = 64 * 1024;
+/// What a request counts at least towards a turn. A page read is short, but its work is not.
+const REQUEST_BYTES_MIN: usize = 512;
 /// The time allowed for the handshake and the Hello, after which the connection is closed.
 const HELLO_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -145,17 +147,19 @@ async fn requests(
 ) -> Result<(), CloseReason> {
     let mut taken = 0;
     while let Some(frame) = reader.next().await? {
-        taken += frame.payload.len();
+        taken += frame.payload.len().max(REQUEST_BYTES_MIN);
         handle(node, id, frame)?;
-        // Handle all frames from the same socket read before flushing, so that they share one log group and one write.
-        while let Some(frame) = reader.next_buffered()? {
-            taken += frame.payload.len();
+        // Handle the frames from the same socket read before flushing, so that they share one log group and one write.
+        while taken < TURN_BYTES
+            && let Some(frame) = reader.next_buffered()?
+        {
+            taken += frame.payload.len().max(REQUEST_BYTES_MIN);
             handle(node, id, frame)?;
         }
         outbox.flush();
         if taken >= TURN_BYTES {
             taken = 0;
-            tokio::task::yield_now().await;
+            node.admission.queue.end_turn(id).await;
         }
         outbox.room().await;
         if outbox.is_closed() {

@@ -7,6 +7,7 @@ mod page_copies;
 mod page_lsns;
 mod page_reads;
 mod read_server;
+mod read_slots;
 mod replies;
 #[cfg(test)]
 mod tests;

@@ -55,8 +55,9 @@ impl ReadServer {
         let task = self.clone();
         self.page_reads.set(self.page_reads.get() + 1);
         self.host.spawn(Box::pin(async move {
+            let turn = task.singles.acquire(wanted.segment.volume).await;
             let (mut page, source) = task.reader.build_page(wanted.segment, plan).await;
-            drop(pin);
+            drop((pin, turn));
             if let Err(SegmentError::Damaged { .. }) = page {
                 page = task.build_after_repair(wanted).await.unwrap_or(page);
             }
@@ -79,7 +80,7 @@ impl ReadServer {
         let pin = self.pages.pins.pin();
         let task = self.clone();
         self.host.spawn(Box::pin(async move {
-            let turn = task.batches.acquire().await;
+            let turn = task.batches.acquire(wanted.segment.volume).await;
             let MultiPageReadRequest { segment, plans, selection } = wanted;
             let pages: Vec<PageId> = plans.iter().map(|plan| plan.page).collect();
             let built = task.build_pages(ticket, segment, plans).await;

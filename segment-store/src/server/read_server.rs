@@ -12,11 +12,14 @@ use crate::pages::node_pages::NodePages;
 use crate::pages::read::PageReader;
 
 use super::Replies;
+use super::read_slots::ReadSlots;
 
 /// The maximum number of page copy requests served concurrently. Each holds 2 MiB of images in memory.
 const COPIES_AT_ONCE: usize = 4;
-/// The maximum number of multi-page reads served concurrently. Each holds up to 512 KiB of images in memory.
+/// The maximum number of concurrent multi-page reads of a volume. Each holds up to 512 KiB of images in memory.
 const BATCHES_AT_ONCE: usize = 16;
+/// The maximum number of concurrent single-page reads of a volume that need the disk.
+const PAGES_AT_ONCE: usize = 128;
 
 /// Serves page reads, log reads and page copies.
 pub(crate) struct ReadServer {
@@ -29,7 +32,8 @@ pub(crate) struct ReadServer {
     /// The number of single-page reads in progress in their own tasks.
     pub(super) page_reads: Cell<usize>,
     pub(super) copies: Semaphore,
-    pub(super) batches: Semaphore,
+    pub(super) batches: ReadSlots,
+    pub(super) singles: ReadSlots,
 }
 
 impl ReadServer {
@@ -44,7 +48,8 @@ impl ReadServer {
             replies,
             page_reads: Cell::new(0),
             copies: Semaphore::new(COPIES_AT_ONCE),
-            batches: Semaphore::new(BATCHES_AT_ONCE),
+            batches: ReadSlots::new(BATCHES_AT_ONCE),
+            singles: ReadSlots::new(PAGES_AT_ONCE),
         })
     }
 }

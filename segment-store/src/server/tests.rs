@@ -410,6 +410,8 @@ fn damaged_batches_and_too_much_at_once_are_refused() {
         assert!(matches!(refused(peer.ask(&append(1, long.into())).await), SegmentError::BadRequest { .. }));
         served.node.admission.queue.set_bytes(options().queue_bytes);
         assert_eq!(refused(peer.ask(&append(1, batch.clone())).await), SegmentError::Overloaded);
+        let other = sextant_redo::VolumeId(99);
+        assert!(served.node.admission.queue.accepts(other, 4096, options().queue_bytes));
         served.node.admission.queue.set_bytes(0);
         assert_eq!(scl(&peer.ask(&append(1, batch)).await), writer.last);
         served.kill().await;

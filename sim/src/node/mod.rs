@@ -382,6 +382,10 @@ impl StorageNode {
         self.node.as_ref().is_some_and(|node| node.is_disk_hung())
     }
 
+    pub(crate) fn passed_append_count(&self) -> u64 {
+        self.node.as_ref().map_or(0, |node| node.passed_append_count())
+    }
+
     /// Whether a log write is in flight.
     pub(crate) fn is_writing(&self) -> bool {
         !self.disk.unacknowledged_appends().is_empty()

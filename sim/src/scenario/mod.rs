@@ -14,6 +14,7 @@ mod clones;
 mod dropped_volume;
 mod dying_openings;
 mod failing_peer;
+mod flooded_nodes;
 mod folded_history;
 mod forgotten_ranges;
 mod gone_backwards;
@@ -92,6 +93,7 @@ pub const ALL: &[&Scenario] = &[
     &archive_gap::SCENARIO,
     &archived_openings::SCENARIO,
     &bounded_memory::SCENARIO,
+    &flooded_nodes::SCENARIO,
     &clones::SCENARIO,
     &dropped_volume::SCENARIO,
     &dying_openings::SCENARIO,

@@ -84,6 +84,11 @@ impl World {
         self.nodes.iter().map(|node| node.most_pending).max().unwrap_or(0)
     }
 
+    /// Returns how many appends have passed a record index that another volume had filled.
+    pub(crate) fn passed_append_count(&self) -> u64 {
+        self.nodes.iter().map(|node| node.passed_append_count()).sum()
+    }
+
     /// Saves the current commit count for `acked_since`.
     pub(crate) fn remember_acked(&mut self) {
         self.stage.acked = self.stats.acked;
