@@ -10,6 +10,8 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use serde::{Deserialize, Serialize};
 
+use crate::drive_scope;
+
 /// The most conditions of one kind that a process reports.
 const REPORTED_PER_KIND_MAX: usize = 16;
 
@@ -131,13 +133,16 @@ impl Conditions {
     }
 }
 
-/// Calls `work` with the conditions and the time of the calling process.
-fn with_own<T>(work: impl FnOnce(&mut Conditions, Duration) -> T) -> T {
-    static REAL: Mutex<Conditions> = Mutex::new(Conditions(BTreeMap::new()));
+static PROCESS: Mutex<Conditions> = Mutex::new(Conditions(BTreeMap::new()));
+
+/// Calls `work` with the conditions and the time of the calling process, or of the calling thread's drive.
+fn with_own<T>(kind: Option<Kind>, work: impl FnOnce(&mut Conditions, Duration) -> T) -> T {
     static START: LazyLock<Instant> = LazyLock::new(Instant::now);
+    let is_shared = matches!(kind, Some(Kind::Certificate | Kind::LogLinesDropped));
+    let real = drive_scope::current().filter(|_| !is_shared).map_or(&PROCESS, |drive| &drive.conditions);
     ENTERED.with_borrow_mut(|entered| match entered {
         Some((conditions, now)) => work(conditions, *now),
-        None => work(&mut REAL.lock().unwrap_or_else(PoisonError::into_inner), START.elapsed()),
+        None => work(&mut real.lock().unwrap_or_else(PoisonError::into_inner), START.elapsed()),
     })
 }
 
@@ -148,12 +153,12 @@ pub fn raise(kind: Kind, key: &str, what: impl Into<String>) {
 
 /// Like [`raise`], for a condition that ends unless it is raised again within `lasts`.
 pub fn raise_for(kind: Kind, key: &str, what: impl Into<String>, lasts: Duration) {
-    with_own(|own, now| own.insert(now, (kind, key.to_owned()), what.into(), lasts));
+    with_own(Some(kind), |own, now| own.insert(now, (kind, key.to_owned()), what.into(), lasts));
 }
 
 /// Ends a condition, if it holds.
 pub fn clear(kind: Kind, key: &str) {
-    with_own(|own, _| own.0.remove(&(kind, key.to_owned())));
+    with_own(Some(kind), |own, _| own.0.remove(&(kind, key.to_owned())));
 }
 
 /// Raises a condition if there is a symptom, and ends it otherwise.
@@ -167,9 +172,15 @@ pub fn set(kind: Kind, key: &str, what: Option<String>) {
 /// Returns the conditions that hold now, ordered by kind.
 #[must_use]
 pub fn current() -> Vec<Condition> {
-    with_own(|own, now| {
+    with_own(None, |own, now| {
         own.0.retain(|_, entry| now < entry.until);
-        own.at(now)
+        let mut all = own.at(now);
+        if drive_scope::current().is_some() {
+            // A condition of the process affects each of its drives.
+            all.extend(PROCESS.lock().unwrap_or_else(PoisonError::into_inner).at(now));
+            all.sort_by_key(|condition| condition.kind);
+        }
+        all
     })
 }
 

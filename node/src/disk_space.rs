@@ -12,6 +12,8 @@ use prometheus::core::{Collector, Desc};
 use prometheus::proto::MetricFamily;
 use prometheus::{IntGauge, Opts};
 
+use crate::drive_scope;
+
 /// The size and free space of a file system.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct DiskSpace {
@@ -41,6 +43,9 @@ static WATCHED: Mutex<BTreeMap<String, PathBuf>> = Mutex::new(BTreeMap::new());
 
 /// Measures the file system registered with [`register_metrics`] for the purpose `holds`. Returns `None` if there is none or measuring fails.
 pub fn measure_registered(holds: &str) -> Option<DiskSpace> {
+    if let Some(drive) = drive_scope::current().filter(|_| holds == "data") {
+        return measure(&drive.data).ok();
+    }
     let path = WATCHED.lock().unwrap_or_else(PoisonError::into_inner).get(holds).cloned()?;
     measure(&path).ok()
 }
@@ -60,7 +65,7 @@ pub fn register_metrics(holds: &str, path: &Path) {
         gauge("sextant_disk_free_bytes", "Free bytes of the file system, by the kind of data stored on it");
     if let (Ok(total), Ok(free)) = (total, free) {
         // Registration fails if the label already exists, which is harmless.
-        let _ = prometheus::register(Box::new(Watched { path: path.to_owned(), total, free }));
+        let _ = drive_scope::registry().register(Box::new(Watched { path: path.to_owned(), total, free }));
     }
 }
 

@@ -17,7 +17,7 @@ use tokio::net::TcpListener;
 
 pub use crate::http_port::Caller;
 use crate::http_port::HttpPort;
-use crate::{cluster_transport, net, settings};
+use crate::{cluster_transport, drive_scope, net, settings};
 
 /// The response of `/health`.
 #[derive(Debug, Clone)]
@@ -67,7 +67,7 @@ fn start(listen: SocketAddr, listener: TcpListener, probe: Probe, routes: Router
 /// Gathers the metrics on a blocking thread, so that a storage node's single thread keeps serving and a hung file system stalls
 /// only the scrape.
 async fn metrics() -> Response {
-    let encode = || TextEncoder::new().encode_to_string(&prometheus::gather());
+    let encode = || TextEncoder::new().encode_to_string(&drive_scope::gather());
     let failed = |error: String| (StatusCode::INTERNAL_SERVER_ERROR, error).into_response();
     match tokio::task::spawn_blocking(encode).await {
         Ok(Ok(text)) => ([(header::CONTENT_TYPE, prometheus::TEXT_FORMAT)], text).into_response(),

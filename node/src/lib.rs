@@ -22,6 +22,7 @@ mod deprecated;
 pub mod disk_reserve;
 pub mod disk_space;
 pub mod disk_watch;
+pub mod drive_scope;
 pub mod encryption;
 pub mod exit;
 pub mod host_memory;

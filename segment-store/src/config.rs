@@ -6,6 +6,7 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 use sextant_node::encryption::KeySource;
+use sextant_node::{disk_space, open_files};
 use sextant_redo::{AzId, PAGE_SIZE};
 
 use crate::NodeError;
@@ -26,6 +27,9 @@ const LOG_BUDGETS_MAX: u64 = 3;
 const OTHER_FILES: u64 = 64;
 /// The node refuses to start if it could accept fewer connections than this. It needs one for each engine and each peer.
 const CONNECTIONS_MIN: u64 = 32;
+/// The default log budget is the size of the disk divided by this, up to [`LOG_BUDGET_DEFAULT_MAX`].
+const DISK_PER_LOG_BUDGET: u64 = 256;
+const LOG_BUDGET_DEFAULT_MAX: u64 = 32 << 30;
 /// The allowed archive retention: 1 to 35 days.
 const HISTORY_HOURS: RangeInclusive<u32> = 24..=840;
 
@@ -173,6 +177,25 @@ impl SegmentConfig {
         }
     }
 
+    /// Returns the log budget that suits the disk of the data folder, in a process with `drives` drives.
+    #[must_use]
+    pub fn log_budget_for_disk(&self, drives: usize) -> u64 {
+        // The folder may not exist yet.
+        let data = std::path::absolute(&self.data).unwrap_or_default();
+        let disk = data.ancestors().find_map(|dir| disk_space::measure(dir).ok());
+        self.log_budget_for(
+            disk.map_or(0, |disk| disk.total_bytes),
+            open_files::limit() / drives.max(1) as u64,
+        )
+    }
+
+    fn log_budget_for(&self, disk_bytes: u64, open_files: u64) -> u64 {
+        // The log leaves three quarters of the file descriptors to others.
+        let by_files = (open_files / 4 / LOG_BUDGETS_MAX).saturating_mul(self.log_file_bytes);
+        let budget = (disk_bytes / DISK_PER_LOG_BUDGET).min(by_files);
+        budget.clamp(log_budget_bytes(), LOG_BUDGET_DEFAULT_MAX).max(self.log_file_bytes.saturating_mul(2))
+    }
+
     /// Validates the settings.
     pub fn check(&self) -> Result<(), NodeError> {
         let wrong = |what: String| Err(NodeError::Config { what });
@@ -275,6 +298,14 @@ mod tests {
         let error = large.connections_max(4096).expect_err("49,152 log files").to_string();
         assert!(error.contains("ulimit") && error.contains("log_file_bytes"), "{error}");
         assert!(large.connections_max(1 << 20).is_ok());
+    }
+
+    #[test]
+    fn the_default_log_budget_follows_the_disk() {
+        let gib = [10, 256, 2048, 30_000].map(|disk: u64| config().log_budget_for(disk << 30, 1 << 20) >> 30);
+        assert_eq!(gib, [1, 1, 8, 32]);
+        let limited = SegmentConfig { log_budget_bytes: config().log_budget_for(1 << 44, 1024), ..config() };
+        assert!(limited.connections_max(1024).is_ok_and(|left| left > 512));
     }
 
     #[test]

@@ -64,6 +64,16 @@ pub enum NodeError {
         what: String,
         source: std::io::Error,
     },
+    /// The folder of one of several drives does not exist.
+    #[error(
+        "the data folder {dir} does not exist, so its drive is not used; its copies, if it had any, are on \
+         other nodes too. Mount the drive. If it is a new one, create the empty folder",
+        dir = .dir.display()
+    )]
+    DriveMissing {
+        /// The data folder.
+        dir: PathBuf,
+    },
     /// The async runtime could not be created.
     #[error("cannot start the runtime: {0}")]
     Runtime(std::io::Error),

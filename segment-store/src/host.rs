@@ -42,7 +42,11 @@ impl TokioHost {
     /// Creates a host whose clock starts at zero now.
     #[must_use]
     pub fn new() -> TokioHost {
-        TokioHost { started: Instant::now(), worker: Worker::default() }
+        TokioHost::with_workers(1)
+    }
+
+    pub(crate) fn with_workers(threads: usize) -> TokioHost {
+        TokioHost { started: Instant::now(), worker: Worker::new(threads) }
     }
 }
 

@@ -1,9 +1,10 @@
-//! The storage node: one process, with one thread for the hot path. It makes batches of redo durable in a hot log shared by all
+//! The storage node: one drive, with one thread for the hot path. It makes batches of redo durable in a hot log shared by all
 //! its segments, reports how far each segment's log is complete, and materializes the log into pages.
 //!
 //! | module | purpose |
 //! | --- | --- |
 //! | [`core`] | pure state machines: segment chain, epochs, truncation, page index; requests in, actions out |
+//! | `drives` | runs a node for each of several drives in one process |
 //! | [`node`] | assembles a node from its parts |
 //! | `admission`, `append_queue`, `append_backpressure` | request handling; appends are delayed while the record index is full |
 //! | `fair_queue` | the order in which volumes write, and their pauses |
@@ -40,6 +41,7 @@ mod context;
 pub mod core;
 mod deprecated;
 pub mod disk;
+mod drives;
 mod error;
 mod fair_queue;
 #[cfg(test)]
@@ -72,5 +74,6 @@ mod worker;
 mod writer_reports;
 
 pub use config::SegmentConfig;
+pub use drives::{Drives, run_drives};
 pub use error::NodeError;
 pub use run::run;

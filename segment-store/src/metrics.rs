@@ -1,11 +1,13 @@
 //! The metrics of a storage node.
 
+use std::ops::Deref;
 use std::sync::LazyLock;
 use std::time::Duration;
 
 use prometheus::{
     Histogram, HistogramOpts, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, exponential_buckets,
 };
+use sextant_node::drive_scope;
 use sextant_redo::{Lsn, SegmentId};
 
 /// The Prometheus metrics of a storage node.
@@ -71,37 +73,54 @@ pub(crate) struct Metrics {
     holes: IntGaugeVec,
 }
 
-pub(crate) static METRICS: LazyLock<Metrics> =
-    LazyLock::new(|| Metrics::register().expect("metric names are valid and registered once"));
+/// The metrics of the drive that the calling thread serves.
+pub(crate) static METRICS: DriveMetrics = DriveMetrics;
+
+pub(crate) struct DriveMetrics;
+
+impl Deref for DriveMetrics {
+    type Target = Metrics;
+
+    fn deref(&self) -> &Metrics {
+        fn register() -> Metrics {
+            Metrics::register().expect("metric names are valid and registered once")
+        }
+        static OF_PROCESS: LazyLock<Metrics> = LazyLock::new(register);
+        match drive_scope::current().and_then(|drive| drive.metrics(register)) {
+            Some(metrics) => metrics,
+            None => LazyLock::force(&OF_PROCESS),
+        }
+    }
+}
 
 fn counter(name: &str, help: &str) -> prometheus::Result<IntCounter> {
     let metric = IntCounter::new(format!("sextant_segment_{name}"), help)?;
-    prometheus::register(Box::new(metric.clone()))?;
+    drive_scope::registry().register(Box::new(metric.clone()))?;
     Ok(metric)
 }
 
 fn gauge(name: &str, help: &str) -> prometheus::Result<IntGauge> {
     let metric = IntGauge::new(format!("sextant_segment_{name}"), help)?;
-    prometheus::register(Box::new(metric.clone()))?;
+    drive_scope::registry().register(Box::new(metric.clone()))?;
     Ok(metric)
 }
 
 fn counters(name: &str, help: &str, label: &str) -> prometheus::Result<IntCounterVec> {
     let metric = IntCounterVec::new(Opts::new(format!("sextant_segment_{name}"), help), &[label])?;
-    prometheus::register(Box::new(metric.clone()))?;
+    drive_scope::registry().register(Box::new(metric.clone()))?;
     Ok(metric)
 }
 
 fn gauges(name: &str, help: &str, labels: &[&str]) -> prometheus::Result<IntGaugeVec> {
     let metric = IntGaugeVec::new(Opts::new(format!("sextant_segment_{name}"), help), labels)?;
-    prometheus::register(Box::new(metric.clone()))?;
+    drive_scope::registry().register(Box::new(metric.clone()))?;
     Ok(metric)
 }
 
 fn histogram(name: &str, help: &str, buckets: Vec<f64>) -> prometheus::Result<Histogram> {
     let options = HistogramOpts::new(format!("sextant_segment_{name}"), help).buckets(buckets);
     let metric = Histogram::with_opts(options)?;
-    prometheus::register(Box::new(metric.clone()))?;
+    drive_scope::registry().register(Box::new(metric.clone()))?;
     Ok(metric)
 }
 
@@ -276,6 +295,15 @@ impl Metrics {
         self.scl.with_label_values(&labels).set(scl.0 as i64);
         self.vdl.with_label_values(&labels).set(vdl.0 as i64);
         self.holes.with_label_values(&labels).set(holes as i64);
+    }
+
+    /// Removes the gauges of a segment that the node no longer has.
+    pub(crate) fn forget_segment(&self, id: SegmentId) {
+        let (volume, pg) = (id.volume.to_string(), id.pg.to_string());
+        for gauges in [&self.scl, &self.vdl, &self.holes, &self.archived, &self.archive_lag] {
+            // A gauge that was never set does not exist.
+            let _ = gauges.remove_label_values(&[volume.as_str(), pg.as_str()]);
+        }
     }
 
     /// Updates a group's archived LSN and archive lag gauges.

@@ -10,7 +10,7 @@ use sextant_node::disk_reserve::DiskReserve;
 use sextant_node::disk_watch::{self, WriteTimer};
 use sextant_node::encryption::DataKey;
 use sextant_node::identity::DataDir;
-use sextant_node::{cluster_transport, disk_space, http, net, open_files};
+use sextant_node::{cluster_transport, disk_space, drive_scope, http, net, open_files};
 use sextant_redo::{ClusterId, NodeId};
 use tokio::task::{LocalSet, spawn_local};
 
@@ -30,28 +30,40 @@ use crate::{
 };
 
 /// How long shutdown waits for file operations in progress.
-const FILES_TIMEOUT: Duration = Duration::from_secs(2);
+pub(crate) const FILES_TIMEOUT: Duration = Duration::from_secs(2);
+/// The most worker threads of one drive. Its serving thread cannot keep more of them busy.
+const WORKERS_MAX: usize = 4;
 
 /// Runs a storage node until `shutdown` resolves or a fatal error occurs. It creates its own runtime, so the calling thread must
 /// not be inside one. On error, the process must exit with a non-zero code.
 pub fn run(config: SegmentConfig, shutdown: impl Future<Output = ()>) -> Result<(), NodeError> {
-    run_until(&config, pin!(shutdown))
+    run_until(&config, 1, pin!(shutdown))
 }
 
 /// This function is not generic, so that the storage node is compiled in this crate rather than in the
-/// caller's.
-fn run_until(config: &SegmentConfig, shutdown: Pin<&mut dyn Future<Output = ()>>) -> Result<(), NodeError> {
+/// caller's. The node shares the processors and file descriptors of a process with `drives` drives.
+pub(crate) fn run_until(
+    config: &SegmentConfig,
+    drives: usize,
+    shutdown: Pin<&mut dyn Future<Output = ()>>,
+) -> Result<(), NodeError> {
     config.check()?;
-    let runtime =
-        tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(NodeError::Runtime)?;
+    let runtime = runtime()?;
     let result = LocalSet::new().block_on(&runtime, async {
         tokio::select! {
-            failed = serve(config) => failed.map(|never| match never {}),
+            failed = serve(config, drives) => failed.map(|never| match never {}),
             () = shutdown => Ok(()),
         }
     });
     end(runtime);
     result
+}
+
+/// Creates a single-threaded runtime whose blocking threads belong to the caller's drive.
+pub(crate) fn runtime() -> Result<tokio::runtime::Runtime, NodeError> {
+    let (mut builder, scope) = (tokio::runtime::Builder::new_current_thread(), drive_scope::current());
+    builder.enable_all().on_thread_start(move || drive_scope::enter(scope));
+    builder.build().map_err(NodeError::Runtime)
 }
 
 /// Shuts down the runtime after the blocking threads have finished creating, renaming or deleting files, so that they cannot
@@ -61,8 +73,8 @@ fn end(runtime: tokio::runtime::Runtime) {
     runtime.shutdown_timeout(FILES_TIMEOUT);
 }
 
-async fn serve(config: &SegmentConfig) -> Result<std::convert::Infallible, NodeError> {
-    let connections_max = config.connections_max(open_files::limit())?;
+async fn serve(config: &SegmentConfig, drives: usize) -> Result<std::convert::Infallible, NodeError> {
+    let connections_max = config.connections_max(open_files::limit() / drives as u64)?;
     let mut data = DataDir::open(&config.data, "segment")?;
     let key = folder_key::open(config).await?;
     let reserve = DiskReserve::new(&config.data, space::RESERVE_FILES * config.log_file_bytes);
@@ -74,7 +86,7 @@ async fn serve(config: &SegmentConfig) -> Result<std::convert::Infallible, NodeE
     cluster_transport::warn_if_unauthenticated(config.listen);
     let health = status_report::starting();
     let probe = health.clone();
-    http::serve(config.http, move || probe.lock().clone()).await.map_err(NodeError::Http)?;
+    http::serve(config.http, move || probe.lock().describe()).await.map_err(NodeError::Http)?;
     let registration = Registration {
         meta: MetaClient::new(config.meta.clone()),
         uuid: data.identity().uuid.clone(),
@@ -94,7 +106,7 @@ async fn serve(config: &SegmentConfig) -> Result<std::convert::Infallible, NodeE
     };
     let identity = LogIdentity { cluster, node: id };
     sole_process::claim(&config.data, identity, registration.addr).await?;
-    let node = open(config, identity, key).await?;
+    let node = open(config, drives, identity, key).await?;
     node.materializer.reader.cache.replace(PageCache::new(config.page_cache_bytes));
     watch_disk(&node, config, reserve)?;
     node.start();
@@ -117,10 +129,13 @@ async fn serve(config: &SegmentConfig) -> Result<std::convert::Infallible, NodeE
     spawn_local(writer_reports::run(node.clone(), registration.meta.clone()));
     spawn_local(status_report::keep_fresh(node.clone(), health, config.listen));
     tracing::info!(node = %id, %cluster, listen = %config.listen, "storage node is accepting connections");
-    tokio::select! {
-        failed = node.wait_for_failure() => Err(failed),
-        refused = stay_registered(&registration, known, &node, &mut data) => Err(refused),
-    }
+    let error = tokio::select! {
+        failed = node.wait_for_failure() => failed,
+        refused = stay_registered(&registration, known, &node, &mut data) => refused,
+    };
+    // The process may go on with its other drives, so it does not close these sockets.
+    node.replies.close_all();
+    Err(error)
 }
 
 /// Starts the tasks that notice a full or a hung disk.
@@ -134,6 +149,7 @@ fn watch_disk(node: &Rc<Node>, config: &SegmentConfig, reserve: DiskReserve) -> 
 
 async fn open(
     config: &SegmentConfig,
+    drives: usize,
     identity: LogIdentity,
     key: Option<DataKey>,
 ) -> Result<Rc<Node>, NodeError> {
@@ -152,7 +168,9 @@ async fn open(
         "selected the flush method for this device"
     );
     METRICS.backend.with_label_values(&[disk.name(), flush.name()]).set(1);
-    Node::open(disk, Rc::new(TokioHost::new()), flush, identity, config.options()).await
+    let cores = std::thread::available_parallelism().map_or(1, usize::from) / drives;
+    let host = TokioHost::with_workers(cores.saturating_sub(1).clamp(1, WORKERS_MAX));
+    Node::open(disk, Rc::new(host), flush, identity, config.options()).await
 }
 
 /// Keeps the node registered. Resolves only if the metadata service rejects the node's identity.

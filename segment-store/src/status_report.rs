@@ -1,5 +1,6 @@
 //! A storage node's status on /health and /metrics, refreshed twice per second.
 
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -21,12 +22,33 @@ const HELD_TOO_LONG: Duration = Duration::from_secs(10);
 /// volume, and an unbounded refresh would delay the failover.
 const UPDATES_MAX: usize = 512;
 
-/// The /health response, shared with the HTTP server.
-pub(crate) type SharedHealth = Arc<Mutex<Health>>;
+/// While nothing changes, the segments are examined one refresh later for every this many of them.
+const QUIET_SEGMENTS_PER_REFRESH: usize = 256;
+
+/// What /health reports.
+pub(crate) struct Status {
+    node: Health,
+    segments: Option<BTreeMap<SegmentId, Shown>>,
+}
+
+impl Status {
+    /// Builds the response. It is not kept, because a segment's JSON is many times as large as its values.
+    pub(crate) fn describe(&self) -> Health {
+        let mut health = self.node.clone();
+        if let Some(segments) = &self.segments {
+            health.detail["segments"] = segments.iter().map(|(id, shown)| shown.describe(*id)).collect();
+        }
+        health
+    }
+}
+
+/// The status, shared with the HTTP server.
+pub(crate) type SharedHealth = Arc<Mutex<Status>>;
 
 /// Returns the health state to report while the node is starting.
 pub(crate) fn starting() -> SharedHealth {
-    Arc::new(Mutex::new(Health { ok: false, detail: json!({ "state": "starting" }) }))
+    let node = Health { ok: false, detail: json!({ "state": "starting" }) };
+    Arc::new(Mutex::new(Status { node, segments: None }))
 }
 
 /// The conditions that keep a node from accepting appends, and their durations.
@@ -96,17 +118,20 @@ impl AppendStatus {
 
 /// Refreshes /health and the gauges until dropped.
 pub(crate) async fn keep_fresh(node: Rc<Node>, health: SharedHealth, listen: SocketAddr) {
-    let (mut shown, mut next) = (Vec::new(), 0);
+    let (mut next, mut position, mut skips) = (None, node.log_position(), 0);
     loop {
         let intake = AppendStatus::of(&node);
-        let mut detail = describe(&node, &intake, listen);
-        {
-            let mut health = health.lock();
-            let mut segments =
-                health.detail["segments"].as_array_mut().map(std::mem::take).unwrap_or_default();
-            next = update_segments(&node, next, &mut shown, &mut segments);
-            detail["segments"] = Value::Array(segments);
-            *health = Health { ok: intake.problem().is_none(), detail };
+        let detail = describe(&node, &intake, listen);
+        health.lock().node = Health { ok: intake.problem().is_none(), detail };
+        if skips > 0 && position == node.log_position() {
+            skips -= 1;
+        } else {
+            let mut status = health.lock();
+            let shown = status.segments.get_or_insert_default();
+            let is_whole = next.is_none();
+            let is_quiet = update_segments(&node, &mut next, shown) == 0 && is_whole;
+            skips = if is_quiet { shown.len() / QUIET_SEGMENTS_PER_REFRESH } else { 0 };
+            position = node.log_position();
         }
         tokio::time::sleep(REFRESH).await;
     }
@@ -144,7 +169,6 @@ fn describe(node: &Node, intake: &AppendStatus, listen: SocketAddr) -> Value {
 /// The values reported for one segment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Shown {
-    id: SegmentId,
     epoch: VolumeEpoch,
     scl: Lsn,
     /// The second, by the host's monotonic clock, at which the SCL was first seen.
@@ -155,23 +179,40 @@ struct Shown {
     holes: usize,
 }
 
-/// Updates the JSON descriptions and gauges of the segments. `shown` holds the values from which `described` was built, so that an
-/// unchanged segment costs only one comparison. Starts at position `first`, and returns the position for the next call.
-fn update_segments(node: &Node, first: usize, shown: &mut Vec<Shown>, described: &mut Vec<Value>) -> usize {
+impl Shown {
+    fn describe(&self, id: SegmentId) -> Value {
+        json!({
+            "volume": id.volume, "pg": id.pg, "epoch": self.epoch, "scl": self.scl,
+            "advanced_at_s": self.advanced_at_s,
+            "highest": self.highest, "vdl": self.vdl, "log_start": self.log_start, "holes": self.holes,
+        })
+    }
+}
+
+/// Updates the values and gauges of the segments, and returns how many have changed. Starts at `next`, and
+/// sets it for the next call.
+fn update_segments(
+    node: &Node,
+    next: &mut Option<SegmentId>,
+    shown: &mut BTreeMap<SegmentId, Shown>,
+) -> usize {
     let store = node.store();
-    shown.truncate(store.segments().len());
-    described.truncate(shown.len());
+    let gone: Vec<_> = shown.keys().copied().filter(|id| !store.segments().contains_key(id)).collect();
+    for id in gone {
+        shown.remove(&id);
+        METRICS.forget_segment(id);
+    }
     let clock_s = node.context.host.now().as_secs();
-    let (mut updates, mut next) = (0, 0);
-    for (at, (id, slot)) in store.segments().iter().enumerate().skip(first) {
+    let (mut updates, first) = (0, next.take());
+    for (id, slot) in store.segments().iter().skip_while(|(id, _)| Some(**id) < first) {
         if updates == UPDATES_MAX {
-            next = at;
+            *next = Some(*id);
             break;
         }
         let (segment, chain) = (&slot.segment, slot.segment.chain());
-        let unchanged = shown.get(at).filter(|before| before.id == *id && before.scl == segment.scl());
+        let before = shown.get(id).copied();
+        let unchanged = before.filter(|before| before.scl == segment.scl());
         let now = Shown {
-            id: *id,
             epoch: segment.epochs().volume,
             scl: segment.scl(),
             advanced_at_s: unchanged.map_or(clock_s, |before| before.advanced_at_s),
@@ -180,24 +221,16 @@ fn update_segments(node: &Node, first: usize, shown: &mut Vec<Shown>, described:
             log_start: chain.log_start(),
             holes: chain.coverage().hole_count(),
         };
-        match shown.get_mut(at) {
-            Some(before) if *before == now => continue,
-            Some(before) => *before = now,
-            None => shown.push(now),
+        if before != Some(now) {
+            shown.insert(*id, now);
+            METRICS.segment(*id, now.scl, now.vdl, now.holes);
+            updates += 1;
         }
-        updates += 1;
-        described.resize(shown.len(), Value::Null);
-        METRICS.segment(*id, now.scl, now.vdl, now.holes);
-        described[at] = json!({
-            "volume": id.volume, "pg": id.pg, "epoch": now.epoch, "scl": now.scl,
-            "advanced_at_s": now.advanced_at_s,
-            "highest": now.highest, "vdl": now.vdl, "log_start": now.log_start, "holes": now.holes,
-        });
     }
     METRICS.pending_records.set(store.pending_record_count() as i64);
     METRICS.log_batches.set(store.batch_count() as i64);
     METRICS.map_blocks.set(store.map_block_counts().0 as i64);
-    next
+    updates
 }
 
 #[cfg(test)]

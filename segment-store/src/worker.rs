@@ -1,12 +1,15 @@
-//! A worker thread for CPU-bound jobs, such as building pages from many records, so that the node's thread can keep serving. There
-//! is only one, so that background work uses at most one CPU.
+//! Worker threads for CPU-bound jobs, such as building and compressing pages, so that the node's thread can
+//! keep serving.
 //!
 //! A task on the node's thread delivers the results. If the worker woke the waiting tasks directly, each
 //! would run only after about 30 local tasks, because a `LocalSet` prefers tasks woken by its own thread.
 
 use std::cell::OnceCell;
+use std::sync::Arc;
 use std::sync::mpsc::{SendError, Sender, channel};
 
+use parking_lot::Mutex;
+use sextant_node::drive_scope;
 use tokio::sync::mpsc;
 
 /// A job for the worker thread. It returns a callback that delivers its result on the node's thread.
@@ -14,14 +17,21 @@ pub type Job = Box<dyn FnOnce() -> CompletionCallback + Send>;
 /// The callback that delivers the result of a [`Job`] on the node's thread.
 pub type CompletionCallback = Box<dyn FnOnce() + Send>;
 
-/// The handle of the worker thread, which starts with the first job and exits when this is dropped.
-#[derive(Debug, Default)]
-pub(crate) struct Worker(OnceCell<Option<Sender<Job>>>);
+/// The handle of the worker threads, which start with the first job and exit when this is dropped.
+#[derive(Debug)]
+pub(crate) struct Worker {
+    threads: usize,
+    jobs: OnceCell<Option<Sender<Job>>>,
+}
 
 impl Worker {
-    /// Runs the job on the worker thread after earlier jobs, or on the calling thread if there is no worker.
+    pub(crate) fn new(threads: usize) -> Worker {
+        Worker { threads, jobs: OnceCell::new() }
+    }
+
+    /// Starts the job on a worker thread after earlier jobs, or on the calling thread if there is no worker.
     pub(crate) fn run(&self, job: Job) {
-        match self.0.get_or_init(start) {
+        match self.jobs.get_or_init(|| start(self.threads)) {
             Some(thread) => {
                 if let Err(SendError(job)) = thread.send(job) {
                     job()();
@@ -32,13 +42,19 @@ impl Worker {
     }
 }
 
-fn start() -> Option<Sender<Job>> {
+fn start(threads: usize) -> Option<Sender<Job>> {
     let (sender, jobs) = channel::<Job>();
     let (done, mut deliveries) = mpsc::unbounded_channel::<CompletionCallback>();
-    let thread = std::thread::Builder::new().name("pages".into());
-    // The send fails only if the node has stopped.
-    match thread.spawn(move || jobs.into_iter().for_each(|job| drop(done.send(job())))) {
-        Ok(_) => {
+    let jobs = Arc::new(Mutex::new(jobs));
+    let spawn = |_: usize| {
+        let (jobs, done) = (jobs.clone(), done.clone());
+        let jobs = std::iter::from_fn(move || jobs.lock().recv().ok());
+        // The send fails only if the node has stopped.
+        let work = move || jobs.for_each(|job| drop(done.send(job())));
+        std::thread::Builder::new().name("pages".into()).spawn(drive_scope::inherit(work)).map(drop)
+    };
+    match (0..threads).try_for_each(spawn) {
+        Ok(()) => {
             tokio::task::spawn_local(async move {
                 while let Some(deliver) = deliveries.recv().await {
                     deliver();
@@ -63,7 +79,7 @@ mod tests {
     #[test]
     fn jobs_are_done_in_order_on_another_thread_and_here_where_that_has_died() {
         block_on(async {
-            let worker = Worker::default();
+            let worker = Worker::new(1);
             let (tell, mut told) = mpsc::unbounded_channel::<(u8, ThreadId, ThreadId)>();
             let job = |n: u8| -> Job {
                 let tell = tell.clone();

@@ -8,6 +8,7 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 
 use sextant_meta::{MetaClient, MetaConfig};
+use sextant_node::http_get;
 use sextant_node::net::{self, FrameReader};
 use sextant_node::testing::reserve_address;
 use sextant_redo::frame;
@@ -15,8 +16,8 @@ use sextant_redo::wire::{Epochs, PeerKind, Reply, Request};
 use sextant_redo::{
     AzId, ClusterId, MembershipEpoch, NodeId, PgId, SegmentId, SegmentKind, VolumeEpoch, VolumeId,
 };
-use sextant_segment_store::{NodeError, SegmentConfig, run};
-use sextant_testkit::{eventually, wait_until};
+use sextant_segment_store::{Drives, NodeError, SegmentConfig, run, run_drives};
+use sextant_testkit::{Ports, eventually, wait_until};
 use tokio::io::AsyncWriteExt;
 use tokio::sync::oneshot;
 
@@ -245,4 +246,59 @@ fn settings_that_make_no_sense_are_refused() {
     wrong.log_file_bytes = 4097;
     let error = ended(segment(wrong));
     assert!(error.to_string().contains("log_file_bytes"), "{error}");
+}
+
+#[test]
+fn drives_are_added_reordered_and_lost_independently() {
+    let (root, ports) = (tempfile::tempdir().expect("folder"), Ports::reserve());
+    let (service, meta_addr) = meta(&root.path().join("meta"));
+    let at = |offset: u16| SocketAddr::from(([127, 0, 0, 1], ports.base + offset));
+    let start = |names: &[&str]| {
+        let mut folders: Vec<_> = names.iter().map(|name| root.path().join(name)).collect();
+        let config = SegmentConfig { listen: at(0), http: at(10), ..config(&folders.remove(0), meta_addr) };
+        let (drives, (stop, stopped)) = (Drives { folders, sizes_logs: true }, oneshot::channel::<()>());
+        let shutdown = async {
+            let _ = stopped.await;
+        };
+        Running { stop, thread: std::thread::spawn(move || run_drives(&config, &drives, shutdown)) }
+    };
+    let (http, limit) = (|drive: u16| at(10 + drive).to_string(), Duration::from_secs(5));
+    let health = |drive: u16, key: &str| {
+        block_on(eventually("the drive reports", async || {
+            let health = http_get::health(&http(drive), limit).await.ok()?;
+            (!health["detail"][key].is_null()).then_some(health)
+        }))
+    };
+    let detail = |drive: u16, key: &str| health(drive, key)["detail"][key].to_string();
+    let process = start(&["a"]);
+    let (cluster, a) = block_on(registered(&MetaClient::new(vec![meta_addr]), at(0)));
+    let first = detail(0, "node");
+    process.stop().expect("stops");
+
+    let process = start(&["a", "b"]);
+    assert!(detail(1, "problem").contains("does not exist"));
+    let is_failed = |drive| health(drive, "takes_log")["process"].to_string().contains("out of service");
+    assert_eq!([0, 1].map(is_failed), [false, true]);
+    std::fs::create_dir(root.path().join("b")).expect("mounted");
+    let second = detail(1, "node");
+    assert!(detail(0, "node") == first && second != first && !is_failed(1));
+    let segment = SegmentId { volume: VolumeId(1), pg: PgId(0) };
+    let epochs = Epochs { volume: VolumeEpoch(1), membership: MembershipEpoch(1) };
+    block_on(ask(at(0), cluster, a, Request::CreateSegment { segment, epochs, kind: SegmentKind::Full }));
+    let writes = |drive| block_on(http_get::metric(&http(drive), "sextant_segment_log_groups_total", limit));
+    assert_eq!([0, 1].map(|drive| writes(drive).expect("metrics")), [Some(1.0), Some(0.0)]);
+    process.stop().expect("stops");
+
+    let process = start(&["b", "a"]);
+    assert_eq!([detail(0, "node"), detail(1, "node")], [second, first]);
+    process.stop().expect("stops");
+
+    std::fs::write(root.path().join("b/identity.json"), "{").expect("damaged");
+    let process = start(&["b", "a"]);
+    assert!(detail(0, "problem").contains("damaged"));
+    let replies = block_on(ask(at(1), cluster, a, Request::Status));
+    assert!(matches!(&replies[1], Reply::Status(states) if states.len() == 1));
+    process.stop().expect("stops");
+    assert!(matches!(ended(start(&["c", "b"])), NodeError::DriveMissing { .. }));
+    service.stop();
 }

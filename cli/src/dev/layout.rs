@@ -286,9 +286,8 @@ impl Layout {
                         given.unwrap_or_else(|| self.memory_share(rule, child.role)).to_string().into(),
                     );
                 }
-                self.log_budget_bytes
-                    .iter()
-                    .for_each(|bytes| option("--log-budget-bytes", bytes.to_string().into()));
+                // The nodes share one disk, so their logs must not grow with it.
+                option("--log-budget-bytes", self.log_budget_bytes.unwrap_or(1 << 30).to_string().into());
                 if let Some(bytes) = self.log_file_bytes {
                     option("--log-file-bytes", bytes.to_string().into());
                 }

@@ -6,7 +6,7 @@ use clap::Args;
 use serde::Deserialize;
 use sextant_node::{live, shutdown};
 use sextant_redo::AzId;
-use sextant_segment_store::{SegmentConfig, health};
+use sextant_segment_store::{Drives, SegmentConfig, health};
 use tokio::runtime::Builder;
 
 use super::config_file::from_file;
@@ -36,6 +36,11 @@ pub(crate) struct Options {
     advertise_http: AdvertisedHttp,
     #[command(flatten)]
     data: DataFolder,
+    /// Data folder on a further drive; repeat for each (a list in the file). Each drive is a storage node
+    /// of its own, on the next ports after --listen and --http, with an equal share of the memory. With
+    /// several drives, all folders must exist. Default: none
+    #[arg(long, value_name = "DIR")]
+    drive: Vec<PathBuf>,
     /// Availability zone, a number from 0. Nodes that can fail together belong in the same zone, which holds two of the six
     /// copies. Required
     #[arg(long)]
@@ -45,8 +50,9 @@ pub(crate) struct Options {
     /// Size of each hot log file in bytes, a multiple of 4096. Space is freed one file at a time. Default 67108864 (64 MiB)
     #[arg(long, value_name = "BYTES")]
     log_file_bytes: Option<u64>,
-    /// Size of the hot log in bytes above which its records are applied to pages and its oldest files reused. Default 1073741824
-    /// (1 GiB), so that a node that was down for minutes can catch up from its peers' logs
+    /// Size of the hot log in bytes above which its records are applied to pages and its oldest files reused.
+    /// Default: 1/256 of the disk, from 1 GiB to 32 GiB, so that a node that was down for minutes
+    /// can catch up from its peers' logs
     #[arg(long, value_name = "BYTES")]
     log_budget_bytes: Option<u64>,
     /// Memory budget in bytes: a quarter each for recent log and page map blocks, and half for records not yet applied to page
@@ -101,6 +107,14 @@ pub(crate) struct Options {
 }
 
 impl Options {
+    fn drives(&self) -> Result<Drives, RoleError> {
+        let file: Options = from_file(self.config.path())?;
+        Ok(Drives {
+            folders: if self.drive.is_empty() { file.drive } else { self.drive.clone() },
+            sizes_logs: self.log_budget_bytes.or(file.log_budget_bytes).is_none(),
+        })
+    }
+
     pub(super) fn resolve(self) -> Result<SegmentConfig, RoleError> {
         let file: Options = from_file(self.config.path())?;
         let advertise = self.advertise.or(file.advertise);
@@ -154,19 +168,23 @@ impl Options {
     }
 }
 
-/// Serves until SIGINT or SIGTERM. The storage node runs on its own single-threaded runtime.
+/// Serves until SIGINT or SIGTERM. Each drive has its own single-threaded runtime.
 pub(crate) fn run(options: Options) -> Result<(), RoleError> {
     options.tls.start(options.config.path())?;
     let runtime = Builder::new_current_thread().enable_all().build()?;
     runtime.block_on(options.archive_keys.to_keys().start(options.config.path()))?;
     drop(runtime);
     let file = options.config.clone();
-    let config = options.resolve()?;
+    let drives = options.drives()?;
+    let mut config = options.resolve()?;
+    if drives.sizes_logs {
+        config.log_budget_bytes = config.log_budget_for_disk(1 + drives.folders.len());
+    }
     // The fields of `SegmentConfig` have the same names as the configuration keys, so serializing it yields
     // the effective settings.
     let used = serde_json::to_value(&config).and_then(serde_json::from_value).unwrap_or_default();
     settings::publish_all("segment", file.path(), &used, None);
     live::register_numeric_setting("copy_bytes_per_s", 1, health::set_copy_rate);
     live::register_numeric_setting("scrub_bytes_per_s", 1, health::set_scrub_rate);
-    Ok(sextant_segment_store::run(config, shutdown::wait_for_server_signal())?)
+    Ok(sextant_segment_store::run_drives(&config, &drives, shutdown::wait_for_server_signal())?)
 }

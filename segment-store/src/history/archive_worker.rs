@@ -25,7 +25,7 @@ impl ArchiveWorker {
         make: impl FnOnce() -> ArchiveWriter + Send + 'static,
     ) -> std::io::Result<ArchiveWorker> {
         let (jobs, queue) = mpsc::unbounded_channel();
-        std::thread::Builder::new().name("archive".into()).spawn(move || {
+        std::thread::Builder::new().name("archive".into()).spawn(sextant_node::drive_scope::inherit(move || {
             // SAFETY: the call accesses no memory. 0 means the calling thread, and on failure its priority is unchanged.
             unsafe { libc::setpriority(libc::PRIO_PROCESS, 0, NICE) };
             match tokio::runtime::Builder::new_current_thread().enable_all().build() {
@@ -34,7 +34,7 @@ impl ArchiveWorker {
                     tracing::error!(%error, "archiving is disabled: cannot create the archive thread's runtime")
                 }
             }
-        })?;
+        }))?;
         Ok(ArchiveWorker { jobs })
     }
 

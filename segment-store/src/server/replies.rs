@@ -51,7 +51,6 @@ impl Replies {
         }
     }
 
-    #[cfg(test)]
     pub(crate) fn close_all(&self) {
         self.sinks.borrow_mut().clear();
     }

@@ -11,7 +11,8 @@
 //! | 50, 51 | the engines' HTTP |
 //! | 54 to 59 | the two routers of the ledger's clients |
 //! | 8, 9, 52, 53 | with backups: SQL and HTTP of the operator's engines |
-//! | 37, 47 | with backups: a spare storage node, which no fault targets individually |
+//! | 37, 38, 47, 48 | with backups: a spare storage process with two drives, which no fault targets alone |
+//! | 17, 18 | SQL and HTTP of the engine that floods the nodes |
 //!
 //! Processes know only the proxies' addresses: members use them for their peers, and each node advertises its own proxy.
 
@@ -172,6 +173,9 @@ impl Cluster {
         let mut spare = line("segment", at.node(STORAGE_NODE_COUNT), at.node_http(STORAGE_NODE_COUNT));
         let (data, log_file) = (dir.join("spare").display().to_string(), LOG_FILE_BYTES.to_string());
         spare.extend(["--az", "0", "--data", &data, "--log-file-bytes", &log_file].map(str::to_owned));
+        let drive = dir.join("spare-drive").display().to_string();
+        [&data, &drive].into_iter().try_for_each(std::fs::create_dir)?;
+        spare.extend(["--drive".to_owned(), drive]);
         spare.extend(self.flags());
         self.nodes.push(RoleProcess::new(
             "segment-spare".to_owned(),
@@ -186,6 +190,20 @@ impl Cluster {
         self.tools =
             Some(Tools { sextant: sextant.to_owned(), flags: self.flags(), meta, archive, logs, ports });
         Ok(())
+    }
+
+    /// Starts an engine for another volume, and returns it with its SQL port.
+    pub(crate) fn start_neighbour(&self, volume: &str) -> io::Result<(RoleProcess, u16)> {
+        let at = self.addresses();
+        let mut arguments = line("engine", at.port(17, 0), at.port(18, 0));
+        let cache = CACHE_BYTES.to_string();
+        arguments
+            .extend(["--volume", volume, "--instance", volume, "--cache-bytes", &cache].map(str::to_owned));
+        arguments.extend(self.flags());
+        let log = self.dir.join("logs").join("neighbour.log");
+        let mut engine = RoleProcess::new(volume.to_owned(), &self.sextant, arguments, log);
+        engine.start()?;
+        Ok((engine, at.port(17, 0).port()))
     }
 
     /// Returns the flags that a command needs to reach the cluster.

@@ -15,7 +15,7 @@ use crate::plan::zone_and_one_more;
 use crate::report::Report;
 use crate::run::COMMITS_IN_FLIGHT_MAX;
 use crate::storm::FaultInjector;
-use crate::truth;
+use crate::{bank, truth};
 
 /// How long commits, or six copies of every group, may take to return.
 const REPAIR_LIMIT: Duration = Duration::from_secs(180);
@@ -38,10 +38,12 @@ enum Disaster {
     HungDiskWithoutZone,
     /// The clocks of three roles jump in turn. The last stays wrong during the ordinary faults that follow.
     ClockJump,
+    /// Another volume loads in bulk, and a node is killed with both volumes' log in its queue.
+    Flood,
 }
 
 /// A run takes the disasters in turn and starts where its seed says, so consecutive seeds cover them evenly.
-const DISASTERS: [(Disaster, &str); 8] = [
+const DISASTERS: [(Disaster, &str); 9] = [
     (Disaster::NodeLost, "node lost for good"),
     (Disaster::StaleQuorum, "two stale folders beside two lagging copies"),
     (Disaster::ClockJump, "clock jumped"),
@@ -50,6 +52,7 @@ const DISASTERS: [(Disaster, &str); 8] = [
     (Disaster::StaleFolder, "stale folder"),
     (Disaster::ZoneAndNodeLostForLong, "zone and one node lost without new nodes at first"),
     (Disaster::HungDiskWithoutZone, "disk hung while a zone is down"),
+    (Disaster::Flood, "nodes flooded by another volume"),
 ];
 
 fn survived(name: &str) -> String {
@@ -115,6 +118,7 @@ impl Disasters {
             Disaster::StaleQuorum => stale_quorum(storm, node).await?,
             Disaster::HungDisk => hang_disk(storm, &[]).await?,
             Disaster::HungDiskWithoutZone => hang_disk(storm, &[2, 3]).await?,
+            Disaster::Flood => flood(storm, node, &format!("flood-{}", self.count)).await?,
             Disaster::ClockJump => self.jump_clock(storm).await?,
         }
         commits(storm).await?;
@@ -237,6 +241,43 @@ async fn stale_quorum(storm: &mut FaultInjector<'_>, first: usize) -> io::Result
     truth::expect_problem(storm, "stale_folder").await?;
     storm.pass(3 * POLL_INTERVAL).await?;
     start(storm, &current)
+}
+
+/// Loads another volume while the clients commit and `node` restarts, checks its rows, and drops it.
+async fn flood(storm: &mut FaultInjector<'_>, node: usize, volume: &str) -> io::Result<()> {
+    const ROWS: i64 = 24_000;
+    let (mut engine, port) = storm.cluster.start_neighbour(volume)?;
+    let Some(client) = bank::connect_to_writer(&[port], REPAIR_LIMIT).await else {
+        storm.give_up(format!("the engine of {volume} does not start:\n{}", engine.log_tail(5)));
+        return Ok(());
+    };
+    let load = async {
+        let rows = format!("select g, repeat(md5(g::text), 30) t from generate_series(1, {ROWS}) g");
+        client.batch_execute(&format!("create table flood as {rows}")).await?;
+        let intact = "select count(*) from flood where t = repeat(md5(g::text), 30)";
+        client.query_one(intact, &[]).await?.try_get::<_, i64>(0)
+    };
+    let restart = async {
+        commits(storm).await?;
+        kill(storm, &[node]);
+        start(storm, &[node])?;
+        commits(storm).await
+    };
+    let (loaded, restarted) = tokio::join!(tokio::time::timeout(REPAIR_LIMIT, load), restart);
+    if !matches!(loaded, Ok(Ok(ROWS))) {
+        storm.report.finding(format!("the load of {ROWS} rows into {volume} ended with {loaded:?}"));
+    }
+    drop(client);
+    engine.stop(POLL_INTERVAL);
+    let (admin, began) = (storm.cluster.admin(), Instant::now());
+    while let Err(why) = admin.json(&["volume", "drop", volume, "--yes"]).await {
+        if began.elapsed() > REPAIR_LIMIT {
+            storm.give_up(format!("{volume} cannot be dropped: {why}"));
+            break;
+        }
+        storm.pass(POLL_INTERVAL).await?;
+    }
+    restarted
 }
 
 /// Resumes a disk even if the run is interrupted, because a process that waits for it cannot be killed.
