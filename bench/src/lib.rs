@@ -24,6 +24,7 @@
 //! | `branches` | time to the first row of new and of idle branches, and the cost of idle ones |
 //! | `pooling` | transaction pooling in the router, compared with PgBouncer |
 //! | `capacity` | autoscaling and auto-pause of engines |
+//! | `isolation` | commits beside another volume's bulk load |
 //! | `drops` | dropping a large table during commits |
 //! | `catalog` | DDL, catalog queries and `pg_dump` with many tables |
 //! | `queries` | the queries of a web application |
@@ -59,6 +60,7 @@ mod groups;
 mod growth;
 mod guard;
 pub mod html;
+mod isolation;
 mod lag;
 mod loads;
 pub mod machine;

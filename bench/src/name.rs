@@ -89,6 +89,8 @@ pub enum BenchName {
     Soak,
     /// Functions, procedures and triggers, compared with one PostgreSQL server.
     Routines,
+    /// Commit latency beside another volume's bulk load on the same storage nodes.
+    Isolation,
     /// Disk space of the six copies, compared with one PostgreSQL server, and its return after DROP.
     Footprint,
     /// The cost of the same changes in a volume and in one of ten times its size.
@@ -139,6 +141,7 @@ impl BenchName {
                 | Pooling
                 | BenchName::Soak
                 | BenchName::Routines
+                | BenchName::Isolation
                 | BenchName::Footprint
                 | BenchName::Scale
                 | BenchName::Large
@@ -222,6 +225,7 @@ impl BenchName {
             None if self == BenchName::Footprint => "footprint",
             None if self == BenchName::Scale => "scale",
             None if self == BenchName::Large => "large",
+            None if self == BenchName::Isolation => "isolation",
             None => "all",
         }
     }
@@ -240,7 +244,7 @@ mod tests {
         names.dedup();
         assert_eq!(
             names.len(),
-            37 + usize::from(cfg!(feature = "tpch")),
+            38 + usize::from(cfg!(feature = "tpch")),
             "figures of two benchmarks would have one name"
         );
     }

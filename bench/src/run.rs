@@ -78,6 +78,7 @@ fn other(
         BenchName::Pooling => BenchResult::Table(pooling::run(args, sextant)?),
         BenchName::Growth => BenchResult::Load(growth::run(args, sextant)?),
         BenchName::Groups => BenchResult::Load(groups::run(args, sextant)?),
+        BenchName::Isolation => BenchResult::Table(crate::isolation::run(args, sextant)?),
         BenchName::Drop => BenchResult::Table(drops::run(args, sextant)?),
         BenchName::Failover => BenchResult::Table(failover::run(args, sextant)?),
         BenchName::Load => BenchResult::Table(loads::run(args, sextant)?),
