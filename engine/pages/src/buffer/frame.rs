@@ -21,6 +21,7 @@ use parking_lot::lock_api::{RawRwLock as _, RawRwLockTimed as _};
 use sextant_redo::{PAGE_SIZE, PageId};
 
 use super::StorageError;
+use super::thread_counter::ThreadCounter;
 use crate::sync::{AtomicBool, AtomicU8, AtomicU32, AtomicU64, AtomicUsize, Mutex, Ordering, RawRwLock};
 
 /// The pin count that marks a claimed frame. It is far above any real pin count.
@@ -57,6 +58,7 @@ pub(super) struct Arena {
     /// The current cache size in frames. Frames at higher indexes are being emptied, or their memory was released.
     len: AtomicUsize,
     given_back: AtomicUsize,
+    hits: ThreadCounter,
 }
 
 // SAFETY: `base` points into the mapping that the arena owns. Access to its bytes is governed by latches and claims (see the
@@ -93,6 +95,7 @@ impl Arena {
             free: Mutex::new((0..count).rev().collect()),
             len: AtomicUsize::new(frames),
             given_back: AtomicUsize::new(0),
+            hits: ThreadCounter::default(),
         })
     }
 
@@ -187,7 +190,7 @@ impl Arena {
 
     /// Returns the total number of cache hits.
     pub(super) fn hits(&self) -> u64 {
-        self.frames.iter().map(|frame| frame.hits.load(Ordering::Relaxed)).sum()
+        self.hits.sum()
     }
 
     fn frame(&self, n: u32) -> &Frame {
@@ -231,6 +234,7 @@ impl Arena {
         let before = frame.pins.fetch_add(1, Ordering::Acquire);
         assert!(before < CLAIMED - 1, "a claimed frame must not be pinned");
         frame.used();
+        self.hits.increment();
         Pinned { arena: self, frame: n }
     }
 
@@ -252,6 +256,7 @@ impl Arena {
         // Read the page id only after pinning. A pinned frame keeps its page, and a pinned free frame stays free.
         let page = self.page_of(n)?;
         frame.used();
+        self.hits.increment();
         Some((page, pinned))
     }
 

@@ -1,4 +1,4 @@
-//! Page cache statistics, available as [`PoolStats`] and as Prometheus metrics. Hits are counted per frame and misses per shard,
+//! Page cache statistics, available as [`PoolStats`] and as Prometheus metrics. Hits are counted per thread and misses per shard,
 //! and both are summed on demand, which keeps lookups cheap.
 
 use std::sync::{Arc, LazyLock, Weak};

@@ -41,6 +41,7 @@ mod step;
 mod table;
 #[cfg(test)]
 mod tests;
+mod thread_counter;
 mod undurable;
 mod usage;
 
