@@ -5,6 +5,7 @@
 //! | [`buffer`] | the page cache, which runs steps over resident pages and fetches the missing ones |
 //! | [`mtr`] | mini-transactions, which change several pages atomically |
 //! | [`space`] | page allocation, and the roots from which all other structures are reached |
+//! | [`deallocate`] | tells storage which free pages it need not keep |
 //! | [`btree`] | B-link trees |
 //! | [`waits`] | the time that a session's statements wait for pages and locks |
 //!
@@ -13,6 +14,7 @@
 
 pub mod btree;
 pub mod buffer;
+pub mod deallocate;
 mod deprecated;
 pub mod mtr;
 pub mod space;

@@ -15,7 +15,9 @@ use sextant_redo::patch::{Patch, Patches};
 use sextant_redo::record::{MAX_RECORD_OVERHEAD, MAX_RECORD_SIZE};
 use sextant_redo::{Lsn, Mtr, PAGE_HEADER_SIZE, PAGE_SIZE, PageId, page};
 
-use crate::buffer::{BufferPool, Exclusive, LogSpace, ReadGuard, Step, StepInterruption, StorageError, Wait};
+use crate::buffer::{
+    BufferPool, Exclusive, LogSpace, PageHold, ReadGuard, Step, StepInterruption, StorageError, Wait,
+};
 use crate::space::{self, Space};
 
 /// The maximum total size of the patches in one record, in bytes.
@@ -285,6 +287,14 @@ impl<'a> MiniTxn<'a> {
     /// Frees a page. It must be unreachable, or recognizable as dead by any reader that still reaches it.
     pub fn free(&mut self, page: PageId) -> Step<()> {
         space::free(self, page)
+    }
+
+    /// Stages emptying an uncached page that this volume last changed at `lsn`. The hold takes the place of a
+    /// latch, and must be kept until the MTR is durable.
+    pub(crate) fn deallocate_uncached(&mut self, hold: &PageHold<'_>, lsn: Lsn) {
+        assert!(!hold.is_cached(), "a cached page is changed under its latch");
+        let record = self.buffers.redo.add_page(hold.page, lsn);
+        self.buffers.redo.patch(record, Patch::DEALLOCATE);
     }
 
     /// Takes a reusable buffer for copying a value. Return it with [`MiniTxn::return_scratch`].

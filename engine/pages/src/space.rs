@@ -17,7 +17,7 @@ pub const PAGE_TYPE: usize = sextant_layout::node::PAGE_TYPE_OFFSET;
 
 /// The values of the page type byte at [`PAGE_TYPE`].
 pub mod page_type {
-    /// A page that was never written.
+    /// A page that was never written, or was deallocated.
     pub const NONE: u8 = 0;
     /// The control page.
     pub const CONTROL: u8 = 1;
@@ -60,9 +60,10 @@ const FORMAT_AT: usize = 28;
 const MAGIC_AT: usize = 32;
 const NEXT_AT: usize = 40;
 pub(crate) const TRUNK_AT: usize = 48;
-const FREE_AT: usize = 56;
+pub(crate) const FREE_AT: usize = 56;
 const ROOTS_AT: usize = 64;
 
+pub(crate) const TRUNK_DEALLOCATED_AT: usize = 26;
 pub(crate) const TRUNK_NEXT_AT: usize = 32;
 pub(crate) const TRUNK_COUNT_AT: usize = 40;
 pub(crate) const TRUNK_PAGES_AT: usize = 48;
@@ -75,6 +76,12 @@ pub(crate) fn u64_at(page: &[u8; PAGE_SIZE], at: usize) -> u64 {
     let mut raw = [0; 8];
     raw.copy_from_slice(&page[at..at + 8]);
     u64::from_le_bytes(raw)
+}
+
+/// Returns how many entries at the start of a trunk's list were deallocated. This includes entries that were
+/// allocated since, until a freed page takes their place.
+pub(crate) fn deallocated_entries(trunk: &[u8; PAGE_SIZE]) -> usize {
+    u16::from_le_bytes([trunk[TRUNK_DEALLOCATED_AT], trunk[TRUNK_DEALLOCATED_AT + 1]]).into()
 }
 
 /// The 32 named root slots in the control page. Each holds a number that belongs to one part of the engine.
@@ -332,6 +339,9 @@ pub(crate) fn allocate(mtr: &mut MiniTxn<'_>) -> Step<PageHandle> {
         match count.checked_sub(1) {
             Some(last) => {
                 let page = PageId(u64_at(mtr.bytes(trunk), TRUNK_PAGES_AT + 8 * last));
+                if last < deallocated_entries(mtr.bytes(trunk)) {
+                    mtr.pool().check_room_for(page)?;
+                }
                 mtr.set(trunk, TRUNK_COUNT_AT, &(last as u64).to_le_bytes()[..2]);
                 mtr.latch(page)?
             }
@@ -351,6 +361,9 @@ pub(crate) fn free(mtr: &mut MiniTxn<'_>, page: PageId) -> Step<()> {
         0 => false,
         first => {
             let (trunk, count) = trunk(mtr, PageId(first))?;
+            if count < deallocated_entries(mtr.bytes(trunk)) {
+                mtr.set(trunk, TRUNK_DEALLOCATED_AT, &(count as u16).to_le_bytes());
+            }
             if count < TRUNK_CAPACITY {
                 mtr.set(trunk, TRUNK_PAGES_AT + 8 * count, &page.0.to_le_bytes());
                 mtr.set(trunk, TRUNK_COUNT_AT, &(count as u64 + 1).to_le_bytes()[..2]);

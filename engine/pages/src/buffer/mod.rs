@@ -7,6 +7,7 @@
 //! | `table` | the sharded map from pages to frames, and the fetches in flight |
 //! | `pool` | lookup, latching, and CLOCK eviction of durable pages |
 //! | `fetch` | loads pages, with one request per page and never a stale image |
+//! | `hold` | keeps a page in or out of the cache, so that it can be changed without a read |
 //! | `prefetch` | prefetches pages for scans in batches |
 //! | `prefetch_window` | decides when a sequence of lookups prefetches |
 //! | `secondary` | the interface of a second cache for evicted pages |
@@ -28,6 +29,7 @@ mod fetch;
 mod frame;
 mod ghost_list;
 mod hints;
+mod hold;
 mod metrics;
 mod pool;
 mod prefetch;
@@ -49,6 +51,7 @@ pub use error::StorageError;
 pub use excerpts::PendingFilteredPages;
 pub(crate) use frame::Exclusive;
 pub use frame::prefetch_slice;
+pub(crate) use hold::PageHold;
 pub use metrics::PoolStats;
 pub(crate) use pool::Wait;
 pub use pool::{BufferPool, FrameLocation, Pin, ReadGuard};

@@ -350,7 +350,7 @@ impl BufferPool {
         self.pin_resident(page).ok_or(StepInterruption::Missing(page))
     }
 
-    fn pin_resident(&self, page: PageId) -> Option<Pinned<'_>> {
+    pub(super) fn pin_resident(&self, page: PageId) -> Option<Pinned<'_>> {
         let shard = self.table.shard(page);
         Some(self.arena.pin(*shard.frames.get(&page)?))
     }

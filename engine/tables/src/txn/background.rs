@@ -1,6 +1,6 @@
-//! The three background tasks of the transaction system. One reclaims undo pages, repairs rows whose newest version was rolled
-//! back, and logs the current time. One frees dropped trees, and one reports the minimum read point to storage. They block neither
-//! statements nor each other.
+//! The background tasks of the transaction system. One reclaims undo pages, repairs rows whose newest version was rolled
+//! back, and logs the current time. One frees dropped trees, one deallocates free pages, and one reports the
+//! minimum read point to storage. They block neither statements nor each other.
 
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -21,6 +21,7 @@ const MUCH: usize = 256;
 pub(super) fn spawn(system: &Arc<TransactionSystem>) {
     tokio::spawn(tidy(Arc::downgrade(system)));
     tokio::spawn(free(Arc::downgrade(system)));
+    tokio::spawn(super::deallocator::run(Arc::downgrade(system)));
     tokio::spawn(advance_read_floor(Arc::downgrade(system)));
 }
 
@@ -76,7 +77,7 @@ async fn free(system: Weak<TransactionSystem>) {
 }
 
 /// Logs a failed pass, and returns whether the background task must stop.
-fn ends(error: &StorageError, what: &str) -> bool {
+pub(super) fn ends(error: &StorageError, what: &str) -> bool {
     match error {
         // The error is fatal, so end the task. The engine is stopping and reports the error elsewhere.
         StorageError::Volume(error) if !error.is_retryable() => true,

@@ -23,6 +23,7 @@ pub(crate) struct Metrics {
     pub(crate) vacuumed_values: IntCounter,
     pub(crate) garbage_lost: IntCounter,
     pub(crate) freed_pages: IntCounter,
+    pub(crate) deallocated_pages: IntCounter,
     pub(crate) trees_to_free: IntGauge,
     pub(crate) tree_free_failures: IntCounter,
 }
@@ -90,6 +91,10 @@ impl Metrics {
             freed_pages: counter(
                 "sextant_engine_freed_pages_total",
                 "Pages freed from tables and indexes that were dropped or whose creation was rolled back",
+            ),
+            deallocated_pages: counter(
+                "sextant_engine_deallocated_pages_total",
+                "Free pages whose space was returned to storage",
             ),
             trees_to_free: gauge(
                 "sextant_engine_trees_to_free",

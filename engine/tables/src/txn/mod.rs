@@ -45,6 +45,7 @@ mod background;
 pub(crate) mod bulk_inserts;
 mod clock;
 mod commit_table;
+mod deallocator;
 pub(crate) mod drops;
 mod error;
 mod exported;
