@@ -89,6 +89,10 @@ pub struct EngineConfig {
     /// The most change log that one replication slot can retain before it is lost, in bytes. Default 16 GiB.
     #[serde(default = "default_slot_bytes_max")]
     pub slot_bytes_max: u64,
+    /// Seconds for which this engine, as the writer, retains row versions for a snapshot on a replica. 0 means no
+    /// limit. Default: one day.
+    #[serde(default = "default_replica_snapshot_age_s")]
+    pub replica_snapshot_age_s: u64,
     /// The file that lists the cached pages, used to prewarm the cache after a restart. Default: a file in `temp_dir` named after
     /// the instance. An empty path disables prewarming.
     #[serde(default)]
@@ -170,6 +174,10 @@ fn default_cache_bytes() -> usize {
     256 << 20
 }
 
+fn default_replica_snapshot_age_s() -> u64 {
+    24 * 60 * 60
+}
+
 fn default_slot_bytes_max() -> u64 {
     sextant_logical::DEFAULT_SLOT_BYTES_MAX
 }
@@ -230,6 +238,7 @@ impl EngineConfig {
             pause_after_s: None,
             drain_s: default_drain_s(),
             slot_bytes_max: default_slot_bytes_max(),
+            replica_snapshot_age_s: default_replica_snapshot_age_s(),
             cache_list: None,
             pages_per_pg: default_pages_per_pg(),
             segments: None,

@@ -377,7 +377,7 @@ pub(crate) async fn serve_with_pool(
     }
     let change_log = Arc::clone(&database.changes.log);
     change_log.set_slot_bytes_max(config.slot_bytes_max);
-    let source = ReplicationSource::new(&*store, &database.txns, &config.meta);
+    let source = ReplicationSource::new(&*store, &database.txns, config);
     if let Some(source) = &source {
         database.set_replication(Arc::<ReplicationSource>::clone(source));
     }

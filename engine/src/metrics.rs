@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use prometheus::{Gauge, IntGauge, register_gauge, register_int_gauge};
+use prometheus::{Gauge, IntCounter, IntGauge, register_gauge, register_int_counter, register_int_gauge};
 
 /// Whether this engine is the writer of its volume.
 pub(crate) static WRITER: LazyLock<IntGauge> = LazyLock::new(|| {
@@ -22,6 +22,14 @@ pub(crate) static REPLICA_LAG: LazyLock<Gauge> = LazyLock::new(|| {
     .expect("registered once")
 });
 
+pub(crate) static REPLICA_FETCHED_BYTES: LazyLock<IntCounter> = LazyLock::new(|| {
+    register_int_counter!(
+        "sextant_engine_replica_fetched_bytes_total",
+        "Log that this replica fetched from storage because the writer no longer had it"
+    )
+    .expect("registered once")
+});
+
 /// The lag of cross-region replication.
 pub(crate) static REGION_LAG: LazyLock<Gauge> = LazyLock::new(|| {
     register_gauge!(
@@ -35,6 +43,7 @@ pub(crate) static REGION_LAG: LazyLock<Gauge> = LazyLock::new(|| {
 pub(crate) fn register() {
     LazyLock::force(&WRITER);
     LazyLock::force(&REPLICA_LAG);
+    LazyLock::force(&REPLICA_FETCHED_BYTES);
     LazyLock::force(&REGION_LAG);
     crate::capacity::register_metrics();
     crate::auth::register_metrics();

@@ -103,6 +103,10 @@ pub(crate) struct Options {
     /// Most change log that one logical replication slot can retain. A slot that exceeds it is lost. Default 16 GiB
     #[arg(long, value_name = "BYTES")]
     slot_bytes_max: Option<u64>,
+    /// Seconds for which the writer retains row versions for a snapshot on a replica. An older snapshot fails
+    /// with 40001; 0 means no limit. Default 86400
+    #[arg(long, value_name = "S")]
+    replica_snapshot_age_s: Option<u64>,
     /// File that lists the cached pages, written every few seconds and used to prewarm the cache after a restart. Default: a file
     /// in --temp-dir named after the instance. An empty value disables prewarming
     #[arg(long, value_name = "FILE", value_parser = OsStringValueParser::new().map(PathBuf::from))]
@@ -221,6 +225,10 @@ impl Options {
             pause_after_s: self.pause_after_s.or(file.pause_after_s),
             drain_s: self.drain_s.or(file.drain_s).unwrap_or(defaults.drain_s),
             slot_bytes_max: self.slot_bytes_max.or(file.slot_bytes_max).unwrap_or(defaults.slot_bytes_max),
+            replica_snapshot_age_s: self
+                .replica_snapshot_age_s
+                .or(file.replica_snapshot_age_s)
+                .unwrap_or(defaults.replica_snapshot_age_s),
             cache_list: self.cache_list.or(file.cache_list),
             pages_per_pg: self.pages_per_pg.or(file.pages_per_pg).unwrap_or(defaults.pages_per_pg),
             segments: self.segments.or(file.segments),
@@ -290,6 +298,7 @@ pub(crate) async fn run(options: Options) -> Result<(), RoleError> {
         ("local_cache_bytes", config.local_cache_bytes.into()),
         ("message_bytes_max", config.message_bytes_max.into()),
         ("pages_per_pg", config.pages_per_pg.into()),
+        ("replica_snapshot_age_s", config.replica_snapshot_age_s.into()),
         ("slot_bytes_max", config.slot_bytes_max.into()),
         ("superuser_reserved_connections", config.superuser_reserved_connections.into()),
         ("temp_dir", config.temp_dir.to_string_lossy().into()),

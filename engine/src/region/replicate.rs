@@ -73,7 +73,7 @@ pub(super) async fn run(
     let end = volume.vdl();
     volume.relay_durable_point(DurablePoint { vdl: end, catalog: end, at: now_micros() });
     let (writer, shown) = (Arc::default(), RegionStatus::new(&upstream));
-    let source = ReplicationSource::relaying(feed, &writer, &config.meta);
+    let source = ReplicationSource::relaying(feed, &writer, config);
     let other = MetaClient::new(upstream.meta.clone());
     let _shown = probe.publish_region_status(&shown);
     let life = RegionFollower {

@@ -1,6 +1,6 @@
 //! The main loop of a read replica: finds the writer, applies its log, opens the database over the replica's cache and serves
-//! reads. When the connection breaks, the replica reconnects to the current writer and keeps its cache if that writer can continue
-//! the log. Otherwise it ends its sessions and starts with an empty cache.
+//! reads. When the connection breaks, the replica reconnects to the current writer and fetches from storage any log
+//! that it has missed. Only if that log is gone does it end its sessions and start with an empty cache.
 
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
@@ -11,10 +11,11 @@ use parking_lot::Mutex;
 use sextant_meta::{MetaClient, VolumeInfo};
 use sextant_node::cluster_transport::WriteHalf;
 use sextant_pages::buffer::BufferPool;
-use sextant_redo::{ClusterId, Lsn, VolumeId};
+use sextant_redo::{ClusterId, FeatureLevel, Lsn, VolumeId};
 use sextant_sql::Database;
 use sextant_volume::follow::{
-    FollowRequest, FollowResponse, PageReader, PageSource, ReplayProgress, ReplicaStore, ToReplica, ToWriter,
+    FollowRequest, FollowResponse, GapError, PageReader, PageSource, ReplayProgress, ReplicaStore, ToReplica,
+    ToWriter,
 };
 use sextant_volume::{Candidacy, LogStore, VolumeError};
 use tokio::io::AsyncWriteExt;
@@ -139,6 +140,23 @@ struct Following {
     write: WriteHalf,
 }
 
+/// What a replica has to process next.
+enum Input {
+    Message(Result<ToReplica, String>),
+    Fetched(Result<(), GapError>),
+}
+
+impl Input {
+    /// Waits for the next input. The stream is not read while missed log is fetched, so the writer retains it.
+    async fn receive(link: &mut Link, replay: &mut Replay) -> Input {
+        if replay.must_fetch() {
+            Input::Fetched(replay.fetch().await)
+        } else {
+            Input::Message(link.next().await)
+        }
+    }
+}
+
 impl ReplicaTask {
     /// Follows the writer, restarting after each failure. The state is stored in `replay`, so that it survives cancellation of
     /// this future.
@@ -204,6 +222,7 @@ impl ReplicaTask {
         let replay = replay.insert(Replay::new(volume, welcome, pool, Arc::clone(&store)));
         loop {
             let why = self.take_log(&mut following, replay, &serving, &durable).await?;
+            replay.discard_incomplete_log();
             self.writer_quiet_s.store(0, Relaxed);
             self.candidacy.record_progress(replay.newest(), None);
             tracing::warn!(why, "lost the connection to the writer; reads may be stale until it is restored");
@@ -226,15 +245,17 @@ impl ReplicaTask {
         // replica whose process was suspended would conclude that the writer had failed.
         let (mut can_commit, mut unheard) = (false, None::<Duration>);
         loop {
-            let message = {
-                let mut next = std::pin::pin!(following.link.next());
+            let (newest, last_durable) = (replay.newest(), replay.last_durable());
+            let input = {
+                let mut next = std::pin::pin!(Input::receive(&mut following.link, replay));
                 loop {
                     tokio::select! {
-                        message = &mut next => break message,
+                        input = &mut next => break input,
                         _ = look.tick() => {
                             unheard = unheard.map(|time| time + POLL_INTERVAL);
-                            self.candidacy.record_progress(replay.newest(), unheard);
-                            let progress = ReplayProgress { reads: told.applied, ..serving.progress(replay) };
+                            self.candidacy.record_progress(newest, unheard);
+                            let progress = serving.progress(last_durable.at);
+                            let progress = ReplayProgress { reads: told.applied, ..progress };
                             if progress == told && at.elapsed() < REPORT {
                                 continue;
                             }
@@ -248,33 +269,31 @@ impl ReplicaTask {
                     }
                 }
             };
-            if let Ok(ToReplica::Writer(state)) = &message {
-                can_commit = state.can_commit;
-            }
-            if can_commit {
-                unheard = Some(Duration::ZERO);
-            }
-            let message = match message {
-                Ok(ToReplica::Void(mark)) => {
-                    serving.make_void(mark);
-                    continue;
-                }
-                Ok(ToReplica::Writer(state)) => {
+            let is_message = matches!(input, Input::Message(_));
+            match input {
+                Input::Message(Ok(ToReplica::Void(mark))) => serving.make_void(mark),
+                Input::Message(Ok(ToReplica::Writer(state))) => {
+                    can_commit = state.can_commit;
                     self.writer_quiet_s.store(state.quiet_s, Relaxed);
                     if self.config.tier <= auto_pause::HOT_STANDBY_TIER_MAX {
                         self.probe.capacity().follow(state);
                     }
-                    continue;
                 }
-                Ok(message) => message,
-                Err(why) => return Ok(why),
-            };
-            let is_point = matches!(message, ToReplica::Durable(_));
-            replay.take(message).map_err(|error| error.to_string())?;
-            if is_point {
-                durable.send_if_modified(|vdl| {
-                    std::mem::replace(vdl, replay.last_durable().vdl) != replay.last_durable().vdl
-                });
+                Input::Message(Ok(message)) => replay.take(message).map_err(|error| error.to_string())?,
+                Input::Message(Err(why)) => return Ok(why),
+                Input::Fetched(Ok(())) => replay.apply_fetched().map_err(|error| error.to_string())?,
+                // The epoch or the members may have changed, which a new connection tells.
+                Input::Fetched(Err(error @ GapError::Unavailable(_))) if replay.failing_for() < ALONE => {
+                    sleep(replay.failing_for().clamp(PAUSE, 10 * PAUSE)).await;
+                    return Ok(error.to_string());
+                }
+                Input::Fetched(Err(error)) => return Err(error.to_string()),
+            }
+            if is_message && can_commit {
+                unheard = Some(Duration::ZERO);
+            }
+            if replay.last_durable().vdl != last_durable.vdl {
+                durable.send_replace(replay.last_durable().vdl);
             }
             if let Some(why) = serving.failed() {
                 return Err(why);
@@ -291,7 +310,7 @@ impl ReplicaTask {
     ) -> Result<Following, String> {
         let since = Instant::now();
         loop {
-            let floor = serving.progress(replay).floor;
+            let floor = serving.progress(replay.last_durable().at).floor;
             let found = self.connect(cluster, Some(replay.newest()), floor).await;
             match found.and_then(|found| replay.accept(&found.1).map(|()| found)) {
                 // The volume name now refers to a different volume. The cache must not be reused, even if
@@ -299,14 +318,18 @@ impl ReplicaTask {
                 Ok((.., info)) if info.id != volume => {
                     return Err("the volume's name now refers to another volume".to_owned());
                 }
-                Ok((following, welcome, _)) if welcome.goes_on => {
+                Ok((following, welcome, _)) => {
+                    let missed_log = !welcome.goes_on;
+                    // An older writer expects such a replica to start over, and retains nothing for its snapshots.
+                    if missed_log && following.link.level < FeatureLevel::LARGE_VOLUMES {
+                        return Err(
+                            "the writer no longer has the log that this replica needs next".to_owned()
+                        );
+                    }
                     serving.make_void(welcome.void);
                     replay.resume(welcome);
-                    tracing::info!("reconnected to the writer; the cache is kept");
+                    tracing::info!(missed_log, "reconnected to the writer; the cache is kept");
                     return Ok(following);
-                }
-                Ok(_) => {
-                    return Err("the writer no longer has the log that this replica needs next".to_owned());
                 }
                 Err(why) if since.elapsed() > ALONE => return Err(why),
                 Err(why) => tracing::debug!(why, "cannot reach the writer yet"),
@@ -391,13 +414,14 @@ impl Serving {
         );
     }
 
-    fn progress(&self, replay: &Replay) -> ReplayProgress {
+    /// Returns the report for the writer. `at` is the time of the last durable point that was applied.
+    fn progress(&self, at: i64) -> ReplayProgress {
         let (applied, visible) = (self.store.applied_lsn(), self.store.vdl());
         let floor = self.database.get().map_or(visible, |database| {
             self.watch_hints(database);
             database.txns.horizon()
         });
-        ReplayProgress { applied, visible, floor, reads: applied, at: replay.last_durable().at }
+        ReplayProgress { applied, visible, floor, reads: applied, at }
     }
 }
 

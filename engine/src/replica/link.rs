@@ -5,7 +5,7 @@ use std::time::Duration;
 use bytes::BytesMut;
 use sextant_node::cluster_transport;
 use sextant_node::cluster_transport::{ReadHalf, WriteHalf};
-use sextant_redo::frame;
+use sextant_redo::{FeatureLevel, frame};
 use sextant_volume::follow::{FollowRequest, FollowResponse, ToReplica, ToWriter};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::timeout;
@@ -22,6 +22,8 @@ const HEAD_MAX: usize = 16 * 1024;
 pub(crate) struct Link {
     read: ReadHalf,
     buffer: BytesMut,
+    /// The writer's feature level.
+    pub(super) level: FeatureLevel,
 }
 
 impl Link {
@@ -49,7 +51,7 @@ impl Link {
             "GET /follow HTTP/1.1\r\nHost: {address}\r\nConnection: upgrade\r\nUpgrade: {PROTOCOL}\r\n{token}\r\n"
         );
         write.write_all(request.as_bytes()).await.map_err(|error| error.to_string())?;
-        let mut link = Link { read, buffer: BytesMut::new() };
+        let mut link = Link { read, buffer: BytesMut::new(), level: FeatureLevel::default() };
         link.accepted().await?;
         let mut out = Vec::new();
         ToWriter::Follow(follow).encode(&mut out);
@@ -99,6 +101,7 @@ impl Link {
     pub(crate) async fn next(&mut self) -> Result<ToReplica, String> {
         loop {
             while let Some(frame) = frame::decode(&mut self.buffer).map_err(|error| error.to_string())? {
+                self.level = frame.level;
                 if let Some(message) = ToReplica::decode(&frame).map_err(|error| error.to_string())? {
                     return Ok(message);
                 }

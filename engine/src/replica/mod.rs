@@ -3,12 +3,14 @@
 //! | file | purpose |
 //! | --- | --- |
 //! | `serve` | the writer's side: streams the log over an upgraded HTTP connection |
+//! | `compress` | compresses large batches of that stream |
 //! | `hold` | how long the writer retains versions for a replica's old snapshots |
 //! | `link` | the replica's side of the connection |
-//! | `replay` | applies the writer's messages to cached pages |
+//! | `replay` | applies the writer's messages, and missed log from storage, to cached pages |
 //! | `writer` | asks the writer for its latest commit, for consistent reads |
 //! | `follow` | the replica's main loop, including reconnection after a failover |
 
+mod compress;
 mod follow;
 mod hold;
 mod link;

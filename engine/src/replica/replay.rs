@@ -1,12 +1,17 @@
-//! Applies the writer's messages to cached pages. It runs synchronously on the replica's own thread.
+//! Applies the writer's messages to cached pages. It runs on the replica's own thread. If the stream starts
+//! after the applied log, the log in between is first fetched from storage.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use sextant_pages::buffer::{BufferPool, StorageError};
 use sextant_redo::{Lsn, VolumeId};
-use sextant_volume::follow::{DurablePoint, FollowResponse, ReorderBuffer, ReplicaStore, ToReplica};
+use sextant_volume::follow::{
+    DurablePoint, FollowResponse, GapError, LogGap, ReorderBuffer, ReplicaStore, ToReplica,
+};
 use sextant_volume::{LogStore, VolumeError};
+
+use crate::metrics::REPLICA_FETCHED_BYTES;
 
 /// How long a promotion waits for the replica's sessions to release the cache.
 const LET_GO: Duration = Duration::from_millis(250);
@@ -19,6 +24,12 @@ pub(crate) struct Replay {
     store: Arc<ReplicaStore>,
     welcome: FollowResponse,
     last_durable: DurablePoint,
+    /// The missed log, which must be applied before that in `order`.
+    gap: Option<LogGap>,
+    /// The report that showed the gap to be durable. It takes effect when the gap is closed.
+    after_gap: Option<DurablePoint>,
+    /// Since when attempts to fetch missed log have failed.
+    failing_since: Option<Instant>,
 }
 
 impl Replay {
@@ -36,12 +47,56 @@ impl Replay {
             store,
             welcome,
             last_durable: heard,
+            gap: None,
+            after_gap: None,
+            failing_since: None,
         }
     }
 
     /// Returns the LSN up to which all log has been received.
     pub(super) fn newest(&self) -> Lsn {
-        self.order.received_lsn()
+        if self.gap.is_some() { self.store.applied_lsn() } else { self.order.received_lsn() }
+    }
+
+    /// Discards the received log that does not continue the applied log, after the connection has ended.
+    pub(super) fn discard_incomplete_log(&mut self) {
+        self.after_gap = None;
+        match self.gap.take() {
+            Some(_) => self.order = ReorderBuffer::new(self.store.applied_lsn()),
+            None => self.order.truncate_after(self.order.complete_lsn()),
+        }
+    }
+
+    /// Whether missed log must be fetched before the next message is taken.
+    pub(super) fn must_fetch(&self) -> bool {
+        self.after_gap.is_some()
+    }
+
+    /// Returns how long attempts to fetch missed log have been failing.
+    pub(super) fn failing_for(&self) -> Duration {
+        self.failing_since.map_or(Duration::ZERO, |since| since.elapsed())
+    }
+
+    /// Fetches some of the missed log, for [`Replay::apply_fetched`].
+    pub(super) async fn fetch(&mut self) -> Result<(), GapError> {
+        let Some(gap) = &mut self.gap else { return Ok(()) };
+        let fetched = gap.fetch(self.store.source()).await;
+        self.failing_since = fetched.is_err().then(|| self.failing_since.unwrap_or_else(Instant::now));
+        REPLICA_FETCHED_BYTES.inc_by(fetched? as u64);
+        Ok(())
+    }
+
+    /// Applies the fetched log and, once it is complete, the stream's. After an error, the cache must be discarded.
+    pub(super) fn apply_fetched(&mut self) -> Result<(), StorageError> {
+        let (Some(gap), Some(durable)) = (&mut self.gap, self.after_gap) else { return Ok(()) };
+        let (order, point) = gap.ready();
+        self.pool.replay(&self.store, order, point)?;
+        if !gap.is_closed() {
+            return Ok(());
+        }
+        tracing::info!(lsn = %point, "fetched the missed log from storage");
+        (self.gap, self.after_gap) = (None, None);
+        self.take(ToReplica::Durable(durable))
     }
 
     /// Returns the writer's last reported durable point.
@@ -59,8 +114,17 @@ impl Replay {
 
     /// Resumes replay on a new connection, possibly to a new writer.
     pub(super) fn resume(&mut self, welcome: FollowResponse) {
-        if welcome.epoch != self.welcome.epoch {
+        let applied = self.store.applied_lsn();
+        if !welcome.goes_on {
+            // Log that was received but not applied may have been voided since, so it is fetched too.
+            self.gap = Some(LogGap::new(applied, welcome.begins, &welcome.last_of));
+            self.order = ReorderBuffer::new(welcome.begins);
+        } else if welcome.epoch != self.welcome.epoch {
             self.order.truncate_after(welcome.begins);
+            if applied < welcome.begins {
+                // A writer reports only its own changes to the catalog.
+                self.store.expect_catalog_change(welcome.begins);
+            }
         }
         self.store.source().follow(welcome.epoch, welcome.members.groups.clone());
         self.welcome = welcome;
@@ -74,6 +138,12 @@ impl Replay {
                 taken.map_err(|error| StorageError::Volume(VolumeError::Protocol(error.to_string())))?;
             }
             ToReplica::Members(members) => self.store.source().follow(self.welcome.epoch, members.groups),
+            ToReplica::Durable(durable) if self.gap.is_some() => {
+                if durable.vdl >= self.welcome.begins {
+                    self.store.expect_catalog_change(durable.vdl);
+                    self.after_gap = Some(durable);
+                }
+            }
             ToReplica::Durable(durable) => {
                 self.pool.replay(&self.store, &mut self.order, durable.vdl)?;
                 self.last_durable = durable;
@@ -92,10 +162,11 @@ impl Replay {
     /// It is enough to check that the last applied record is at `vdl`, because LSNs are unique and each record links to its
     /// predecessor.
     pub(crate) async fn take_over(
-        self,
+        mut self,
         store: Arc<dyn LogStore>,
         vdl: Lsn,
     ) -> Result<Arc<BufferPool>, String> {
+        self.discard_incomplete_log();
         let Replay { volume, mut order, mut pool, store: followed, .. } = self;
         if store.feed().is_some_and(|feed| feed.identity().1 != volume) {
             return Err("the volume's name now refers to another volume".to_owned());

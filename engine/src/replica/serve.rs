@@ -5,8 +5,8 @@
 use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::net::SocketAddr;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
+use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
 use axum::Router;
@@ -21,7 +21,7 @@ use serde::Serialize;
 use sextant_meta::MetaClient;
 use sextant_node::access::AccessPolicy;
 use sextant_node::http::Caller;
-use sextant_redo::{Feature, Lsn, frame};
+use sextant_redo::{Feature, FeatureLevel, Lsn, frame};
 use sextant_sql::{FollowerState, ReceiverState, Replication};
 use sextant_tables::txn::{ReplicaRegistration, ReplicaRegistry, TransactionSystem};
 use sextant_values::{SqlError, SqlResult};
@@ -33,9 +33,11 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::sync::watch;
 use tokio::time::timeout;
 
+use super::compress::BatchCompressor;
 use super::hold::SnapshotRetention;
 use super::writer::fetch_commit_lsn;
 use super::{PROTOCOL, now_micros};
+use crate::config::EngineConfig;
 use crate::front::EngineStatus;
 use crate::session::codes;
 
@@ -43,8 +45,16 @@ use crate::session::codes;
 const SILENCE: Duration = Duration::from_secs(10);
 /// The heartbeat interval on an idle connection.
 const ALIVE: Duration = Duration::from_millis(50);
-/// How long the writer retains row versions for a replica's old snapshots.
-const HOLD: Duration = Duration::from_secs(300);
+/// How long row versions and log are retained after a connection broke, so that the replica can reconnect.
+const GRACE: Duration = Duration::from_secs(5);
+/// The same for a replica that went silent or fell behind. One that exits closes its connection instead.
+const GRACE_AFTER_STALL: Duration = Duration::from_secs(60);
+/// The feed retains up to this fraction of the page cache's size for a lagging replica, within these limits.
+const FEED_CACHE_DIVISOR: usize = 8;
+const FEED_BYTES_MIN: usize = 32 << 20;
+const FEED_BYTES_MAX: usize = 2 << 30;
+/// A large round is encoded and written in pieces of this size.
+const WRITE_BYTES: usize = 256 << 10;
 /// The interval at which a connected follower is recorded again, in case the metadata has forgotten it.
 const RECORD_AGAIN: Duration = Duration::from_secs(60);
 /// The pause after a failure to record a follower.
@@ -90,6 +100,9 @@ pub(crate) struct ReplicationSource {
     void: AtomicU64,
     /// This engine's cache size, CPU allowance and idle time, as reported to replicas.
     state: Mutex<WriterState>,
+    /// How long row versions are retained for a replica's snapshot.
+    snapshot_age_max: Duration,
+    compressor: BatchCompressor,
 }
 
 /// Where to get the LSN of the latest commit.
@@ -105,31 +118,41 @@ impl ReplicationSource {
     pub(crate) fn new(
         store: &dyn LogStore,
         txns: &Arc<TransactionSystem>,
-        meta: &[SocketAddr],
+        config: &EngineConfig,
     ) -> Option<Arc<ReplicationSource>> {
         let feed = store.feed()?;
         let (followers, newest) = (Arc::clone(txns.replica_registry()), Newest::Here(Arc::clone(txns)));
-        Some(ReplicationSource::with(feed, followers, newest, meta))
+        Some(ReplicationSource::with(feed, followers, newest, config))
     }
 
     /// Creates the log source of an engine that relays another region's log. `writer` is the HTTP address of that region's writer.
     pub(crate) fn relaying(
         feed: Arc<Feed>,
         writer: &Arc<Mutex<String>>,
-        meta: &[SocketAddr],
+        config: &EngineConfig,
     ) -> Arc<ReplicationSource> {
-        ReplicationSource::with(feed, Arc::default(), Newest::At(Arc::clone(writer)), meta)
+        ReplicationSource::with(feed, Arc::default(), Newest::At(Arc::clone(writer)), config)
     }
 
     fn with(
         feed: Arc<Feed>,
         followers: Arc<ReplicaRegistry>,
         newest: Newest,
-        meta: &[SocketAddr],
+        config: &EngineConfig,
     ) -> Arc<ReplicationSource> {
-        let (meta, replicas, void) = (MetaClient::new(meta.to_vec()), Mutex::default(), AtomicU64::new(0));
-        let (state, region_left) = (Mutex::default(), Mutex::new(Instant::now()));
-        Arc::new(ReplicationSource { feed, followers, newest, meta, replicas, region_left, void, state })
+        feed.set_bytes_max((config.cache_bytes / FEED_CACHE_DIVISOR).clamp(FEED_BYTES_MIN, FEED_BYTES_MAX));
+        Arc::new(ReplicationSource {
+            feed,
+            followers,
+            newest,
+            meta: MetaClient::new(config.meta.clone()),
+            replicas: Mutex::default(),
+            region_left: Mutex::new(Instant::now()),
+            void: AtomicU64::new(0),
+            state: Mutex::default(),
+            snapshot_age_max: Duration::from_secs(config.replica_snapshot_age_s),
+            compressor: BatchCompressor::default(),
+        })
     }
 
     /// Sets the cache size, CPU allowance and idle time that are reported to replicas.
@@ -246,11 +269,7 @@ impl Replication for ReplicationSource {
         Box::pin(self.adopt(Feature::LargeObjects, "have large objects"))
     }
 
-    fn adopt_level(
-        &self,
-        level: sextant_redo::FeatureLevel,
-        what: &'static str,
-    ) -> BoxFuture<'_, SqlResult<()>> {
+    fn adopt_level(&self, level: FeatureLevel, what: &'static str) -> BoxFuture<'_, SqlResult<()>> {
         Box::pin(async move {
             self.meta.raise_cluster_level(level).await.map(drop).map_err(|error| not_adopted(what, &error))
         })
@@ -297,28 +316,47 @@ async fn feed_one(
 ) {
     let (mut read, write) = tokio::io::split(stream);
     let mut buffer = BytesMut::new();
-    let (follow, encoding) = match timeout(SILENCE, next(&mut read, &mut buffer)).await {
-        Ok(Ok((ToWriter::Follow(follow), frame))) => (follow, MemberListEncoding::requested_by(&frame)),
+    let (follow, handshake) = match timeout(SILENCE, next(&mut read, &mut buffer)).await {
+        Ok(Ok((ToWriter::Follow(follow), frame))) => (follow, frame),
         Ok(Err(why)) => return tracing::warn!(%peer, why, "invalid handshake from a replica"),
         _ => return tracing::warn!(%peer, "a replica did not send its handshake"),
     };
-    let (welcome, follower) = source.feed.add_follower(follow.has);
-    let ended = match Connection::begin(&source, (&follow, encoding), welcome, peer) {
-        Ok((connection, welcome)) => tokio::select! {
-            why = connection.run((read, buffer), write, (welcome, follower)) => why,
-            never = source.record_follower(), if follow.region => match never {},
-        },
-        Err(why) => why,
+    let (welcome, mut follower) = source.feed.add_follower(follow.has);
+    let (connection, welcome) = match Connection::begin(&source, (&follow, &handshake), welcome, peer) {
+        Ok(begun) => begun,
+        Err(why) => return tracing::info!(replica = follow.instance, %peer, why, "a replica was refused"),
     };
-    tracing::info!(replica = follow.instance, %peer, why = ended, "a replica disconnected");
+    let (why, grace) = tokio::select! {
+        ended = connection.run((read, buffer), write, (welcome, &mut follower)) => ended,
+        never = source.record_follower(), if follow.region => match never {},
+    };
+    tracing::info!(replica = follow.instance, %peer, why, "a replica disconnected");
+    if !follow.region {
+        // The registration and the cursor retain row versions and log until they are dropped.
+        let (_joined, weak) = (Arc::clone(&connection.joined), Arc::downgrade(&source));
+        drop(connection);
+        drop(source);
+        let _ = timeout(grace, wait_for_return(weak, &follow.instance)).await;
+    }
+}
+
+/// Waits until the replica has connected again, or this engine has stopped being the writer.
+async fn wait_for_return(source: Weak<ReplicationSource>, instance: &str) {
+    let is_absent =
+        |source: Arc<ReplicationSource>| source.replicas().iter().all(|known| known.instance != instance);
+    while source.upgrade().is_some_and(is_absent) {
+        tokio::time::sleep(ALIVE).await;
+    }
 }
 
 /// The writer's connection to one replica.
 struct Connection<'a> {
     source: &'a ReplicationSource,
-    joined: ReplicaRegistration,
+    joined: Arc<ReplicaRegistration>,
     number: u64,
     encoding: MemberListEncoding,
+    /// The replica's feature level.
+    level: FeatureLevel,
 }
 
 impl Drop for Connection<'_> {
@@ -333,7 +371,7 @@ impl Drop for Connection<'_> {
 impl<'a> Connection<'a> {
     fn begin(
         source: &'a ReplicationSource,
-        (follow, encoding): (&FollowRequest, MemberListEncoding),
+        (follow, handshake): (&FollowRequest, &frame::Frame),
         welcome: FollowResponse,
         peer: SocketAddr,
     ) -> Result<(Connection<'a>, FollowResponse), String> {
@@ -341,7 +379,9 @@ impl<'a> Connection<'a> {
         if follow.volume != volume || !sextant_volume::past::is_same_cluster(follow.cluster, cluster) {
             return Err("the replica belongs to another cluster or requested another volume".to_owned());
         }
-        let floor = if welcome.goes_on { follow.floor } else { welcome.begins };
+        // A replica that has missed log fetches it from storage, and keeps its snapshots.
+        let has_snapshots = welcome.goes_on || (follow.has.is_some() && !follow.region);
+        let floor = if has_snapshots { follow.floor } else { welcome.begins };
         let (joined, void) = source.followers.register(floor);
         let void = void.max(source.void());
         if follow.region && !welcome.goes_on {
@@ -363,25 +403,27 @@ impl<'a> Connection<'a> {
         replicas.insert(number, known);
         drop(replicas);
         tracing::info!(replica = follow.instance, %peer, resumed = welcome.goes_on, "a replica connected");
-        Ok((Connection { source, joined, number, encoding }, FollowResponse { void, ..welcome }))
+        let (joined, encoding) = (Arc::new(joined), MemberListEncoding::requested_by(handshake));
+        let connection = Connection { source, joined, number, encoding, level: handshake.level };
+        Ok((connection, FollowResponse { void, ..welcome }))
     }
 
-    /// Serves the replica until the connection ends, and returns the reason.
+    /// Serves the replica until the connection ends. Returns the reason, and how long to wait for its return.
     async fn run(
         &self,
         (mut read, mut buffer): (impl AsyncRead + Unpin, BytesMut),
         write: impl AsyncWrite + Unpin,
-        (welcome, follower): (FollowResponse, FeedCursor),
-    ) -> String {
+        (welcome, follower): (FollowResponse, &mut FeedCursor),
+    ) -> (String, Duration) {
         let (void, voids) = watch::channel(Lsn::ZERO);
         let hear = async {
-            let mut hold = SnapshotRetention::new(HOLD);
+            let mut hold = SnapshotRetention::new(self.source.snapshot_age_max);
             loop {
                 let progress = match timeout(SILENCE, next(&mut read, &mut buffer)).await {
                     Ok(Ok((ToWriter::Progress(progress), _))) => progress,
-                    Ok(Ok(_)) => break "the replica sent its handshake twice".to_owned(),
-                    Ok(Err(why)) => break why,
-                    Err(_) => break format!("the replica sent nothing for {SILENCE:?}"),
+                    Ok(Ok(_)) => break ("the replica sent its handshake twice".to_owned(), GRACE),
+                    Ok(Err(why)) => break (why, GRACE),
+                    Err(_) => break (format!("the replica sent nothing for {SILENCE:?}"), GRACE_AFTER_STALL),
                 };
                 self.joined.update_lsns(progress.floor, progress.reads);
                 self.source.note(self.number, &progress);
@@ -392,18 +434,45 @@ impl<'a> Connection<'a> {
             }
         };
         tokio::select! {
-            why = hear => why,
-            why = self.tell(write, welcome, follower, voids) => why,
+            ended = hear => ended,
+            ended = self.tell(write, welcome, follower, voids) => ended,
         }
+    }
+
+    /// Writes what is in `out`, and then `messages`.
+    async fn send(
+        &self,
+        write: &mut (impl AsyncWrite + Unpin),
+        out: &mut Vec<u8>,
+        messages: Vec<ToReplica>,
+    ) -> std::io::Result<()> {
+        for message in messages {
+            if let ToReplica::Batch(batch) = &message
+                && self.level >= FeatureLevel::LARGE_VOLUMES
+                && let Some(compressed) = self.source.compressor.compress(batch)
+            {
+                ToReplica::encode_compressed_batch(&compressed, out);
+                tokio::task::yield_now().await;
+            } else {
+                message.encode_with(self.encoding, out);
+            }
+            if out.len() >= WRITE_BYTES {
+                write.write_all(out).await?;
+                out.clear();
+            }
+        }
+        write.write_all(out).await?;
+        out.clear();
+        Ok(())
     }
 
     async fn tell(
         &self,
         mut write: impl AsyncWrite + Unpin,
         welcome: FollowResponse,
-        mut follower: FeedCursor,
+        follower: &mut FeedCursor,
         mut voids: watch::Receiver<Lsn>,
-    ) -> String {
+    ) -> (String, Duration) {
         let mut out = Vec::new();
         let mut void = welcome.void;
         let mut told = None;
@@ -423,7 +492,7 @@ impl<'a> Connection<'a> {
             }
             let (news, more) = match follower.take_messages(now_micros()) {
                 Ok(news) => news,
-                Err(behind) => return behind.to_string(),
+                Err(behind) => return (behind.to_string(), GRACE_AFTER_STALL),
             };
             // Check for invalidated snapshots after `take_messages`, because the log that it returned may reclaim their row
             // versions.
@@ -431,13 +500,11 @@ impl<'a> Connection<'a> {
                 void = self.source.void();
                 ToReplica::Void(void).encode(&mut out);
             }
-            news.into_iter().for_each(|message| message.encode_with(self.encoding, &mut out));
-            if let Err(error) = write.write_all(&out).await {
-                return error.to_string();
+            if let Err(error) = self.send(&mut write, &mut out, news).await {
+                return (error.to_string(), GRACE);
             }
-            out.clear();
             if follower.is_finished() {
-                return "this engine is no longer the volume's writer".to_owned();
+                return ("this engine is no longer the volume's writer".to_owned(), Duration::ZERO);
             }
             if !more && timeout(ALIVE, follower.wait_for_messages()).await.is_err() {
                 follower.heartbeat(now_micros()).encode(&mut out);

@@ -2,14 +2,16 @@
 //! the commits that changed the catalog.
 //!
 //! The driver's thread adds references to the batches that it sends, so retaining them needs no copy. Each follower reads at its
-//! own pace, and must start over if it falls behind the retained log. A follower never delays the writer.
+//! own pace and never delays the writer. More log is retained while one lags, up to [`Feed::set_bytes_max`].
+//! Beyond that, it must fetch what it missed ([`crate::follow::LogGap`]).
 //!
 //! Log is retained from the moment the volume is opened, so that the previous writer's replicas can keep
 //! their caches. If the limit is reached before any follower has connected, retention stops until one
 //! connects.
 
 use std::collections::VecDeque;
-use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -23,13 +25,12 @@ use crate::follow::{DurablePoint, FollowResponse, Members, ToReplica};
 use crate::lag_bound::LagBound;
 use crate::lease::Lease;
 
-/// The maximum amount of log retained for followers, in bytes.
-const RETAINED_BYTES_MAX: usize = 32 * 1024 * 1024;
+/// The log that is retained although it was sent to all followers, in bytes, so that they can reconnect.
+const RETAINED_BYTES: usize = 32 * 1024 * 1024;
 /// The amount of log returned per call to a lagging follower, in bytes, so that it catches up in bounded steps.
 const CATCH_UP_STEP_BYTES: usize = 1024 * 1024;
 
 /// The log stream of an open volume, which replicas and cross-region followers read.
-#[derive(Debug)]
 pub struct Feed {
     identity: (ClusterId, VolumeId),
     inner: Mutex<Inner>,
@@ -41,6 +42,13 @@ pub struct Feed {
     /// The time until which the writer counts as able to commit. The driver extends it while every group has
     /// a write quorum, so it expires if the driver hangs.
     writable: Lease,
+    clock: Arc<dyn Clock>,
+}
+
+impl std::fmt::Debug for Feed {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Feed").field("identity", &self.identity).finish_non_exhaustive()
+    }
 }
 
 #[derive(Debug)]
@@ -52,13 +60,16 @@ struct Inner {
     /// The number of old rounds discarded so far, which is also the number of the oldest retained round.
     gone: u64,
     bytes: usize,
+    bytes_max: usize,
+    /// The last LSN that each follower has taken.
+    positions: Vec<Weak<AtomicU64>>,
     /// The consistency point after which the retained rounds begin.
     begins: Lsn,
     /// The last LSN sent, for the volume and for each protection group.
     last: Lsn,
     last_of: Vec<Lsn>,
     vdl: Lsn,
-    /// Commits that changed the catalog: the last durable one and all later ones.
+    /// Commits that changed the catalog: the last durable one before the retained log, and all later ones.
     catalog: VecDeque<Lsn>,
     members: Vec<PgInfo>,
     /// A counter of the changes to `members`.
@@ -84,6 +95,7 @@ struct Round {
     batches: Vec<Bytes>,
     bytes: usize,
     last: Lsn,
+    published: Moment,
 }
 
 impl Feed {
@@ -101,6 +113,8 @@ impl Feed {
             rounds: VecDeque::new(),
             gone: 0,
             bytes: 0,
+            bytes_max: RETAINED_BYTES,
+            positions: Vec::new(),
             begins: vdl,
             last: vdl,
             last_of,
@@ -117,8 +131,14 @@ impl Feed {
             moved: watch::Sender::new(0),
             lag_bound: LagBound::default(),
             archive: Notify::new(),
-            writable: Lease::new(clock),
+            writable: Lease::new(Arc::clone(&clock)),
+            clock,
         })
+    }
+
+    /// Sets the most log that is retained for a lagging follower. The newest round is retained whatever its size.
+    pub fn set_bytes_max(&self, bytes: usize) {
+        self.inner.lock().bytes_max = bytes;
     }
 
     /// Whether every protection group had a write quorum at the driver's last check. While that holds,
@@ -150,7 +170,7 @@ impl Feed {
     /// LSN.
     pub fn publish_round(&self, batches: impl IntoIterator<Item = (usize, Bytes, Lsn)>, last: Lsn) {
         let mut inner = self.inner.lock();
-        let mut round = Round { batches: Vec::new(), bytes: 0, last };
+        let mut round = Round { batches: Vec::new(), bytes: 0, last, published: self.clock.now() };
         for (group, bytes, last) in batches {
             if inner.last_of.len() <= group {
                 inner.last_of.resize(group + 1, Lsn::ZERO);
@@ -163,7 +183,7 @@ impl Feed {
         if inner.keeps {
             inner.bytes += round.bytes;
             inner.rounds.push_back(round);
-            inner.keep_to(RETAINED_BYTES_MAX, self.moved.receiver_count() > 0);
+            inner.discard_old_rounds();
         } else {
             inner.begins = last;
         }
@@ -176,8 +196,8 @@ impl Feed {
         let mut inner = self.inner.lock();
         self.lag_bound.record_vdl_advance(inner.vdl);
         inner.vdl = inner.vdl.max(vdl);
-        let vdl = inner.vdl;
-        while inner.catalog.get(1).is_some_and(|next| *next <= vdl) {
+        let oldest = inner.vdl.min(inner.begins);
+        while inner.catalog.get(1).is_some_and(|next| *next <= oldest) {
             inner.catalog.pop_front();
         }
         drop(inner);
@@ -261,13 +281,18 @@ impl Feed {
     }
 
     /// Registers a follower. A follower that has all log up to `has` continues from there if the later log is retained; otherwise
-    /// it must start with an empty cache.
+    /// its stream starts at the end of the log.
     #[must_use]
     pub fn add_follower(self: &Arc<Self>, has: Option<Lsn>) -> (FollowResponse, FeedCursor) {
         let mut inner = self.inner.lock();
         inner.keeps = true;
         let goes_on = has.is_some_and(|has| inner.begins <= has);
-        let next = if goes_on { inner.gone } else { inner.gone + inner.rounds.len() as u64 };
+        // The round that contains `has` is sent again, because some of its batches may be missing.
+        let start = has.filter(|_| goes_on).unwrap_or(Lsn::MAX);
+        let next = inner.gone + inner.rounds.partition_point(|round| round.last < start) as u64;
+        let position = Arc::new(AtomicU64::new(start.min(inner.last).0));
+        inner.positions.retain(|position| position.strong_count() > 0);
+        inner.positions.push(Arc::downgrade(&position));
         let welcome = FollowResponse {
             epoch: inner.epoch,
             goes_on,
@@ -279,6 +304,7 @@ impl Feed {
         let follower = FeedCursor {
             feed: Arc::clone(self),
             next,
+            position,
             told: DurablePoint { vdl: Lsn::ZERO, catalog: Lsn::ZERO, at: 0 },
             memberships: inner.memberships,
             wait_for_messages: self.moved.subscribe(),
@@ -288,16 +314,24 @@ impl Feed {
 }
 
 impl Inner {
-    fn keep_to(&mut self, most: usize, is_followed: bool) {
-        if self.bytes > most && !is_followed {
-            self.keeps = false;
+    fn discard_old_rounds(&mut self) {
+        let usual = RETAINED_BYTES.min(self.bytes_max);
+        if self.bytes <= usual {
+            return;
         }
-        while (self.bytes > most || !self.keeps)
-            && let Some(round) = self.rounds.pop_front()
-        {
+        let slowest = self.positions.iter().filter_map(Weak::upgrade).map(|lsn| Lsn(lsn.load(Relaxed))).min();
+        self.keeps = slowest.is_some();
+        while let Some(round) = self.rounds.front() {
+            if let Some(slowest) = slowest {
+                let is_needed = self.bytes <= usual || slowest < round.last.advance(usual as u64);
+                if self.rounds.len() == 1 || (is_needed && self.bytes <= self.bytes_max) {
+                    return;
+                }
+            }
             self.bytes -= round.bytes;
             self.gone += 1;
             self.begins = round.last;
+            self.rounds.pop_front();
         }
     }
 
@@ -317,7 +351,8 @@ impl Inner {
 
     /// Returns the last known commit at or below `vdl` that changed the catalog.
     fn catalog_at(&self, vdl: Lsn) -> Lsn {
-        self.catalog.iter().copied().take_while(|lsn| *lsn <= vdl).last().unwrap_or(Lsn::ZERO)
+        let count = self.catalog.partition_point(|lsn| *lsn <= vdl);
+        count.checked_sub(1).map_or(Lsn::ZERO, |last| self.catalog[last])
     }
 }
 
@@ -327,6 +362,8 @@ pub struct FeedCursor {
     feed: Arc<Feed>,
     /// The number of the next round to send.
     next: u64,
+    /// The last LSN taken, for which the feed retains log.
+    position: Arc<AtomicU64>,
     told: DurablePoint,
     memberships: u64,
     wait_for_messages: watch::Receiver<u64>,
@@ -360,8 +397,17 @@ impl FeedCursor {
         let mut bytes = 0;
         for round in inner.rounds.iter().skip(from) {
             if bytes > CATCH_UP_STEP_BYTES {
+                // Let the follower apply this step, instead of buffering all that it lags by.
+                let vdl = inner.vdl.min(Lsn(self.position.load(Relaxed)));
+                if inner.relayed.is_none() && vdl > self.told.vdl {
+                    let age = self.feed.clock.now().saturating_sub(round.published);
+                    let at = now.saturating_sub(age.as_micros() as i64);
+                    self.told = DurablePoint { vdl, catalog: inner.catalog_at(vdl), at };
+                    news.push(ToReplica::Durable(self.told));
+                }
                 return Ok((news, true));
             }
+            self.position.store(round.last.0, Relaxed);
             bytes += round.bytes;
             self.next += 1;
             news.extend(round.batches.iter().cloned().map(ToReplica::Batch));
@@ -511,9 +557,36 @@ mod tests {
         let (_, mut slow) = feed.add_follower(None);
         (0..20).for_each(|n| round(&feed, 1 << 20, 300 + n));
         let (news, more) = slow.take_messages(0).expect("kept");
-        assert!(news.len() == 2 && more, "a little at a time");
+        assert!(news.len() == 3 && more, "a little at a time");
         (0..40).for_each(|n| round(&feed, 1 << 20, 400 + n));
         assert_eq!(slow.take_messages(0).expect_err("too far behind"), FollowerLagError);
-        assert!(feed.inner.lock().bytes <= RETAINED_BYTES_MAX);
+        assert!(feed.inner.lock().bytes <= RETAINED_BYTES);
+    }
+
+    #[test]
+    fn more_log_is_retained_only_while_a_follower_lags() {
+        let feed = feed();
+        feed.set_bytes_max(100 << 20);
+        let (_, mut slow) = feed.add_follower(None);
+        (1..=80).for_each(|n| round(&feed, 1 << 20, n << 20));
+        feed.record_catalog_change(Lsn(150));
+        feed.record_catalog_change(Lsn(70 << 20));
+        feed.advance_vdl(Lsn(80 << 20));
+        let (news, _) = slow.take_messages(0).expect("kept");
+        assert_eq!(summary(&news[2..]), ["durable 2097152 150"], "each step can be applied");
+        while slow.take_messages(0).expect("kept").1 {}
+        round(&feed, 1, 81 << 20);
+        assert_eq!(feed.inner.lock().bytes, RETAINED_BYTES + 1);
+        let (_, mut again) = feed.add_follower(Some(Lsn(81 << 20)));
+        assert_eq!(again.take_messages(0).expect("kept").0.len(), 2, "older rounds are not sent again");
+    }
+
+    #[test]
+    fn a_round_that_is_larger_than_the_feed_reaches_its_followers() {
+        let feed = feed();
+        feed.set_bytes_max(10);
+        let (_, mut follower) = feed.add_follower(None);
+        round(&feed, 50, 150);
+        assert_eq!(summary(&follower.take_messages(0).expect("kept").0), ["batch 50", "durable 100 0"]);
     }
 }

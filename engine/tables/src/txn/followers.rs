@@ -15,6 +15,9 @@ use sextant_redo::Lsn;
 /// How long after its last report a replica still holds back the minimum read point. After that, the replica may have to retry its
 /// page reads at a later LSN.
 const REPLICA_REPORT_TIMEOUT: Duration = Duration::from_secs(1);
+/// A replica that lags by more log than this does not hold back the minimum read point either. Storage could
+/// otherwise build no pages while it catches up, and would have to slow down the writer.
+const REPLICA_LAG_BYTES_MAX: u64 = 64 << 20;
 
 /// The replicas registered with this writer, and the oldest LSNs that they need.
 #[derive(Debug, Default)]
@@ -73,7 +76,8 @@ impl ReplicaRegistry {
     pub fn min_read_point(&self, own: Lsn) -> Lsn {
         let state = self.0.lock();
         let lately = state.joined.values().filter(|needs| needs.heard.elapsed() < REPLICA_REPORT_TIMEOUT);
-        lately.map(|needs| needs.reads).fold(own, Lsn::min)
+        let is_near = |reads: &Lsn| own.0.saturating_sub(reads.0) <= REPLICA_LAG_BYTES_MAX;
+        lately.map(|needs| needs.reads).filter(is_near).fold(own, Lsn::min)
     }
 }
 
@@ -113,6 +117,8 @@ mod tests {
         assert_eq!(followers.horizon(Lsn(90)), Lsn(60), "a late report takes nothing back");
         drop(two);
         assert_eq!((followers.horizon(Lsn(90)), followers.min_read_point(Lsn(90))), (Lsn(70), Lsn(80)));
+        let far = Lsn(81 + REPLICA_LAG_BYTES_MAX);
+        assert_eq!((followers.horizon(far), followers.min_read_point(far)), (Lsn(70), far));
         drop(one);
         assert_eq!((followers.horizon(Lsn(90)), followers.count()), (Lsn(90), 0));
     }

@@ -6,6 +6,7 @@
 //! | 66 | [`FollowResponse`] | JSON |
 //! | 67 | [`ReplayProgress`] | four u64, then an i64 |
 //! | 68 | a batch | as storage gets it, byte for byte |
+//! | 69 | a compressed batch, from level 34 | see [`sextant_redo::compression`] |
 //! | 70 | [`DurablePoint`] | two u64, then an i64 |
 //! | 72 | [`Members`] | JSON |
 //! | 74 | [`ToReplica::Void`] | u64 |
@@ -16,6 +17,7 @@
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use sextant_redo::codec::{DecodeError, Reader};
+use sextant_redo::compression::decompress;
 use sextant_redo::frame::{self, Frame};
 use sextant_redo::groups::{PackedGroups, PgInfo};
 use sextant_redo::{ClusterId, Lsn, VolumeEpoch, VolumeId};
@@ -24,6 +26,7 @@ const FOLLOW: u8 = 65;
 const WELCOME: u8 = 66;
 const PROGRESS: u8 = 67;
 const BATCH: u8 = 68;
+const COMPRESSED_BATCH: u8 = 69;
 const DURABLE: u8 = 70;
 const MEMBERS: u8 = 72;
 const VOID: u8 = 74;
@@ -89,11 +92,11 @@ impl MemberListEncoding {
 pub struct FollowResponse {
     /// The writer's volume epoch.
     pub epoch: VolumeEpoch,
-    /// Whether the replica may keep its cache, because it has already received the log up to `begins`, where the stream starts.
+    /// Whether the replica has already received the log up to `begins`, where the stream starts.
     pub goes_on: bool,
     /// The LSN after which the streamed log begins.
     pub begins: Lsn,
-    /// The last LSN of each protection group. Only a replica that starts with an empty cache needs it.
+    /// The last LSN of each protection group. A replica needs it only if `goes_on` is false.
     pub last_of: Vec<Lsn>,
     /// Snapshots below this LSN are invalid, because their row versions may have been reclaimed.
     pub void: Lsn,
@@ -238,6 +241,12 @@ fn put_numbers<const N: usize>(out: &mut Vec<u8>, kind: u8, numbers: [u64; N]) {
 }
 
 impl ToReplica {
+    /// Appends the frame of a compressed batch, which decodes as [`ToReplica::Batch`]. The replica must have
+    /// [`sextant_redo::FeatureLevel::LARGE_VOLUMES`].
+    pub fn encode_compressed_batch(compressed: &[u8], out: &mut Vec<u8>) {
+        frame::encode(out, COMPRESSED_BATCH, 0, compressed);
+    }
+
     /// Appends the message's frame to `out`, in the encoding that every version can decode.
     pub fn encode(&self, out: &mut Vec<u8>) {
         self.encode_with(MemberListEncoding::Plain, out);
@@ -287,6 +296,7 @@ impl ToReplica {
                 })
             }
             BATCH => ToReplica::Batch(frame.payload.clone()),
+            COMPRESSED_BATCH => ToReplica::Batch(decompress(&frame.payload, frame::MAX_PAYLOAD)?),
             DURABLE => ToReplica::Durable(DurablePoint {
                 vdl: Lsn(reader.u64()?),
                 catalog: Lsn(reader.u64()?),

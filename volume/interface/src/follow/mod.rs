@@ -4,8 +4,10 @@
 //! | --- | --- |
 //! | `message` | the messages between writer and replica |
 //! | `order` | merges the groups' batches into complete mini-transactions in log order |
+//! | `gap` | fetches missed log from storage |
 //! | `store` | the volume as a replica's page cache sees it, with its applied and visible LSNs |
 
+mod gap;
 mod message;
 mod order;
 mod store;
@@ -19,6 +21,7 @@ use sextant_redo::{ClusterId, Geometry, Lsn, Page, PageId, PgId, VolumeEpoch, Vo
 
 use crate::{BoxFuture, FilteredPagesFuture, PageImage, VolumeError, images};
 
+pub use gap::{GapError, LogGap};
 pub use message::{
     DurablePoint, FollowRequest, FollowResponse, MemberListEncoding, Members, ReplayProgress, ToReplica,
     ToWriter, WriterState,

@@ -58,7 +58,7 @@ pub enum ReorderError {
 }
 
 /// A reorder buffer that turns per-group batches into mini-transactions in log order.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct ReorderBuffer {
     /// The LSN of the last record returned.
     last_returned_lsn: Lsn,
@@ -87,7 +87,7 @@ impl ReorderBuffer {
         self.last_returned_lsn
     }
 
-    /// Returns the LSN up to which all log has been received.
+    /// Returns the highest LSN received.
     #[must_use]
     pub fn received_lsn(&self) -> Lsn {
         self.received_lsn
@@ -98,19 +98,33 @@ impl ReorderBuffer {
     /// # Errors
     /// [`ReorderError::Batch`].
     pub fn push(&mut self, bytes: &Bytes) -> Result<(), ReorderError> {
-        let batch = Batch::decode(bytes)?;
+        self.push_decoded(Batch::decode(bytes)?);
+        Ok(())
+    }
+
+    pub(super) fn push_decoded(&mut self, batch: Batch) {
         let (pg, last) = (batch.header().segment.pg, batch.header().last);
         let waiting = self.waiting.entry(pg).or_default();
         let known = waiting.back().map_or(self.last_returned_lsn, |batch| batch.header().last);
         if last <= known {
-            return Ok(());
+            return;
         }
         self.received_lsn = self.received_lsn.max(last);
         waiting.push_back(batch);
         if waiting.len() == 1 {
             self.offer(pg, 0);
         }
-        Ok(())
+    }
+
+    /// Returns the end of the last mini-transaction up to which no record is missing. It is below
+    /// [`ReorderBuffer::received_lsn`] if the connection broke between the batches of a round.
+    #[must_use]
+    pub fn complete_lsn(&self) -> Lsn {
+        let (mut trial, mut mtr, mut end) = (self.clone(), Vec::new(), self.last_returned_lsn);
+        while trial.next_mtr(Lsn::MAX, &mut mtr) == Ok(true) {
+            end = trial.last_returned_lsn;
+        }
+        end
     }
 
     /// Pushes the group's next unreturned record onto the heap, searching from index `at` in its first batch.
@@ -178,7 +192,7 @@ impl ReorderBuffer {
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use proptest::prelude::*;
     use sextant_redo::patch::Patch;
     use sextant_redo::{BatchBuilder, Mtr, PageId, RecordLinks, SegmentId, VolumeEpoch, VolumeId};
@@ -186,14 +200,14 @@ mod tests {
     use super::*;
 
     /// Generates a writer's log over three groups, given the group of each record and the round boundaries.
-    struct Writer {
-        last: Lsn,
+    pub(crate) struct Writer {
+        pub(crate) last: Lsn,
         next: Lsn,
-        last_of: [Lsn; 3],
+        pub(crate) last_of: [Lsn; 3],
     }
 
     impl Writer {
-        fn round(&mut self, mtrs: &[Vec<usize>]) -> Vec<Bytes> {
+        pub(crate) fn round(&mut self, mtrs: &[Vec<usize>]) -> Vec<Bytes> {
             let segment = |pg| SegmentId { volume: VolumeId(1), pg: PgId(pg) };
             let mut builders = [0, 1, 2].map(|pg| BatchBuilder::new(segment(pg), VolumeEpoch(1)));
             for groups in mtrs {
@@ -217,11 +231,11 @@ mod tests {
         }
     }
 
-    fn writer() -> Writer {
+    pub(crate) fn writer() -> Writer {
         Writer { last: Lsn(50), next: Lsn(60), last_of: [Lsn(50), Lsn::ZERO, Lsn::ZERO] }
     }
 
-    fn all(order: &mut ReorderBuffer, vdl: Lsn) -> Vec<Vec<u32>> {
+    pub(crate) fn all(order: &mut ReorderBuffer, vdl: Lsn) -> Vec<Vec<u32>> {
         let (mut out, mut mtrs) = (Vec::new(), Vec::new());
         while order.next_mtr(vdl, &mut out).expect("nothing is missing") {
             mtrs.push(out.iter().map(|record| record.pg.0).collect());
@@ -286,6 +300,16 @@ mod tests {
         order.truncate_after(end);
         assert_eq!(all(&mut order, Lsn(u64::MAX)), [vec![0, 1]]);
         assert_eq!((order.last_returned_lsn(), order.received_lsn()), (end, end));
+    }
+
+    #[test]
+    fn a_part_of_a_round_is_not_complete() {
+        let mut writer = writer();
+        let mut order = ReorderBuffer::new(writer.last);
+        order.push(&writer.round(&[vec![0]])[0]).expect("valid");
+        let end = writer.last;
+        order.push(&writer.round(&[vec![0, 1], vec![0]])[0]).expect("valid");
+        assert_eq!((order.complete_lsn(), order.received_lsn()), (end, writer.last));
     }
 
     #[test]

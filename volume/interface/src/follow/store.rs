@@ -45,7 +45,7 @@ struct ReadFrom {
 /// The catalog LSNs that limit the visible LSN.
 #[derive(Debug, Clone, Copy)]
 struct CatalogLsns {
-    /// The last applied commit that changed the catalog.
+    /// The last commit that changed the catalog, or may have.
     changed: Lsn,
     /// The LSN as of which the catalog in use was loaded.
     read: Lsn,
@@ -128,12 +128,19 @@ impl ReplicaStore {
         self.moved.send_modify(|count| *count = count.wrapping_add(1));
     }
 
+    /// Records that the durable log up to `lsn` may change the catalog without the writer saying so. Call it
+    /// before that log is applied.
+    pub fn expect_catalog_change(&self, lsn: Lsn) {
+        let mut dml_scope = self.dml_scope.lock();
+        dml_scope.changed = dml_scope.changed.max(lsn);
+    }
+
     /// Resolves when the catalog has changed since it was last loaded.
     pub async fn wait_for_catalog_change(&self) {
         let mut moved = self.moved.subscribe();
         loop {
             let dml_scope = *self.dml_scope.lock();
-            if dml_scope.changed > dml_scope.read {
+            if dml_scope.changed > dml_scope.read && dml_scope.changed <= self.applied_lsn() {
                 return;
             }
             // This cannot fail, because `self` owns the sender.
