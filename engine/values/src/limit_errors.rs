@@ -8,6 +8,13 @@ use crate::{SqlError, sqlstate};
 const INTERRUPTED: &str = "canceling statement due to an interrupt";
 
 impl SqlError {
+    /// Whether the error follows from a statement's text or values, as opposed to a failure of the connection,
+    /// a conflict, a lack of resources, an interruption or an internal failure.
+    #[must_use]
+    pub fn is_about_data(&self) -> bool {
+        !["08", "40", "53", "55", "57", "58", "XX"].iter().any(|class| self.sqlstate.starts_with(class))
+    }
+
     /// Whether this error stands for a cancel request, timeout or termination, which the session should report instead.
     #[must_use]
     pub fn is_unspecified_interrupt(&self) -> bool {

@@ -259,7 +259,7 @@ fn flush(txn: &mut Transaction) -> BoxFuture<'_, SqlResult<()>> {
             Box::pin(table.store.update_many(txn, &rows)).await?;
         }
         let written = write_buffered_rows(txn, usize::MAX).await;
-        if has_pending_keys(txn) && written.as_ref().err().is_none_or(is_about_data) {
+        if has_pending_keys(txn) && written.as_ref().err().is_none_or(SqlError::is_about_data) {
             Box::pin(enter_all(txn)).await?;
         }
         written
@@ -271,14 +271,9 @@ pub async fn finish(txn: &mut Transaction, result: SqlResult<()>) -> SqlResult<(
     match result {
         Ok(()) => flush_pending_keys(txn).await,
         // A unique violation in an earlier row takes precedence over this error.
-        Err(error) if is_about_data(&error) => flush_pending_keys(txn).await.and(Err(error)),
+        Err(error) if error.is_about_data() => flush_pending_keys(txn).await.and(Err(error)),
         Err(error) => Err(error),
     }
-}
-
-/// Whether an error is caused by a row's data, as opposed to a connection, transaction, resource or internal failure.
-pub(super) fn is_about_data(error: &SqlError) -> bool {
-    !["08", "40", "53", "55", "57", "58", "XX"].iter().any(|class| error.sqlstate.starts_with(class))
 }
 
 /// Takes the ordinal of the row whose buffered key caused the last error, if any.

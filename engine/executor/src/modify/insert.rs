@@ -181,7 +181,7 @@ impl ModifyTable {
     ) -> SqlResult<()> {
         let (policies, mut parts) = (&self.policy_checks.inserted_row_checks, Vec::new());
         let validated = self.leaf_tables.route_and_validate_all(rows, policies, &mut parts, cx).await;
-        if validated.as_ref().is_err_and(|error| !bulk_insert::is_about_data(error)) {
+        if validated.as_ref().is_err_and(|error| !error.is_about_data()) {
             return validated;
         }
         // The rows before an invalid one are written, because their own errors come first.

@@ -20,9 +20,6 @@ const PLANS_MAX: usize = 32;
 const PLANNED_BYTES_MAX: usize = 4096;
 /// Commands that differ only in their values get a shared plan after this many have been planned.
 const COMMANDS_BEFORE_SHARING: u32 = 4;
-/// The classes of errors that do not follow from a statement's text: conflicts, lack of resources, timeouts,
-/// cancellations and system errors.
-const INTERRUPTIONS: [&str; 5] = ["40", "53", "55", "57", "58"];
 
 /// A plan with its parameters, or else the first keyword of a statement that has no plan.
 pub(super) type Planned = Result<(Arc<PlannedQuery>, Vec<Datum>), String>;
@@ -242,7 +239,7 @@ impl Runner<'_> {
                 self.template_plan(template).query = Some(query);
                 Ok(())
             }
-            Err(error) if INTERRUPTIONS.iter().any(|class| error.sqlstate.starts_with(class)) => Err(error),
+            Err(error) if !error.is_about_data() => Err(error),
             // Any other error means that the statement needs its literals.
             _ => Ok(()),
         }
