@@ -523,7 +523,7 @@ async fn system_rows(
             // Routines may have opened and closed cursors since the client's statement began.
             let mut current = None;
             if cx.ctx.is_in_routine()
-                && scan.relation.name == "pg_cursors"
+                && scan.relation.reads_cursors()
                 && let Some(cursors) = cx.routines.open_cursors(cx.txn)
             {
                 current.insert(Box::new(cx.ctx.clone())).set_cursors(cursors);

@@ -10,6 +10,8 @@ use sextant_values::{
 
 use super::{Definition, SystemRelation, SystemScanContext, char};
 
+pub(super) const PG_CURSORS: u32 = 12_077;
+
 pub(super) const ALL: &[Definition] = &[
     (
         1262,
@@ -73,7 +75,7 @@ pub(super) const ALL: &[Definition] = &[
         sessions,
     ),
     (
-        12_077,
+        PG_CURSORS,
         "pg_cursors",
         "name text, statement text, is_holdable bool, is_binary bool, is_scrollable bool, creation_time timestamptz",
         |relation, seen| {

@@ -209,6 +209,10 @@ impl SystemSource for SystemRelation {
         self.keys.on(column)
     }
 
+    fn reads_cursors(&self) -> bool {
+        self.oid == cluster::PG_CURSORS
+    }
+
     fn compute_rows(
         &self,
         view: Arc<CatalogSnapshot>,

@@ -23,6 +23,11 @@ pub struct SystemHeading {
 pub trait SystemSource: Deref<Target = SystemHeading> + Debug + Sync {
     fn key(&self, column: usize) -> Option<&dyn SystemKey>;
 
+    /// Whether the rows come from the context's list of cursors, which the executor must bring up to date.
+    fn reads_cursors(&self) -> bool {
+        false
+    }
+
     /// Computes the current rows of the objects `sources`, or of all objects. Columns that are not `wanted`
     /// may have any value.
     fn compute_rows(
