@@ -19,7 +19,6 @@ use sextant_volume_interface::BoxFuture;
 
 use super::constraints::check_views;
 use super::foreign_keys::{AfterEventQueue, TriggeringStatement};
-use super::insert_source::failing_constant;
 use super::leaves::{LeafTable, TargetLeafTables};
 use super::merge::Merge;
 use super::moving::move_row;
@@ -139,12 +138,6 @@ impl ModifyTable {
     ) -> SqlResult<(ModifyResult, AfterEventQueue)> {
         let mut changed = self.begin(cx, earlier).await?;
         self.change_rows(cx, watch, &mut changed).await?;
-        // As in PostgreSQL, a constant that does not fit its column is an error even if no row gets it.
-        if let (0, ModifyKind::Update(_, sets)) = (changed.count, &self.kind)
-            && let Some(constant) = sets.assignments.iter().find_map(|(_, value)| failing_constant(value))
-        {
-            constant.eval(&[], &cx.eval_context())?;
-        }
         self.record_activity(changed.count);
         let returned = match self.returning.is_empty() {
             true => ReturnedRows::empty(),

@@ -13,7 +13,7 @@ use sextant_session::session::debug_switches::RewriteMode;
 
 use super::conflict::arbiters_of;
 use super::dml::{ModifyKind, ModifyTable, OnConflictPlan, SetClause};
-use super::insert_source::{with_constant_error_first, with_defaults_in_select_list};
+use super::insert_source::with_defaults_in_select_list;
 use super::leaves::TargetLeafTables;
 use super::merge::Merge;
 use super::target::{TargetRows, constraint_columns, sees_all};
@@ -70,7 +70,7 @@ impl ModifyTable {
         });
         ModifyTable {
             table: bound.table,
-            kind: ModifyKind::Insert(with_constant_error_first(source), conflict),
+            kind: ModifyKind::Insert(source, conflict),
             leaf_tables: leaves,
             foreign_key_graph: bound.foreign_key_graph,
             replaced: replaced(&bound.returning.exprs),

@@ -115,6 +115,7 @@ impl Binder<'_> {
         }
         // PostgreSQL evaluates the new values in the order of the table's columns.
         sets.sort_by_key(|(column, _)| *column);
+        sets.iter().for_each(|(_, value)| self.note_assigned(value));
         Ok(sets)
     }
 

@@ -254,11 +254,15 @@ impl Binder<'_> {
         target: &dyn AssignmentTarget,
     ) -> SqlResult<InsertSource> {
         let into = InsertColumns::new(self, target, &insert.columns, insert.overriding_system)?;
-        if let Some(query) = &insert.source {
-            return self.insert_source(query, &into);
-        }
-        into.defaults.iter().for_each(|value| self.use_calls(value));
-        Ok(InsertSource::Values(vec![into.defaults]))
+        let source = match &insert.source {
+            Some(query) => self.insert_source(query, &into)?,
+            None => {
+                into.defaults.iter().for_each(|value| self.use_calls(value));
+                InsertSource::Values(vec![into.defaults])
+            }
+        };
+        self.note_inserted(&source);
+        Ok(source)
     }
 
     fn insert_source(&mut self, query: &ast::Query, into: &InsertColumns<'_>) -> SqlResult<InsertSource> {

@@ -185,13 +185,15 @@ impl Binder<'_> {
         Ok(match action {
             ast::MergeAction::Insert { columns, overriding_system, values } => {
                 let into = InsertColumns::new(self, target, columns, *overriding_system)?;
-                MergeAction::Insert(match values {
+                let row = match values {
                     Some(values) => into.row(self, values, dml_scope)?,
                     None => {
                         into.defaults.iter().for_each(|value| self.use_calls(value));
                         into.defaults
                     }
-                })
+                };
+                row.iter().for_each(|value| self.note_assigned(value));
+                MergeAction::Insert(row)
             }
             ast::MergeAction::Update(assignments) => {
                 MergeAction::Update(self.assignments(assignments, target, dml_scope)?)

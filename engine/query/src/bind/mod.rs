@@ -24,6 +24,7 @@
 //! | `insert`, `conflict` | INSERT and ON CONFLICT |
 //! | `instead_of` | writes to views with INSTEAD OF triggers |
 //! | `dml`, `merge`, `assign` | UPDATE and DELETE; MERGE; SET lists |
+//! | `assigned_constants` | constants that do not fit their columns |
 //! | `partition` | scans of and writes to partitioned tables |
 //! | `trigger`, `system_trigger` | triggers |
 //! | `constraints` | generated columns, CHECK constraints and index expressions |
@@ -50,6 +51,7 @@ mod alter;
 mod arguments;
 mod array;
 mod assign;
+mod assigned_constants;
 mod below_views;
 mod body;
 mod call;
@@ -137,6 +139,7 @@ use std::cell::{OnceCell, RefCell};
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
+pub use assigned_constants::AssignedConstants;
 pub(crate) use below_views::RULE_BASE_ALIAS;
 pub use collation::find_collation;
 pub use conflict::{OnConflict, deferrable_arbiter_error, no_arbiter_error};
@@ -292,6 +295,7 @@ pub struct Binder<'a> {
     /// The tables that called SQL functions read with the statement's snapshot.
     pub function_table_locks: Vec<(u32, TableLock)>,
     row_type_uses: row_type_uses::RowTypeUses,
+    pub assigned_constants: AssignedConstants,
     /// The enclosing query levels, innermost last. `from_base` is the index at which the items of the current FROM clause start.
     around: Vec<outer_refs::OuterLevel>,
     from_base: usize,
@@ -455,6 +459,7 @@ impl<'a> Binder<'a> {
             table_locks: Vec::new(),
             function_table_locks: Vec::new(),
             row_type_uses: row_type_uses::RowTypeUses::default(),
+            assigned_constants: AssignedConstants::default(),
             around: Vec::new(),
             from_base: 0,
             whole_rows: HashSet::new(),

@@ -37,7 +37,7 @@ use sextant_catalog::{
 };
 use sextant_executor::subquery::InitPlans;
 use sextant_parser::ast;
-use sextant_query::bind::Binder;
+use sextant_query::bind::{AssignedConstants, Binder};
 use sextant_resources::interruptible;
 use sextant_session::database::statement_stats::StatementStatsEntry;
 use sextant_session::session::debug_switches::RewriteMode;
@@ -91,13 +91,15 @@ pub struct PreparedPlan {
     statement: ParsedStatement,
     /// The routine variables that the parameters refer to, if the statement is in a routine.
     pub(crate) used: Vec<VariableUse>,
-    /// The role whose privileges were checked. `denied` holds the error if the check failed.
+    /// The role whose privileges were checked.
     role: u32,
     /// Whether `row_security` was on at planning time.
     secured: bool,
     /// Whether `session_replication_role` was `replica`, or `None` if the plan does not depend on it.
     is_replica: Option<bool>,
+    /// The error with which each execution is denied: that of an assigned constant, or a missing privilege.
     denied: Option<SqlError>,
+    pub(crate) assigned_constants: AssignedConstants,
     custom_plans: CustomPlanHistory,
 }
 
@@ -398,6 +400,7 @@ impl PreparedPlan {
             secured: ctx.row_security_enabled(),
             is_replica: Some(ctx.has_replica_replication_role()),
             denied: None,
+            assigned_constants: AssignedConstants::default(),
             custom_plans: CustomPlanHistory::default(),
         }
     }
@@ -534,7 +537,8 @@ async fn bind(
         declared[*n] = *domain;
     }
     let watched_row_types = binder.row_types_to_watch();
-    let denied = binder.check_privileges().err();
+    let assigned_constants = std::mem::take(&mut binder.assigned_constants);
+    let denied = assigned_constants.first_error(&[]).or_else(|| binder.check_privileges().err());
     // If any rule exists, the plan depends on `session_replication_role`, which decides whether rules fire.
     let is_replica = binder
         .is_replica
@@ -578,6 +582,7 @@ async fn bind(
         secured: ctx.row_security_enabled(),
         is_replica,
         denied,
+        assigned_constants,
         custom_plans: CustomPlanHistory::default(),
     }))
 }

@@ -215,6 +215,7 @@ impl Runner<'_> {
         if let Some(query) = known
             && let Some(query) = self.if_current(query).await.map_err(within)?
             && let Some(values) = template.values(&query.prepared.parameters, &self.ctx)
+            && query.prepared.assigned_constants.first_error(&values).is_none()
         {
             let ran = self.run_query(&query.prepared, values, None).await.map_err(within)?;
             return Ok(Some((query, ran)));

@@ -149,6 +149,8 @@ impl Ddl<'_> {
                     SourceQuery::NewView(query) => binder.bind_view_query(query),
                     SourceQuery::View(view) => binder.bind_view_scan(view).map(|bound| (bound, Vec::new())),
                 })?;
+                let bound =
+                    bound.and_then(|bound| binder.assigned_constants.first_error(&[]).map_or(Ok(bound), Err));
                 let bound = bound.and_then(|bound| binder.check_privileges().map(|()| bound));
                 let of_user = binder.table_locks.iter().filter(|(oid, _)| *oid >= FIRST_USER_OID);
                 let tables: Vec<_> = of_user.copied().collect();
