@@ -243,8 +243,8 @@ impl Binder<'_> {
         };
         let mut columns = view.columns.clone();
         if let Some(db) = self.db.filter(|_| !self.is_stored_action) {
-            // Only the view's query tells the domains of its columns. A separate binder keeps the query's locks and privileges out of
-            // the statement.
+            // Only its query tells the domains of an old view. A separate binder keeps the query's locks and
+            // privileges out of the statement.
             let mut binder = Binder::new(db, self.ctx, self.catalog_snapshot.clone(), &[])?;
             binder.describe_only = true;
             let (_, found) = binder.read_view(view, view.name.clone(), &Locks::none())?;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{DeclaredType, RoutineInfo};
+use sextant_catalog::{DeclaredType, Relation, RoutineInfo};
 use sextant_expr::{Expr, RowsSource};
 use sextant_parser::ast::{self, ExprKind, FunctionCall, Literal};
 use sextant_session::{ValueDomain, is_polymorphic};
@@ -243,7 +243,7 @@ impl Binder<'_> {
         (0..columns.fields.len()).map(column).collect()
     }
 
-    /// Returns the domains of a view's columns, which only its query shows.
+    /// Returns the domains of a view's columns from its query, because an old view does not record them.
     pub fn view_column_domains(&mut self, view: &Arc<sextant_catalog::ViewInfo>) -> Vec<ValueDomain> {
         self.describe_only = true;
         self.bind_view_scan(view).map(|bound| bound.domains).unwrap_or_default()
@@ -266,12 +266,12 @@ impl Binder<'_> {
         let row = shape.ty;
         let oid =
             row.oid.checked_sub(sextant_values::types::ROW_TYPE_OID_OFFSET).filter(|_| row.is_composite());
-        // The columns of a view do not store their domains.
-        let oid = oid.filter(|oid| {
-            self.catalog_snapshot.relation(*oid).is_none() || self.catalog_snapshot.table(*oid).is_some()
-        });
+        // A view of an earlier release does not record its domains.
+        let is_view =
+            oid.is_some_and(|oid| matches!(self.catalog_snapshot.relation(oid), Some(Relation::View(_))));
         let columns = oid.and_then(|oid| self.columns_of_rows(oid)).unwrap_or_default();
         let column = columns.iter().filter(|column| !column.dropped).nth(n);
+        let column = column.filter(|column| !is_view || column.declared.is_some());
         column.map_or(ValueDomain::Unknown, |column| ValueDomain::declared(column.declared.as_deref()))
     }
 }

@@ -16,7 +16,7 @@ use sextant_values::collation::DEFAULT_COLLATION;
 use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::Ddl;
-use super::table::create_as::domain_of_nested_array;
+use super::table::create_as::domain_of_column;
 use super::view_options::{check_option, view_options};
 use crate::prepare::lock_tables;
 
@@ -53,13 +53,11 @@ impl Ddl<'_> {
             }
             let (bound, meant) = bound?;
             self.check_column_type_usage(&bound.columns)?;
-            for (domain, column) in bound.domains.iter().zip(&bound.columns) {
-                let domain = domain.for_column(column.ty, &self.view());
-                self.check_type_usage(domain.as_ref())?;
-            }
             let mut columns = view_columns(&bound.columns, &create.columns)?;
             for (n, column) in columns.iter_mut().enumerate() {
-                column.declared = domain_of_nested_array(&bound.columns[n], bound.domains.get(n), &view)?;
+                column.declared = domain_of_column(&bound.columns[n], bound.domains.get(n), &view)?;
+                self.lock_used_type(column.declared.as_ref()).await?;
+                column.ty.typmod = column.domain().map_or(column.ty.typmod, |domain| domain.base.typmod);
             }
             let definition = ViewDefinition::new(&self.spellings.with_normalized_literals(&query), meant)?;
             if check_option(&options).is_some() {
@@ -187,7 +185,14 @@ fn refuse_change(
             return Err(refused(message)
                 .hint("Use ALTER VIEW ... RENAME COLUMN ... to change name of view column instead."));
         }
-        if old.ty.with_collation(new.ty.collation) != new.ty {
+        // Only base types are compared, because a view of an earlier release does not record its domains. It
+        // may also lack a domain's length or precision.
+        let typmod = if new.domain().is_some() && old.domain().is_none() && old.ty.typmod < 0 {
+            -1
+        } else {
+            new.ty.typmod
+        };
+        if old.ty.with_collation(new.ty.collation) != (SqlType { typmod, ..new.ty }) {
             return Err(refused(format!(
                 "cannot change data type of view column \"{}\" from {} to {}",
                 old.name,

@@ -103,7 +103,7 @@ impl Ddl<'_> {
             identity: None,
         };
         own.default = value.map(|value| self.default_expression_text(&new, value)).transpose()?;
-        // A view's column does not record its domain, so the default must name it to remain visible in the catalog.
+        // An old view does not record its domains, so the default must name one to remain visible.
         if own.default.as_deref() == Some("NULL") {
             let n = view.columns.iter().position(|one| one.name == column).unwrap_or_default();
             let domains = self.binder()?.view_column_domains(&view);

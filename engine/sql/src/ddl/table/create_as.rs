@@ -46,14 +46,15 @@ pub(crate) struct BoundSource {
     pub(crate) resolved_names: Vec<ViewReference>,
 }
 
-/// Returns the domain of the elements if a query's column is a nested array, which is stored as its array type.
-pub(crate) fn domain_of_nested_array(
+/// Returns the domain of a query's column or of its elements. A nested array cannot be stored without it.
+pub(crate) fn domain_of_column(
     column: &Column,
     domain: Option<&ValueDomain>,
     view: &CatalogSnapshot,
 ) -> SqlResult<Option<Arc<TypeInfo>>> {
+    let known = domain.and_then(|domain| domain.for_column(column.ty, view));
     if !column.ty.is_nested_array() {
-        return Ok(None);
+        return Ok(known);
     }
     // Where the binder has lost track of the domain, the type may still allow only one.
     let only = || {
@@ -62,7 +63,7 @@ pub(crate) fn domain_of_nested_array(
         let first = all.next()?;
         view.type_info(first.oid).filter(|_| all.next().is_none()).cloned()
     };
-    domain.and_then(|domain| domain.for_column(column.ty, view)).or_else(only).map(Some).ok_or_else(|| {
+    known.or_else(only).map(Some).ok_or_else(|| {
         let message = format!("could not determine the element domain of column \"{}\"", column.name);
         SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message).hint("Cast the column to its array type.")
     })
@@ -90,8 +91,7 @@ impl Ddl<'_> {
         let mut columns = self.columns_of(&source.columns, &create.columns)?;
         for (n, column) in columns.iter_mut().enumerate() {
             let (domain, view) = (source.domains.get(n), self.view());
-            let nested = domain_of_nested_array(&source.columns[n], domain, &view)?;
-            if let Some(domain) = nested.or_else(|| domain?.for_column(column.ty, &view)) {
+            if let Some(domain) = domain_of_column(&source.columns[n], domain, &view)? {
                 self.lock_used_type(Some(&domain)).await?;
                 column.declared = Some(domain);
             }
