@@ -36,7 +36,8 @@ pub(super) static ALL: &[SessionFunction] = &[
         Ok(Datum::Bool(cx.ctx.sessions().inspect(|sessions| sessions.request_reload()).is_some()))
     }),
     function!(volatile "current_query", [] -> TEXT, |cx, _| {
-        Ok(own(cx).and_then(|own| own.query).map_or(Datum::Null, Datum::text))
+        let query = cx.ctx.sessions().and_then(|all| all.query(cx.ctx.session().backend_pid));
+        Ok(query.map_or(Datum::Null, |query| Datum::text(&*query)))
     }),
     function!(stable "pg_trigger_depth", [] -> INT4, |cx, _| Ok(Datum::Int4(cx.ctx.trigger_depth() as i32))),
     function!(volatile "pg_jit_available", [] -> BOOL, |_, _| Ok(Datum::Bool(false))),

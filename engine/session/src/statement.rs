@@ -36,12 +36,23 @@ impl ParsedStatement {
         &self.source
     }
 
+    /// Whether `text` hides a subscription's connection string, so that `source` must not be shown.
+    #[must_use]
+    pub fn is_masked(&self) -> bool {
+        self.tree.as_deref().and_then(crate::parse::without_connection_string).is_some()
+    }
+
+    /// Returns the query string for `pg_stat_activity`, if the statement is the only one in it.
+    #[must_use]
+    pub fn shown_source(&self) -> &Arc<str> {
+        if self.is_masked() { &self.text } else { &self.source }
+    }
+
     /// Returns the statement as the client wrote it. Unlike `text`, it includes a subscription's connection
     /// string, so it can be parsed again but must not be shown or logged.
     #[must_use]
     pub fn unmasked_text(&self) -> &str {
-        let is_masked = |tree: &&ast::Statement| crate::parse::without_connection_string(tree).is_some();
-        let Some(tree) = self.tree.as_deref().filter(is_masked) else { return &self.text };
+        let Some(tree) = self.tree.as_deref().filter(|_| self.is_masked()) else { return &self.text };
         let readings =
             [sextant_parser::parse(&self.source), sextant_parser::parse_with_backslashes(&self.source)];
         let own = readings.into_iter().flatten().flatten().find(|one| one.statement == *tree);

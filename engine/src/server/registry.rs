@@ -73,6 +73,10 @@ impl Sessions for Registry {
         self.inner.lock().sessions.iter().map(state).collect()
     }
 
+    fn query(&self, pid: i32) -> Option<Arc<str>> {
+        self.inner.lock().sessions.get(&pid)?.activity.query()
+    }
+
     fn cancel(&self, pid: i32) -> bool {
         self.stop(pid, Interrupt::cancel)
     }

@@ -98,7 +98,7 @@ impl Session {
         let Some(one) = parsed.pop() else { return Ok(Arc::new(Statement::empty())) };
         self.refuse_in_failed(&one.kind)?;
         self.await_commits(&one.kind, wire).await?;
-        self.activity.mark_running(&one.text);
+        self.activity.mark_running(one.shown_source());
         let statement = self.statement_of(one, declared).await?;
         if statement.plan.is_some() {
             // Cache the plan for clients that parse the same text for every execution (pgbench -M extended, ORMs).

@@ -42,7 +42,7 @@ impl Session {
             }
         }
         let parsed = self.derived.parse(sql)?;
-        let count = parsed.len();
+        let (count, is_masked) = (parsed.len(), parsed.iter().any(ParsedStatement::is_masked));
         if count == 0 {
             self.finish_implicit(wire).await?;
             backend::empty_query(&mut wire.out);
@@ -55,7 +55,7 @@ impl Session {
             }
             self.refuse_in_failed(&one.kind)?;
             self.await_commits(&one.kind, wire).await?;
-            self.activity.mark_running(&one.text);
+            self.activity.mark_running(if is_masked { &one.text } else { &one.source });
             let statement = self.statement_of(one, Box::new([])).await?;
             if let (1, Some(_)) = (count, &statement.plan) {
                 self.plans.put(sql, &statement);
@@ -159,7 +159,7 @@ impl Session {
     /// Publishes the statement as the session's current query.
     pub(super) fn announce(&self, statement: &Statement) {
         if let Some(parsed) = &statement.parsed {
-            self.activity.mark_running(&parsed.text);
+            self.activity.mark_running(parsed.shown_source());
         }
     }
 

@@ -111,6 +111,11 @@ pub trait Sessions: std::fmt::Debug + Send + Sync {
     /// Returns the current state of every session.
     fn all(&self) -> Vec<SessionState>;
 
+    /// Returns a session's query string, which [`Sessions::all`] may shorten.
+    fn query(&self, pid: i32) -> Option<Arc<str>> {
+        self.all().into_iter().find(|session| session.pid == pid)?.query.map(Arc::from)
+    }
+
     /// Cancels a session's running statement. Returns false if no session has this process ID.
     fn cancel(&self, pid: i32) -> bool;
 
