@@ -11,6 +11,9 @@ use super::refused;
 use super::runner::Runner;
 use crate::{reindex, set_constraints, vacuum};
 
+/// The settings whose names are not in lower case.
+const MIXED_CASE_SETTINGS: [&str; 3] = ["DateStyle", "IntervalStyle", "TimeZone"];
+
 /// Rewrites SHOW as an equivalent query. Returns other statements unchanged.
 pub(super) fn as_query(statement: ParsedStatement) -> SqlResult<ParsedStatement> {
     match &statement.kind {
@@ -21,7 +24,9 @@ pub(super) fn as_query(statement: ParsedStatement) -> SqlResult<ParsedStatement>
         .remove(0)),
         StatementKind::Show(name) => {
             let value = build::builtin_call("current_setting", vec![build::string(name)]);
-            let query = build::select(vec![build::target(value, Some(name.clone()))], Vec::new(), None);
+            let spelled = MIXED_CASE_SETTINGS.into_iter().find(|own| own.eq_ignore_ascii_case(name));
+            let column = spelled.map_or_else(|| name.clone(), str::to_owned);
+            let query = build::select(vec![build::target(value, Some(column))], Vec::new(), None);
             from_tree(ast::Statement::Query(Box::new(query)))
         }
         _ => Ok(statement),
