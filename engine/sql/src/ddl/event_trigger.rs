@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use sextant_catalog::{CatalogEvent, CatalogSnapshot, EventTrigger, ObjectAddress};
+use sextant_catalog::{CatalogEvent, CatalogSnapshot, EventObject, EventTrigger, ObjectAddress, Relation};
 use sextant_parser::ast::{
     AlterEventTrigger, CreateEventTrigger, FiringState, ObjectKind, RoleName, Statement,
 };
@@ -223,11 +223,7 @@ impl EventTriggerState {
     }
 
     /// Returns the objects that the statement created or, if it created none, the changed objects of the kind in its command tag.
-    fn changed(
-        &self,
-        now: &CatalogSnapshot,
-        oids: &BTreeSet<u32>,
-    ) -> Vec<(String, sextant_catalog::EventObject)> {
+    fn changed(&self, now: &CatalogSnapshot, oids: &BTreeSet<u32>) -> Vec<(String, EventObject)> {
         let (mut made, changed): (Vec<_>, Vec<_>) =
             now.objects_changed_among(&self.before, oids).into_iter().partition(|(is_new, _)| *is_new);
         made.extend(now.parts_created_among(&self.before, oids).into_iter().map(|object| (true, object)));
@@ -237,19 +233,23 @@ impl EventTriggerState {
             (_, "STATISTICS") => (verb, "statistics object".to_owned()),
             _ => (verb, kind.trim_end_matches(" AS").to_lowercase()),
         };
-        let is_named = |object: &sextant_catalog::EventObject| object.object_type == kind;
+        let is_named = |object: &EventObject| object.object_type == kind;
         if verb == "CREATE" && !made.is_empty() {
-            let one = |(_, object): (bool, sextant_catalog::EventObject)| {
+            let one = |(_, object): (bool, EventObject)| {
                 let own = format!("CREATE {}", object.object_type.to_uppercase());
                 (if is_named(&object) { self.tag.clone() } else { own }, object)
             };
-            return made.into_iter().map(one).collect();
+            return with_implied_commands(made.into_iter().map(one).collect(), now);
         }
         if verb == "DROP" {
             return Vec::new();
         }
         let named = changed.into_iter().map(|(_, object)| object).filter(is_named);
-        named.map(|object| (self.tag.clone(), object)).collect()
+        let sequences = made.into_iter().filter(|(_, object)| owning_table(object, now).is_some());
+        let sequences: Vec<EventObject> = sequences.map(|(_, object)| object).collect();
+        let tagged = |tag: &'static str| sequences.iter().map(move |object| (tag.to_owned(), object.clone()));
+        let named = named.map(|object| (self.tag.clone(), object));
+        tagged("CREATE SEQUENCE").chain(named).chain(tagged("ALTER SEQUENCE")).collect()
     }
 
     async fn fire(
@@ -271,6 +271,40 @@ impl EventTriggerState {
         txn.begin_statement();
         Ok(())
     }
+}
+
+/// Returns the OID of the table that owns a sequence.
+fn owning_table(object: &EventObject, view: &CatalogSnapshot) -> Option<u32> {
+    match view.relation(object.object_key.1)? {
+        Relation::Sequence(sequence) => sequence.owner.map(|(table, _)| table),
+        _ => None,
+    }
+}
+
+/// Adds the commands that PostgreSQL runs after it has created a table and its indexes. They add the table's
+/// own foreign keys, and attach the sequences of its serial and identity columns.
+fn with_implied_commands(
+    created: Vec<(String, EventObject)>,
+    view: &CatalogSnapshot,
+) -> Vec<(String, EventObject)> {
+    let (mut all, mut implied) = (Vec::new(), Vec::new());
+    for (tag, object) in &created {
+        let oid = object.object_key.1;
+        if !matches!(view.relation(oid), Some(Relation::Index(_))) {
+            all.append(&mut implied);
+        }
+        all.push((tag.clone(), object.clone()));
+        let Some(table) = view.table(oid) else { continue };
+        let is_inherited =
+            |key: u32| table.partition_of.is_some() && view.parent_foreign_key(oid, key).is_some();
+        if table.foreign_keys.iter().any(|key| !is_inherited(key.oid)) {
+            implied.push(("ALTER TABLE".to_owned(), object.clone()));
+        }
+        let sequences = created.iter().filter(|(_, other)| owning_table(other, view) == Some(oid));
+        implied.extend(sequences.map(|(_, sequence)| ("ALTER SEQUENCE".to_owned(), sequence.clone())));
+    }
+    all.append(&mut implied);
+    all
 }
 
 /// Returns the command tag of a statement that can fire event triggers.
