@@ -4,12 +4,13 @@ use std::rc::Rc;
 
 use sextant_parser::ast::{self, ColumnTarget, ExprKind, FetchDirection, IndirectionStep};
 use sextant_parser::plpgsql::{self, CursorSource, DataType, Declaration, Direction, SqlFragment};
+use sextant_parser::{TokenClass, tokens};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::{Compiler, expression, unknown_variable};
 use crate::code::{
-    Command, Destination, DynamicQuery, IntoRow, Location, Op, Query, Slot, Source, Target, Variable,
-    VariableKind, WritableArgument,
+    Command, Destination, DynamicQuery, Instruction, IntoRow, Location, Op, Query, Slot, Source, Target,
+    Variable, VariableKind, WritableArgument,
 };
 
 /// A cursor that is declared with its query.
@@ -21,11 +22,27 @@ pub(super) struct BoundCursor {
     names: Option<usize>,
 }
 
-/// Whether a command changes rows. EXECUTE without INTO counts, because it can only be there for its effects.
-pub(super) fn writes(command: &Command) -> bool {
+/// Whether a command is known to change rows. EXECUTE is, if the `earlier` instructions build such a command.
+pub(super) fn writes(command: &Command, earlier: &[Instruction]) -> bool {
     let parsed = command.static_text().and_then(|text| sextant_parser::parse(text).ok());
-    matches!(command, Command::Execute { into: None, .. })
+    command.is_dynamic() && earlier.iter().any(builds_writing_command)
         || parsed.iter().flatten().any(|one| changes_rows(&one.statement))
+}
+
+/// Whether an instruction computes a value whose first string begins a statement that changes rows.
+fn builds_writing_command(instruction: &Instruction) -> bool {
+    let Op::Evaluate(evaluation) = &instruction.op else { return false };
+    let Source::Expression(value) = &evaluation.source else { return false };
+    let string = tokens(&value.text, false).find(|token| token.class == TokenClass::String);
+    // A keyword without any further text is a value of TG_OP.
+    let keyword =
+        string.as_ref().and_then(|string| string.value.trim_start().split_once(char::is_whitespace));
+    !matches!(evaluation.destination, Destination::Branch { .. })
+        && keyword.is_some_and(|(keyword, _)| {
+            ["insert", "update", "delete", "merge", "truncate"]
+                .iter()
+                .any(|own| keyword.eq_ignore_ascii_case(own))
+        })
 }
 
 fn changes_rows(statement: &ast::Statement) -> bool {
