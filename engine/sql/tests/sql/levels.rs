@@ -74,6 +74,9 @@ async fn only_keys_that_an_old_engine_cannot_compute_need_the_level() {
         "sql set timezone = 'UTC' as 'select x'",
         "plpgsql as 'declare y int := x; begin return y; end'",
         "plpgsql as 'begin return (select x); end'",
+        "plpgsql as 'begin return max(x); end'",
+        "plpgsql as 'begin return generate_series(x, x); end'",
+        "plpgsql as 'begin if bool_and(x > 0) then return 1; end if; return 0; end'",
         "plpgsql as 'begin if exists (select) then return 1; end if; return 0; end'",
         "plpgsql as 'begin if x > 0 then return f(x - 1); end if; return 0; end'",
     ] {
