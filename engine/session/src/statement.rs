@@ -36,6 +36,12 @@ impl ParsedStatement {
         &self.source
     }
 
+    /// Whether the statement may have a literal such as `'now'`, whose value a plan keeps.
+    #[must_use]
+    pub fn may_have_relative_time(&self) -> bool {
+        crate::parse::may_have_relative_time(&self.text)
+    }
+
     /// Whether `text` hides a subscription's connection string, so that `source` must not be shown.
     #[must_use]
     pub fn is_masked(&self) -> bool {

@@ -50,6 +50,9 @@ impl Plans {
             *seen = hash;
             return;
         }
+        if plan.parsed.as_ref().is_some_and(|parsed| parsed.may_have_relative_time()) {
+            return;
+        }
         if self.plans.len() >= PLANS_MAX {
             // Clearing the whole cache keeps it simple and bounded. Plans in use are cached again within two executions.
             self.plans.clear();

@@ -8,6 +8,7 @@
 //! | `copy` | the options of COPY |
 //! | `nested_execute` | EXECUTE nested in another statement |
 //! | `passwords` | masks the passwords in SQL text |
+//! | `relative_times` | literals such as `'now'` |
 //! | `reserved_names` | the names that only stored definitions may use |
 //! | `tag` | command tags |
 
@@ -17,6 +18,7 @@ pub mod explain;
 mod kind;
 mod nested_execute;
 mod passwords;
+mod relative_times;
 mod reserved_names;
 pub mod tag;
 
@@ -27,6 +29,7 @@ pub use copy::select_from_table;
 pub use kind::{boolean_option, setting_value, spelled_lock};
 pub(crate) use passwords::without_connection_string;
 pub use passwords::without_passwords;
+pub use relative_times::may_have_relative_time;
 pub use reserved_names::refuse_reserved_names;
 use sextant_parser::{SyntaxError, ast};
 use sextant_values::{SqlError, SqlResult};

@@ -8,9 +8,9 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
-use sextant_parser::{TokenClass, has_token};
 use sextant_planner::PlanShape;
 use sextant_resources::interruptible;
+use sextant_session::parse::may_have_relative_time;
 use sextant_session::session::debug_switches::PlanCacheMode;
 use sextant_session::{OpenDatabase, SessionContext};
 use sextant_tables::txn::Transaction;
@@ -29,8 +29,6 @@ const SETTLED_SAMPLE_INTERVAL: u32 = 256;
 const ROUTINE_SAMPLE_INTERVAL: u32 = 2048;
 /// A custom plan is not kept for a longer text parameter.
 const KEPT_TEXT_BYTES_MAX: usize = 256;
-/// The input values of dates and times whose meaning is fixed when a statement is bound.
-const RELATIVE_TIMES: [&str; 4] = ["now", "today", "tomorrow", "yesterday"];
 
 /// What the executions of a prepared statement have shown about its custom plans.
 #[derive(Default)]
@@ -153,12 +151,4 @@ fn is_exact_key(value: &Datum) -> bool {
         Datum::Text(text) => text.len() <= KEPT_TEXT_BYTES_MAX,
         _ => false,
     }
-}
-
-/// Whether a string literal may hold a time such as `'now'`, to which a custom plan would give a later value than the generic plan.
-pub(crate) fn may_have_relative_time(text: &str) -> bool {
-    let is_relative = |field: &str| RELATIVE_TIMES.iter().any(|time| field.eq_ignore_ascii_case(time));
-    has_token(text, |token| {
-        token.class == TokenClass::String && token.value.split(|c: char| !c.is_alphabetic()).any(is_relative)
-    })
 }

@@ -52,7 +52,6 @@ use task::Task;
 pub(crate) use task::{check_language_usage, undefined_language};
 
 use self::custom_plan::CustomPlanHistory;
-pub(crate) use self::custom_plan::may_have_relative_time;
 use self::rule_steps::{RuleParameters, RuleSteps};
 
 /// A planned statement that can be executed any number of times.

@@ -15,6 +15,7 @@ use sextant_expr::{CallOutcome, Callee, CompiledRoutine, EvalCx};
 use sextant_plpgsql::code::{Address, Code};
 use sextant_plpgsql::{CallTypes, Exit, Machine};
 use sextant_query::bind::{Binder, body_text, may_mention_system_columns};
+use sextant_session::parse::may_have_relative_time;
 use sextant_session::routine_body::{BodyKind, ParsedBody, parsed_body_for};
 use sextant_session::session::routine_context::RoutineIdentity;
 use sextant_session::{OpenDatabase, SessionContext, SessionInfo};
@@ -25,7 +26,6 @@ use super::check::compilation_error;
 use super::dynamic::DynamicPlans;
 use super::notices::{CallStack, Position};
 use super::plans::{Plan, PlanVariants};
-use crate::prepare::may_have_relative_time;
 
 /// A session drops its plans whenever it has compiled this many more routines.
 const INSTANCES_MAX: usize = 1000;
