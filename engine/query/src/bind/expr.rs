@@ -50,6 +50,9 @@ impl Binder<'_> {
                     self.note_expr(expr, &mut typed);
                 }
                 typed.skip_if_always_null();
+                if matches!(expr.kind, ExprKind::Call(_)) {
+                    self.substitute_body(&mut typed.expr);
+                }
                 Ok(TypedExpr { at: Some(expr.start_position()), ..typed })
             }
             Err(error) => Err(self.with_position(error, expr.at)),

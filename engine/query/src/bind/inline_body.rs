@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{Language, NameResolver, RoutineInfo};
+use sextant_catalog::{Language, NameResolver, ObjectAddress, PrivilegeSet, RoutineInfo};
 use sextant_expr::Callee;
 use sextant_parser::ast;
 use sextant_session::routine_body::{BodyKind, parsed_body_for};
@@ -15,17 +15,34 @@ use super::routine::INLINED_CALLS_MAX;
 /// The maximum nesting depth of functions whose tables are locked with the calling statement.
 const LOCKED_BODIES_DEPTH_MAX: usize = 4;
 
+/// Whether a function's declaration allows its query to become part of the calling statement.
+pub(super) fn has_inlinable_declaration(routine: &RoutineInfo) -> bool {
+    routine.language == Language::Sql
+        && routine.volatility != Volatility::Volatile
+        && !(routine.gives_rows && routine.strict || routine.definer)
+        && routine.settings.is_empty()
+}
+
 impl Binder<'_> {
+    /// Whether a call may disappear from the bound statement. It stays in a definition, in a key, in a query of
+    /// the past, whose policies are compared with the present ones, and where the role may not make it.
+    pub(super) fn may_inline(&self, routine: &RoutineInfo) -> bool {
+        let (view, on) = (&self.catalog_snapshot, ObjectAddress::Routine(routine.oid));
+        self.inlines_functions
+            && !self.describe_only
+            && self.stored_depth == 0
+            && !routine.is_builtin()
+            && !self.ctx.computes_key()
+            && view.present().is_none()
+            && self.session.is_none_or(|role| view.privileges_on(role, on).contains(PrivilegeSet::EXECUTE))
+    }
+
     /// Locks the tables of a SQL function together with the statement's own, if PostgreSQL would try to inline the function. Such a
     /// function reads with the statement's snapshot, in which a table that is rewritten during a later lock wait would be empty.
     pub(super) fn lock_tables_of_body(&mut self, callee: &Callee) {
         let routine = &callee.routine;
-        let is_inlined = routine.language == Language::Sql
-            && callee.inlined_body.is_none()
-            && routine.volatility != Volatility::Volatile
-            && !(routine.gives_rows && routine.strict || routine.definer)
-            && routine.settings.is_empty();
-        if !is_inlined
+        if !has_inlinable_declaration(routine)
+            || callee.inlined_body.is_some()
             || self.describe_only
             || self.direct >= LOCKED_BODIES_DEPTH_MAX
             || self.inlined_calls > 2 * INLINED_CALLS_MAX

@@ -10,7 +10,7 @@ use super::TypedExpr;
 /// The depth to which a constant NULL is searched. An operation above a deeper one has been skipped already.
 const NULL_DEPTH_MAX: usize = 3;
 
-fn is_strict(expr: &Expr) -> bool {
+pub(super) fn is_strict(expr: &Expr) -> bool {
     match expr {
         Expr::Unary(..) | Expr::Binary(..) | Expr::Compare(..) | Expr::Cast(_) | Expr::Not(_) => true,
         Expr::Call(call) => call.function.strict,

@@ -14,6 +14,7 @@
 //! | `presence` | whole-row references on the nullable side of outer joins |
 //! | `set_returning` | set-returning functions |
 //! | `routine`, `procedure_call`, `arguments`, `inline_body`, `declarations`, `variables` | calls of user-defined routines, and the variables inside them |
+//! | `inline_scalar`, `inline_set` | SQL functions whose bodies replace their calls |
 //! | `deprecated` | exports of earlier releases |
 //! | `routine_code`, `routine_step`, `key_body` | compiled routines, their instructions, and their use in index and partition keys |
 //! | `overload` | the choice between built-in and user-defined functions of one name |
@@ -75,6 +76,8 @@ mod from;
 mod grouping;
 mod implied_operator;
 mod inline_body;
+mod inline_scalar;
+mod inline_set;
 mod insert;
 mod instead_of;
 mod key_body;
@@ -385,6 +388,10 @@ pub struct Binder<'a> {
     untyped_json_aggregate: Option<sextant_parser::ast::SourcePosition>,
     /// The number of calls that have been inlined below the outermost call.
     inlined_calls: usize,
+    /// Whether bodies may replace the calls of SQL functions. The result is then valid only for the current role.
+    pub inlines_functions: bool,
+    /// The caller's expressions for `variables`, in the body of an inlined set-returning function.
+    inlined_arguments: Option<Vec<Expr>>,
     /// The functions whose bodies are being bound, outermost first.
     open_routines: Vec<u32>,
     /// Whether RETURN converts the fields of a row to the result's types, which the keys of release 0.3.0 rely on.
@@ -505,6 +512,8 @@ impl<'a> Binder<'a> {
             has_rule_text: false,
             untyped_json_aggregate: None,
             inlined_calls: 0,
+            inlines_functions: false,
+            inlined_arguments: None,
             open_routines: Vec::new(),
             converts_returned_fields: false,
             defines_key: false,

@@ -33,6 +33,14 @@ pub(super) struct OuterLevel {
     pub(super) aggregates: Option<Vec<AggregateCall>>,
 }
 
+/// Whether an expression reads a column of its own query or of one of the enclosing `levels`.
+fn reads_level(expr: &Expr, levels: &[OuterLevel]) -> bool {
+    expr.any_subexpr(&mut |part| match (part, levels) {
+        (Expr::Outer(n), [outer @ .., level]) => reads_level(&level.args[*n], outer),
+        _ => matches!(part, Expr::Column(_)),
+    })
+}
+
 impl Binder<'_> {
     /// Runs `f` with `scope` as an enclosing query level. Returns the result of `f` and the outer references that it made.
     pub(super) fn with_outer_scope<T>(
@@ -105,6 +113,10 @@ impl Binder<'_> {
         let is_own: fn(&Expr) -> bool = |part| matches!(part, Expr::Column(_));
         let is_outer: fn(&Expr) -> bool = |part| matches!(part, Expr::Outer(_));
         if looks(&exprs, is_own) || !looks(&exprs, is_outer) {
+            return None;
+        }
+        // The arguments of an inlined function belong to no level, like parameters.
+        if self.inlined_arguments.is_some() && !exprs.iter().any(|expr| reads_level(expr, &self.around)) {
             return None;
         }
         let mut level = self.around.len();

@@ -9,16 +9,21 @@ use super::Binder;
 impl Binder<'_> {
     /// Replaces the parameters in a condition or row count with their values, if these are known.
     pub(super) fn with_parameter_values(&self, mut expr: Expr) -> Expr {
+        let is_inlined = self.inlined_arguments.is_some();
         // In stored text, parameters are not those of the statement.
-        if !self.parameter_values.is_empty() && self.source.is_some() {
-            substitute(&mut expr, self.parameter_values);
+        if (is_inlined || !self.parameter_values.is_empty()) && self.source.is_some() {
+            substitute(&mut expr, self.parameter_values, is_inlined);
         }
         expr
     }
 }
 
 /// Replaces parameters and simplifies the expressions around them. Returns whether there were any.
-fn substitute(expr: &mut Expr, values: &[Datum]) -> bool {
+/// In the body of an inlined function, any constant may have been a parameter.
+fn substitute(expr: &mut Expr, values: &[Datum], is_inlined: bool) -> bool {
+    if matches!(expr, Expr::Const(_)) {
+        return is_inlined;
+    }
     if let Expr::Param(n) = expr
         && let Some(value) = values.get(*n)
     {
@@ -27,7 +32,7 @@ fn substitute(expr: &mut Expr, values: &[Datum]) -> bool {
     }
     let (mut has_changed, mut is_constant) = (false, true);
     expr.for_each_child_mut(&mut |part| {
-        has_changed |= substitute(part, values);
+        has_changed |= substitute(part, values, is_inlined);
         is_constant &= matches!(part, Expr::Const(_));
     });
     if !has_changed {

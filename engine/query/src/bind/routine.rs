@@ -9,6 +9,7 @@ use sextant_expr::{
 };
 use sextant_parser::ast;
 use sextant_parser::ast::{FunctionCall, ObjectName, QueryBody};
+use sextant_session::parse::may_have_relative_time;
 use sextant_session::{VariableUse, Variables, is_polymorphic};
 use sextant_values::cast::Context;
 use sextant_values::functions::Volatility;
@@ -18,12 +19,12 @@ use sextant_values::{RowField, RowShape, SqlError, SqlResult, SqlType, oids, sql
 use super::arguments::PlacedArguments;
 use super::collation::DerivedCollation;
 use super::inline_body::body_as_query;
-use super::routine_code::{domain_in_call, set_polymorphic_domains};
+use super::routine_code::{body_text, domain_in_call, set_polymorphic_domains};
 use super::set::is_bare;
 use super::{Binder, Scope, TypedExpr};
 
 /// The maximum nesting depth of SQL functions that are bound as plain expressions.
-const INLINE_DEPTH_MAX: usize = 12;
+pub(super) const INLINE_DEPTH_MAX: usize = 12;
 /// The maximum number of calls that are inlined below one call. Each level of nesting can multiply it.
 pub(super) const INLINED_CALLS_MAX: usize = 1000;
 
@@ -423,6 +424,9 @@ impl Binder<'_> {
             || self.direct >= INLINE_DEPTH_MAX
             || self.inlined_calls > INLINED_CALLS_MAX
             || types.iter().any(|ty| ty.is_row())
+            || self.inlines_functions
+                && routine.volatility != Volatility::Immutable
+                && may_have_relative_time(body_text(routine))
         {
             return None;
         }
@@ -595,7 +599,6 @@ impl Binder<'_> {
                 RowShape { ty: SqlType::RECORD, fields: vec![field] }
             }
         };
-        self.lock_tables_of_body(&callee);
         let form = ColumnMapping::Values(given.fields.len());
         let source = RowsSource::Routine(RoutineCall { callee, args }, shape);
         Ok(Some((FunctionScanItem { source, form }, given)))

@@ -27,6 +27,11 @@ impl Binder<'_> {
         self.row_type_uses.tables.borrow_mut().extend(self.catalog_snapshot.tables_in_type(ty));
     }
 
+    /// Adds the row types that an inlined body uses.
+    pub(super) fn use_row_types_of(&mut self, body: &Binder<'_>) {
+        self.row_type_uses.tables.get_mut().extend(body.row_types_to_watch());
+    }
+
     /// Records a call of a routine that runs statements, with the types that it is passed and returns.
     pub(super) fn use_signature(&mut self, routine: &RoutineInfo, types: impl Iterator<Item = SqlType>) {
         // The catalog of a key never changes, and its caller may hold any lock.

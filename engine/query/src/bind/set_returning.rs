@@ -118,7 +118,7 @@ impl Binder<'_> {
         };
         // Record the composite type and its current field names in the definition, even if no field is used.
         known.iter().flatten().for_each(|field| self.note_value_type(field.origin.0));
-        let mut rel = Rel::Functions(items, from.ordinality);
+        let mut rel = self.function_scan(items, from.ordinality);
         if !domains.is_empty() {
             let mut values: Vec<Expr> = (0..rel.width()).map(Expr::Column).collect();
             for (n, rules) in domains {

@@ -168,18 +168,32 @@ impl Binder<'_> {
 
     /// Returns the parameter that passes a variable's value, adding it if necessary.
     pub(super) fn used(&mut self, one: VariableUse, ty: SqlType) -> TypedExpr {
+        let domain =
+            self.variables.as_ref().and_then(|all| match (&all.types[one.variable_index], one.field_index) {
+                (VariableType::Row(shape), Some(field)) => Some(self.domain_of_field(shape, field)),
+                _ => all.domains.get(one.variable_index).copied(),
+            });
+        if let Some(value) = self.inlined_argument(one) {
+            return TypedExpr::new(value, ty).with_domain(domain.unwrap_or_default());
+        }
         let known = self.used_variables.iter().position(|other| *other == one);
         let n = known.unwrap_or_else(|| {
             self.used_variables.push(one);
             self.param_types.push(Some(ty));
             self.used_variables.len() - 1
         });
-        let domain =
-            self.variables.as_ref().and_then(|all| match (&all.types[one.variable_index], one.field_index) {
-                (VariableType::Row(shape), Some(field)) => Some(self.domain_of_field(shape, field)),
-                _ => all.domains.get(one.variable_index).copied(),
-            });
         TypedExpr::new(Expr::Param(n), ty).with_domain(domain.unwrap_or_default())
+    }
+
+    /// Returns the caller's expression for a parameter of an inlined function.
+    fn inlined_argument(&mut self, one: VariableUse) -> Option<Expr> {
+        let whole = self.inlined_arguments.as_ref()?.get(one.variable_index)?.clone();
+        let value = match one.field_index {
+            Some(field) => Expr::Field(Box::new(whole), field),
+            None => whole,
+        };
+        let is_lateral = value.any_subexpr(&mut |part| matches!(part, Expr::Outer(_)));
+        Some(if is_lateral { self.outer_reference(0, value) } else { value })
     }
 
     /// Returns the fields of the row variable that parameter `n` passes.

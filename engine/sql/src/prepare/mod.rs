@@ -500,6 +500,7 @@ async fn bind(
     let mut binder = Binder::new(db, ctx, view.clone(), declared)?.with_statement(statement);
     binder.variables = statement.variables.clone();
     binder.parameter_values = parameter_values;
+    binder.inlines_functions = true;
     binder.first_catalog.clone_from(&first_catalog);
     let tree = statement.tree.as_deref();
     let tree =

@@ -430,6 +430,7 @@ impl Runner<'_> {
             Value::Simple(expression, statement) => {
                 let Some(Statement::Query(query)) = statement.tree.as_deref() else { return Ok(()) };
                 binder = binder.with_statement(statement);
+                binder.inlines_functions = true;
                 let bound = sextant_resources::interruptible(|| match self.db.is_replica() {
                     true => binder.bind_simple_value(query),
                     false => binder.bind_value_with_sequences(query),

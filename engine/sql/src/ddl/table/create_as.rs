@@ -137,6 +137,7 @@ impl Ddl<'_> {
             let (tables, source) = {
                 let params = self.params;
                 let mut binder = self.binder()?;
+                binder.inlines_functions = !matches!(asked, SourceQuery::NewView(_));
                 let bound = interruptible(|| match asked {
                     SourceQuery::Query(query) => {
                         (binder.variables, binder.used_variables) =
@@ -152,7 +153,9 @@ impl Ddl<'_> {
                 let bound =
                     bound.and_then(|bound| binder.assigned_constants.first_error(&[]).map_or(Ok(bound), Err));
                 let bound = bound.and_then(|bound| binder.check_privileges().map(|()| bound));
-                let of_user = binder.table_locks.iter().filter(|(oid, _)| *oid >= FIRST_USER_OID);
+                let of_bodies = binder.function_table_locks.iter().filter(|_| binder.inlines_functions);
+                let of_user =
+                    binder.table_locks.iter().chain(of_bodies).filter(|(oid, _)| *oid >= FIRST_USER_OID);
                 let tables: Vec<_> = of_user.copied().collect();
                 let observed = binder.observed_ctes();
                 let source = bound.map(|(bound, meant)| {
