@@ -5,9 +5,13 @@ use std::sync::Arc;
 
 use sextant_expr::Expr;
 use sextant_expr::rel::{JoinKind, Rel};
+use sextant_values::{Comparison, Datum};
 
+use super::fallibility::may_fail;
 use super::join::{Side, side};
-use super::{Apply, Plan, Request, filtered};
+use super::subplan::{LOOKED_UP_COST_MIN, has_indexed_correlation, without_outer};
+use super::switches::Switch;
+use super::{Apply, Plan, Request, Rewrite, estimate, filtered, whole};
 
 /// A LATERAL join: its inputs, the outer references of the right side (`args`) and the join condition.
 pub(super) struct Lateral {
@@ -18,7 +22,58 @@ pub(super) struct Lateral {
     pub(super) on: Option<Expr>,
 }
 
+impl Lateral {
+    /// Returns an ordinary join if the right side would scan a large table for each left row, only to find the
+    /// rows with equal keys.
+    #[inline(never)]
+    fn as_join(&self) -> Option<Rel> {
+        let Rel::Project(rows, outputs) = &self.right else { return None };
+        let Rel::Filter(table, _) = &**rows else { return None };
+        if !matches!(**table, Rel::Table { with_id: false, .. })
+            || !matches!(self.kind, JoinKind::Inner | JoinKind::Left)
+            || !Rewrite::JoinSubquery.is_enabled()
+            || !outputs.iter().all(|output| matches!(output, Expr::Column(_)))
+            || !self.args.iter().all(|arg| matches!(arg, Expr::Column(_)))
+            || self.on.as_ref().is_some_and(|on| *on != Expr::Const(Datum::Bool(true)))
+            || self.left.locks_rows()
+        {
+            return None;
+        }
+        let (table, conditions) = without_outer((**rows).clone())?;
+        let is_local = |condition: &Expr| {
+            !may_fail(condition) && !condition.any_subexpr(&mut |part| matches!(part, Expr::Outer(_)))
+        };
+        if !conditions.iter().any(is_key)
+            || !conditions.iter().all(|one| is_key(one) || is_local(one))
+            || has_indexed_correlation(&table, &conditions)
+            || estimate(&whole(self.right.clone())).total <= LOOKED_UP_COST_MIN
+        {
+            return None;
+        }
+        let width = self.left.width();
+        let over_join = |mut expr: Expr| {
+            expr.shift_columns(&|n| n + width);
+            expr.substitute_outer_refs(&self.args);
+            expr
+        };
+        let on = Expr::from_conjuncts(conditions).map(over_join);
+        let join =
+            Rel::Join { kind: self.kind, left: Box::new(self.left.clone()), right: Box::new(table), on };
+        let columns = (0..width).map(Expr::Column).chain(outputs.iter().cloned().map(over_join));
+        Some(Rel::Project(Box::new(join), columns.collect()))
+    }
+}
+
+/// Whether a condition equates a column with an outer reference.
+fn is_key(condition: &Expr) -> bool {
+    let Expr::Compare(Comparison::Eq, _, pair) = condition else { return false };
+    matches!(**pair, (Expr::Column(_), Expr::Outer(_)) | (Expr::Outer(_), Expr::Column(_)))
+}
+
 pub(super) fn build(lateral: Lateral, request: Request) -> Plan {
+    if let Some(join) = lateral.as_join() {
+        return super::build(join, request);
+    }
     let Lateral { kind, left, right, mut args, on } = lateral;
     let (left_width, right_width) = (left.width(), right.width());
     let width = left_width + right_width;

@@ -11,7 +11,7 @@ use super::system_join::{column_share, is_catalog};
 use super::{lookup, whole};
 
 /// An uncorrelated IN subquery is simply run if it costs less than this.
-const LOOKED_UP_COST_MIN: f64 = 2000.0 * ROW;
+pub(super) const LOOKED_UP_COST_MIN: f64 = 2000.0 * ROW;
 
 /// A semi or anti join that replaces a subquery condition.
 pub(super) struct AsJoin {
