@@ -136,6 +136,17 @@ async fn settings_are_those_of_postgresql() {
 }
 
 #[tokio::test]
+async fn the_current_query_is_the_whole_query_string() {
+    let front = Front::start().await;
+    let (mut one, _) = Raw::session(front.addr, &[]).await;
+    let long = format!("begin; select current_query(); /* {} */ commit;", "x".repeat(2000));
+    let listed = "begin; select query from pg_stat_activity where pid = pg_backend_pid(); commit";
+    for sql in [long.as_str(), listed, " select current_query();"] {
+        assert_eq!(values(&mut one, sql).await, [sql]);
+    }
+}
+
+#[tokio::test]
 async fn sessions_see_and_stop_each_other() {
     let front = Front::start().await;
     let (mut one, _) = Raw::session(front.addr, &[("application_name", "first")]).await;

@@ -144,3 +144,19 @@ async fn copy_in() {
     let (rows, tag) = c.execute(&copy, vec![]).await.unwrap();
     assert_eq!((rows.len(), tag.as_str(), copy.columns[0].name.as_str()), (1200, "COPY 1200", "c"));
 }
+
+#[tokio::test]
+async fn a_stable_trigger_that_builds_a_write_reads_current_rows() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create table t (a int)",
+        "create table totals (n bigint)",
+        "create function total() returns trigger stable language plpgsql as $$
+         declare n bigint := (select count(*) from t); command text := 'insert into totals values ($1)';
+         begin execute command using n; return null; end $$",
+        "create trigger total after insert on t execute function total()",
+        "insert into t values (1), (2)",
+    ])
+    .await;
+    assert_eq!(c.sql("select n from totals").await, "2");
+}

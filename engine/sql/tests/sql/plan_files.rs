@@ -87,3 +87,8 @@ async fn skewed_values() {
 async fn skipped_rewrites() {
     check_file("skipped_rewrites").await;
 }
+
+#[tokio::test]
+async fn inlined_functions() {
+    check_file("inlined_functions").await;
+}

@@ -233,3 +233,13 @@ async fn regular_expressions() {
         assert_eq!(c.err(sql).await.sqlstate, code, "{sql}");
     }
 }
+
+/// PostgreSQL inlines such a function until its stack is exhausted.
+#[tokio::test]
+async fn a_recursive_set_returning_function_is_inlined_once() {
+    let mut c = fresh().await;
+    c.run(&["create function down(n int) returns setof int stable language sql as
+         'select n union all select d from (select n - 1 as m where n > 0) s, down(m) d'"])
+        .await;
+    assert_eq!(c.sql("select sum(d) from down(3) d").await, "6");
+}

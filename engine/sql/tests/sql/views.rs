@@ -138,3 +138,16 @@ async fn only_a_refresh_adds_rows_to_a_materialized_view() {
         assert_eq!(c.err(sql).await.sqlstate, "42809", "{sql}");
     }
 }
+
+#[tokio::test]
+async fn a_view_without_recorded_domains_gets_them_when_it_is_replaced() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create domain code as varchar(3) check (value <> 'bad')",
+        "create table t (a code)",
+        "create view v as select a::varchar(3) as a, null::varchar as b from t",
+        "create or replace view v as select a, a as b from t",
+    ])
+    .await;
+    assert_eq!(c.err("do 'declare r v; begin r.b := ''bad''; end'").await.sqlstate, "23514");
+}
