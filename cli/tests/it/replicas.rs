@@ -2,11 +2,12 @@
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use bytes::BytesMut;
 use postgres_protocol::IsNull;
 use postgres_protocol::message::frontend;
+use sextant_fire::burst;
 use sextant_testkit::cluster::Volume;
 use sextant_testkit::{DEADLINE, any_engine, by_tier, eventually, eventually_ok, signal};
 use tokio_postgres::Client;
@@ -35,23 +36,6 @@ pub(crate) async fn text(client: &Client, query: &str) -> String {
 
 pub(crate) async fn run(client: &Client, statements: &str) {
     client.batch_execute(statements).await.unwrap_or_else(|error| panic!("{statements}: {error}"));
-}
-
-/// Waits until the writer's background work has ended and the replicas have all its log. A replica that lacks
-/// the last log of a killed writer ends its sessions.
-async fn until_quiet(volume: &Volume) {
-    let http = volume.engine().http.to_string();
-    let shared_end = async || {
-        let health = sextant_node::http_get::health(&http, DEADLINE).await.ok()?;
-        let (vdl, replicas) = (health["detail"]["vdl"].as_u64()?, health["detail"]["replicas"].as_array()?);
-        replicas.iter().all(|replica| replica["visible"] == vdl).then_some(vdl)
-    };
-    eventually("the log stands still", async || {
-        let before = shared_end().await?;
-        tokio::time::sleep(Duration::from_millis(1500)).await;
-        (shared_end().await? == before).then_some(())
-    })
-    .await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -97,7 +81,6 @@ async fn replicas_follow_the_writer_and_outlive_it() {
     until(&one, "select count(*) from t", "4501").await;
 
     // Kill the writer. One replica takes over, and the other follows the new writer without losing its session.
-    until_quiet(&volume).await;
     let engine = volume.engine();
     signal(engine.pid.expect("it runs"), libc::SIGKILL);
     let killed = Instant::now();
@@ -213,6 +196,33 @@ async fn an_unprepared_query_on_a_replica_survives_a_migration() {
         }
     }
     migration.await.expect("migrated");
+    volume.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn a_stalled_replica_fetches_missed_log_and_reads_deallocated_pages() {
+    let mut volume = Volume::with_replicas(1, &["--cache-bytes", burst::CACHE_BYTES]);
+    let (writer, replica) = (volume.connect().await, any_engine(volume.port() + 1).await);
+    let stalled = volume.engines().remove(1);
+    let (pid, http) = (stalled.pid.expect("it runs"), stalled.http.to_string());
+    burst::stall_replica(&writer, &replica, pid, &http).await.unwrap();
+    burst::empty_table(&writer).await.unwrap();
+    burst::wait_for_deallocation(&volume.engine().http.to_string()).await.unwrap();
+    burst::reuse_pages(&writer, &replica).await.unwrap();
+    volume.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn a_snapshot_on_a_replica_expires_at_the_configured_age() {
+    let mut volume = Volume::with_replicas(1, &["--replica-snapshot-age-s", "1"]);
+    let (writer, replica) = (volume.connect().await, any_engine(volume.port() + 1).await);
+    run(&writer, "create table t as select 1 n").await;
+    until(&replica, "rollback; begin isolation level repeatable read; table t", "1").await;
+    run(&writer, "update t set n = 2").await;
+    until(&replica, "table t", "40001").await;
+    until(&replica, "rollback; table t", "2").await;
     volume.stop();
 }
 

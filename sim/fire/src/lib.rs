@@ -19,12 +19,14 @@
 //! | [`run`] | the whole run: start, inject faults, recover, verify, kill everything, verify again |
 //! | `verify` | the checks after the cluster has recovered |
 //! | `failovers` | another kind of run: the ledger alone, across switchovers and kills of the writer |
+//! | [`burst`] | in that run, a replica that stalls during a burst of log, and the return of freed pages |
 //! | [`report`] | the results of a run |
 //!
 //! Invariant: a run takes bounded time, terminates by itself, and leaves no process, mount or file, however it ends.
 
 mod backups;
 pub mod bank;
+pub mod burst;
 mod catch_up;
 pub mod cluster;
 mod deprecated;

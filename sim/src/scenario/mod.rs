@@ -30,6 +30,7 @@ mod lost_grant;
 mod lost_keeper;
 mod lost_zone;
 mod merged_ranges;
+mod missed_log;
 mod other_region;
 mod past_window;
 mod restored_volume;
@@ -143,6 +144,7 @@ pub const ALL: &[&Scenario] = &[
     &unreadable_pages::SCENARIO,
     &vdl_of_a_lost_batch::SCENARIO,
     &void_log::SCENARIO,
+    &missed_log::SCENARIO,
     &wrong_clocks::SCENARIO,
 ];
 

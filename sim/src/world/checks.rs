@@ -126,6 +126,7 @@ impl World {
             | WriterOutput::Frame { .. }
             | WriterOutput::Close { .. }
             | WriterOutput::ToMeta { .. }
+            | WriterOutput::Reached(_)
             | WriterOutput::Timer { .. } => Ok(()),
         }
     }

@@ -212,6 +212,7 @@ impl World {
             WriterOutput::Timer { after, timer } => {
                 self.schedule.schedule_after(after, Event::Alarm { writer, timer })
             }
+            WriterOutput::Reached(what) => self.stats.record_fault(what),
             WriterOutput::Opened { .. }
             | WriterOutput::Logged { .. }
             | WriterOutput::Copied { .. }

@@ -111,7 +111,10 @@ impl World {
         };
         let (writer, feed) = (*writer, process.writer.feed());
         let Some(feed) = feed else { return Ok(()) };
-        let (welcome, follower) = feed.add_follower(has);
+        // No run logs enough to overflow the feed, so pretend that it has.
+        let may_overflow = self.phase == Phase::Faults && self.profile.replicas_die && source.is_none();
+        let has_overflowed = may_overflow && self.followers.chance_percent(30);
+        let (welcome, follower) = feed.add_follower(has.filter(|_| !has_overflowed));
         let following = &mut self.following[at];
         following.life += 1;
         following.sent = welcome.begins;
@@ -182,6 +185,18 @@ impl World {
     /// Stops all replicas permanently.
     pub(super) fn end_replicas(&mut self) {
         self.following.drain(..).for_each(|following| drop(self.writers.remove(&following.replica)));
+    }
+
+    /// Sets how much log the current writer retains for its replicas.
+    pub(crate) fn limit_feed(&mut self, bytes: usize) {
+        if let Some(feed) = self.writers.get(&self.current).and_then(|process| process.writer.feed()) {
+            feed.set_bytes_max(bytes);
+        }
+    }
+
+    /// Returns how often processes have reported that they reached `what`.
+    pub(crate) fn times_reached(&self, what: &str) -> u64 {
+        self.stats.faults.get(what).copied().unwrap_or(0)
     }
 
     /// Whether no replica has had to discard its cache.

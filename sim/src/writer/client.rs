@@ -69,6 +69,8 @@ struct PendingResults {
     /// Statements for which storage has confirmed the epoch.
     confirmed: Vec<u64>,
     read: Vec<PageRead>,
+    /// Uncached pages to deallocate, each with the LSN that storage reported, if it did.
+    to_deallocate: Vec<(PageId, Option<Lsn>)>,
     lost: Option<VolumeError>,
 }
 
@@ -203,6 +205,7 @@ impl Client {
         if self.waiting.len() < self.profile.commits_waiting {
             self.change(out);
             self.copy_origin_page(out);
+            self.deallocate(out);
         }
         if self.reading < READS_MAX {
             self.look(epoch, model);
@@ -276,6 +279,31 @@ impl Client {
             // few milliseconds would expose it.
             left.clear();
             self.forget_origin();
+        }
+    }
+
+    /// Occasionally deallocates an uncached page as an engine does, knowing only its LSN.
+    fn deallocate(&mut self, out: &mut Vec<WriterOutput>) {
+        let reported = self.told.borrow_mut().to_deallocate.pop();
+        if let Some((page, lsn)) = reported {
+            self.filling.remove(&page);
+            let Some(lsn) = lsn.filter(|lsn| *lsn > self.volume.begins()) else { return };
+            let mut mtr = Mtr::new();
+            let record = mtr.add_page(page, lsn);
+            mtr.patch(record, Patch::DEALLOCATE);
+            self.cache.insert(page, Page::zero());
+            match self.log(&mut mtr, out) {
+                true => out.push(WriterOutput::Reached("page deallocated")),
+                false => drop(self.cache.remove(&page)),
+            }
+        }
+        let page = PageId(self.rng.below(self.pages()));
+        if self.rng.chance_percent(10) && !self.cache.contains_key(&page) && self.filling.insert(page) {
+            let (volume, told) = (Arc::clone(&self.volume), Rc::clone(&self.told));
+            self.seam.spawn(Box::pin(async move {
+                let lsns = volume.read_page_lsns(&[page]).await;
+                told.borrow_mut().to_deallocate.push((page, lsns.map(|lsns| lsns[0])));
+            }));
         }
     }
 

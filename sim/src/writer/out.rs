@@ -108,6 +108,8 @@ pub(crate) enum WriterOutput {
         page: PageId,
         error: ApplyError,
     },
+    /// The process has used a rare mechanism, which the statistics count under this name.
+    Reached(&'static str),
     /// The process is exiting.
     Ended {
         why: String,

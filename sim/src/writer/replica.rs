@@ -5,14 +5,16 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
+use std::time::Duration;
 
 use sextant_redo::{ApplyError, Geometry, Lsn, Page, PageId, Record, VolumeEpoch, VolumeId, apply};
 use sextant_volume::follow::{
-    DurablePoint, EncodedRecord, FollowResponse, PageReader, PageSource, ReorderBuffer, ReorderError,
-    ReplicaStore, ToReplica,
+    DurablePoint, EncodedRecord, FollowResponse, GapError, LogGap, PageReader, PageSource, ReorderBuffer,
+    ReorderError, ReplicaStore, ToReplica,
 };
 use sextant_volume::host::Host;
 use sextant_volume::{LogStore, Tuning, VolumeError};
+use tokio::sync::oneshot;
 
 use super::directory::SimDirectory;
 use super::machine::DriverHost;
@@ -41,6 +43,15 @@ struct Follower {
     /// replica's stream.
     is_ready: bool,
     begins: Lsn,
+    missed: Option<Missed>,
+}
+
+/// Missed log, which must be applied before the stream.
+enum Missed {
+    /// The log is not known to be durable yet.
+    Waiting(LogGap),
+    /// A task is fetching a part. The writer's latest report takes effect when the gap is closed.
+    Fetching(oneshot::Receiver<Result<LogGap, GapError>>, DurablePoint),
 }
 
 /// A finished page load: the cache generation, the page, and its image if the read succeeded.
@@ -101,7 +112,10 @@ impl Replica {
 
     /// Returns the LSN up to which all log has arrived, or `None` if the replica has no state.
     pub(super) fn newest(&self) -> Option<Lsn> {
-        self.follower.as_ref().map(|follower| follower.order.received_lsn())
+        self.follower.as_ref().map(|follower| match follower.missed {
+            Some(_) => follower.store.applied_lsn(),
+            None => follower.order.complete_lsn(),
+        })
     }
 
     /// Returns the LSN of the last mini-transaction applied to the cache.
@@ -148,9 +162,17 @@ impl Replica {
         self.reader.follow(welcome.epoch, welcome.members.groups);
         match &mut self.follower {
             Some(follower) if welcome.goes_on => {
+                if follower.missed.take().is_some() {
+                    follower.order = ReorderBuffer::new(follower.store.applied_lsn());
+                }
                 if is_other && self.mutant != Some(Mutant::ReplicaKeepsVoidLog) {
                     follower.order.truncate_after(welcome.begins);
                 }
+            }
+            Some(follower) if follower.is_ready => {
+                let gap = LogGap::new(follower.store.applied_lsn(), welcome.begins, &welcome.last_of);
+                follower.missed = (!gap.is_closed()).then_some(Missed::Waiting(gap));
+                follower.order = ReorderBuffer::new(welcome.begins);
             }
             _ => {
                 self.forget();
@@ -163,6 +185,7 @@ impl Replica {
                     beside: BTreeMap::new(),
                     is_ready: false,
                     begins: welcome.begins,
+                    missed: None,
                 });
             }
         }
@@ -171,34 +194,39 @@ impl Replica {
     /// Applies the log that has become durable.
     fn replay(&mut self, durable: DurablePoint, out: &mut Vec<WriterOutput>) -> Result<(), ReorderError> {
         let Some(follower) = &mut self.follower else { return Ok(()) };
-        let forgets = self.mutant == Some(Mutant::ReplicaLosesRecords);
-        let latches_singly = self.mutant == Some(Mutant::ReplicaLatchesSingly);
-        let (mut mtr, mut changed) = (Vec::new(), BTreeSet::new());
-        while follower.order.next_mtr(durable.vdl, &mut mtr)? {
-            follower.store.begin_apply(&mtr);
-            for located in &mtr {
-                let record = located.record()?;
-                if let Some(cached) = follower.cache.get_mut(&record.page) {
-                    if let Err(error) = bring_up(cached, &record) {
-                        out.push(WriterOutput::ApplyFailed { page: record.page, error });
-                    }
-                    changed.insert(record.page);
-                    if latches_singly {
-                        follower.show(record.page, out);
-                    }
-                } else if let Some(beside) = follower.beside.get_mut(&record.page)
-                    && !forgets
-                {
-                    beside.push(located.clone());
+        if let Some(missed) = follower.missed.take() {
+            follower.missed = Some(match missed {
+                Missed::Waiting(gap) if durable.vdl < gap.end() => Missed::Waiting(gap),
+                Missed::Waiting(gap) => {
+                    Missed::Fetching(fetch(&self.seam, self.reader.clone(), gap), durable)
                 }
-            }
-            follower.store.mark_applied(follower.order.last_returned_lsn());
+                Missed::Fetching(task, _) => Missed::Fetching(task, durable),
+            });
+            return Ok(());
         }
+        let mut order = std::mem::replace(&mut follower.order, ReorderBuffer::new(Lsn::ZERO));
+        let changed = follower.apply((&mut order, durable.vdl), self.mutant, out)?;
+        follower.order = order;
         follower.store.mark_caught_up(durable);
         follower.is_ready |= durable.vdl >= follower.begins;
         out.push(WriterOutput::ReplicaAdvanced { vdl: durable.vdl });
         changed.into_iter().for_each(|page| follower.show(page, out));
         Ok(())
+    }
+
+    /// Applies the missed log that has arrived from storage, and fetches more.
+    fn apply_fetched(&mut self, out: &mut Vec<WriterOutput>) -> Result<(), GapError> {
+        let Some(follower) = &mut self.follower else { return Ok(()) };
+        let Some(Missed::Fetching(task, durable)) = &mut follower.missed else { return Ok(()) };
+        let (Ok(fetched), durable) = (task.try_recv(), *durable) else { return Ok(()) };
+        let mut gap = fetched?;
+        let changed = follower.apply(gap.ready(), self.mutant, out)?;
+        changed.into_iter().for_each(|page| follower.show(page, out));
+        if gap.is_closed() {
+            out.push(WriterOutput::Reached("missed log fetched"));
+        }
+        follower.missed = (!gap.is_closed()).then_some(Missed::Waiting(gap));
+        Ok(self.replay(durable, out)?)
     }
 
     /// Starts loading some random pages, and schedules the next step.
@@ -229,6 +257,9 @@ impl Replica {
 
     /// Adds the loaded pages to the cache, after applying the records buffered for them.
     pub(super) fn install_loaded_pages(&mut self, out: &mut Vec<WriterOutput>) {
+        if self.apply_fetched(out).is_err() {
+            self.forget();
+        }
         for (life, page, image) in self.loaded.take() {
             let Some(follower) = self.follower.as_mut().filter(|_| life == self.life) else { continue };
             let beside = follower.beside.remove(&page).unwrap_or_default();
@@ -249,7 +280,58 @@ impl Replica {
     }
 }
 
+/// Starts a task that fetches the next part of `gap`, for as long as its result is awaited.
+fn fetch(
+    seam: &DriverHost,
+    reader: PageReader,
+    mut gap: LogGap,
+) -> oneshot::Receiver<Result<LogGap, GapError>> {
+    let ((done, result), host) = (oneshot::channel(), DriverHost(Rc::clone(&seam.0)));
+    seam.spawn(Box::pin(async move {
+        let mut fetched = gap.fetch(&reader).await;
+        while matches!(fetched, Err(GapError::Unavailable(_))) && !done.is_closed() {
+            host.sleep(Duration::from_millis(100)).await;
+            fetched = gap.fetch(&reader).await;
+        }
+        let _ = done.send(fetched.map(|_| gap));
+    }));
+    result
+}
+
 impl Follower {
+    /// Applies the log in `order` up to `vdl`, and returns the cached pages that it changed.
+    fn apply(
+        &mut self,
+        (order, vdl): (&mut ReorderBuffer, Lsn),
+        mutant: Option<Mutant>,
+        out: &mut Vec<WriterOutput>,
+    ) -> Result<BTreeSet<PageId>, ReorderError> {
+        let forgets = mutant == Some(Mutant::ReplicaLosesRecords);
+        let latches_singly = mutant == Some(Mutant::ReplicaLatchesSingly);
+        let (mut mtr, mut changed) = (Vec::new(), BTreeSet::new());
+        while order.next_mtr(vdl, &mut mtr)? {
+            self.store.begin_apply(&mtr);
+            for located in &mtr {
+                let record = located.record()?;
+                if let Some(cached) = self.cache.get_mut(&record.page) {
+                    if let Err(error) = bring_up(cached, &record) {
+                        out.push(WriterOutput::ApplyFailed { page: record.page, error });
+                    }
+                    changed.insert(record.page);
+                    if latches_singly {
+                        self.show(record.page, out);
+                    }
+                } else if let Some(beside) = self.beside.get_mut(&record.page)
+                    && !forgets
+                {
+                    beside.push(located.clone());
+                }
+            }
+            self.store.mark_applied(order.last_returned_lsn());
+        }
+        Ok(changed)
+    }
+
     /// Reports a cached page to the invariant checks.
     fn show(&self, page: PageId, out: &mut Vec<WriterOutput>) {
         if let Some(image) = self.cache.get(&page) {

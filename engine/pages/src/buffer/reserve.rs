@@ -1,5 +1,5 @@
 //! Stops a volume from growing when its storage nodes are down to their reserves of disk space. The volume's free
-//! pages can still be used, because storage holds them already.
+//! pages can still be used until they are deallocated, because storage holds them already.
 
 use sextant_redo::PageId;
 

@@ -52,9 +52,9 @@ fn find_process(dir: &Path, name: &str) -> Option<(u32, Value)> {
 
 pub(super) struct Engine {
     /// The process that the supervisor started, until it has ended.
-    first_pid: Option<u32>,
+    pub(super) first_pid: Option<u32>,
     successor: RoleProcess,
-    http: String,
+    pub(super) http: String,
 }
 
 impl Engine {
@@ -106,7 +106,8 @@ impl DevCluster {
         let (folder, base) = (data.display().to_string(), ports.base.to_string());
         std::fs::create_dir(dir.join("logs"))?;
         let words = ["dev", "--replicas", "1", "--no-restart", "--data", &folder, "--base-port", &base];
-        let arguments = words.map(str::to_owned).to_vec();
+        let cache = ["--cache-bytes", crate::burst::CACHE_BYTES];
+        let arguments = words.into_iter().chain(cache).map(str::to_owned).collect();
         let mut supervisor = RoleProcess::new("dev".to_owned(), sextant, arguments, dir.join("logs/dev.log"));
         supervisor.start()?;
         let find = async || ENGINES.iter().map(|name| Engine::find(sextant, &data, name)).collect();

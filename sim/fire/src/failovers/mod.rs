@@ -11,7 +11,10 @@ use std::time::{Duration, Instant};
 use sextant_node::shutdown;
 use sextant_sim::rng::Rng;
 use tempfile::TempDir;
+use tokio_postgres::Client;
 
+use crate::bank::connect_to_engine;
+use crate::burst;
 use crate::ledger::{self, LedgerVerdict, LedgerWorkload, Pooling, Router};
 use crate::run::{FireError, connect_to_writer, keep_logs};
 use crate::storm::START_LIMIT;
@@ -99,8 +102,11 @@ async fn run_in(config: &FailoverConfig, dir: &Path) -> Result<FailoverReport, F
     let pooled = Router::start(&config.sextant, dir, base, &cluster.flags(), Pooling::Pooled)?;
     let (routers, sql_ports) = ([Router::of_dev_cluster(base), pooled], [base, base + 1]);
     ledger::create(&connect_to_writer(&sql_ports).await?).await?;
-    let load = LedgerWorkload::start(&routers, config.seed, THINK_TIME);
     let mut report = FailoverReport { seed: config.seed, ..FailoverReport::default() };
+    if let Err(error) = run_burst(&mut cluster).await {
+        report.findings.push(format!("a burst of log: {error:?}"));
+    }
+    let load = LedgerWorkload::start(&routers, config.seed, THINK_TIME);
     if let Err(finding) = run_rounds(config, &mut cluster, &load, &mut report).await {
         println!("FINDING: {finding}");
         report.findings.push(finding);
@@ -108,10 +114,38 @@ async fn run_in(config: &FailoverConfig, dir: &Path) -> Result<FailoverReport, F
     let records = load.stop().await;
     report.verdict = ledger::verify(&connect_to_writer(&sql_ports).await?, &records).await?;
     report.findings.extend(report.verdict.violations().chain(report.verdict.unknown_block_commits()));
+    if let Err(error) = reuse_freed_pages(&mut cluster).await {
+        report.findings.push(format!("reusing freed pages: {error:?}"));
+    }
     for router in &routers {
         report.interruptions.push(router.interruptions().await);
     }
     Ok(report)
+}
+
+/// Returns the writer's index, and connections to the writer and to its replica.
+async fn connect_to_both(cluster: &mut DevCluster) -> Result<(usize, Client, Client), String> {
+    let (writer, _) = cluster.wait_for_replica().await?;
+    let connect = |index: usize| connect_to_engine(cluster.ports.base + index as u16, START_LIMIT);
+    let clients =
+        connect(writer).await.zip(connect(1 - writer).await).ok_or("an engine accepts no client")?;
+    Ok((writer, clients.0, clients.1))
+}
+
+/// Stalls the replica, and frees many pages.
+async fn run_burst(cluster: &mut DevCluster) -> burst::Checked {
+    println!("stalling the replica during a burst of log");
+    let (index, writer, replica) = connect_to_both(cluster).await?;
+    let stalled = &cluster.engines[1 - index];
+    let pid = stalled.first_pid.ok_or("the replica has exited")?;
+    burst::stall_replica(&writer, &replica, pid, &stalled.http).await?;
+    burst::empty_table(&writer).await?;
+    burst::wait_for_deallocation(&cluster.engines[index].http).await
+}
+
+async fn reuse_freed_pages(cluster: &mut DevCluster) -> burst::Checked {
+    let (_, writer, replica) = connect_to_both(cluster).await?;
+    burst::reuse_pages(&writer, &replica).await
 }
 
 /// Changes the writer once in each round. The error describes what did not recover.
