@@ -222,6 +222,10 @@ impl Binder<'_> {
     /// Binds the assignment of a row by position. Extra columns are ignored, and missing ones become NULL.
     fn row_step(&mut self, code: &Code, slot: Slot, given: GivenRow, to: &Arc<RowShape>) -> SqlResult<Step> {
         let rules = self.constraints_of(&code.variables[slot], to.ty, given.value.ty.oid != to.ty.oid)?;
+        let rules = match &given.shape {
+            Some(from) => rules.and_then(|rules| self.without_copied_fields(rules, from, to)),
+            None => rules,
+        };
         let new = match &given.shape {
             Some(from) => {
                 let is_alike = from.fields.len() == to.fields.len()
@@ -243,6 +247,23 @@ impl Binder<'_> {
             None => self.coerce_for_variable(given.value, to.ty)?,
         };
         Ok(Step::new(self.over_slots(checked(new, rules)), Action::Set(slot)))
+    }
+
+    /// Removes the checks of the fields that already have their domain, and may be NULL after an outer join.
+    fn without_copied_fields(
+        &self,
+        mut rules: Arc<DomainConstraints>,
+        from: &RowShape,
+        to: &RowShape,
+    ) -> Option<Arc<DomainConstraints>> {
+        let is_copied = |n: usize| {
+            let domain = self.domain_of_field(to, n);
+            from.fields.get(n).zip(to.fields.get(n)).is_some_and(|(from, to)| from.ty.oid == to.ty.oid)
+                && domain.oid().is_some()
+                && domain == self.domain_of_field(from, n)
+        };
+        Arc::make_mut(&mut rules).field_constraints.retain(|(n, _)| !is_copied(*n));
+        (!rules.is_empty()).then_some(rules)
     }
 
     fn result_step(&mut self, code: &Code, given: GivenRow) -> SqlResult<Step> {
