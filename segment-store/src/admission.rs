@@ -96,7 +96,8 @@ impl Admission {
             Action::ReadPages(ticket, wanted) => self.reads.serve_pages(ticket, wanted),
             Action::ReadPageLsns(ticket, segment, plans) => self.reads.serve_lsns(ticket, segment, plans),
             Action::ReadLog(ticket, plan) => self.reads.serve_log(ticket, plan),
-            Action::CopyPages(ticket, wanted) => self.reads.serve_copy(ticket, wanted),
+            Action::CopyPages(ticket, wanted) => self.reads.serve_copy(ticket, wanted, None),
+            Action::CopyChanges(ticket, wanted, since) => self.reads.serve_copy(ticket, wanted, Some(since)),
             Action::Ready => {
                 if self.is_holding() {
                     self.materializer_wake.notify_one();

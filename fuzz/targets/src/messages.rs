@@ -131,6 +131,7 @@ pub fn message_seeds() -> Vec<Vec<u8>> {
         Request::Status,
         Request::ObsoleteRanges { segment, epochs },
         Request::Archive { segment },
+        Request::CopyChanges { segment, epochs, since: Lsn(7), at: Lsn(8), from: PageId(9), max_bytes: 10 },
         Request::IsVouched { volume: segment.volume },
         Request::Vouch { volume: segment.volume },
         Request::ReadPageLsns { segment, epochs, required_scl: Lsn(5), pages: vec![PageId(7)] },

@@ -72,6 +72,12 @@ pub enum Reply {
     Status(Vec<SegmentState>),
     /// Page images for copying a segment.
     Pages(PagesReply),
+    /// Changed pages for copying a segment.
+    Changes {
+        part: PagesReply,
+        /// The deallocated pages of this part with their LSNs, in page order. They have no image in `part`.
+        deallocated: Vec<(PageId, Lsn)>,
+    },
     /// The epochs, in order, of the truncation ranges that no longer apply to any record in the segment's
     /// log.
     ObsoleteRanges(Vec<VolumeEpoch>),
@@ -128,6 +134,7 @@ const PAGE_LSNS: u8 = 158;
 const PACKED_STATUS: u8 = 140;
 const ROOM: u8 = 141;
 const VOUCHED: u8 = 142;
+const CHANGES: u8 = 143;
 
 /// The wire tags of the [`PageResult`] variants.
 const IMAGE: u8 = 0;
@@ -153,6 +160,7 @@ impl Reply {
             Reply::Status(states) if exceeds_frame(states) => PACKED_STATUS,
             Reply::Status(_) => STATUS,
             Reply::Pages(_) => PAGES,
+            Reply::Changes { .. } => CHANGES,
             Reply::ObsoleteRanges(_) => OBSOLETE_RANGES,
             Reply::Room { .. } => ROOM,
             Reply::Vouched(_) => VOUCHED,
@@ -196,6 +204,14 @@ impl Reply {
                 states.iter().for_each(|state| put_state(&mut out, state));
             }
             Reply::Pages(pages) => put_pages(&mut out, pages),
+            Reply::Changes { part, deallocated } => {
+                out.extend_from_slice(&(deallocated.len() as u32).to_le_bytes());
+                for (page, lsn) in deallocated {
+                    put_u64(&mut out, page.0);
+                    put_u64(&mut out, lsn.0);
+                }
+                put_pages(&mut out, part);
+            }
             Reply::ObsoleteRanges(epochs) => epochs.iter().for_each(|epoch| put_u64(&mut out, epoch.0)),
             Reply::Room { bytes } => put_u64(&mut out, *bytes),
             Reply::Vouched(is_vouched) => out.push(u8::from(*is_vouched)),
@@ -233,7 +249,8 @@ impl Reply {
                 Reply::Status((0..count).map(|_| state(r)).collect::<Result<_, _>>()?)
             }
             PACKED_STATUS => Reply::Status(packed_status::decode(r)?),
-            PAGES => return pages(r, payload),
+            PAGES => return pages(r, payload).map(Reply::Pages),
+            CHANGES => return changes(r, payload),
             OBSOLETE_RANGES => {
                 let count = r.remaining().div_ceil(8);
                 let epochs = (0..count).map(|_| r.u64().map(VolumeEpoch));
@@ -336,7 +353,15 @@ fn put_pages(out: &mut Vec<u8>, pages: &PagesReply) {
     out.extend_from_slice(&pages.images);
 }
 
-fn pages(r: &mut Reader<'_>, payload: &Bytes) -> Result<Reply, DecodeError> {
+fn changes(r: &mut Reader<'_>, payload: &Bytes) -> Result<Reply, DecodeError> {
+    let mut deallocated = Vec::new();
+    for _ in 0..r.u32()? {
+        deallocated.push((PageId(r.u64()?), lsn(r)?));
+    }
+    Ok(Reply::Changes { part: pages(r, payload)?, deallocated })
+}
+
+fn pages(r: &mut Reader<'_>, payload: &Bytes) -> Result<PagesReply, DecodeError> {
     let (point, vdl, pgmrpl) = (lsn(r)?, lsn(r)?, lsn(r)?);
     let more = r.u8()? != 0;
     let next = PageId(r.u64()?);
@@ -344,7 +369,7 @@ fn pages(r: &mut Reader<'_>, payload: &Bytes) -> Result<Reply, DecodeError> {
     if !images.len().is_multiple_of(PAGE_SIZE) {
         return Err(DecodeError::OutOfRange { what: "length of page images" });
     }
-    Ok(Reply::Pages(PagesReply { point, vdl, pgmrpl, next: more.then_some(next), images }))
+    Ok(PagesReply { point, vdl, pgmrpl, next: more.then_some(next), images })
 }
 
 fn put_chain(out: &mut Vec<u8>, links: &[RecordLinks], complete: bool) {
@@ -426,6 +451,9 @@ mod tests {
         };
         round_trip(Reply::Pages(part(Some(PageId(0)), &[7; 2 * PAGE_SIZE])));
         round_trip(Reply::Pages(part(None, &[])));
+        let deallocated = vec![(PageId(1), Lsn(2)), (PageId(8), Lsn(1))];
+        round_trip(Reply::Changes { part: part(Some(PageId(9)), &[7; PAGE_SIZE]), deallocated });
+        round_trip(Reply::Changes { part: part(None, &[]), deallocated: Vec::new() });
         round_trip(Reply::ObsoleteRanges(vec![VolumeEpoch(3), VolumeEpoch(9)]));
         round_trip(Reply::ObsoleteRanges(Vec::new()));
         round_trip(Reply::Room { bytes: 1 << 20 });

@@ -189,6 +189,9 @@ pub enum Request {
         /// The reply ends after the page that reaches this size.
         max_bytes: u32,
     },
+    /// Like `CopyPages`, but only for the pages that have a record above `since`. Requires
+    /// [`crate::FeatureLevel::LARGE_VOLUMES`]. Reply: `Changes`.
+    CopyChanges { segment: SegmentId, epochs: Epochs, since: Lsn, at: Lsn, from: PageId, max_bytes: u32 },
     /// The writer reports the VDL and the PGMRPL when no batch carries them, because the volume is idle or its next batch is
     /// delayed. The request makes nothing durable. Reply: `State`.
     Advance {
@@ -237,6 +240,7 @@ const READ_EXCERPTS: u8 = 16;
 const READ_PAGE_LSNS: u8 = 30;
 const IS_VOUCHED: u8 = 17;
 const VOUCH: u8 = 18;
+const COPY_CHANGES: u8 = 19;
 
 /// The byte after the epochs in `CreateSegment` that requests a log-only (tail) segment.
 const TAIL: u8 = 1;
@@ -266,6 +270,7 @@ impl Request {
             Request::Status => STATUS,
             Request::Gossip { .. } => GOSSIP,
             Request::CopyPages { .. } => COPY_PAGES,
+            Request::CopyChanges { .. } => COPY_CHANGES,
             Request::Advance { .. } => ADVANCE,
             Request::ObsoleteRanges { .. } => OBSOLETE_RANGES,
             Request::Archive { .. } => ARCHIVE,
@@ -348,6 +353,11 @@ impl Request {
                 put_u64(&mut out, from.0);
                 out.extend_from_slice(&max_bytes.to_le_bytes());
             }
+            Request::CopyChanges { segment, epochs, since, at, from, max_bytes } => {
+                put_target(&mut out, *segment, *epochs);
+                [since.0, at.0, from.0].into_iter().for_each(|number| put_u64(&mut out, number));
+                out.extend_from_slice(&max_bytes.to_le_bytes());
+            }
             Request::Advance { segment, epochs, vdl, pgmrpl } => {
                 put_target(&mut out, *segment, *epochs);
                 put_u64(&mut out, vdl.0);
@@ -427,6 +437,14 @@ impl Request {
             COPY_PAGES => Request::CopyPages {
                 segment: segment(r)?,
                 epochs: epochs(r)?,
+                at: lsn(r)?,
+                from: PageId(r.u64()?),
+                max_bytes: r.u32()?,
+            },
+            COPY_CHANGES => Request::CopyChanges {
+                segment: segment(r)?,
+                epochs: epochs(r)?,
+                since: lsn(r)?,
                 at: lsn(r)?,
                 from: PageId(r.u64()?),
                 max_bytes: r.u32()?,
@@ -517,6 +535,8 @@ mod tests {
         round_trip(Request::Advance { segment, epochs, vdl: Lsn(9), pgmrpl: Lsn(8) });
         round_trip(Request::ObsoleteRanges { segment, epochs });
         round_trip(Request::Archive { segment });
+        let (since, at, from) = (Lsn(7), Lsn(8), PageId(9));
+        round_trip(Request::CopyChanges { segment, epochs, since, at, from, max_bytes: 10 });
         round_trip(Request::IsVouched { volume: segment.volume });
         round_trip(Request::Vouch { volume: segment.volume });
         for pages in [Vec::new(), vec![PageId(7); Request::PAGE_LSNS_MAX]] {

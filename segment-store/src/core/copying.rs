@@ -5,6 +5,10 @@
 //! newer ones, but none above the sender's PGMRPL. Images replace the local pages as they arrive, and the segment serves nothing
 //! until it has them all. The log above the copy point then supplies the rest.
 //!
+//! A segment has every live record up to its SCL, so it needs only the pages with a later record. A copy
+//! always runs to its end, which raises the SCL to the copy point. If the peers have meanwhile freed the log
+//! above that point, the next copy takes only the pages that changed since.
+//!
 //! Invariants:
 //! - Nothing at or below the copy point can become void, because it was declared durable. A copy therefore continues across
 //!   epochs.
@@ -15,7 +19,7 @@
 use sextant_redo::wire::Epochs;
 use sextant_redo::{Lsn, PAGE_SIZE, PageId, SegmentId};
 
-use super::{MapBlock, PagePlan, SegmentSlot};
+use super::{MapBlock, PAGES_PER_BLOCK, PagePlan, SegmentSlot};
 
 /// The state of a page copy from peers that is in progress.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -39,7 +43,7 @@ pub struct CopyProgress {
     pub next: Option<PageId>,
 }
 
-/// The maximum number of pages in one reply (2 MiB).
+/// The maximum number of images in one reply (2 MiB).
 const PAGES_MAX: usize = 256;
 
 /// The parameters of a `CopyPages` request.
@@ -76,11 +80,29 @@ impl CopyPlan {
     /// Plans the pages starting at `from`: as many as fit in `max_bytes`, at least one, and all from one page map block. Returns
     /// that block as the error if it must be loaded first.
     pub fn new(slot: &SegmentSlot, point: Lsn, from: PageId, max_bytes: u32) -> Result<CopyPlan, MapBlock> {
-        let limit = (max_bytes as usize / PAGE_SIZE).clamp(1, PAGES_MAX);
-        let (pages, next) = slot.pages.pages_from(from, limit)?;
-        let plans = pages.into_iter().map(|page| slot.pages.plan(page, point));
-        // Skip pages created after the copy point. The receiver builds them from the log above that point.
-        let pages = plans.filter(|plan| plan.base.is_some() || !plan.records.is_empty()).collect();
+        CopyPlan::of_changes(slot, (Lsn::ZERO, point), from, max_bytes)
+    }
+
+    /// Returns how many images a reply of `max_bytes` holds.
+    pub(crate) fn images_in(max_bytes: u32) -> usize {
+        (max_bytes as usize / PAGE_SIZE).clamp(1, PAGES_MAX)
+    }
+
+    /// Like [`CopyPlan::new`], for the pages that have a record above `since`. The block may have none.
+    pub(crate) fn of_changes(
+        slot: &SegmentSlot,
+        (since, point): (Lsn, Lsn),
+        from: PageId,
+        max_bytes: u32,
+    ) -> Result<CopyPlan, MapBlock> {
+        let (existing, next_block) = slot.pages.pages_from(from, PAGES_PER_BLOCK as usize)?;
+        // This also skips pages created after the copy point, which the receiver builds from the log.
+        let has_changed = |plan: &PagePlan| {
+            plan.records.last().map(|record| record.lsn).max(plan.base.map(|base| base.lsn)) > Some(since)
+        };
+        let mut changed = existing.into_iter().map(|page| slot.pages.plan(page, point)).filter(has_changed);
+        let pages = changed.by_ref().take(CopyPlan::images_in(max_bytes)).collect();
+        let next = changed.next().map(|plan| plan.page).or(next_block);
         let (vdl, pgmrpl) = (slot.segment.vdl(), slot.segment.pgmrpl());
         Ok(CopyPlan { point, vdl, pgmrpl, pages, next })
     }

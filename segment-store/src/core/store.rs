@@ -86,6 +86,8 @@ pub enum Action {
     Ready,
     /// Plan page images with [`Store::plan_copy`], build them and reply with them.
     CopyPages(ReplyAddress, CopyRequest),
+    /// Like `CopyPages`, for the pages that have a record above the LSN.
+    CopyChanges(ReplyAddress, CopyRequest, Lsn),
 }
 
 /// The parameters of a single page read.
@@ -131,6 +133,8 @@ pub struct Store {
     /// The round-robin position for evicting page map blocks.
     evict_from: Option<SegmentId>,
     trust: Trust,
+    /// The segments that were changed or opened since [`Store::take_active`].
+    active: BTreeSet<SegmentId>,
 }
 
 /// The maximum number of batches that one `ReadChain` or `ReadLog` reads.
@@ -154,6 +158,11 @@ impl Store {
         (self.segments.contains_key(&id) && self.leaving.insert(id)).then_some(Entry::Dropped(id))
     }
 
+    /// Returns the segments that were changed or opened since the last call.
+    pub(crate) fn take_active(&mut self) -> BTreeSet<SegmentId> {
+        std::mem::take(&mut self.active)
+    }
+
     /// The page indices of segments that were dropped since the last call.
     pub fn take_dropped(&mut self) -> Vec<PageIndex> {
         std::mem::take(&mut self.dropped)
@@ -174,10 +183,19 @@ impl Store {
 
     /// Plans the reply to a `CopyPages` request from the current state. The inner error is the page map block to load first.
     pub fn plan_copy(&self, wanted: CopyRequest) -> Result<Result<CopyPlan, MapBlock>, SegmentError> {
+        self.plan_changes(wanted, Lsn::ZERO)
+    }
+
+    /// Like [`Store::plan_copy`], for the pages that have a record above `since`.
+    pub(crate) fn plan_changes(
+        &self,
+        wanted: CopyRequest,
+        since: Lsn,
+    ) -> Result<Result<CopyPlan, MapBlock>, SegmentError> {
         let unknown = SegmentError::UnknownSegment { segment: wanted.segment };
         let slot = self.segments.get(&wanted.segment).ok_or(unknown)?;
         let point = slot.segment.admit_copy(wanted.epochs, wanted.at)?;
-        Ok(CopyPlan::new(slot, point, wanted.from, wanted.max_bytes))
+        Ok(CopyPlan::of_changes(slot, (since, point), wanted.from, wanted.max_bytes))
     }
 
     /// Plans an already admitted page read again from the current state. Returns `None` if the stored images may now be newer than
@@ -258,6 +276,9 @@ impl Store {
     ) -> Result<(), SegmentError> {
         self.trust.admit(&request, |id| Some(self.segments.get(&id)?.segment.admission_epochs().volume))?;
         self.adopt_membership_epoch(&request, out);
+        if let Request::OpenSegment { segment, .. } = &request {
+            self.active.insert(*segment);
+        }
         match request {
             Request::Hello { .. } => Err(SegmentError::BadRequest {
                 what: "Hello is allowed only as the first request on a connection".into(),
@@ -313,6 +334,12 @@ impl Store {
                 self.slot(segment)?.segment.admit_copy(epochs, at)?;
                 let wanted = CopyRequest { segment, epochs, at, from, max_bytes };
                 out.push(Action::CopyPages(ticket, wanted));
+                Ok(())
+            }
+            Request::CopyChanges { segment, epochs, since, at, from, max_bytes } => {
+                self.slot(segment)?.segment.admit_copy(epochs, at)?;
+                let wanted = CopyRequest { segment, epochs, at, from, max_bytes };
+                out.push(Action::CopyChanges(ticket, wanted, since));
                 Ok(())
             }
             Request::Advance { segment, epochs, vdl, pgmrpl } => {
@@ -435,6 +462,7 @@ impl Store {
         on_chain: &mut dyn FnMut(SegmentId, PageId, usize),
     ) -> Result<(), SegmentError> {
         let id = entry.segment();
+        self.active.insert(id);
         self.totals.will_change(id, &self.segments);
         if let Entry::Created(_, epochs, kind) = entry {
             let segment = || Segment::create(id, *epochs, *kind);

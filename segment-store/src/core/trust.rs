@@ -117,6 +117,7 @@ fn addressee(request: &Request) -> Option<(SegmentId, Epochs)> {
         | Request::ReadLog { segment, epochs, .. }
         | Request::Truncate { segment, epochs, .. }
         | Request::CopyPages { segment, epochs, .. }
+        | Request::CopyChanges { segment, epochs, .. }
         | Request::Advance { segment, epochs, .. }
         | Request::ObsoleteRanges { segment, epochs } => Some((*segment, *epochs)),
         _ => None,

@@ -14,6 +14,7 @@
 //!   a new copy.
 
 use std::collections::BTreeSet;
+use std::ops::Bound;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -31,30 +32,44 @@ use crate::peers::PeerError;
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The maximum number of segments per check. A node with more checks them round-robin.
 const SEGMENTS_PER_POLL: usize = 1024;
+/// The number of segments per check once all were found in order, until the metadata changes.
+const SEGMENTS_PER_IDLE_POLL: usize = 8;
 const WRITE_QUORUM: usize = 4;
 const READ_QUORUM: usize = 3;
 
 /// Drops obsolete segments periodically until the node fails.
 pub(super) async fn run(health: Rc<Health>) {
-    let mut after = None;
+    let (mut after, mut seen, mut unchecked) = (None, None, 0usize);
     let mut quarantine = Quarantine::load(&*health.context.disk);
     while !health.context.has_failed() {
         health.context.host.sleep(POLL_INTERVAL).await;
-        let mut segments = health.segments();
-        let first = segments.partition_point(|segment| Some(*segment) <= after);
-        segments.rotate_left(first);
-        segments.truncate(SEGMENTS_PER_POLL);
-        after = segments.last().copied().filter(|_| segments.len() == SEGMENTS_PER_POLL);
+        let count = health.segments.borrow().segments().len();
+        let now = health.peers.membership_changes().map(|changes| (changes, count));
+        if now.is_none() || now != seen {
+            (seen, unchecked) = (now, count);
+        }
+        let segments =
+            segments_after(&health, after, unchecked.clamp(SEGMENTS_PER_IDLE_POLL, SEGMENTS_PER_POLL));
+        after = segments.last().copied().filter(|_| segments.len() < count);
+        let are_listed = segments.iter().all(|segment| is_listed(&health, *segment));
+        unchecked = if are_listed { unchecked.saturating_sub(segments.len()) } else { count };
         drop_replaced(&health, &segments, &mut quarantine).await;
         drop_volumes(&health, &segments).await;
         report_dropped(&health).await;
-        quarantine.tick(|segment| {
-            let is_listed =
-                health.peers.members(segment).is_some() && why_obsolete(&health, segment).is_none();
-            health.birth(segment).is_ok() && !is_listed
-        });
+        quarantine.tick(|segment| health.birth(segment).is_ok() && !is_listed(&health, segment));
         quarantine.publish(&*health.context.disk).await;
     }
+}
+
+/// Returns up to `count` segments that follow `after`, continuing with the first after the last.
+fn segments_after(health: &Health, after: Option<SegmentId>, count: usize) -> Vec<SegmentId> {
+    let store = health.segments.borrow();
+    let (all, from) = (store.segments(), after.map_or(Bound::Unbounded, Bound::Excluded));
+    all.range((from, Bound::Unbounded)).chain(all).take(count.min(all.len())).map(|(id, _)| *id).collect()
+}
+
+fn is_listed(health: &Health, segment: SegmentId) -> bool {
+    health.peers.members(segment).is_some() && why_obsolete(health, segment).is_none()
 }
 
 /// Drops the obsolete segments that the members of their groups can do without, and quarantines the others.
@@ -206,7 +221,8 @@ pub(super) async fn drop_copies(health: &Health, segments: &[SegmentId], why: &s
     let held = held.unwrap_or_else(|| health.log.hot.borrow().position().file);
     for segment in dropped {
         health.gossip.borrow_mut().remove(&segment);
-        health.copies.borrow_mut().remove(&segment);
+        super::copy::end(health, segment);
+        health.copy_turns.borrow_mut().release(segment);
         health.heard.borrow_mut().remove(&segment);
         health.materializer.forget_segment(segment, held);
         METRICS.segments_dropped.inc();

@@ -1,7 +1,6 @@
 //! The gossip task: each segment periodically requests one peer's state and fetches what it is missing, as decided by
 //! [`crate::core::gossip`].
 
-use std::ops::Bound;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -9,7 +8,8 @@ use bytes::Bytes;
 use sextant_redo::wire::{Append, Epochs, Reply, Request, SegmentError, SegmentState};
 use sextant_redo::{BatchHeader, Lsn, NodeId, SegmentId};
 
-use super::{Health, PeerSyncError, wrong};
+use super::{Health, PeerSyncError, copy, wrong};
+use crate::core::gossip::schedule::Look;
 use crate::core::gossip::{Gossip, LocalState, Step};
 use crate::disk::{LocalFuture, join_all};
 use crate::host;
@@ -18,8 +18,6 @@ use crate::peers::PeerError;
 
 /// The interval between checks for segments that are due to gossip.
 const TICK: Duration = Duration::from_millis(50);
-/// The maximum number of segments checked per tick.
-const LOOKS_MAX: usize = 128;
 /// The maximum number of segments that gossip concurrently.
 const TALKS_MAX: usize = 8;
 /// The maximum number of steps in one exchange with a peer, after which the segment yields to others.
@@ -31,10 +29,10 @@ const ROOM_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Gossips until the node fails.
 pub(super) async fn run(health: Rc<Health>) {
-    let mut after = None;
+    health.schedule.borrow_mut().wake(health.segments());
     while !health.context.has_failed() {
         health.context.host.sleep(TICK).await;
-        for segment in due_segments(&health, &mut after) {
+        for segment in due_segments(&health) {
             health.talking.borrow_mut().insert(segment);
             let task = health.clone();
             health.context.host.spawn(Box::pin(async move {
@@ -45,24 +43,29 @@ pub(super) async fn run(health: Rc<Health>) {
     }
 }
 
-/// Returns the segments that are due to gossip, starting after `after`, up to the concurrency limit. Advances `after` past the
-/// segments checked.
-fn due_segments(health: &Health, after: &mut Option<SegmentId>) -> Vec<SegmentId> {
+/// Returns the segments that are due to gossip, up to the concurrency limit.
+fn due_segments(health: &Health) -> Vec<SegmentId> {
     let (talking, now) = (health.talking.borrow(), health.context.host.now());
+    let (mut gossip, mut schedule) = (health.gossip.borrow_mut(), health.schedule.borrow_mut());
+    let active = health.segments.borrow_mut().take_active();
+    for id in &active {
+        gossip.entry(*id).and_modify(Gossip::forget_agreement);
+    }
+    schedule.wake(active);
+    let (store, mut turns) = (health.segments.borrow(), health.copy_turns.borrow_mut());
+    turns.advance(now, &talking);
+    METRICS.copies_waiting.set(turns.waiting().len() as i64);
     let room = TALKS_MAX.saturating_sub(talking.len());
-    let store = health.segments.borrow();
-    let mut gossip = health.gossip.borrow_mut();
-    let is_due = |id: &SegmentId| {
-        let seed = health.context.identity.node.0 as usize + id.pg.0 as usize;
-        let known = gossip.entry(*id).or_insert_with(|| Gossip::new(seed));
-        let mine = LocalState::from_segment(&store.segments()[id].segment);
-        !talking.contains(id)
-            && known.is_due(now, &mine)
-            && !known.can_postpone(now, &mine, store.segments().len())
-    };
-    let (slots, from) = (store.segments(), after.map_or(Bound::Unbounded, Bound::Excluded));
-    let in_turn = slots.range((from, Bound::Unbounded)).chain(slots).take(slots.len().min(LOOKS_MAX));
-    in_turn.map(|(id, _)| *id).inspect(|id| *after = Some(*id)).filter(is_due).take(room).collect()
+    schedule.due((now, room), store.segments(), turns.holders(), |id, slot| {
+        // Segments start with different peers, which spreads the sources of their copies.
+        let seed = health.context.identity.node.0.wrapping_add(id.volume.0).wrapping_add(id.pg.0.into());
+        let known = gossip.entry(id).or_insert_with(|| Gossip::new(seed as usize));
+        let (mine, is_idle) = (LocalState::from_segment(&slot.segment), !talking.contains(&id));
+        Look {
+            is_due: is_idle && known.is_due(now, &mine),
+            may_sleep: is_idle && (known.is_quiet(&mine) || turns.waiting().contains(&id)),
+        }
+    })
 }
 
 /// Runs one gossip exchange with one peer.
@@ -81,6 +84,7 @@ async fn gossip_with_peer(health: &Rc<Health>, segment: SegmentId) {
         match sync_step(health, segment, peer, others.len()).await {
             Ok(Some(pause)) => {
                 update(health, segment, |gossip, now| gossip.on_progress(now, pause));
+                health.copy_turns.borrow_mut().extend(segment, health.context.host.now() + pause);
                 health.context.host.sleep(pause).await;
             }
             Ok(None) => return update(health, segment, |gossip, now| gossip.on_no_progress(now)),
@@ -122,12 +126,9 @@ async fn sync_step(
     let Some(mine) = health.standing(segment).filter(|mine| mine.state.epochs == epochs) else {
         return Ok(None);
     };
-    let mine = super::copy::with_progress(health, segment, mine);
+    let mine = copy::with_progress(health, segment, mine);
     super::tail::trim_log(health, segment, &mine, peer, &theirs);
-    let decided = {
-        let mut gossip = health.gossip.borrow_mut();
-        gossip.entry(segment).or_default().on_peer_state(&mine, &theirs, health.kind(segment, peer), peers)
-    };
+    let decided = decide(health, &mine, &theirs, (peer, peers));
     let began = health.context.host.now();
     let bytes = match decided {
         Step::Rest => return Ok(None),
@@ -139,15 +140,41 @@ async fn sync_step(
             health.loopback.send_request(Request::Truncate { segment, epochs, ranges }).await?;
             0
         }
-        Step::Fetch { after, up_to } => fetch_log(health, segment, epochs, peer, (after, up_to)).await?,
+        Step::Fetch { after, up_to } => {
+            let is_copying = mine.copying.is_some();
+            let bytes = fetch_log(health, (segment, epochs), peer, (after, up_to), is_copying).await?;
+            // During a copy this log stands in for the writer's batches, whose rate is not limited either.
+            if is_copying { 0 } else { bytes }
+        }
         Step::Begin => match super::tail::skip_ahead(health, segment, &mine).await? {
             true => 0,
             false => return Ok(None),
         },
-        Step::Copy { at, from } => super::copy::copy_part(health, segment, epochs, peer, (at, from)).await?,
+        Step::Copy { at, from } => copy::copy_part(health, &mine.state, peer, (at, from)).await?,
     };
     let took = health.context.host.now().saturating_sub(began);
     Ok(Some(Health::pace(bytes, health.options.copy_rate()).saturating_sub(took)))
+}
+
+/// Chooses the next step. A segment works on a page copy only in its turn.
+fn decide(health: &Health, mine: &LocalState, theirs: &SegmentState, (peer, peers): (NodeId, usize)) -> Step {
+    let (segment, is_copying) = (mine.state.segment, mine.copying.is_some());
+    let lacks_room = is_copying && !copy::has_room_for_log(health, segment);
+    let (mut gossip, mut turns) = (health.gossip.borrow_mut(), health.copy_turns.borrow_mut());
+    let gossip = gossip.entry(segment).or_default();
+    if lacks_room {
+        gossip.prefer_pages();
+    }
+    let step = gossip.on_peer_state(mine, theirs, health.kind(segment, peer), peers);
+    if !gossip.needs_pages(mine) {
+        turns.release(segment);
+    }
+    let may_proceed = match step {
+        Step::Copy { .. } => turns.request(segment, health.context.host.now()),
+        Step::Fetch { .. } if is_copying => !lacks_room && turns.request(segment, health.context.host.now()),
+        _ => true,
+    };
+    if may_proceed { step } else { Step::Rest }
 }
 
 /// The result of requesting a peer's state.
@@ -187,10 +214,10 @@ async fn record_epochs(health: &Health, segment: SegmentId, epochs: Epochs) -> R
 /// allows several parts, the next is fetched while the current one is written.
 async fn fetch_log(
     health: &Rc<Health>,
-    segment: SegmentId,
-    epochs: Epochs,
+    (segment, epochs): (SegmentId, Epochs),
     peer: NodeId,
     (after, up_to): (Lsn, Lsn),
+    is_copying: bool,
 ) -> Result<usize, PeerSyncError> {
     let part_above = |after: Lsn| async move {
         // If the record index is full, fetch only the next batch. That batch bypasses back-pressure, because
@@ -199,7 +226,10 @@ async fn fetch_log(
         let part = health.log_of(peer, (segment, epochs), (after, up_to), max_bytes).await?;
         LogPart::of(part).map_err(|what| wrong(peer, what))
     };
-    let most = health.options.burst();
+    let may_continue = |bytes: usize| match is_copying {
+        true => copy::has_room_for_log(health, segment),
+        false => bytes < health.options.burst() && health.admission.can_admit_append(segment),
+    };
     let (mut bytes, mut part) = (0, part_above(after).await?);
     if part.batches.is_empty() {
         return Err(wrong(
@@ -210,7 +240,7 @@ async fn fetch_log(
     loop {
         let last = part.last;
         bytes += part.bytes;
-        if bytes >= most || last >= up_to || !health.admission.can_admit_append(segment) {
+        if last >= up_to || !may_continue(bytes) {
             append_log(health, segment, epochs, part).await?;
             break;
         }

@@ -3,7 +3,7 @@
 //! | module | purpose |
 //! | --- | --- |
 //! | [`gossip`] | compares state with peers and fetches missing epochs, truncation lists and log |
-//! | [`copy`] | copies page images from a peer when no peer retains the missing log |
+//! | [`copy`] | copies the changed pages from a peer when no peer retains the missing log |
 //! | [`scrub`] | periodically rereads all data to detect corruption |
 //! | [`mend`] | starts and retries the repair of all damage that is found |
 //! | [`repair`] | replaces corrupt pages and log with a peer's copy |
@@ -43,6 +43,8 @@ use tokio::sync::oneshot;
 
 use crate::admission::Admission;
 use crate::context::Context;
+use crate::core::gossip::schedule::Schedule;
+use crate::core::gossip::turns::CopyTurns;
 use crate::core::gossip::{Gossip, LocalState};
 use crate::core::tail::PeerReports;
 use crate::core::{CopyProgress, Entry, LogAddress};
@@ -122,7 +124,9 @@ pub(crate) struct Health {
     heard: RefCell<BTreeMap<SegmentId, PeerReports>>,
     /// The segments with a gossip exchange in progress.
     talking: RefCell<BTreeSet<SegmentId>>,
-    /// The progress of each page copy since it was last made durable.
+    schedule: RefCell<Schedule>,
+    copy_turns: RefCell<CopyTurns>,
+    /// The page copies that this process has worked on and that have not ended.
     copies: RefCell<BTreeMap<SegmentId, copy::Progress>>,
     repairs: repair::Repairs,
     /// The page map blocks that are being rebuilt, by segment and block number.
@@ -161,6 +165,8 @@ fn start_healing(node: &Rc<Node>, peers: Rc<dyn Peers>, options: HealthOptions) 
         gossip: RefCell::default(),
         heard: RefCell::default(),
         talking: RefCell::default(),
+        schedule: RefCell::default(),
+        copy_turns: RefCell::default(),
         copies: RefCell::default(),
         repairs: repair::Repairs::default(),
         rebuilding: RefCell::default(),

@@ -193,8 +193,11 @@ pub(super) async fn replace_batch(
         let slot = store.segments().get(&segment);
         slot.and_then(|slot| slot.segment.chain().batches().find(|batch| batch.at == at).copied())
     };
-    // Another task has already replaced the batch.
-    let Some(stored) = stored else { return Ok(()) };
+    let Some(stored) = stored else {
+        // Either another task has replaced the batch, or a page copy has moved the chain past it. In the
+        // second case unchanged pages may still have records in it.
+        return replace_pages(health, segment, at).await;
+    };
     let peers = health.in_turn(segment);
     let peer =
         health.with_a_peer(peers, async |peer| fetch_batch(health, segment, &stored, peer).await).await?;

@@ -272,8 +272,14 @@ async fn rewrite_batches(health: &Rc<Health>, number: u32, range: Range) -> bool
         let store = health.segments.borrow();
         let inside = |at: LogAddress| from <= at && at < to;
         let of = |(id, slot): (&SegmentId, &crate::core::SegmentSlot)| {
-            let lying = slot.segment.chain().batches().filter(|batch| inside(batch.at));
-            lying.map(|batch| (*id, batch.at, batch.len)).collect::<Vec<_>>()
+            // After a page copy, pages may need batches that the chain has forgotten.
+            let mut lying = slot.batches_needed(number);
+            lying.extend(slot.segment.chain().batches().map(|batch| (batch.at, batch.len)));
+            lying
+                .into_iter()
+                .filter(|(at, _)| inside(*at))
+                .map(|(at, len)| (*id, at, len))
+                .collect::<Vec<_>>()
         };
         store.segments().iter().flat_map(of).collect()
     };

@@ -125,6 +125,7 @@ impl Repair {
             set_staleness(health, segment, Staleness::CatchingUp);
             self.targets.borrow_mut().remove(&segment);
             health.gossip.borrow_mut().remove(&segment);
+            health.schedule.borrow_mut().wake([segment]);
         }
         let is_better = self.targets.borrow().get(&segment).is_none_or(|earlier| target.supersedes(earlier));
         if is_better && before.is_none_or(|mine| !target.is_behind(&mine.state)) {

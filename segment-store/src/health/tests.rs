@@ -8,7 +8,9 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use sextant_redo::wire::{Append, Epochs, Reply, Request, SegmentError};
-use sextant_redo::{Lsn, MembershipEpoch, NodeId, PAGE_SIZE, PageId, SegmentId, SegmentKind, VolumeId};
+use sextant_redo::{
+    FeatureLevel, Lsn, MembershipEpoch, NodeId, PAGE_SIZE, PageId, SegmentId, SegmentKind, VolumeId,
+};
 use sextant_testkit::eventually;
 use tokio::sync::oneshot;
 
@@ -25,6 +27,7 @@ use crate::peers::{Membership, PeerError, Peers};
 use crate::server::ReplySink;
 use crate::testing::{IDENTITY, SEGMENT, Writer, append, block_on, create, epochs, options, read};
 
+mod copies;
 mod tails;
 
 /// The timeout for every wait in these tests.
@@ -56,6 +59,12 @@ struct Group {
     is_unknown: Cell<bool>,
     /// The volume is known to be dropped.
     is_dropped: Cell<bool>,
+    /// The peers appear to run the last release.
+    are_old: Cell<bool>,
+    /// The number of page images that peers have sent.
+    images_sent: Cell<usize>,
+    /// Requests for changes time out once this many images were sent.
+    images_max: Cell<Option<usize>>,
 }
 
 impl Group {
@@ -137,12 +146,23 @@ impl Peers for View {
 
     fn refresh(&self) {}
 
+    fn level_of(&self, _: NodeId) -> FeatureLevel {
+        if self.0.are_old.get() { FeatureLevel::DISASTER_RECOVERY } else { FeatureLevel::CURRENT }
+    }
+
     fn call(&self, node: NodeId, request: Request) -> LocalFuture<'_, Result<Reply, PeerError>> {
         Box::pin(async move {
-            if self.0.down.borrow().contains(&node) {
+            let sent = &self.0.images_sent;
+            let is_stopped = matches!(request, Request::CopyChanges { .. })
+                && self.0.images_max.get().is_some_and(|max| sent.get() >= max);
+            if is_stopped || self.0.down.borrow().contains(&node) {
                 return Err(PeerError::TimedOut { node });
             }
-            match self.0.ask(node, request).await {
+            let reply = self.0.ask(node, request).await;
+            if let Reply::Pages(part) | Reply::Changes { part, .. } = &reply {
+                sent.set(sent.get() + part.images.len() / PAGE_SIZE);
+            }
+            match reply {
                 Reply::Error(error) => Err(PeerError::Refused { node, error }),
                 reply => Ok(reply),
             }

@@ -7,7 +7,7 @@ mod loopback;
 mod tcp;
 
 use sextant_redo::wire::{Reply, Request, SegmentError};
-use sextant_redo::{MembershipEpoch, NodeId, SegmentId, VolumeId};
+use sextant_redo::{FeatureLevel, MembershipEpoch, NodeId, SegmentId, VolumeId};
 
 use crate::disk::LocalFuture;
 
@@ -65,6 +65,16 @@ pub enum PeerError {
 pub trait Peers {
     /// Returns the members of the segment's group, or `None` if the metadata service has not reported them.
     fn members(&self, segment: SegmentId) -> Option<Membership>;
+
+    /// Returns a counter that advances whenever the members of any group change, if one is kept.
+    fn membership_changes(&self) -> Option<u64> {
+        None
+    }
+
+    /// Returns the feature level of the node's last reply, or the oldest level if it has sent none.
+    fn level_of(&self, _node: NodeId) -> FeatureLevel {
+        FeatureLevel::default()
+    }
 
     /// Queries the metadata service for which of `volumes` were dropped. Returns none if the service is unreachable.
     fn dropped(&self, volumes: Vec<VolumeId>) -> LocalFuture<'_, Vec<VolumeId>>;

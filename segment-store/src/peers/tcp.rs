@@ -12,7 +12,7 @@ use sextant_node::cluster_transport;
 use sextant_node::cluster_transport::{ReadHalf, WriteHalf};
 use sextant_node::net::FrameReader;
 use sextant_redo::wire::{PeerKind, Reply, Request};
-use sextant_redo::{ClusterId, MembershipEpoch, NodeId, SegmentId, VolumeId, frame};
+use sextant_redo::{ClusterId, FeatureLevel, MembershipEpoch, NodeId, SegmentId, VolumeId, frame};
 use tokio::io::AsyncWriteExt;
 use tokio::sync::{Mutex, Notify, oneshot};
 use tokio::task::{AbortHandle, spawn_local};
@@ -68,6 +68,7 @@ pub struct TcpPeers {
     stale: Notify,
     /// When a request to each peer last timed out.
     timed_out: RefCell<BTreeMap<NodeId, Instant>>,
+    levels: RefCell<BTreeMap<NodeId, FeatureLevel>>,
 }
 
 /// A connection to one peer.
@@ -83,6 +84,8 @@ struct Calls {
     waiting: RefCell<BTreeMap<u64, oneshot::Sender<Reply>>>,
     next: Cell<u64>,
     broken: Cell<bool>,
+    /// The feature level of the last reply.
+    level: Cell<FeatureLevel>,
 }
 
 impl Drop for Link {
@@ -103,6 +106,7 @@ impl TcpPeers {
             links: RefCell::default(),
             stale: Notify::new(),
             timed_out: RefCell::default(),
+            levels: RefCell::default(),
         });
         let weak = Rc::downgrade(&peers);
         spawn_local(async move {
@@ -171,6 +175,7 @@ impl TcpPeers {
             let Some(open) = link.as_mut() else {
                 return Err(unreachable("no connection".into()));
             };
+            self.levels.borrow_mut().insert(node, open.calls.level.get());
             match open.send(request).await {
                 Ok(answer) => answer,
                 Err(why) => {
@@ -214,6 +219,7 @@ async fn connect(cluster: ClusterId, node: NodeId, addr: SocketAddr) -> Result<L
 async fn read_replies(mut reader: FrameReader<ReadHalf>, calls: Rc<Calls>) {
     while let Ok(Some(frame)) = reader.next().await {
         let Ok(reply) = Reply::decode(frame.kind, &frame.payload) else { break };
+        calls.level.set(frame.level);
         let waiting = calls.waiting.borrow_mut().remove(&frame.request);
         if let Some(waiting) = waiting {
             // Sending fails only if the caller has stopped waiting.
@@ -251,6 +257,10 @@ impl Peers for TcpPeers {
             }
             self.refresh();
         })
+    }
+
+    fn level_of(&self, node: NodeId) -> FeatureLevel {
+        self.levels.borrow().get(&node).copied().unwrap_or_default()
     }
 
     fn refresh(&self) {

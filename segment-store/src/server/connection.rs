@@ -201,6 +201,7 @@ fn kind(request: &Request) -> &'static str {
         Request::Status => "status",
         Request::Gossip { .. } => "gossip",
         Request::CopyPages { .. } => "copy_pages",
+        Request::CopyChanges { .. } => "copy_changes",
         Request::Advance { .. } => "advance",
         Request::ObsoleteRanges { .. } => "obsolete_ranges",
         Request::Archive { .. } => "archive",

@@ -302,7 +302,7 @@ fn perform(
             let (batches, last) = from.read_log(epochs, after, up_to, max_bytes as usize)?;
             Reply::Log { batches, last }
         }
-        Request::Gossip { .. } | Request::CopyPages { .. } => {
+        Request::Gossip { .. } | Request::CopyPages { .. } | Request::CopyChanges { .. } => {
             return Err(SegmentError::BadRequest { what: "these nodes do not gossip".into() });
         }
         // Fake nodes do not build pages in the background.

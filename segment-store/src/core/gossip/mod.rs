@@ -19,6 +19,9 @@
 //! - **Pages.** Pages are copied only if no peer's log reaches back far enough ([`super::copying`]), and only from full segments.
 //!   A tail segment has no pages, and skips ahead instead ([`super::tail`]).
 
+pub(crate) mod schedule;
+pub(crate) mod turns;
+
 use std::time::Duration;
 
 use sextant_redo::wire::{Epochs, SegmentState};
@@ -31,9 +34,6 @@ pub const CATCH_UP_INTERVAL: Duration = Duration::from_millis(100);
 /// The gossip interval for an up-to-date full segment.
 pub const HEALTHY_INTERVAL: Duration = Duration::from_secs(2);
 
-/// Up to this many idle segments per node gossip once per [`HEALTHY_INTERVAL`]. With more segments the
-/// interval grows, so that the node's total gossip rate stays constant.
-const QUIET_COPIES: usize = 32;
 /// The number of peers that must report the same state as this segment to prove it up to date. Together with
 /// it, they form a read quorum.
 const AGREEING_PEERS: usize = 2;
@@ -190,17 +190,38 @@ impl Gossip {
         self.asked.is_none_or(|asked| now >= asked + interval)
     }
 
-    /// Whether a due gossip exchange can be postponed, because this segment has not changed since its peers last reported the same
-    /// state. `copies` is the number of segments on the node.
+    /// Whether the segment has not changed since a read quorum had the same state, and so need not poll by
+    /// itself. A tail segment polls until it has discarded its log.
+    pub(crate) fn is_quiet(&self, mine: &LocalState) -> bool {
+        let (peers, epochs, scl) = self.agreed;
+        peers >= AGREEING_PEERS
+            && (epochs, scl) == (mine.state.epochs, mine.state.scl)
+            && (mine.kind.is_full() || mine.state.log_start >= scl)
+            && !mine.is_missing_data()
+            && self.ahead <= mine.reach
+    }
+
+    /// Forgets that peers have agreed, because they may have advanced since.
+    pub(crate) fn forget_agreement(&mut self) {
+        self.agreed.0 = 0;
+    }
+
+    /// Whether the segment is copying pages, or has found that it may have to.
+    pub(crate) fn needs_pages(&self, mine: &LocalState) -> bool {
+        mine.copying.is_some() || self.log_gone
+    }
+
+    /// Makes a page copy continue with pages instead of log.
+    pub(crate) fn prefer_pages(&mut self) {
+        self.pages_next = true;
+    }
+
+    /// Whether a quiet segment's exchange can be postponed on a node with `copies` segments.
+    #[deprecated(note = "a node polls for its quiet segments in turn, at a fixed rate")]
     #[must_use]
     pub fn can_postpone(&self, now: Duration, mine: &LocalState, copies: usize) -> bool {
-        let (peers, epochs, scl) = self.agreed;
-        let is_quiet = peers >= AGREEING_PEERS && (epochs, scl) == (mine.state.epochs, mine.state.scl);
-        let interval = HEALTHY_INTERVAL * u32::try_from(copies / QUIET_COPIES).unwrap_or(u32::MAX);
-        is_quiet
-            && mine.kind.is_full()
-            && !mine.is_missing_data()
-            && self.asked.is_some_and(|asked| now < asked + interval)
+        let interval = HEALTHY_INTERVAL * u32::try_from(copies / 32).unwrap_or(u32::MAX);
+        self.is_quiet(mine) && self.asked.is_some_and(|asked| now < asked + interval)
     }
 
     /// Returns the index of the next peer to contact, below `peers`.
@@ -231,9 +252,11 @@ impl Gossip {
                 (self.in_vain, self.log_gone) = (self.in_vain + 1, true);
                 self.ahead = self.ahead.max(theirs.scl);
                 // Ask every peer before copying pages, because another peer may still have the log, and
-                // fetching log is far cheaper than copying all pages.
+                // fetching log is far cheaper than copying pages. A copy that is under way runs to its end.
                 match (mine.kind, peer) {
-                    _ if self.in_vain < peers => self.copy_on(mine, peer, Step::Rest),
+                    _ if self.in_vain < peers || mine.copying.is_some() => {
+                        self.copy_on(mine, peer, Step::Rest)
+                    }
                     (SegmentKind::Tail, _) => Step::Begin,
                     (SegmentKind::Full, SegmentKind::Full) => copy_anew(theirs),
                     (SegmentKind::Full, SegmentKind::Tail) => Step::Rest,

@@ -521,7 +521,7 @@ fn pages_come_from_full_segments_only() {
 }
 
 #[test]
-fn a_copy_that_its_peers_agree_with_asks_seldom_on_a_node_with_many() {
+fn a_copy_that_its_peers_agree_with_is_quiet() {
     let id = sextant_redo::SegmentId { volume: sextant_redo::VolumeId(1), pg: sextant_redo::PgId(0) };
     let mine = LocalState::from_segment(&Segment::create(id, Epochs::default(), SegmentKind::Full));
     let mut gossip = Gossip::new(0);
@@ -530,17 +530,26 @@ fn a_copy_that_its_peers_agree_with_asks_seldom_on_a_node_with_many() {
         gossip.on_no_progress(Duration::ZERO);
         gossip.clone()
     };
-    assert!(!ask(&mine.state).can_postpone(HEALTHY_INTERVAL, &mine, 3200), "one peer may lack the same log");
-    let agreed = ask(&mine.state);
-    assert!(agreed.can_postpone(HEALTHY_INTERVAL, &mine, 3200));
-    assert!(
-        !agreed.can_postpone(HEALTHY_INTERVAL, &mine, 10)
-            && !agreed.can_postpone(HEALTHY_INTERVAL * 100, &mine, 3200)
-    );
-    assert!(!agreed.can_postpone(HEALTHY_INTERVAL, &LocalState { holes: 1, ..mine.clone() }, 3200));
-    assert!(!ask(&SegmentState { scl: Lsn(9), ..mine.state.clone() }).can_postpone(
-        HEALTHY_INTERVAL,
-        &mine,
-        3200
-    ));
+    assert!(!ask(&mine.state).is_quiet(&mine), "one peer may lack the same log");
+    let mut agreed = ask(&mine.state);
+    assert!(agreed.is_quiet(&mine) && !agreed.is_quiet(&LocalState { holes: 1, ..mine.clone() }));
+    agreed.forget_agreement();
+    assert!(!agreed.is_quiet(&mine));
+    assert!(!ask(&SegmentState { scl: Lsn(9), ..mine.state.clone() }).is_quiet(&mine));
+    ask(&mine.state);
+    assert!(!ask(&mine.state).is_quiet(&mine), "one peer is still ahead");
+}
+
+#[test]
+fn a_copy_that_the_log_outruns_runs_to_its_end_and_another_follows() {
+    let copying = Some(PageCopyState { point: Lsn(40), next: PageId(7) });
+    let mine = LocalState { copying, reach: Lsn(40), ..standing(SegmentKind::Full, 10) };
+    let mut gossip = Gossip::new(0);
+    for _ in 0..20 {
+        let step = gossip.on_peer_state(&mine, &told(90, 60), SegmentKind::Full, 5);
+        assert_eq!(step, Step::Copy { at: Lsn(40), from: PageId(7) });
+        gossip.on_progress(Duration::ZERO, Duration::ZERO);
+    }
+    let step = gossip.on_peer_state(&standing(SegmentKind::Full, 40), &told(90, 60), SegmentKind::Full, 5);
+    assert_eq!(step, Step::Copy { at: Lsn::ZERO, from: PageId(0) });
 }
