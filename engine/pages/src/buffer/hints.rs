@@ -13,8 +13,12 @@ use crate::sync::{AtomicBool, AtomicU64, Ordering};
 const SLOTS_PER_FRAME: usize = 4;
 /// The maximum number of slots (8 MiB). Clearing them all takes a millisecond or two.
 const SLOTS_MAX: usize = 1 << 20;
-/// The low half of a slot, which holds the frame number. The high half holds hash bits that identify the entry.
+/// The low half of a slot, which holds the frame number. The high half identifies the entry.
 const FRAME_MASK: u64 = 0xffff_ffff;
+/// The bits of a slot that hold the generation in which it was set. The rest of the high half is the hash's.
+const GENERATION_MASK: u64 = 0xfff << 32;
+/// The slots are zeroed once in this many generations, long before those bits repeat.
+const GENERATIONS_PER_SWEEP: u64 = 256;
 
 /// A lock-free table from key hashes to the frames in which searches for them ended.
 pub(super) struct FrameHints {
@@ -22,6 +26,8 @@ pub(super) struct FrameHints {
     slots: Box<[AtomicU64]>,
     /// Whether hints are temporarily disabled.
     paused: AtomicBool,
+    /// How often the table has been cleared. Only the slots of the current generation count.
+    generation: AtomicU64,
     entries: EntryHints,
 }
 
@@ -29,7 +35,12 @@ impl FrameHints {
     pub(super) fn new(frames: usize) -> FrameHints {
         let slots = (frames * SLOTS_PER_FRAME).next_power_of_two().min(SLOTS_MAX);
         let slots = (0..slots).map(|_| AtomicU64::new(0)).collect();
-        FrameHints { slots, paused: AtomicBool::new(false), entries: EntryHints::new(frames) }
+        FrameHints {
+            slots,
+            paused: AtomicBool::new(false),
+            generation: AtomicU64::new(0),
+            entries: EntryHints::new(frames),
+        }
     }
 
     /// Returns the hints to single entries, unless hints are disabled.
@@ -43,6 +54,12 @@ impl FrameHints {
         &self.slots[hash as usize & (self.slots.len() - 1)]
     }
 
+    /// Returns the high half of a current entry for this hash, which is never zero.
+    fn tag(&self, hash: u64) -> u64 {
+        let generation = (self.generation.load(Ordering::Relaxed) << 1 | 1) << 32;
+        hash & !(GENERATION_MASK | FRAME_MASK) | generation & GENERATION_MASK
+    }
+
     /// Returns the address of this hash's slot, for prefetching.
     pub(super) fn address(&self, hash: u64) -> *const u8 {
         std::ptr::from_ref(self.slot(hash)).cast()
@@ -51,13 +68,13 @@ impl FrameHints {
     /// Returns the frame in which the last search with this hash ended.
     pub(super) fn get(&self, hash: u64) -> Option<u32> {
         let entry = self.slot(hash).load(Ordering::Relaxed);
-        let is_known = (entry ^ hash) & !FRAME_MASK == 0 && !self.paused.load(Ordering::Relaxed);
+        let is_known = entry & !FRAME_MASK == self.tag(hash) && !self.paused.load(Ordering::Relaxed);
         is_known.then_some(entry as u32)
     }
 
     /// Records that a search with this hash ended in `frame`.
     pub(super) fn set(&self, hash: u64, frame: u32) {
-        self.slot(hash).store(hash & !FRAME_MASK | u64::from(frame), Ordering::Relaxed);
+        self.slot(hash).store(self.tag(hash) | u64::from(frame), Ordering::Relaxed);
     }
 
     /// Disables or enables hints. Any change of state clears the table.
@@ -69,7 +86,9 @@ impl FrameHints {
     }
 
     pub(super) fn clear(&self) {
-        self.slots.iter().for_each(|slot| slot.store(0, Ordering::Relaxed));
+        if (self.generation.fetch_add(1, Ordering::Relaxed) + 1).is_multiple_of(GENERATIONS_PER_SWEEP) {
+            self.slots.iter().for_each(|slot| slot.store(0, Ordering::Relaxed));
+        }
         self.entries.clear();
     }
 }
@@ -82,14 +101,16 @@ mod tests {
     fn a_hint_is_found_by_its_own_hash_alone_until_another_takes_its_slot() {
         let hints = FrameHints::new(32);
         assert_eq!(hints.slots.len(), 128);
-        let (one, same_slot) = (5 << 32 | 7, 6 << 32 | 7);
+        let (one, same_slot) = (5 << 48 | 7, 6 << 48 | 7);
         assert_eq!(hints.get(one), None);
         hints.set(one, u32::MAX);
         assert_eq!((hints.get(one), hints.get(same_slot), hints.get(one + 1)), (Some(u32::MAX), None, None));
         hints.set(same_slot, 88);
         assert_eq!((hints.get(one), hints.get(same_slot)), (None, Some(88)));
-        hints.clear();
-        assert_eq!(hints.get(same_slot), None);
+        for _ in 0..5000 {
+            hints.clear();
+            assert_eq!((hints.get(same_slot), hints.get(7)), (None, None));
+        }
     }
 
     #[test]
