@@ -5,7 +5,7 @@ use std::ops::Bound;
 
 use sextant_pages::btree::Direction;
 use sextant_pages::buffer::StorageError;
-use sextant_tables::table::{IndexScan, RowBatch, RowId, TableScan};
+use sextant_tables::table::{IndexScan, MAX_ROW, RowBatch, RowId, TableScan};
 use sextant_tables::txn::{LockWait, RowLock, Snapshot, Transaction, TxnError};
 use sextant_tables::yielding;
 use sextant_values::row::has_large_values;
@@ -171,7 +171,19 @@ pub fn encode_plain_update(table: &TableInfo, old: &[Datum], new: &[Datum]) -> S
     {
         return Ok(None);
     }
-    Ok(stored::encode_whole(table, new)?.filter(|bytes| !has_large_values(bytes)))
+    encode_inline(table, new)
+}
+
+/// Encodes a row, if it fits in a page without an out-of-line value.
+pub fn encode_inline(table: &TableInfo, row: &[Datum]) -> SqlResult<Option<Vec<u8>>> {
+    let bytes = stored::encode_whole(table, row)?;
+    Ok(bytes.filter(|bytes| bytes.len() <= MAX_ROW && !has_large_values(bytes)))
+}
+
+/// Whether a table has no index of any kind, so that nothing can reject a validated row.
+#[must_use]
+pub fn is_unindexed(table: &TableInfo) -> bool {
+    table.indexes.is_empty() && !index_method::has_indexes(table)
 }
 
 /// Inserts the index entry of a newly inserted or updated row. Fails with 23505 if another row has the same unique key.

@@ -77,6 +77,7 @@ pub use modify::constraints::{EnforceConstraints, check_not_null, enforce_check_
 pub use modify::dml::ModifyTable;
 pub use modify::foreign_keys::{ForeignKeyPrefetch, check_key_visible, check_not_referenced, referenced_key};
 pub use modify::instead::InsteadOfPlan;
+pub use modify::plain_insert::PlainInsert;
 pub use modify::refresh::refresh_concurrently;
 pub use modify::returned::{ReturnedRows, ReturnedRowsBuilder};
 pub use modify::statement::PendingCteEvents;

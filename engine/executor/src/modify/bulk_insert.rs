@@ -1,7 +1,8 @@
 //! Batched index maintenance for multi-row inserts. Rows go into their table at once. Their index keys are buffered and then
 //! inserted in index order, so that adjacent keys reach a leaf together, which saves time and log volume.
 //! Rows that triggers or routines produce one at a time can be buffered too, and are flushed with the keys.
-//! So are the new versions of locked rows that a long UPDATE changes without touching an index.
+//! So are the new versions of locked rows that a long UPDATE changes without touching an index, the
+//! deletions of a long DELETE, and the rows of [`super::insert_series`].
 //!
 //! Invariants:
 //! - Keys are buffered only while nothing can look them up. They are flushed when the statement ends, when it calls a routine, or
@@ -23,6 +24,7 @@ use sextant_tables::yielding;
 use sextant_values::{Datum, SqlError, SqlResult};
 use sextant_volume_interface::BoxFuture;
 
+use super::insert_series::InsertSeries;
 use crate::node::{BATCH, BATCH_BYTES};
 use crate::spill::row_size;
 
@@ -36,7 +38,8 @@ const ROW: usize = 8;
 pub(crate) struct PendingIndexKeys {
     tables: Vec<Part>,
     unwritten: Option<UnwrittenRows>,
-    updates: Option<UnwrittenUpdates>,
+    pub(super) changes: Option<UnwrittenChanges>,
+    pub(super) series: InsertSeries,
     /// The number of rows that the statement has inserted so far.
     rows: u64,
     /// The ordinal (position within the statement) of the row that caused the last error.
@@ -50,10 +53,10 @@ struct UnwrittenRows {
     bytes: usize,
 }
 
-/// The encoded new versions of locked rows.
-struct UnwrittenUpdates {
-    table: Arc<TableInfo>,
-    rows: Vec<(RowId, Vec<u8>)>,
+/// The encoded new versions of locked rows, with `None` for a deletion.
+pub(super) struct UnwrittenChanges {
+    pub(super) table: Arc<TableInfo>,
+    rows: Vec<(RowId, Option<Vec<u8>>)>,
 }
 
 /// The buffered index keys of one table.
@@ -90,7 +93,9 @@ impl Numbers {
 }
 
 impl TransactionAttachment for PendingIndexKeys {
-    fn committed(&mut self, _: Lsn) {}
+    fn committed(&mut self, _: Lsn) {
+        debug_assert!(self.changes.is_none() && self.series.is_empty(), "each statement writes its rows");
+    }
 
     fn mark(&self) -> usize {
         0
@@ -99,16 +104,22 @@ impl TransactionAttachment for PendingIndexKeys {
     fn rollback_to(&mut self, _: usize) {
         self.tables.clear();
         self.unwritten = None;
-        self.updates = None;
+        self.changes = None;
+        self.series = InsertSeries::default();
     }
 }
 
 impl PendingIndexKeys {
-    fn of(txn: &mut Transaction) -> &mut PendingIndexKeys {
+    pub(super) fn of(txn: &mut Transaction) -> &mut PendingIndexKeys {
         if txn.attached::<PendingIndexKeys>().is_none() {
             txn.attach(Box::<PendingIndexKeys>::default());
         }
         txn.attached_mut().expect("the key buffer was just attached to the transaction")
+    }
+
+    /// Whether the buffer holds rows or keys that may still violate a constraint.
+    fn has_unchecked_rows(&self) -> bool {
+        !self.tables.is_empty() || self.unwritten.is_some()
     }
 
     fn held(&self) -> usize {
@@ -196,17 +207,21 @@ pub(super) async fn insert_later(
     Ok(())
 }
 
-/// Buffers the result of [`relation::encode_plain_update`]. All calls of a statement are for one table.
-pub(super) async fn update_later(
+/// Buffers the result of [`relation::encode_plain_update`], or with `None` a deletion. All calls of a
+/// statement are for one table.
+pub(super) async fn change_later(
     txn: &mut Transaction,
     table: &Arc<TableInfo>,
-    row: (RowId, Vec<u8>),
+    row: (RowId, Option<Vec<u8>>),
 ) -> SqlResult<()> {
-    let empty = || UnwrittenUpdates { table: table.clone(), rows: Vec::new() };
-    let updates = PendingIndexKeys::of(txn).updates.get_or_insert_with(empty);
-    assert_eq!(updates.table.oid, table.oid, "buffered updates are written before another statement runs");
-    updates.rows.push(row);
-    if updates.rows.len() < BATCH { Ok(()) } else { flush(txn).await }
+    if PendingIndexKeys::of(txn).changes.as_ref().is_some_and(|changes| changes.rows.len() >= BATCH) {
+        flush(txn).await?;
+    }
+    let empty = || UnwrittenChanges { table: table.clone(), rows: Vec::new() };
+    let changes = PendingIndexKeys::of(txn).changes.get_or_insert_with(empty);
+    assert_eq!(changes.table.oid, table.oid, "buffered changes are written before another statement runs");
+    changes.rows.push(row);
+    Ok(())
 }
 
 async fn write_buffered_rows(txn: &mut Transaction, most: usize) -> SqlResult<()> {
@@ -243,8 +258,14 @@ async fn write_rows(
 /// Whether the transaction has buffered index keys or rows.
 pub(crate) fn has_pending_keys(txn: &Transaction) -> bool {
     txn.attached::<PendingIndexKeys>().is_some_and(|loading| {
-        !loading.tables.is_empty() || loading.unwritten.is_some() || loading.updates.is_some()
+        loading.has_unchecked_rows() || loading.changes.is_some() || !loading.series.is_empty()
     })
+}
+
+/// Whether a flush may raise a unique violation, which must precede the effects of a routine.
+#[must_use]
+pub fn has_unchecked_rows(txn: &Transaction) -> bool {
+    txn.attached::<PendingIndexKeys>().is_some_and(PendingIndexKeys::has_unchecked_rows)
 }
 
 /// Inserts all buffered keys into their indexes. Must be called before anything can look them up.
@@ -255,8 +276,11 @@ pub async fn flush_pending_keys(txn: &mut Transaction) -> SqlResult<()> {
 #[inline(never)]
 fn flush(txn: &mut Transaction) -> BoxFuture<'_, SqlResult<()>> {
     Box::pin(async move {
-        if let Some(UnwrittenUpdates { table, rows }) = PendingIndexKeys::of(txn).updates.take() {
-            Box::pin(table.store.update_many(txn, &rows)).await?;
+        if let Some(UnwrittenChanges { table, rows }) = PendingIndexKeys::of(txn).changes.take() {
+            Box::pin(table.store.change_many(txn, &rows)).await?;
+        }
+        for part in PendingIndexKeys::of(txn).series.take_rows() {
+            Box::pin(part.write(txn)).await?;
         }
         let written = write_buffered_rows(txn, usize::MAX).await;
         if has_pending_keys(txn) && written.as_ref().err().is_none_or(SqlError::is_about_data) {

@@ -23,7 +23,7 @@ use super::leaves::{LeafTable, TargetLeafTables};
 use super::merge::Merge;
 use super::moving::move_row;
 use super::returned::{ReturnedRows, ReturnedRowsBuilder};
-use super::self_modified::{check_unchanged, has_run_others};
+use super::self_modified::check_unchanged;
 use super::target::{Target, TargetRows, TargetVersion, lock_for};
 use super::triggers::FireTriggers;
 use super::{bulk_insert, capture};
@@ -332,12 +332,15 @@ impl ModifyTable {
         }
     }
 
-    /// Whether this is a long UPDATE of one table that never comes back to a row.
-    fn can_buffer_updates(&self, changed: &ModifyProgress, cx: &ExecCx<'_>) -> bool {
+    /// Whether this is a long UPDATE or DELETE of one table that never comes back to a row.
+    fn can_buffer_changes(&self, changed: &ModifyProgress, cx: &ExecCx<'_>) -> bool {
         changed.count >= bulk_insert::UNBUFFERED_ROWS
-            && matches!(self.kind, ModifyKind::Update(TargetRows::Scan(..), _))
+            && matches!(
+                self.kind,
+                ModifyKind::Update(TargetRows::Scan(..), _) | ModifyKind::Delete(TargetRows::Scan(..))
+            )
             && self.returning.is_empty()
-            && !(self.leaf_tables.has_child_tables() || cx.has_modifying_cte || has_run_others(cx))
+            && !(self.leaf_tables.has_child_tables() || cx.has_modifying_cte)
     }
 
     /// Updates a locked row, moving it to another partition if necessary. `old` holds the row followed by the joined columns.
@@ -356,11 +359,11 @@ impl ModifyTable {
         let old = leaf.to_leaf_layout_with_stored_columns(id, before, cx).await?;
         let mut place = None;
         if from == to {
-            if self.can_buffer_updates(changed, cx)
+            if self.can_buffer_changes(changed, cx)
                 && let Some(bytes) = relation::encode_plain_update(&leaf.table, &old, &new)?
             {
                 capture::changing(&leaf.table, id, Some((&old[..], &new[..])), cx).await?;
-                bulk_insert::update_later(cx.txn, &leaf.table, (id, bytes)).await?;
+                bulk_insert::change_later(cx.txn, &leaf.table, (id, Some(bytes))).await?;
             } else {
                 capture::update(&leaf.table, id, &old, &new, cx).await?;
             }
@@ -427,7 +430,12 @@ impl ModifyTable {
         check_unchanged(&leaf.table, id, self.verb(), cx).await?;
         self.record_modified(leaf, id, cx);
         let own = leaf.to_leaf_layout_with_stored_columns(id, &old[..self.table.columns.len()], cx).await?;
-        capture::delete(&leaf.table, id, cx).await?;
+        if self.can_buffer_changes(changed, cx) {
+            capture::changing(&leaf.table, id, None, cx).await?;
+            bulk_insert::change_later(cx.txn, &leaf.table, (id, None)).await?;
+        } else {
+            capture::delete(&leaf.table, id, cx).await?;
+        }
         changed.count += 1;
         changed.keys.row_id = Some(id);
         self.note(from, changed, Some(&own), None, cx).await?;

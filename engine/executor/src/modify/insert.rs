@@ -42,7 +42,7 @@ impl ModifyTable {
     }
 
     /// Whether `test` holds for an expression that is evaluated for each new row.
-    fn any_row_expression(&self, test: fn(&Expr) -> bool) -> bool {
+    pub(super) fn any_row_expression(&self, test: fn(&Expr) -> bool) -> bool {
         let checks = self
             .leaf_tables
             .as_slice()

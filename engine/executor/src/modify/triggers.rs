@@ -383,7 +383,17 @@ impl AfterRowEvent {
     }
 
     /// Fires the row's AFTER triggers, and queues the deferred ones for COMMIT.
-    pub async fn fire(mut self, moved: Option<&TransitionTables>, cx: &mut ExecCx<'_>) -> SqlResult<()> {
+    pub async fn fire(self, moved: Option<&TransitionTables>, cx: &mut ExecCx<'_>) -> SqlResult<()> {
+        self.fire_in_series(moved, cx).await?;
+        bulk_insert::flush_pending_keys(cx.txn).await
+    }
+
+    /// Like [`AfterRowEvent::fire`], but the caller must flush the rows that the triggers leave buffered.
+    pub(crate) async fn fire_in_series(
+        mut self,
+        moved: Option<&TransitionTables>,
+        cx: &mut ExecCx<'_>,
+    ) -> SqlResult<()> {
         self.queue_deferred(cx)?;
         let rows = (self.old_row.as_deref(), self.new_row.as_deref(), self.row_id);
         for place in &self.places {
@@ -439,6 +449,7 @@ impl AfterRowEvent {
                 condition: None,
                 update_of_columns: Vec::new(),
             });
-        call(&self.triggers, current.as_ref().unwrap_or(one), self.event, rows, None, cx).await.map(drop)
+        call(&self.triggers, current.as_ref().unwrap_or(one), self.event, rows, None, cx).await?;
+        bulk_insert::flush_pending_keys(cx.txn).await
     }
 }

@@ -28,15 +28,15 @@ impl Tree {
         }
     }
 
-    /// Replaces the values of the first `entries`, each a key and the length of its new value, while they are
-    /// in one leaf and fit without compaction. Returns their number.
+    /// Replaces the values of the first `entries`, while they are in one leaf and fit without compaction.
+    /// Each is a key and the length of its new value, or `None` for the same length. Returns their number.
     ///
     /// `f` gets an entry's position in `entries` and its value. It writes the new value into the buffer, or
     /// returns false to stop. It may latch and stage pages outside this tree.
     pub fn replace_in_leaf<const N: usize>(
         &self,
         mtr: &mut MiniTxn<'_>,
-        entries: impl Iterator<Item = ([u8; N], usize)>,
+        entries: impl Iterator<Item = ([u8; N], Option<usize>)>,
         mut f: impl FnMut(usize, &[u8], &mut Vec<u8>, &mut MiniTxn<'_>) -> Step<bool>,
     ) -> Step<usize> {
         let mut entries = entries.peekable();
@@ -51,6 +51,7 @@ impl Tree {
             mtr.make_staged_visible(leaf);
             let node = Node(mtr.bytes(leaf));
             let cell = node.cell(n);
+            let len = len.unwrap_or(cell.value_len);
             if len > max_value(N)
                 || (len > cell.value_len && CELL_HEADER_SIZE + cell.key_len + len > node.gap())
             {

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::time::Instant;
 
-use sextant_executor::{ExecCx, FirstRow, PendingCteEvents, ReturnedRowsBuilder, SubplanCache};
+use sextant_executor::{ExecCx, FirstRow, PendingCteEvents, PlainInsert, ReturnedRowsBuilder, SubplanCache};
 use sextant_session::{OpenDatabase, SessionContext};
 use sextant_tables::txn::{Snapshot, Transaction};
 use sextant_values::{Datum, SqlError, SqlResult};
@@ -99,6 +99,35 @@ impl PreparedPlan {
             tally.record_execution(began.elapsed(), ran.count);
         }
         Ok(ran)
+    }
+
+    pub(crate) fn as_plain_insert(&self) -> Option<PlainInsert> {
+        match &self.task {
+            Task::Change(change) if self.before.is_empty() => change.as_plain_insert(),
+            _ => None,
+        }
+    }
+
+    /// Like [`PreparedPlan::run_nested`] for a plain INSERT, which reads nothing and cannot run DDL.
+    pub(crate) async fn run_plain_insert(
+        &self,
+        (db, ctx, txn): (&Arc<OpenDatabase>, &SessionContext, &mut Transaction),
+        insert: &PlainInsert,
+        params: &[Datum],
+    ) -> SqlResult<()> {
+        let Task::Change(change) = &self.task else { return Err(SqlError::internal("INSERT has no plan")) };
+        let began = Instant::now();
+        db.catalog.wait_until_durable_for(txn).await?;
+        txn.begin_statement();
+        let snapshot = txn.snapshot();
+        let mut cx = plain_cx(db, ctx, txn, &snapshot);
+        cx.params = params;
+        let inserted = change.run_plain_insert(insert, &mut cx).await;
+        inserted.map_err(|error| reveal_to_session(db, ctx, Some(txn), error))?;
+        if let Some(tally) = &self.tally {
+            tally.record_execution(began.elapsed(), 1);
+        }
+        Ok(())
     }
 
     async fn first_row(&self, wanted: RowUse<'_>, cx: &mut ExecCx<'_>) -> SqlResult<FirstRow> {

@@ -41,6 +41,7 @@ pub(super) struct Request<'a> {
     /// The routine's context, before its own role and settings apply.
     pub(super) ctx: SessionContext,
     pub(super) wants_rows: bool,
+    pub(super) is_after_row_trigger: bool,
     /// Where an SQL function keeps its last query between batches, if it runs on demand.
     pub(super) open_query: Option<&'a mut Option<Box<OpenQuery>>>,
     pub(super) transition_tables: Vec<TransitionTable>,
@@ -53,6 +54,7 @@ impl Request<'_> {
             start,
             ctx,
             wants_rows: false,
+            is_after_row_trigger: false,
             open_query: None,
             transition_tables: Vec::new(),
             statement_plans: None,
@@ -128,10 +130,12 @@ pub(super) async fn run(
     request: Request<'_>,
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<Outcome> {
-    let Request { start, mut ctx, wants_rows, open_query, transition_tables, statement_plans } = request;
+    let Request { start, mut ctx, wants_rows, open_query, transition_tables, statement_plans, .. } = request;
     let routine = instance.routine.as_deref().ok_or_else(|| SqlError::internal("a DO block was called"))?;
     // The routine may read rows that a bulk load of the calling statement has inserted.
-    bulk_insert::flush_pending_keys(cx.txn).await?;
+    if bulk_insert::has_unchecked_rows(cx.txn) {
+        bulk_insert::flush_pending_keys(cx.txn).await?;
+    }
     let is_block = matches!(instance.body.kind, BodyKind::Block(_));
     if !routine.is_procedure || routine.definer || !routine.settings.is_empty() || !is_block {
         ctx.set_may_end_transaction(false);
@@ -159,6 +163,7 @@ pub(super) async fn run(
         runner.caller_snapshot = Some(cx.snapshot.clone());
     }
     runner.open_query = open_query;
+    runner.is_after_row_trigger = request.is_after_row_trigger;
     runner.statement_plans = statement_plans.map(|plans| plans.of(&runner.call.program));
     runner.set_transition_tables(transition_tables);
     let outcome = runner.run(wants_rows).await;

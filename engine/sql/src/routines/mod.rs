@@ -16,6 +16,7 @@
 //! | `runner` | the exits of the machine, and savepoints |
 //! | `plans`, `evaluate` | the plans of instructions; the steps that need the transaction |
 //! | `queries`, `dynamic`, `procedure`, `utility` | SQL statements, EXECUTE, CALL, and statements without a plan |
+//! | `inserts` | plain INSERTs, and when their rows are written |
 //! | `literals` | commands of EXECUTE that differ only in their values |
 //! | `cursor`, `session_objects` | cursors; the session's prepared statements and cursors |
 //! | `results`, `sql`, `open_set` | returned rows; SQL-language functions, and those that run on demand |
@@ -31,6 +32,7 @@ mod check;
 mod cursor;
 mod dynamic;
 mod evaluate;
+mod inserts;
 mod internal;
 mod keys;
 mod literals;

@@ -6,6 +6,7 @@ use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
 use sextant_catalog::{CatalogSnapshot, LookupRecorder, PlanValidity};
+use sextant_executor::PlainInsert;
 use sextant_expr::{Expr, any_evaluated};
 use sextant_parser::ast::Statement;
 use sextant_plpgsql::code::{Address, Command, Destination, Evaluation, Expression, Op, Slot, Source};
@@ -74,6 +75,7 @@ pub(super) struct Plan {
     has_effects: bool,
     /// The sequences that must be locked before a step without a query runs.
     pub(super) sequences: Vec<(u32, TableLock)>,
+    pub(super) plain_insert: Option<PlainInsert>,
 }
 
 /// The statement that an instruction runs.
@@ -158,7 +160,7 @@ impl Runner<'_> {
     }
 
     /// Returns the installed plan if it is valid and needs no further lock.
-    fn locked_plan(&mut self) -> Option<Arc<Plan>> {
+    pub(super) fn locked_plan(&mut self) -> Option<Arc<Plan>> {
         let plan = self.call.plans[self.address()].clone().filter(|_| self.call.machine.passes_guards())?;
         let Work::Query(query) = &plan.work else {
             let is_ready = plan.sequences.is_empty()
@@ -318,6 +320,7 @@ impl Runner<'_> {
             needs_new_snapshot: false,
             has_effects: false,
             sequences: Vec::new(),
+            plain_insert: None,
         };
         let planned = match &code.instructions[address].op {
             Op::Evaluate(evaluation) => self.plan_evaluation(evaluation, &variables, &mut plan).await,
@@ -378,7 +381,11 @@ impl Runner<'_> {
             return Ok(());
         }
         statement.returns_row_ids = matches!(command, Command::Open { .. });
-        self.plan_query(statement, variables, plan).await.map(drop).map_err(within)
+        let prepared = self.plan_query(statement, variables, plan).await.map_err(within)?;
+        if let Command::Sql { into: None, .. } = command {
+            plan.plain_insert = prepared.as_plain_insert();
+        }
+        Ok(())
     }
 
     async fn plan_evaluation(

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 
 use sextant_executor::ReturnedRowsBuilder;
+use sextant_executor::modify::bulk_insert::flush_pending_keys;
 use sextant_expr::EvalCx;
 use sextant_plpgsql::code::{Address, Code, Command, Op};
 use sextant_plpgsql::{Exit, Frame};
@@ -40,6 +41,8 @@ pub(super) struct Runner<'a> {
     pub(super) open_query: Option<&'a mut Option<Box<OpenQuery>>>,
     /// The instruction at which the routine's new transaction has done nothing yet except SET.
     pub(super) unused_transaction_at: Option<Address>,
+    /// Whether the routine is an AFTER ROW trigger, whose caller writes the rows that it leaves buffered.
+    pub(super) is_after_row_trigger: bool,
     savepoints: Vec<Savepoint>,
 }
 
@@ -71,6 +74,7 @@ impl<'a> Runner<'a> {
             rows: None,
             open_query: None,
             unused_transaction_at: None,
+            is_after_row_trigger: false,
             savepoints: Vec::new(),
         }
     }
@@ -103,6 +107,7 @@ impl<'a> Runner<'a> {
         let _entry = instance.progress.call_stack.enter(&self.call.position);
         if let Some(name) = instance.routine.as_deref().and_then(super::internal::implementation) {
             let args = self.call.machine.frame.slots[..self.code.inputs.len()].to_vec();
+            flush_pending_keys(self.txn).await?;
             Box::pin(self.run_internal(name, &args)).await?;
         }
         loop {
@@ -110,7 +115,17 @@ impl<'a> Runner<'a> {
             let address = self.address();
             self.call.position.set(address);
             let is_command = matches!(exit, Exit::Command);
+            let insert = if is_command { self.ready_insert() } else { None };
+            if self.needs_flush(&exit, insert.is_some()) {
+                // No handler may catch a failure, because the rows may be older than its block.
+                let flushed = flush_pending_keys(self.txn).await;
+                flushed.inspect_err(|_| self.release_savepoints(0))?;
+            }
             let served = match exit {
+                Exit::Command if let Some(plan) = &insert => {
+                    self.set_savepoints();
+                    Box::pin(self.run_insert(plan)).await
+                }
                 Exit::Returned => break,
                 Exit::Failed(error) => {
                     self.catch(error)?;

@@ -59,6 +59,7 @@ pub(super) fn fire<'a>(fired: TriggerCall<'a>, cx: &'a mut ExecCx<'_>) -> BoxFut
         let request = Request {
             transition_tables: fired.transition_tables,
             statement_plans,
+            is_after_row_trigger: fired.trigger.each_row && fired.trigger.time == TriggerFiringTime::After,
             ..Request::new(start, ctx)
         };
         Ok(result_row(&instance, call::run(&instance, request, cx).await?.value))

@@ -1,11 +1,11 @@
-//! Reads and updates the rows of one leaf together, under one latch and with one log record for each page.
+//! Reads and changes the rows of one leaf together, under one latch and with one log record for each page.
 
 use sextant_pages::btree::PositionHint;
 use sextant_pages::buffer::Step;
 use sextant_pages::mtr::MiniTxn;
 use sextant_redo::PAGE_SIZE;
 
-use super::{RowBatch, RowId, Table, row_key};
+use super::{RowBatch, RowBytes, RowId, Table, row_key};
 use crate::stats::RelationCounter;
 use crate::txn::undo::{NewerVersion, UndoSlot, append, encode, next_location};
 use crate::txn::version::{HEADER_SIZE, Header};
@@ -42,28 +42,29 @@ impl Table {
         self.stats.table.add(RelationCounter::BlocksHit, out.len() as u64);
     }
 
-    /// Like [`Table::update`] for each of `rows`, whose new versions have no out-of-line values.
-    pub async fn update_many(
+    /// Like [`Table::update`] for each of `rows`, whose new versions have no out-of-line values, or like
+    /// [`Table::delete`] for a row without a new version.
+    pub async fn change_many(
         &self,
         txn: &mut Transaction,
-        mut rows: &[(RowId, Vec<u8>)],
+        mut rows: &[(RowId, Option<Vec<u8>>)],
     ) -> Result<(), TxnError> {
         self.system.check_size_limit(self.oid).await?;
         let (by, own, command) = (txn.id_for_write().await?, txn.own_ids().clone(), txn.command_id());
         while let Some((first, bytes)) = rows.first() {
             yielding::yield_if_due_amortized().await;
             let (slot, mut count) = (txn.undo_slot().await?, 0);
-            // Only a single update starts a reused undo page, or reorganizes a leaf.
-            if !slot.is_reused() {
-                let step = |mtr: &mut MiniTxn<'_>| self.update_in_leaf(mtr, (by, &own, command), rows, slot);
+            // Only a single change starts a reused undo page, or reorganizes a leaf.
+            if rows.len() > 1 && !slot.is_reused() {
+                let step = |mtr: &mut MiniTxn<'_>| self.change_in_leaf(mtr, (by, &own, command), rows, slot);
                 count = self.system.pool().write_with_reservation(LEAF_LOG_BYTES, step).await?.0;
             }
             if count == 0 {
-                self.update(txn, *first, bytes.as_slice()).await?;
+                self.change(txn, *first, bytes.as_deref().map(RowBytes::from)).await?;
             }
-            self.stats.table.add(RelationCounter::Updated, count as u64);
-            for (row, _) in &rows[..count] {
+            for (row, new) in &rows[..count] {
                 self.shared.visibility.on_row_change(*row);
+                self.record_change(by, *row, new.is_none(), false);
                 txn.on_row_change(&self.tree, row.0);
             }
             for (row, _) in &rows[..count] {
@@ -74,15 +75,16 @@ impl Table {
         Ok(())
     }
 
-    /// Updates the first of `rows`, as far as they fit in their leaf and the undo page. Returns their number.
-    fn update_in_leaf(
+    /// Changes the first of `rows`, as far as they fit in their leaf and the undo page. Returns their number.
+    fn change_in_leaf(
         &self,
         mtr: &mut MiniTxn<'_>,
         (by, own, command): (TxId, &OwnTxIds, u32),
-        rows: &[(RowId, Vec<u8>)],
+        rows: &[(RowId, Option<Vec<u8>>)],
         slot: &UndoSlot,
     ) -> Step<usize> {
-        let entries = rows.iter().map(|(row, bytes)| (row_key(row.0), HEADER_SIZE + bytes.len()));
+        let entries =
+            rows.iter().map(|(row, new)| (row_key(row.0), new.as_ref().map(|new| HEADER_SIZE + new.len())));
         let mut undo: Vec<u8> = Vec::with_capacity(1024);
         let count = self.tree.replace_in_leaf(mtr, entries, |n, value, new, mtr| {
             let Some((old, old_bytes)) = Header::split(value) else { return Ok(false) };
@@ -92,13 +94,14 @@ impl Table {
                 return Ok(false);
             }
             let ((row, bytes), start) = (&rows[n], undo.len());
+            let (deleted, bytes) = (bytes.is_none(), bytes.as_deref().unwrap_or(old_bytes));
             let newer = NewerVersion { writer: by, root: self.tree.root, row: row.0, bytes };
             encode(newer, &old, old_bytes, &mut undo);
             let Some(at) = next_location(mtr, slot, start..undo.len())? else {
                 undo.truncate(start);
                 return Ok(false);
             };
-            Header { deleted: false, large: false, command, txid: by, undo: Some(at) }.encode(new);
+            Header { deleted, large: false, command, txid: by, undo: Some(at) }.encode(new);
             new.extend_from_slice(bytes);
             Ok(true)
         })?;

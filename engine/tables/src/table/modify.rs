@@ -272,7 +272,7 @@ impl Table {
         self.change(txn, row, None).await
     }
 
-    async fn change(
+    pub(super) async fn change(
         &self,
         txn: &mut Transaction,
         row: RowId,
@@ -302,20 +302,7 @@ impl Table {
             self.shared.visibility.on_row_change(row);
             match changed {
                 Changed::Done { was_large } => {
-                    self.stats.table.add(
-                        if new.is_some() { RelationCounter::Updated } else { RelationCounter::Deleted },
-                        1,
-                    );
-                    if new.is_none() {
-                        self.shared.recent_deletions.fetch_add(1, Ordering::Relaxed);
-                    }
-                    let what = match new {
-                        None => Some(GarbageKind::Row),
-                        Some(_) => was_large.then_some(GarbageKind::Values),
-                    };
-                    if let Some(what) = what {
-                        self.shared.garbage.add(Candidate { by: change.by, row, what });
-                    }
+                    self.record_change(change.by, row, new.is_none(), was_large);
                     return txn.record_write(self.oid, || KeyRange::numbers(row.0..row.0 + 1));
                 }
                 Changed::PageFull => txn.seal_undo(),
@@ -326,6 +313,20 @@ impl Table {
                     return Err(TxnError::RowGone { table: self.oid, row: row.0 });
                 }
             }
+        }
+    }
+
+    /// Counts a written version, and tells the cleaner what it has made obsolete.
+    pub(super) fn record_change(&self, by: TxId, row: RowId, is_deletion: bool, was_large: bool) {
+        if is_deletion {
+            self.stats.table.add(RelationCounter::Deleted, 1);
+            self.shared.recent_deletions.fetch_add(1, Ordering::Relaxed);
+            self.shared.garbage.add(Candidate { by, row, what: GarbageKind::Row });
+            return;
+        }
+        self.stats.table.add(RelationCounter::Updated, 1);
+        if was_large {
+            self.shared.garbage.add(Candidate { by, row, what: GarbageKind::Values });
         }
     }
 

@@ -17,6 +17,7 @@ use super::check::{check_not_referenced, lock_referenced_row, lock_referenced_ro
 use super::statement_triggers::{StatementTriggers, TriggeringStatement};
 use super::{AfterEvent, AfterEventQueue, ForeignKeyPrefetch, RemovedKey};
 use crate::ExecCx;
+use crate::modify::bulk_insert;
 use crate::modify::deferred::{self, DeferredCheck};
 use crate::modify::self_modified::has_run_others;
 
@@ -56,7 +57,8 @@ pub(crate) async fn run_queues(
     while let Some(step) = runner.steps.pop_front() {
         match step {
             Step::Rows(foreign_key_graph, queue) => {
-                runner.run_row_events(foreign_key_graph, *queue, cx).await?
+                runner.run_row_events(foreign_key_graph, *queue, cx).await?;
+                bulk_insert::flush_pending_keys(cx.txn).await?;
             }
             Step::AfterStatement(group) => {
                 runner.may_be_outdated = true;
@@ -121,14 +123,14 @@ impl<'a> EventRunner<'a> {
                 }
                 AfterEvent::Fire(row) => {
                     self.may_be_outdated = true;
-                    row.fire(tables, cx).await?;
+                    row.fire_in_series(tables, cx).await?;
                 }
                 AfterEvent::FireStored(count) => {
                     self.may_be_outdated = true;
                     for _ in 0..count {
                         yielding::yield_if_due().await;
                         cx.txn.begin_statement();
-                        stored.next(foreign_key_graph).await?.fire(tables, cx).await?;
+                        stored.next(foreign_key_graph).await?.fire_in_series(tables, cx).await?;
                     }
                 }
             }
