@@ -56,6 +56,11 @@ impl RowBatch {
         self.data.reserve(rows * self.width);
     }
 
+    /// Frees the memory that no row uses.
+    pub fn shrink_to_fit(&mut self) {
+        self.data.shrink_to_fit();
+    }
+
     /// Returns the number of columns.
     #[must_use]
     #[inline]
@@ -179,6 +184,18 @@ impl RowBatch {
             out.data.extend(taken);
         }
         out
+    }
+
+    /// Reverses [`RowBatch::into_columns`] for rows of `width` columns. The other columns are NULL.
+    #[inline]
+    #[must_use]
+    pub fn into_width(self, width: usize, columns: &[usize]) -> RowBatch {
+        let mut data: Vec<Datum> = std::iter::repeat_with(|| Datum::Null).take(self.count * width).collect();
+        let mut values = self.data.into_iter();
+        for row in data.chunks_exact_mut(width.max(1)) {
+            columns.iter().zip(&mut values).for_each(|(n, value)| row[*n] = value);
+        }
+        RowBatch { width, count: self.count, data }
     }
 
     #[inline]

@@ -15,7 +15,6 @@ use sextant_values::{Datum, SqlResult};
 
 use super::ExecCx;
 use super::node::{BATCH, BATCH_BYTES, Node};
-use crate::modify::returned::ReturnedRows;
 use crate::routines::PartialSet;
 
 /// Set-returning functions that run in lockstep. An entry is `None` once its function has ended.
@@ -32,11 +31,13 @@ enum Source {
 }
 
 impl Running {
-    /// Starts the functions for one input row. With `is_on_demand`, SQL functions may stop early.
+    /// Starts the functions for one input row. With `is_on_demand`, SQL functions may stop early. With
+    /// `columns`, a routine runs to its end and may omit its other columns.
     async fn begin(
         items: &[FunctionScanItem],
         row: &[Datum],
         is_on_demand: bool,
+        columns: Option<&Arc<[usize]>>,
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<Running> {
         let mut sources = Vec::with_capacity(items.len());
@@ -65,9 +66,11 @@ impl Running {
                 continue;
             }
             let (callee, declared) = (&call.callee, declared.as_ref());
-            let rows = match is_on_demand {
-                true => cx.routines.first_rows(callee, args, declared, cx).await?,
-                false => PartialSet { rows: cx.routines.rows(callee, args, declared, cx).await?, rest: None },
+            let whole = |rows| PartialSet { rows, rest: None };
+            let rows = match columns {
+                Some(used) => whole(cx.routines.rows_for_columns((callee, used), args, declared, cx).await?),
+                None if is_on_demand => cx.routines.first_rows(callee, args, declared, cx).await?,
+                None => whole(cx.routines.rows(callee, args, declared, cx).await?),
             };
             sources.push(Some(Source::UserDefined(None, rows)));
         }
@@ -162,6 +165,8 @@ pub struct FunctionScanNode {
     width: usize,
     running: Option<Running>,
     count: i64,
+    /// The columns that the consumer reads, in order, if a routine may omit the others.
+    used_columns: Option<Arc<[usize]>>,
     /// Whether SQL functions compute their rows only as the consumer asks for them.
     is_on_demand: bool,
 }
@@ -169,7 +174,15 @@ pub struct FunctionScanNode {
 impl FunctionScanNode {
     pub(super) fn new(items: Arc<Vec<FunctionScanItem>>, ordinality: bool) -> FunctionScanNode {
         let width = items.iter().map(FunctionScanItem::width).sum::<usize>() + usize::from(ordinality);
-        FunctionScanNode { items, ordinality, width, running: None, count: 0, is_on_demand: false }
+        FunctionScanNode {
+            items,
+            ordinality,
+            width,
+            running: None,
+            count: 0,
+            used_columns: None,
+            is_on_demand: false,
+        }
     }
 
     /// Hints that the consumer will stop early. As in PostgreSQL, most functions in FROM still run to their end.
@@ -177,15 +190,30 @@ impl FunctionScanNode {
         self.is_on_demand = !self.ordinality && matches!(&self.items[..], [only] if is_inlinable(only));
     }
 
+    /// Whether the node returns just the rows of one routine, with several columns.
+    pub(super) fn can_omit_columns(&self) -> bool {
+        let [FunctionScanItem { source, form }] = &self.items[..] else { return false };
+        !self.ordinality && matches!((source, form), (RowsSource::Routine(..), ColumnMapping::Values(2..)))
+    }
+
+    /// See [`Node::hint_used_columns`].
+    pub(super) fn hint_used_columns(&mut self, mut used: Vec<usize>) {
+        used.sort_unstable();
+        used.dedup();
+        if self.can_omit_columns() && used.len() < self.width {
+            self.used_columns = Some(used.into());
+        }
+    }
+
     pub(super) fn is_exhausted(&self) -> bool {
         self.running.as_ref().is_some_and(|running| running.0.iter().all(Option::is_none))
     }
 
     pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
-        let items = &self.items;
+        let (items, used) = (&self.items, self.used_columns.as_ref().filter(|_| !self.is_on_demand));
         let running = match &mut self.running {
             Some(running) => running,
-            None => self.running.insert(Running::begin(items, &[], self.is_on_demand, cx).await?),
+            None => self.running.insert(Running::begin(items, &[], self.is_on_demand, used, cx).await?),
         };
         let (mut out, mut room) = (RowBatch::new(self.width), BatchLimits::new());
         // The rows of a single function need no lockstep.
@@ -202,11 +230,13 @@ impl FunctionScanNode {
                 }
                 Some(Source::UserDefined(None, PartialSet { rows, rest: None })) => {
                     let batch = rows.next_batch().await?;
-                    if batch.is_none() || matches!(rows, ReturnedRows::Memory { rows, .. } if rows.len() == 0)
-                    {
+                    if batch.is_none() || rows.is_exhausted() {
                         running.0[0] = None;
                     }
-                    return Ok(batch);
+                    return Ok(batch.map(|batch| match used {
+                        Some(used) if batch.width() < self.width => batch.into_width(self.width, used),
+                        _ => batch,
+                    }));
                 }
                 _ => {}
             }
@@ -290,6 +320,10 @@ impl ProjectSetNode {
         Ok(())
     }
 
+    pub(super) fn is_exhausted(&self) -> bool {
+        self.row == self.batch.len() && !self.has_ended_row && self.input.is_exhausted()
+    }
+
     /// Hints that the consumer will stop early; see [`Node::hint_early_stop`].
     pub(super) fn hint_early_stop(&mut self) {
         (self.is_stepwise, self.is_on_demand) = (true, true);
@@ -321,7 +355,9 @@ impl ProjectSetNode {
             let row = self.batch.row(self.row);
             let running = match &mut self.running {
                 Some(running) => running,
-                None => self.running.insert(Running::begin(&self.sets, row, self.is_on_demand, cx).await?),
+                None => {
+                    self.running.insert(Running::begin(&self.sets, row, self.is_on_demand, None, cx).await?)
+                }
             };
             if !running.fetch(out, cx).await? {
                 break;

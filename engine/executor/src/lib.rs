@@ -13,7 +13,7 @@
 //! | `postponed_error` | errors in the middle of a batch |
 //! | `scan` | table and index scans |
 //! | `first_row` | queries of which only one row is kept |
-//! | `functions` | set-returning functions in FROM and in select lists |
+//! | `functions`, `used_columns` | set-returning functions; the columns of their results that are read |
 //! | `join`, `apply` | joins; LATERAL joins |
 //! | `aggregate`, `window` | aggregation; window functions |
 //! | `distinct`, `set` | duplicate elimination; set operations |
@@ -66,6 +66,7 @@ mod spill;
 mod subplan_cache;
 pub mod subquery;
 mod ties;
+mod used_columns;
 pub mod vectorized;
 mod window;
 

@@ -144,6 +144,7 @@ impl Node {
             }
             Plan::Project(input, exprs) => {
                 let mut input = observed(input, exprs.iter().any(Expr::uses_session_state));
+                input.hint_readers(exprs.iter());
                 if let Node::ProjectSet(sets) = input.bare_mut() {
                     sets.set_select_list(exprs);
                 }
@@ -169,10 +170,10 @@ impl Node {
             Plan::Aggregate(input, aggregation) => {
                 let uses_state =
                     aggregation.calls.iter().any(|call| call.exprs().any(Expr::uses_session_state));
-                Node::Aggregate(Box::new(AggregateNode::new(
-                    observed(input, uses_state),
-                    aggregation.clone(),
-                )))
+                let mut input = observed(input, uses_state);
+                let keys = aggregation.group_keys.iter().map(|(key, _)| key);
+                input.hint_readers(keys.chain(aggregation.calls.iter().flat_map(|call| call.exprs())));
+                Node::Aggregate(Box::new(AggregateNode::new(input, aggregation.clone())))
             }
             Plan::Window(input, windowing) => {
                 let uses_state =
@@ -228,6 +229,7 @@ impl Node {
             Node::Scan(scanner) => scanner.is_exhausted(),
             Node::Aggregate(aggregate) => aggregate.is_exhausted(),
             Node::Functions(functions) => functions.is_exhausted(),
+            Node::ProjectSet(sets) => sets.is_exhausted(),
             Node::Limit(limit) => limit.is_exhausted(),
             Node::Project(projection) => {
                 projection.done == projection.batch.len() && projection.input.is_exhausted()

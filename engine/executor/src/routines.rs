@@ -39,6 +39,18 @@ pub trait Routines: Sync {
         cx: &'a mut ExecCx<'_>,
     ) -> BoxFuture<'a, SqlResult<ReturnedRows>>;
 
+    /// Like [`Routines::rows`], for a caller that reads only `columns`. The rows have either just those
+    /// columns, or all.
+    fn rows_for_columns<'a>(
+        &self,
+        (callee, _columns): (&'a Arc<Callee>, &'a Arc<[usize]>),
+        args: Vec<Datum>,
+        declared: Option<&'a Arc<RowShape>>,
+        cx: &'a mut ExecCx<'_>,
+    ) -> BoxFuture<'a, SqlResult<ReturnedRows>> {
+        self.rows(callee, args, declared, cx)
+    }
+
     /// Like [`Routines::rows`], for a caller that may stop early. An SQL function then computes its rows as
     /// they are requested.
     fn first_rows<'a>(

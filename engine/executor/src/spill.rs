@@ -158,7 +158,9 @@ impl Spool {
 
     pub(super) async fn push_all(&mut self, rows: &RowBatch) -> SqlResult<()> {
         for n in 0..rows.len() {
-            self.push(rows.row(n)).await?;
+            if self.writer.push(|out| encode_row(rows.row(n), out)) {
+                self.writer.flush().await?;
+            }
         }
         Ok(())
     }
@@ -200,7 +202,7 @@ pub(super) async fn store(file: &SpillFile, rows: &RowBatch) -> SqlResult<Spille
 }
 
 /// A reader of spilled rows.
-pub struct SpilledRowReader {
+pub(super) struct SpilledRowReader {
     reader: RunReader,
     width: usize,
     batch: usize,

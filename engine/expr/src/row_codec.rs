@@ -160,6 +160,7 @@ impl<'b> Rest<'b> {
         Ok(bytes)
     }
 
+    #[inline(always)]
     fn datum(&mut self) -> SqlResult<Datum> {
         Ok(match self.fixed::<1>()?[0] {
             0 => Datum::Null,
@@ -250,6 +251,7 @@ impl<'b> Rest<'b> {
         })
     }
 
+    #[inline(never)]
     fn array(&mut self) -> SqlResult<Datum> {
         let element = self.ty()?;
         let mut dims = Vec::new();
@@ -262,6 +264,7 @@ impl<'b> Rest<'b> {
         Array::with_dims(element, dims, items).map(Datum::array)
     }
 
+    #[inline(never)]
     fn record(&mut self) -> SqlResult<Datum> {
         let ty = self.ty()?;
         let (mut fields, mut values) = (Vec::new(), Vec::new());

@@ -1,6 +1,9 @@
 //! Buffers the rows of RETURNING until the statement has finished. Rows stay in memory up to `work_mem` and then spill to local
 //! disk.
 
+use std::collections::VecDeque;
+use std::sync::Arc;
+
 use sextant_catalog::RowBatch;
 use sextant_planner::Plan;
 use sextant_tables::spill::Budget;
@@ -9,11 +12,23 @@ use sextant_volume_interface::BoxFuture;
 
 use crate::ExecCx;
 use crate::node::{BATCH, Node};
-use crate::spill::{SpilledRowReader, Spool, budget, row_size};
+use crate::spill::{SpilledRowReader, Spool, budget};
+
+/// A batch with fewer rows absorbs the next one.
+const MERGED_ROWS_MAX: usize = 32;
+
+/// Returns the approximate memory size of a batch, in bytes.
+#[inline(never)]
+fn batch_size(rows: &RowBatch) -> usize {
+    let outside = rows.rows().flatten().filter(|value| !value.is_plain()).map(Datum::heap_bytes);
+    rows.len() * (1 + rows.width() * size_of::<Datum>()) + outside.sum::<usize>()
+}
 
 /// A buffer that collects result rows and spills them to disk beyond `work_mem`.
 pub struct ReturnedRowsBuilder {
     width: usize,
+    /// The columns of the added rows that are kept, or `None` for all.
+    columns: Option<Arc<[usize]>>,
     /// The rows in memory, and their size.
     batches: Vec<RowBatch>,
     bytes: usize,
@@ -23,20 +38,37 @@ pub struct ReturnedRowsBuilder {
 
 impl ReturnedRowsBuilder {
     pub fn new(width: usize) -> ReturnedRowsBuilder {
-        ReturnedRowsBuilder { width, batches: Vec::new(), bytes: 0, budget: None, spool: None }
+        ReturnedRowsBuilder { width, columns: None, batches: Vec::new(), bytes: 0, budget: None, spool: None }
     }
 
-    pub async fn push_batch(&mut self, rows: RowBatch, cx: &ExecCx<'_>) -> SqlResult<()> {
+    /// Creates a buffer that keeps only these distinct columns of its rows.
+    pub fn for_columns(columns: Arc<[usize]>) -> ReturnedRowsBuilder {
+        let width = columns.len();
+        ReturnedRowsBuilder { columns: Some(columns), ..ReturnedRowsBuilder::new(width) }
+    }
+
+    pub async fn push_batch(&mut self, mut rows: RowBatch, cx: &ExecCx<'_>) -> SqlResult<()> {
+        if rows.is_empty() {
+            return Ok(());
+        }
+        if let Some(columns) = &self.columns {
+            rows = rows.into_columns(columns);
+        }
         if let Some(spool) = &mut self.spool {
             return Box::pin(spool.push_all(&rows)).await;
         }
         let budget = self.budget.get_or_insert_with(|| budget(cx));
-        let bytes: usize = rows.rows().map(row_size).sum();
+        let bytes = batch_size(&rows);
         budget.charge(bytes);
         self.bytes += bytes;
         match self.batches.last_mut() {
-            Some(last) if last.len() < BATCH && last.width() == rows.width() => rows.append_to(last, &[]),
-            _ => self.batches.push(rows),
+            Some(last) if last.len() < MERGED_ROWS_MAX && last.width() == rows.width() => {
+                rows.append_to(last, &[])
+            }
+            _ => {
+                self.batches.last_mut().into_iter().for_each(RowBatch::shrink_to_fit);
+                self.batches.push(rows);
+            }
         }
         if budget.is_full() {
             let spool = self.spool.insert(Box::new(Spool::new(budget)?));
@@ -57,6 +89,9 @@ impl ReturnedRowsBuilder {
     ) -> BoxFuture<'a, SqlResult<u64>> {
         Box::pin(async move {
             let (mut node, mut count) = (Node::new(plan), 0);
+            if let Some(columns) = &self.columns {
+                node.hint_used_columns(columns.to_vec());
+            }
             while !node.is_exhausted()
                 && let Some(batch) = node.fetch(cx).await?
             {
@@ -72,13 +107,10 @@ impl ReturnedRowsBuilder {
         Ok(match (self.spool, self.budget) {
             (Some(spool), Some(budget)) => {
                 let run = Box::pin(spool.finish()).await?;
-                ReturnedRows::Stored(Box::new(run.read(self.width, budget.block_size())))
+                let spilled = Some(Box::new(run.read(self.width, budget.block_size())));
+                ReturnedRows::Stored(Box::new(StoredRows { batches: VecDeque::new(), taken: 0, spilled }))
             }
-            _ => {
-                let mut rows = Vec::with_capacity(self.batches.iter().map(RowBatch::len).sum());
-                self.batches.into_iter().for_each(|batch| rows.extend(batch.into_rows()));
-                ReturnedRows::Memory { width: self.width, rows: rows.into_iter() }
-            }
+            _ => ReturnedRows::from_batches(self.batches),
         })
     }
 }
@@ -86,7 +118,32 @@ impl ReturnedRowsBuilder {
 /// A reader of buffered result rows, in their original order.
 pub enum ReturnedRows {
     Memory { width: usize, rows: std::vec::IntoIter<Vec<Datum>> },
-    Stored(Box<SpilledRowReader>),
+    Stored(Box<StoredRows>),
+}
+
+/// Non-empty batches in memory, or rows in a temporary file.
+pub struct StoredRows {
+    batches: VecDeque<RowBatch>,
+    /// The number of rows of the first batch that have been returned.
+    taken: usize,
+    spilled: Option<Box<SpilledRowReader>>,
+}
+
+impl StoredRows {
+    fn pop_row(&mut self) -> Option<Vec<Datum>> {
+        let batch = self.batches.front_mut()?;
+        if batch.len() == self.taken + 1 {
+            return self.pop_batch()?.into_first_row();
+        }
+        self.taken += 1;
+        Some(batch.take_row(self.taken - 1))
+    }
+
+    fn pop_batch(&mut self) -> Option<RowBatch> {
+        let mut batch = self.batches.pop_front()?;
+        batch.skip(std::mem::take(&mut self.taken));
+        Some(batch)
+    }
 }
 
 impl ReturnedRows {
@@ -95,11 +152,28 @@ impl ReturnedRows {
         ReturnedRows::Memory { width: 0, rows: Vec::new().into_iter() }
     }
 
+    /// Returns a reader of these batches.
+    pub fn from_batches(mut batches: Vec<RowBatch>) -> ReturnedRows {
+        batches.retain(|batch| !batch.is_empty());
+        ReturnedRows::Stored(Box::new(StoredRows { batches: batches.into(), taken: 0, spilled: None }))
+    }
+
+    /// Whether the reader is known to have no more rows.
+    pub(crate) fn is_exhausted(&self) -> bool {
+        match self {
+            ReturnedRows::Memory { rows, .. } => rows.as_slice().is_empty(),
+            ReturnedRows::Stored(rows) => rows.batches.is_empty() && rows.spilled.is_none(),
+        }
+    }
+
     /// Returns the next row, or `None` at the end.
     pub async fn next_row(&mut self) -> SqlResult<Option<Vec<Datum>>> {
         match self {
             ReturnedRows::Memory { rows, .. } => Ok(rows.next()),
-            ReturnedRows::Stored(rows) => Box::pin(rows.next_row()).await,
+            ReturnedRows::Stored(rows) => match &mut rows.spilled {
+                Some(spilled) => Box::pin(spilled.next_row()).await,
+                None => Ok(rows.pop_row()),
+            },
         }
     }
 
@@ -112,7 +186,10 @@ impl ReturnedRows {
                 rows.take(BATCH).for_each(|row| batch.push(row));
                 Ok((!batch.is_empty()).then_some(batch))
             }
-            ReturnedRows::Stored(rows) => Box::pin(rows.next()).await,
+            ReturnedRows::Stored(rows) => match &mut rows.spilled {
+                Some(spilled) => Box::pin(spilled.next()).await,
+                None => Ok(rows.pop_batch()),
+            },
         }
     }
 }

@@ -129,6 +129,29 @@ impl Scanner {
         self.first_rows = Some(count);
     }
 
+    /// Hints that the consumer reads only these columns. A sequential scan then does not decode the others.
+    pub(super) fn hint_used_columns(&mut self, mut used: Vec<usize>) {
+        let scan = &*self.scan;
+        if !matches!((&self.state, &scan.access, scan.locking), (State::Start, AccessPath::Table, None)) {
+            return;
+        }
+        scan.filter.iter().for_each(|filter| filter.collect_columns(&mut used));
+        let narrowed = |columns: &[bool]| -> Vec<bool> {
+            columns.iter().enumerate().map(|(n, is_wanted)| *is_wanted && used.contains(&n)).collect()
+        };
+        self.scan = Arc::new(Scan {
+            table: scan.table.clone(),
+            alias: scan.alias.clone(),
+            access: AccessPath::Table,
+            filter: scan.filter.clone(),
+            remaining_filter: scan.remaining_filter.clone(),
+            entry_decoder: None,
+            needed_columns: narrowed(&scan.needed_columns),
+            detoasted_columns: narrowed(&scan.detoasted_columns),
+            ..*scan
+        });
+    }
+
     pub(super) fn is_exhausted(&self) -> bool {
         matches!(self.state, State::Done) && self.unlocked.is_empty()
     }
@@ -408,6 +431,9 @@ async fn take(
     ids.clear();
     if take_sifted(scan, reading, ids, out)? {
         return Ok(());
+    }
+    if scan.filter.is_none() {
+        out.reserve(most.min(reading.batch.len() - reading.taken));
     }
     let (eval, mut pace, mut fetched) = (cx.eval_context(), YieldCheck::default(), 0);
     while reading.taken < reading.batch.len()

@@ -18,7 +18,7 @@ use crate::step::{Action, Place};
 /// The clock is read once in this many iterations or calls.
 const STEPS_PER_CLOCK_READ: u32 = 64;
 /// RETURN NEXT hands its rows to the driver when they have this many bytes.
-const OUTPUT_BYTES_MAX: usize = 32 << 10;
+const OUTPUT_BYTES_MAX: usize = 24 << 10;
 
 pub struct Frame {
     pub slots: Vec<Datum>,
@@ -429,8 +429,10 @@ impl Frame {
 
     /// Removes the rows that RETURN NEXT has collected.
     pub fn take_output(&mut self) -> RowBatch {
-        self.output_bytes = 0;
-        let empty = RowBatch::new(self.output.width());
+        let mut empty = RowBatch::new(self.output.width());
+        if take(&mut self.output_bytes) >= OUTPUT_BYTES_MAX {
+            empty.reserve(self.output.len());
+        }
         replace(&mut self.output, empty)
     }
 }

@@ -41,6 +41,7 @@ pub(super) struct Request<'a> {
     /// The routine's context, before its own role and settings apply.
     pub(super) ctx: SessionContext,
     pub(super) wants_rows: bool,
+    pub(super) used_columns: Option<&'a Arc<[usize]>>,
     pub(super) is_after_row_trigger: bool,
     /// Where an SQL function keeps its last query between batches, if it runs on demand.
     pub(super) open_query: Option<&'a mut Option<Box<OpenQuery>>>,
@@ -54,6 +55,7 @@ impl Request<'_> {
             start,
             ctx,
             wants_rows: false,
+            used_columns: None,
             is_after_row_trigger: false,
             open_query: None,
             transition_tables: Vec::new(),
@@ -62,12 +64,31 @@ impl Request<'_> {
     }
 }
 
-/// Calls a routine. If `rows` is `Some`, the result is returned as rows, and the inner option holds the
-/// calling statement's column definition list, if any.
+/// What a statement says about the rows that it wants from a routine.
+#[derive(Clone, Copy, Default)]
+pub(super) struct WantedRows<'a> {
+    /// The column definition list, if any.
+    pub(super) declared: Option<&'a Arc<RowShape>>,
+    /// The only columns that are read, if they are known.
+    pub(super) columns: Option<&'a Arc<[usize]>>,
+}
+
+/// Calls a routine for its rows.
+pub(super) async fn rows(
+    callee: &Callee,
+    args: Vec<Datum>,
+    wanted: WantedRows<'_>,
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<ReturnedRows> {
+    let outcome = call(callee, args, Some(wanted), cx).await?;
+    outcome.rows.ok_or_else(|| SqlError::internal("a set-returning function produced no result set"))
+}
+
+/// Calls a routine. If `rows` is `Some`, the result is returned as rows.
 pub(super) async fn call(
     callee: &Callee,
     args: Vec<Datum>,
-    rows: Option<Option<&Arc<RowShape>>>,
+    rows: Option<WantedRows<'_>>,
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<Outcome> {
     let routine = &callee.routine;
@@ -82,9 +103,11 @@ pub(super) async fn call(
         let outcome = Box::pin(result.into_outcome(callee.result_shape.as_ref(), rows.is_some(), cx));
         return outcome.await.map(|(value, rows)| Outcome { value, rows });
     }
-    let (instance, start) = start_at_call_site(callee, args, rows.flatten(), cx)?;
+    let WantedRows { declared, columns: used_columns } = rows.unwrap_or_default();
+    let (instance, start) = start_at_call_site(callee, args, declared, cx)?;
     let request = Request::new(start, cx.ctx.for_nested_call()?);
-    run(&instance, Request { wants_rows: rows.is_some() || routine.gives_rows, ..request }, cx).await
+    let wants_rows = rows.is_some() || routine.gives_rows;
+    run(&instance, Request { wants_rows, used_columns, ..request }, cx).await
 }
 
 /// Finds the instance for a call, which the call site keeps for later ones.
@@ -163,6 +186,7 @@ pub(super) async fn run(
         runner.caller_snapshot = Some(cx.snapshot.clone());
     }
     runner.open_query = open_query;
+    runner.used_columns = request.used_columns;
     runner.is_after_row_trigger = request.is_after_row_trigger;
     runner.statement_plans = statement_plans.map(|plans| plans.of(&runner.call.program));
     runner.set_transition_tables(transition_tables);

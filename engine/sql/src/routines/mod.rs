@@ -53,6 +53,7 @@ mod utility;
 
 use std::sync::Arc;
 
+use call::WantedRows;
 pub(crate) use check::{DoBlock, check_body};
 pub(crate) use keys::SqlLayer;
 pub(crate) use queries::shape_of;
@@ -95,10 +96,17 @@ impl Routines for Interpreter {
         declared: Option<&'a Arc<RowShape>>,
         cx: &'a mut ExecCx<'_>,
     ) -> BoxFuture<'a, SqlResult<ReturnedRows>> {
-        Box::pin(async move {
-            let outcome = call::call(callee, args, Some(declared), cx).await?;
-            outcome.rows.ok_or_else(|| SqlError::internal("a set-returning function produced no result set"))
-        })
+        Box::pin(call::rows(callee, args, WantedRows { declared, columns: None }, cx))
+    }
+
+    fn rows_for_columns<'a>(
+        &self,
+        (callee, columns): (&'a Arc<Callee>, &'a Arc<[usize]>),
+        args: Vec<Datum>,
+        declared: Option<&'a Arc<RowShape>>,
+        cx: &'a mut ExecCx<'_>,
+    ) -> BoxFuture<'a, SqlResult<ReturnedRows>> {
+        Box::pin(call::rows(callee, args, WantedRows { declared, columns: Some(columns) }, cx))
     }
 
     fn first_rows<'a>(

@@ -28,6 +28,13 @@ pub(super) struct ResultConversion {
     has_result_types: bool,
 }
 
+fn new_result(width: usize, used_columns: Option<&Arc<[usize]>>) -> Box<ReturnedRowsBuilder> {
+    Box::new(match used_columns {
+        Some(columns) => ReturnedRowsBuilder::for_columns(columns.clone()),
+        None => ReturnedRowsBuilder::new(width),
+    })
+}
+
 impl Runner<'_> {
     pub(super) fn result_width(&self) -> usize {
         self.code.types.columns.as_ref().map_or(1, |shape| shape.fields.len())
@@ -38,7 +45,7 @@ impl Runner<'_> {
             return Ok(());
         }
         let width = self.result_width();
-        let returned = self.rows.get_or_insert_with(|| Box::new(ReturnedRowsBuilder::new(width)));
+        let returned = self.rows.get_or_insert_with(|| new_result(width, self.used_columns));
         let snapshot = self.txn.snapshot();
         returned.push_batch(rows, &plain_cx(self.db, &self.ctx, self.txn, &snapshot)).await
     }
@@ -64,8 +71,7 @@ impl Runner<'_> {
         if let Some(rows) = self.rows.take() {
             return Box::pin(rows.finish()).await;
         }
-        let rows: Vec<_> = self.frame().take_output().into_rows().collect();
-        Ok(ReturnedRows::Memory { width: self.result_width(), rows: rows.into_iter() })
+        Ok(ReturnedRows::from_batches(vec![self.frame().take_output()]))
     }
 
     pub(super) async fn return_query(&mut self, query: &Query) -> SqlResult<()> {
@@ -95,7 +101,7 @@ impl Runner<'_> {
         }
         self.check_statement(prepared, &mut values)?;
         let width = self.result_width();
-        let rows = self.rows.get_or_insert_with(|| Box::new(ReturnedRowsBuilder::new(width)));
+        let rows = self.rows.get_or_insert_with(|| new_result(width, self.used_columns));
         let rows = RowUse::All(rows);
         let context = (self.db, &self.ctx, &mut *self.txn);
         Ok(prepared.run_nested(context, self.caller_snapshot.as_ref(), &values, rows).await?.count)

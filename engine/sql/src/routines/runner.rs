@@ -37,6 +37,8 @@ pub(super) struct Runner<'a> {
     pub(super) statement_plans: Option<Arc<PlanVariants>>,
     pub(super) row_catalogs: RowCatalogs,
     pub(super) rows: Option<Box<ReturnedRowsBuilder>>,
+    /// The only columns of the result that the caller reads, if they are known.
+    pub(super) used_columns: Option<&'a Arc<[usize]>>,
     /// Where an SQL function keeps its last query between batches, if it runs on demand.
     pub(super) open_query: Option<&'a mut Option<Box<OpenQuery>>>,
     /// The instruction at which the routine's new transaction has done nothing yet except SET.
@@ -72,6 +74,7 @@ impl<'a> Runner<'a> {
             transition_tables: Vec::new(),
             statement_plans: None,
             rows: None,
+            used_columns: None,
             open_query: None,
             unused_transaction_at: None,
             is_after_row_trigger: false,

@@ -119,6 +119,15 @@ impl SpillFile {
     }
 
     async fn read(&self, block: Block, mut into: Vec<u8>) -> SqlResult<Vec<u8>> {
+        // Handing the read to another thread takes longer than copying a cached block.
+        if block.len <= 2 * self.block {
+            crate::yielding::yield_if_due().await;
+            into.resize(block.len, 0);
+            if read_cached(&self.inner.file, &mut into, block.at) {
+                self.inner.cipher.apply(block.at, &mut into).map_err(|error| failed("read", &error))?;
+                return Ok(into);
+            }
+        }
         let inner = self.inner.clone();
         blocking("read", move || {
             into.resize(block.len, 0);
