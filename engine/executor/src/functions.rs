@@ -43,8 +43,9 @@ impl Running {
         let mut sources = Vec::with_capacity(items.len());
         for item in items {
             let args = cx.values(item.source.exprs(), row).await?;
-            if let (RowsSource::Call(_), [Datum::Int4(first), Datum::Int4(last)]) = (&item.source, &args[..])
-                && item.source.name() == "generate_series"
+            if let (RowsSource::Call(call), [Datum::Int4(first), Datum::Int4(last)]) =
+                (&item.source, &args[..])
+                && call.function.is_integer_series()
             {
                 sources.push(Some(Source::Integers(*first..=*last)));
                 continue;
@@ -260,6 +261,14 @@ impl FunctionScanNode {
     }
 }
 
+/// Whether a set is part of a larger expression of a select list. The sets follow `width` input columns.
+fn has_inner_set(list: &[Expr], width: usize) -> bool {
+    list.iter().any(|expr| {
+        !matches!(expr, Expr::Column(_))
+            && expr.any_subexpr(&mut |part| matches!(part, Expr::Column(n) if *n >= width))
+    })
+}
+
 /// The executor node that runs the set-returning functions of a select list for each input row.
 pub struct ProjectSetNode {
     input: Node,
@@ -273,7 +282,7 @@ pub struct ProjectSetNode {
     is_stepwise: bool,
     /// Whether SQL functions compute their rows only as the consumer asks for them.
     is_on_demand: bool,
-    /// The select list above, if it has side effects.
+    /// The select list above, if it has side effects and, once the input's width is known, no inner set.
     select_list: Option<Arc<Vec<Expr>>>,
     /// Whether `select_list` must still be evaluated for the previous input row.
     has_ended_row: bool,
@@ -304,16 +313,11 @@ impl ProjectSetNode {
     }
 
     /// Evaluates the other columns once more and discards them, as PostgreSQL does in the attempt that finds
-    /// the sets exhausted. It does not if a set is part of a larger expression.
+    /// the sets exhausted.
     async fn end_row(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<()> {
         let Some(list) = self.select_list.clone() else { return Ok(()) };
-        let width = self.batch.width();
-        let has_inner_set = list.iter().any(|expr| {
-            !matches!(expr, Expr::Column(_))
-                && expr.any_subexpr(&mut |part| matches!(part, Expr::Column(n) if *n >= width))
-        });
         for expr in list.iter() {
-            if !has_inner_set && expr.has_side_effects() {
+            if expr.has_side_effects() {
                 cx.value(expr, self.batch.row(self.row - 1)).await?;
             }
         }
@@ -337,6 +341,11 @@ impl ProjectSetNode {
             }
             if self.row == self.batch.len() {
                 let Some(batch) = self.input.next_boxed(cx).await? else { return Ok(None) };
+                if self.batch.is_empty()
+                    && self.select_list.take_if(|list| has_inner_set(list, batch.width())).is_some()
+                {
+                    self.is_stepwise = true;
+                }
                 (self.batch, self.row) = (batch, 0);
             }
             let mut out = RowBatch::new(self.batch.width() + self.sets.len());

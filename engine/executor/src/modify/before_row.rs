@@ -7,7 +7,7 @@ use sextant_tables::txn::RowLock;
 use sextant_values::{Datum, SqlResult};
 
 use super::dml::{ModifyKind, ModifyProgress, ModifyTable, RoutedRow, SetClause};
-use super::target::{Target, TargetVersion};
+use super::target::Target;
 use super::triggers::fire_before;
 use crate::ExecCx;
 
@@ -26,11 +26,8 @@ impl ModifyTable {
             let Some(old) = target.lock(RowLock::Update, &mut bytes, cx).await? else { return Ok(()) };
             return self.delete_triggered(triggers, target, old, cx, changed).await;
         };
-        let old = match self.lock_before_set(target, sets, &mut bytes, cx).await? {
-            TargetVersion::Seen => target.seen.to_vec(),
-            TargetVersion::Newest(row) => row,
-            TargetVersion::SelfModified | TargetVersion::Gone => return Ok(()),
-        };
+        let version = self.lock_before_set(target, sets, &mut bytes, cx).await?;
+        let Some(old) = version.into_row(target.seen) else { return Ok(()) };
         self.update_triggered(triggers, target, sets, &old, cx, changed).await
     }
 

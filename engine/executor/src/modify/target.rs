@@ -291,6 +291,17 @@ pub(crate) enum TargetVersion {
     SelfModified,
 }
 
+impl TargetVersion {
+    /// Returns the row to modify, or `None` if it must be skipped.
+    pub(crate) fn into_row(self, seen: &[Datum]) -> Option<Vec<Datum>> {
+        match self {
+            TargetVersion::Seen => Some(seen.to_vec()),
+            TargetVersion::Newest(row) => Some(row),
+            TargetVersion::SelfModified | TargetVersion::Gone => None,
+        }
+    }
+}
+
 /// Decodes a row version that may be newer than the statement, using the newest type definitions.
 pub(crate) async fn decode_newest(
     table: &TableInfo,
@@ -326,11 +337,7 @@ impl Target<'_> {
         bytes: &mut Vec<u8>,
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<Option<Vec<Datum>>> {
-        Ok(match self.lock_version(lock, bytes, cx).await? {
-            TargetVersion::Seen => Some(self.seen.to_vec()),
-            TargetVersion::Newest(row) => Some(row),
-            TargetVersion::SelfModified | TargetVersion::Gone => None,
-        })
+        Ok(self.lock_version(lock, bytes, cx).await?.into_row(self.seen))
     }
 
     pub(crate) async fn lock_version(

@@ -77,6 +77,15 @@ fn timestamps(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Rows> {
     })))
 }
 
+impl SetReturningFunction {
+    /// Whether this is `generate_series(integer, integer)`, whose rows a caller can count out itself.
+    #[must_use]
+    pub fn is_integer_series(&self) -> bool {
+        std::ptr::eq(self, ROWS.as_ptr())
+    }
+}
+
+/// [`SetReturningFunction::is_integer_series`] refers to the first entry.
 pub(super) static ROWS: &[SetReturningFunction] = &[
     one_column(function!("generate_series", [INT4, INT4] -> INT4, |_, a| series(a, Datum::Int4(1)))),
     one_column(function!("generate_series", [INT4, INT4, INT4] -> INT4, |_, a| series(a, Datum::Int4(1)))),
