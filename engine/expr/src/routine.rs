@@ -14,13 +14,18 @@ use sextant_values::{Array, Collation, Datum, FormatSettings, RowShape, SqlResul
 
 use super::constant_calls::ConstantCalls;
 use super::eval::{Value, with_operands};
-use super::suspend::{Entry, Interrupt, Step, wait};
+use super::suspend::{Entry, Interrupt, Start, Step, wait};
 use super::{EvalCx, Expr};
 
 /// A routine in the form in which its interpreter runs it.
 pub trait CompiledRoutine: Any + Send + Sync {
     /// Runs a call as far as is possible without waiting.
     fn call(&self, callee: &Callee, args: &[Datum], cx: &EvalCx<'_>) -> CallOutcome;
+
+    /// Like [`CompiledRoutine::call`], but a call that starts may take its arguments and leave NULLs.
+    fn call_consuming(&self, callee: &Callee, args: &mut [Datum], cx: &EvalCx<'_>) -> CallOutcome {
+        self.call(callee, args, cx)
+    }
 }
 
 /// How far [`CompiledRoutine::call`] came.
@@ -116,6 +121,13 @@ impl Callee {
         Ok(())
     }
 
+    /// Checks the privilege for a call. Returns false if the routine is strict and an argument is NULL.
+    #[inline(always)]
+    fn accepts(&self, args: &[Datum], cx: &EvalCx<'_>) -> SqlResult<bool> {
+        self.check_privilege(cx)?;
+        Ok(!(self.routine.strict && args.iter().any(Datum::is_null)))
+    }
+
     /// Whether two call sites of one routine give the same result for the same arguments, which depends on their collations.
     pub(super) fn is_equivalent_to(&self, other: &Callee) -> bool {
         let collation = |ty: &SqlType| if ty.collation.is_default() { 0 } else { ty.collation.oid };
@@ -197,6 +209,29 @@ impl RoutineCall {
         })
     }
 
+    /// Like [`Expr::start`], for a caller that never reads a column of `row` again. That column may become
+    /// NULL, so that the routine holds the only reference to its array and can change it in place.
+    pub fn start_consuming(&self, row: &mut [Datum], column: usize, cx: &EvalCx<'_>) -> Step<Datum> {
+        let callee = &self.callee;
+        let is_direct = callee.inlined_body.is_none() && !callee.for_each_element;
+        let Some(compiled) = callee.compiled.get().filter(|_| is_direct) else {
+            return self.run(row, cx, &mut Start).map(Cow::into_owned);
+        };
+        let mut args: Vec<Datum> = Vec::with_capacity(self.args.len());
+        for arg in &self.args {
+            match arg.start(row, cx) {
+                Ok(value) => args.push(value.into_owned()),
+                Err(stop) => return Err(stop.saving(0, args)),
+            }
+        }
+        if !callee.accepts(&args, cx)? {
+            return Ok(Datum::Null);
+        }
+        row[column] = Datum::Null;
+        let outcome = compiled.call_consuming(callee, &mut args, cx);
+        self.result_of(outcome, &args).map_err(|stop| stop.saving(0, args))
+    }
+
     #[inline(never)]
     fn call_once(
         &self,
@@ -255,8 +290,7 @@ impl RoutineCall {
         {
             return Ok(result);
         }
-        callee.check_privilege(cx)?;
-        if callee.routine.strict && args.iter().any(Datum::is_null) {
+        if !callee.accepts(args, cx)? {
             return Ok(Datum::Null);
         }
         if let Some(body) = &callee.inlined_body {
@@ -264,11 +298,19 @@ impl RoutineCall {
             sextant_resources::count_call()?;
             return body.run(args, cx, entry).map(Cow::into_owned).map_err(|stop| self.in_body(body, stop));
         }
-        match callee.compiled.get().map(|compiled| compiled.call(callee, args, cx)) {
-            Some(CallOutcome::Done(result)) => Ok(result?),
-            Some(CallOutcome::Paused(paused)) => wait(move |host| host.resume_routine(paused)),
-            Some(CallOutcome::NotStarted) | None => {
-                let (callee, args) = (callee.clone(), args.to_vec());
+        match callee.compiled.get() {
+            Some(compiled) => self.result_of(compiled.call(callee, args, cx), args),
+            None => self.result_of(CallOutcome::NotStarted, args),
+        }
+    }
+
+    #[inline(always)]
+    fn result_of(&self, outcome: CallOutcome, args: &[Datum]) -> Step<Datum> {
+        match outcome {
+            CallOutcome::Done(result) => Ok(result?),
+            CallOutcome::Paused(paused) => wait(move |host| host.resume_routine(paused)),
+            CallOutcome::NotStarted => {
+                let (callee, args) = (self.callee.clone(), args.to_vec());
                 wait(move |host| host.call_routine(callee, args))
             }
         }

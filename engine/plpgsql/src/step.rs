@@ -10,7 +10,7 @@ use sextant_expr::immutable::{DETACHED_SESSION, constant};
 use sextant_expr::{Call, Cast, EvalCx, Expr};
 use sextant_values::{Datum, RowField, RowShape, SqlError, SqlType, oids, operators};
 
-use crate::code::{Address, Code, Op, Slot, Source};
+use crate::code::{Address, Code, Location, Op, Slot, Source};
 use crate::formula::{Formula, SlotTypes};
 
 #[derive(Debug)]
@@ -32,7 +32,17 @@ pub(crate) struct Formulas {
 #[derive(Debug)]
 pub enum Action {
     Set(Slot),
+    /// Like `Set`, for a routine's call that gets the variable's old array as an argument.
+    SetFromCall(Slot),
     SetTemporary(Slot, SqlType),
+    /// Applies `change` to a variable that is never read again, and then moves it to a temporary.
+    ChangeAndMove {
+        change: Box<Action>,
+        from: Slot,
+        to: (Slot, SqlType),
+    },
+    /// Leaves the only row of SELECT INTO in a temporary.
+    SetQueryRow(Slot),
     /// Accepts only NULL, because the value is no row and the variable is one.
     SetNullOrFail(Slot, SqlError),
     /// Ignores the value, and moves that of a temporary. A row may get other names for its fields.
@@ -99,8 +109,29 @@ impl Step {
         match appended_text(&new, &place.expr()) {
             Some(suffix) => Step::new(suffix, Action::AppendText(place)),
             None if place.field.is_some() => Step::new(new, Action::SetField(place)),
+            None if passes_array(&new, &place) => Step::new(new, Action::SetFromCall(place.slot)),
             None => Step::new(new, Action::Set(place.slot)),
         }
+    }
+
+    /// Returns the step that extends an array variable in place, if this is the step of an instruction like
+    /// `RETURN a || x` outside all handlers.
+    #[must_use]
+    pub fn returning_in_place(&self, code: &Code, address: Address) -> Option<Step> {
+        let next = code.instructions.get(address + 1)?.location;
+        let (Location::ResultCast, &Action::SetTemporary(to, ty), Expr::Call(call)) =
+            (next, &self.action, &self.value)
+        else {
+            return None;
+        };
+        call.args.iter().find_map(|arg| {
+            let Expr::Column(from) = *arg else { return None };
+            let step = array_change(&Place { slot: from, field: None }, &self.value)?;
+            // A slice can be NULL, which the variable may refuse.
+            let change = Some(step.action).filter(|action| !matches!(action, Action::KeepSlice(_)))?;
+            let action = Action::ChangeAndMove { change: Box::new(change), from, to: (to, ty) };
+            Some(Step { action, ..step })
+        })
     }
 
     /// Whether `error` is that of an operation on constants, which PostgreSQL raises while it plans.
@@ -119,7 +150,7 @@ impl Step {
     #[must_use]
     pub fn with_context(&self, error: SqlError, code: &Code, address: Address) -> SqlError {
         if let Some(text) = code.statement_at(address) {
-            return error.with_context_line(format!("SQL statement \"{text}\""));
+            return error.with_context_line(format!("SQL statement \"{}\"", text.trim()));
         }
         if let Op::Evaluate(evaluation) = &code.instructions[address].op
             && let Source::Expression(expression) = &evaluation.source
@@ -136,6 +167,12 @@ impl Step {
     pub fn operands(&self) -> impl Iterator<Item = &Expr> {
         self.subscripts.iter().chain([&self.value])
     }
+}
+
+/// Whether `new` is a call of a routine that takes the array in `place` and returns one.
+fn passes_array(new: &Expr, place: &Place) -> bool {
+    let Expr::Routine(call) = new else { return false };
+    call.callee.result_type.element().is_some() && call.args.contains(&place.expr())
 }
 
 /// Returns the step that changes an array in place, if `new` allows that.

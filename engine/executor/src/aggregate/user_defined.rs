@@ -5,6 +5,7 @@ use std::sync::Arc;
 use sextant_expr::Expr;
 use sextant_expr::aggregates::UserAggregateState;
 use sextant_expr::rel::{AggregateSupportCall, UserAggregateFunctions};
+use sextant_tables::yielding;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use crate::ExecCx;
@@ -87,12 +88,22 @@ impl RunAggregate for UserAggregateState {
             Err(before) => before,
         };
         let held = before.heap_bytes();
-        let row: &[Datum] = match args {
-            [only] => &[before, only.clone()],
-            [first, second] => &[before, first.clone(), second.clone()],
-            _ => &std::iter::once(before).chain(args.iter().cloned()).collect::<Vec<Datum>>(),
+        let row: &mut [Datum] = match args {
+            [only] => &mut [before, only.clone()],
+            [first, second] => &mut [before, first.clone(), second.clone()],
+            _ => &mut std::iter::once(before).chain(args.iter().cloned()).collect::<Vec<Datum>>(),
         };
-        let state = cx.value(&steps.transition.expr, row).await?;
+        let state = match &steps.transition.expr {
+            expr @ Expr::Routine(call) if matches!(row[0], Datum::Array(_)) => {
+                yielding::yield_if_due_amortized().await;
+                let started = call.start_consuming(row, 0, &cx.eval_context());
+                match started {
+                    Ok(state) => state,
+                    Err(stop) => cx.complete(expr, row, stop).await?,
+                }
+            }
+            expr => cx.value(expr, row).await?,
+        };
         if steps.inverse_transition.is_some() && state.is_null() {
             let message = "moving-aggregate transition function must not return null";
             return Err(SqlError::new(sqlstate::NULL_NOT_ALLOWED, message));

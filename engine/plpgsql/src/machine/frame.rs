@@ -288,7 +288,7 @@ impl Frame {
     pub(super) fn apply(&mut self, code: &Code, action: &Action, value: Datum) -> SqlResult<()> {
         match action {
             Action::SetNullOrFail(_, error) if !value.is_null() => return Err(error.clone()),
-            Action::Set(slot) | Action::SetNullOrFail(slot, _) => {
+            Action::Set(slot) | Action::SetFromCall(slot) | Action::SetNullOrFail(slot, _) => {
                 check_null(code, *slot, &value)?;
                 store(&mut self.slots[*slot], value);
             }
@@ -308,7 +308,10 @@ impl Frame {
                 return Ok(());
             }
             Action::Branch { .. } => {}
-            Action::Discard => {
+            Action::Discard | Action::SetQueryRow(_) => {
+                if let Action::SetQueryRow(slot) = action {
+                    self.set_temporary(*slot, value, SqlType::RECORD);
+                }
                 self.row_count = 1;
                 self.set_found(code, true);
             }
@@ -381,6 +384,11 @@ impl Frame {
                         *target = (operators::CONCAT.run)(target, more)?;
                     }
                 }
+            }
+            Action::ChangeAndMove { change, from, to: (to, ty) } => {
+                self.change_in_place(code, change, value)?;
+                let changed = take(&mut self.slots[*from]);
+                self.set_temporary(*to, changed, *ty);
             }
             _ => return Err(wrong_type()),
         }

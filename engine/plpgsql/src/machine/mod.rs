@@ -157,10 +157,9 @@ impl Machine {
         loop {
             let address = frame.address;
             let Binding { step, guards } = &mut bindings[address];
-            if let Some(step) = step {
-                if !frame.passes(guards) {
-                    return Ok(Exit::NoStep);
-                }
+            if let Some(step) = step
+                && frame.passes(guards)
+            {
                 frame.run_step(code, step, cx, &failure)?;
                 continue;
             }
@@ -274,6 +273,12 @@ impl Frame {
                 return Ok(());
             }
             Action::Move { .. } => Datum::Null,
+            // After an error, only a handler could read the variable's old value.
+            Action::SetFromCall(slot)
+                if let (true, Expr::Routine(call)) = (self.blocks.is_empty(), &step.value) =>
+            {
+                call.start_consuming(&mut self.slots, *slot, cx)?
+            }
             // The operator `?` would copy the value once more.
             _ => match step.value.start(&self.slots, cx) {
                 Ok(Cow::Owned(value)) => value,

@@ -159,6 +159,7 @@ pub use policy::{PolicyCheck, RowSecurityChecks};
 pub(crate) use predicate::mixes_bpchar_and_citext;
 pub(crate) use privileges::extension_function_oid;
 pub use redefine::{DefinitionEdit, DefinitionEditor};
+pub use routine::params_to_columns;
 pub use routine_code::{body_text, call_types, guards, set_polymorphic_domains, variables_in_frame};
 pub use routine_step::needs_no_conversion;
 pub use rule::rule_variables;

@@ -664,7 +664,7 @@ pub(super) fn resolve_polymorphic(ty: SqlType, routine: &RoutineInfo, types: &[S
 }
 
 /// Replaces each parameter reference with the corresponding column of the argument row.
-pub(super) fn params_to_columns(expr: &mut Expr, used: &[VariableUse]) {
+pub fn params_to_columns(expr: &mut Expr, used: &[VariableUse]) {
     if let Expr::Param(n) = expr {
         let VariableUse { variable_index, field_index } = used[*n];
         *expr = match field_index {

@@ -5,6 +5,8 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use sextant_executor::{ExecCx, FirstRow, PendingCteEvents, PlainInsert, ReturnedRowsBuilder, SubplanCache};
+use sextant_expr::Expr;
+use sextant_planner::Plan;
 use sextant_session::{OpenDatabase, SessionContext};
 use sextant_tables::txn::{Snapshot, Transaction};
 use sextant_values::{Datum, SqlError, SqlResult};
@@ -99,6 +101,16 @@ impl PreparedPlan {
             tally.record_execution(began.elapsed(), ran.count);
         }
         Ok(ran)
+    }
+
+    /// Returns the select list of a query that consists of nothing else, and needs no lock or check.
+    pub(crate) fn as_select_list(&self) -> Option<&[Expr]> {
+        let Task::Query(Plan::Project(input, list)) = &self.task else { return None };
+        let is_plain = self.before.is_empty()
+            && self.tables.is_empty()
+            && self.watched_row_types.is_empty()
+            && self.denied.is_none();
+        (is_plain && matches!(**input, Plan::One)).then_some(&list[..])
     }
 
     pub(crate) fn as_plain_insert(&self) -> Option<PlainInsert> {

@@ -357,7 +357,7 @@ impl Instance {
 
     /// Starts a routine with its own role, search path or styles, if this caller has entered them before.
     #[inline(never)]
-    fn call_in_own_context(&self, args: &[Datum], cx: &EvalCx<'_>) -> Option<CallOutcome> {
+    fn call_in_own_context(&self, start: impl FnOnce(&mut Machine), cx: &EvalCx<'_>) -> Option<CallOutcome> {
         if cx.ctx.has_pending_setting_changes() {
             return None;
         }
@@ -372,13 +372,13 @@ impl Instance {
         }
         ctx.assume_identity(identity);
         drop(known);
-        self.call_in(args, &EvalCx::new(db, &ctx, &[]))
+        self.call_in(start, &EvalCx::new(db, &ctx, &[]))
     }
 
     #[inline(always)]
-    fn call_in(&self, args: &[Datum], cx: &EvalCx<'_>) -> Option<CallOutcome> {
+    fn call_in(&self, start: impl FnOnce(&mut Machine), cx: &EvalCx<'_>) -> Option<CallOutcome> {
         let mut call = cx.db.and_then(|_| self.ready_in(cx.ctx))?;
-        call.machine.start_with(args);
+        start(&mut call.machine);
         Some(match self.run_alone(call, cx) {
             Ok(result) => CallOutcome::Done(result),
             Err(paused) => CallOutcome::Paused(paused),
@@ -403,15 +403,25 @@ impl Instance {
         self.keep(call);
         Ok(result)
     }
-}
 
-impl CompiledRoutine for Instance {
-    fn call(&self, _: &Callee, args: &[Datum], cx: &EvalCx<'_>) -> CallOutcome {
+    /// Runs a call as far as it needs no transaction. `start` passes the arguments.
+    #[inline(always)]
+    fn call_with(&self, start: impl FnOnce(&mut Machine), cx: &EvalCx<'_>) -> CallOutcome {
         if let Err(stop) = sextant_resources::check_stack_for_call() {
             return CallOutcome::Done(Err(stop.into()));
         }
         let started =
-            if self.has_own_context { self.call_in_own_context(args, cx) } else { self.call_in(args, cx) };
+            if self.has_own_context { self.call_in_own_context(start, cx) } else { self.call_in(start, cx) };
         started.unwrap_or(CallOutcome::NotStarted)
+    }
+}
+
+impl CompiledRoutine for Instance {
+    fn call(&self, _: &Callee, args: &[Datum], cx: &EvalCx<'_>) -> CallOutcome {
+        self.call_with(|machine| machine.start_with(args), cx)
+    }
+
+    fn call_consuming(&self, _: &Callee, args: &mut [Datum], cx: &EvalCx<'_>) -> CallOutcome {
+        self.call_with(|machine| machine.start(args.iter_mut().map(std::mem::take)), cx)
     }
 }

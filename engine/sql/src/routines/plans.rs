@@ -10,9 +10,9 @@ use sextant_executor::PlainInsert;
 use sextant_expr::{Expr, any_evaluated};
 use sextant_parser::ast::Statement;
 use sextant_plpgsql::code::{Address, Command, Destination, Evaluation, Expression, Op, Slot, Source};
-use sextant_plpgsql::{Guard, Step};
+use sextant_plpgsql::{Action, Guard, Step};
 use sextant_query::bind::{
-    Binder, TypedExpr, guards, is_record_error, passes_transition_rows, variables_in_frame,
+    Binder, TypedExpr, guards, is_record_error, params_to_columns, passes_transition_rows, variables_in_frame,
 };
 use sextant_session::{ParsedStatement, SessionInfo, TransitionTable, VariableUse, Variables, parse};
 use sextant_tables::txn::TableLock;
@@ -150,6 +150,17 @@ fn has_effects(expr: &Expr) -> bool {
     })
 }
 
+/// Returns the step with which the machine runs `SELECT expressions INTO` by itself, if that only computes.
+fn select_list_step(prepared: &PreparedPlan, into: Slot) -> Option<Arc<Step>> {
+    let list = prepared.as_select_list()?.to_vec();
+    let mut row = Expr::Row(shape_of(prepared), list);
+    if row.can_wait() || has_effects(&row) {
+        return None;
+    }
+    params_to_columns(&mut row, &prepared.used);
+    Some(Arc::new(Step::new(row, Action::SetQueryRow(into))))
+}
+
 impl Runner<'_> {
     /// Returns the plan of the current instruction, with the tables of its query locked.
     pub(super) async fn plan(&mut self) -> SqlResult<Arc<Plan>> {
@@ -208,8 +219,10 @@ impl Runner<'_> {
                 break new;
             }
         };
-        let runs_alone =
-            matches!(plan.work, Work::None) && !plan.has_effects && !self.row_catalogs.has_altered_rows();
+        // The step of a command replaces its query, while that of an expression only delivers the result.
+        let is_whole = matches!(plan.work, Work::None)
+            || matches!(self.code.instructions[self.address()].op, Op::Command(_));
+        let runs_alone = is_whole && !plan.has_effects && !self.row_catalogs.has_altered_rows();
         self.call.machine.install(plan.guards.clone(), plan.step.clone().filter(|_| runs_alone));
         let address = self.address();
         self.call.plans[address] = Some(plan.clone());
@@ -382,8 +395,10 @@ impl Runner<'_> {
         }
         statement.returns_row_ids = matches!(command, Command::Open { .. });
         let prepared = self.plan_query(statement, variables, plan).await.map_err(within)?;
-        if let Command::Sql { into: None, .. } = command {
-            plan.plain_insert = prepared.as_plain_insert();
+        match command {
+            Command::Sql { into: None, .. } => plan.plain_insert = prepared.as_plain_insert(),
+            Command::Sql { into: Some(into), .. } => plan.step = select_list_step(&prepared, into.slot),
+            _ => {}
         }
         Ok(())
     }
@@ -465,7 +480,7 @@ impl Runner<'_> {
         plan.validities.push(Arc::new(recorder.finish(binder.catalog_snapshot.clone())));
         plan.needs_new_snapshot = !self.db.is_replica() && step.operands().any(calls_stable_routine);
         plan.has_effects = !plan.sequences.is_empty() || step.operands().any(has_effects);
-        plan.step = Some(Arc::new(step));
+        plan.step = Some(Arc::new(step.returning_in_place(self.code, self.address()).unwrap_or(step)));
         Ok(())
     }
 }
