@@ -325,10 +325,14 @@ pub(crate) fn mark_held(txn: &mut Transaction) {
 
 /// Gives a cursor back to the transaction after [`take_cursor`].
 pub(crate) fn put_back(txn: &mut Transaction, name: &str, cursor: RoutineCursor) {
+    put_entry(txn, name.into(), Box::new(cursor));
+}
+
+fn put_entry(txn: &mut Transaction, name: Box<str>, cursor: Box<RoutineCursor>) {
     if let Some(open) = attached(txn) {
         // The transaction is a new one if the cursor's statement is a CALL that has committed.
         open.opened = open.opened.max(cursor.serial + 1);
-        open.all.get_mut().insert(name.into(), Box::new(cursor));
+        open.all.get_mut().insert(name, cursor);
     }
 }
 
@@ -355,9 +359,9 @@ pub(crate) async fn move_cursor(
     to: To,
     fetcher: &SessionContext,
 ) -> SqlResult<(u64, Option<Vec<Datum>>)> {
-    let mut cursor = take_cursor(txn, name).ok_or_else(|| undefined_cursor(name))?;
+    let (name, mut cursor) = take_entry(txn, name).ok_or_else(|| undefined_cursor(name))?;
     let moved = cursor.move_to(to, fetcher, txn).await?;
-    put_back(txn, name, cursor);
+    put_entry(txn, name, cursor);
     Ok(moved)
 }
 
@@ -367,13 +371,13 @@ pub(crate) async fn compute_row(
     name: &str,
     fetcher: &SessionContext,
 ) -> SqlResult<bool> {
-    let mut cursor = take_cursor(txn, name).ok_or_else(|| undefined_cursor(name))?;
+    let (name, mut cursor) = take_entry(txn, name).ok_or_else(|| undefined_cursor(name))?;
     cursor.execution.iter_mut().for_each(|execution| execution.continue_as(fetcher));
     let exists = cursor.reach(cursor.at + 1, txn).await?;
     if exists && !cursor.has_computed_row() {
         return Err(forward_only_error());
     }
-    put_back(txn, name, cursor);
+    put_entry(txn, name, cursor);
     Ok(exists)
 }
 
@@ -391,7 +395,12 @@ pub(crate) fn has_loop_over_changes(txn: &Transaction) -> bool {
 
 /// Removes a routine cursor from the transaction and returns it.
 pub fn take_cursor(txn: &mut Transaction, name: &str) -> Option<RoutineCursor> {
-    txn.attached_mut::<OpenCursors>()?.all.get_mut().remove(name).map(|cursor| *cursor)
+    take_entry(txn, name).map(|(_, cursor)| *cursor)
+}
+
+/// Like [`take_cursor`], without a copy of the cursor or its name.
+pub(crate) fn take_entry(txn: &mut Transaction, name: &str) -> Option<(Box<str>, Box<RoutineCursor>)> {
+    txn.attached_mut::<OpenCursors>()?.all.get_mut().remove_entry(name)
 }
 
 /// Closes a cursor for a routine, or all cursors if there is no name. Fails with 24000 for a pinned cursor.
@@ -411,7 +420,7 @@ pub(crate) fn close(txn: &mut Transaction, name: Option<&str>) -> SqlResult<()> 
         close_cursors(txn);
         return Ok(());
     };
-    take_cursor(txn, name).map(drop).ok_or_else(|| undefined_cursor(name))
+    take_entry(txn, name).map(drop).ok_or_else(|| undefined_cursor(name))
 }
 
 /// Closes all cursors that routines have opened.

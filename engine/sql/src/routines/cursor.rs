@@ -2,7 +2,7 @@
 //! belongs to the transaction (`crate::cursors`).
 
 use sextant_parser::ast::{self, FetchDirection};
-use sextant_plpgsql::code::{Query, Slot};
+use sextant_plpgsql::code::{Command, Op, Query, Slot};
 use sextant_plpgsql::{RowLoop, checked_row};
 use sextant_session::CursorOptions;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, Text, sqlstate};
@@ -11,7 +11,7 @@ use super::plans::PlannedQuery;
 use super::queries::within_statement;
 use super::runner::Runner;
 use crate::cursors::{RoutineCursor, undefined_cursor};
-use crate::{PreparedPlan, cursors, has_cursor, take_cursor};
+use crate::{PreparedPlan, cursors, has_cursor};
 
 /// The number of rows that a FOR loop reads before its first iteration, as in PostgreSQL. With FOR UPDATE,
 /// prefetching decides whether a row is read before or after the loop's body changes it.
@@ -55,6 +55,9 @@ impl Runner<'_> {
         let mut execution =
             self.execution(&prepared, values).map_err(|error| within_statement(error, text))?;
         execution.open(self.txn).await.map_err(|error| within_statement(error, text))?;
+        if variable.is_some_and(|cursor| self.fetches_once(cursor)) {
+            execution.expect_rows(1);
+        }
         let options = CursorOptions { scroll, ..CursorOptions::default() };
         let mut cursor =
             RoutineCursor::new((self.db, &self.ctx), (prepared, execution), options, text.clone());
@@ -71,6 +74,21 @@ impl Runner<'_> {
                 RowLoop { cursor: name, variable, was_unnamed, shape, ..RowLoop::default() };
         }
         Ok(())
+    }
+
+    /// Whether the current OPEN is followed by one FETCH and by CLOSE, with no loop or statement between them.
+    fn fetches_once(&self, variable: Slot) -> bool {
+        let mut rest = (self.address() + 1..).zip(&self.code.instructions[self.address() + 1..]);
+        let mut next_command = || loop {
+            let (address, instruction) = rest.next()?;
+            match &instruction.op {
+                Op::Command(command) => return Some(&**command),
+                Op::Jump(to) | Op::NextInRange(_, to) if *to <= address => return None,
+                _ => {}
+            }
+        };
+        matches!(next_command(), Some(Command::Fetch { cursor, count: None, .. }) if *cursor == variable)
+            && matches!(next_command(), Some(Command::Close(cursor)) if *cursor == variable)
     }
 
     /// Returns a name such as `<unnamed portal 1>` that no open cursor has.
@@ -169,7 +187,7 @@ impl Runner<'_> {
     /// Ends a FOR loop. After an error, the rollback closes the loop's cursor instead.
     pub(super) fn close_loop(&mut self, number: usize) {
         let state = std::mem::take(&mut self.frame().row_loops[number]);
-        take_cursor(self.txn, &state.cursor);
+        cursors::take_entry(self.txn, &state.cursor);
         if let Some(variable) = state.variable.filter(|_| state.was_unnamed) {
             self.frame().slots[variable] = Datum::Null;
         }
