@@ -213,3 +213,29 @@ end $$;
 create aggregate moving_average(numeric) (sfunc = smooth, stype = numeric);
 -- timed
 select region, moving_average(price order by id) from sales group by 1 order by 1;
+
+-- kind: array_argument
+create function push(stack int[], item int) returns int[] language plpgsql as $$
+begin
+    return stack || item;
+end $$;
+create function multiples(factor int) returns int[] language plpgsql as $$
+declare stack int[];
+begin
+    for n in 1..500 loop
+        stack := push(stack, n * factor);
+    end loop;
+    return stack;
+end $$;
+-- timed
+select sum((multiples(g))[1 + g % 500]) from generate_series(1, {rows} / 500) g;
+
+-- kind: select_into
+create function boxes_needed(items int) returns int language plpgsql as $$
+declare filled int; rest int;
+begin
+    select items / 5, items % 5 into filled, rest;
+    return filled + least(rest, 1);
+end $$;
+-- timed
+select sum(boxes_needed(quantity)) from sales;

@@ -80,3 +80,31 @@ end $$;
 -- timed
 select sum(length(field_of('sales', (array['card', 'region', 'price'])[1 + g % 3], g)))
 from generate_series(1, {rows} / 20) g;
+
+-- kind: large_result
+create function sales_since(day date) returns setof sales language plpgsql as $$
+begin
+    return query select * from sales where sold >= day;
+end $$;
+-- timed
+select region, sum(quantity) from sales_since('2024-01-10') group by 1 order by 1;
+
+-- kind: lateral_sql_function
+create function sales_of_buyer(buyer int) returns setof sales language sql stable
+as 'select * from sales where customer = buyer';
+-- timed
+select count(*), sum(s.quantity) from customers c, sales_of_buyer(c.id) s;
+
+-- kind: short_cursor
+create function has_bought(buyer int) returns boolean language plpgsql as $$
+declare
+    purchases cursor for select id from sales where customer = buyer;
+    first int;
+begin
+    open purchases;
+    fetch purchases into first;
+    close purchases;
+    return first is not null;
+end $$;
+-- timed
+select count(*) from customers where has_bought(id);

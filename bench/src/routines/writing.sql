@@ -136,3 +136,35 @@ truncate subscribers;
 insert into subscribers select g || email from customers, generate_series(1, 2) g;
 -- check
 select email from subscribers where canonical_email(email) = '2 user.7@example0.com';
+
+-- kind: insert_loop
+create table readings (sensor int, taken timestamp, value float8);
+create function simulate(count int) returns void language plpgsql as $$
+begin
+    for n in 1..count loop
+        insert into readings values (n % 50, timestamp '2024-01-01' + n * interval '1 second', n % 997);
+    end loop;
+end $$;
+-- reset
+truncate readings;
+-- timed
+select simulate({rows} / 2);
+-- check
+select count(*), max(taken), sum(value) from readings;
+
+-- kind: delete_trigger
+create table sessions (id int primary key, owner text);
+create table ended_sessions (operation text, at timestamptz, id int, owner text);
+create function keep_session() returns trigger language plpgsql as $$
+begin
+    insert into ended_sessions select tg_op, now(), old.*;
+    return old;
+end $$;
+create trigger keep before delete on sessions for each row execute function keep_session();
+-- reset
+truncate sessions, ended_sessions;
+insert into sessions select id, region from sales where id <= {rows} / 5;
+-- timed
+delete from sessions where id % 10 <> 0;
+-- check
+select count(*), sum(id), min(operation), (select count(*) from sessions) from ended_sessions;
