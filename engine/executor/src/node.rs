@@ -142,6 +142,7 @@ impl Node {
             Plan::Filter(input, filter) => {
                 Node::Filter(Box::new(observed(input, filter.uses_session_state())), filter.clone())
             }
+            Plan::Project(input, exprs) if repeats_select_list(input, exprs) => return new(input),
             Plan::Project(input, exprs) => {
                 let mut input = observed(input, exprs.iter().any(Expr::uses_session_state));
                 input.hint_readers(exprs.iter());
@@ -478,6 +479,12 @@ impl Node {
             Node::Instrumented(node) => step!(node.next(cx, None).await),
         }
     }
+}
+
+/// Whether `exprs` just pass on all columns of a select list.
+fn repeats_select_list(input: &Plan, exprs: &[Expr]) -> bool {
+    matches!(input, Plan::Project(_, list) if list.len() == exprs.len())
+        && exprs.iter().enumerate().all(|(n, expr)| matches!(expr, Expr::Column(column) if *column == n))
 }
 
 async fn appended(

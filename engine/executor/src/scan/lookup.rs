@@ -34,18 +34,27 @@ pub(super) fn all_rows(
     ids: &mut Vec<RowId>,
 ) -> Option<RowBatch> {
     let access = key_access(scan).filter(|one| !one.is_index_only && (one.index.unique || !stops_early))?;
-    let rows = read(scan, access, cx, &mut |id| ids.push(id));
+    let rows = read(scan, access, usize::MAX, cx, &mut |id| ids.push(id));
     if rows.is_none() {
         ids.clear();
     }
     rows
 }
 
+/// Returns the first row of a key that may have several, if that is the row of the key's first entry.
+pub(super) fn first_row(scan: &Scan, cx: &ExecCx<'_>) -> Option<(RowId, RowBatch)> {
+    let is_plain = scan.remaining_filter.is_none() && scan.locking.is_none();
+    let access = key_access(scan).filter(|one| is_plain && !one.is_index_only && !one.index.unique)?;
+    let mut found = None;
+    let rows = read(scan, access, 1, cx, &mut |id| found = Some(id))?;
+    Some((found?, rows))
+}
+
 /// Runs the scan of a unique key. The inner option holds its row, if there is one.
 pub(crate) fn unique_row(scan: &Scan, cx: &ExecCx<'_>) -> Option<Option<(RowId, Vec<Datum>)>> {
     let is_plain = scan.locking.is_none() && cx.epq_rows.is_empty();
     let (access, mut found) = (key_access(scan).filter(|one| is_plain && one.index.unique)?, None);
-    let rows = read(scan, access, cx, &mut |id| found = Some(id))?;
+    let rows = read(scan, access, usize::MAX, cx, &mut |id| found = Some(id))?;
     // A deferred constraint or an old snapshot can show two rows with the key.
     (rows.len() <= 1).then(|| found.zip(rows.into_first_row()))
 }
@@ -53,6 +62,7 @@ pub(crate) fn unique_row(scan: &Scan, cx: &ExecCx<'_>) -> Option<Option<(RowId, 
 fn read(
     scan: &Scan,
     access: &IndexAccess,
+    entries_max: usize,
     cx: &ExecCx<'_>,
     found: &mut dyn FnMut(RowId),
 ) -> Option<RowBatch> {
@@ -69,9 +79,10 @@ fn read(
     }
     let (mut out, mut own_key) = (RowBatch::new(scan.width()), Vec::with_capacity(wanted.len()));
     if !access.index.unique {
-        out.reserve(FIRST_ROWS);
+        out.reserve(FIRST_ROWS.min(entries_max));
     }
-    access.index.store.lookup_cached((&scan.table.store, cx.snapshot), &wanted, &mut |id, bytes| {
+    let of = (&scan.table.store, cx.snapshot);
+    access.index.store.lookup_cached_up_to(of, &wanted, entries_max, &mut |id, bytes| {
         if has_large_values(bytes) {
             return None;
         }

@@ -59,6 +59,8 @@ pub struct Scanner {
     wanted: Option<Expr>,
     /// The number of rows that the consumer probably needs, if it has said so.
     first_rows: Option<usize>,
+    /// The row that was returned before the index scan started, and that the scan will find first.
+    returned_row: Option<RowId>,
     /// The number of rows that a LIMIT above reads, or 0 if that is unknown.
     pub(super) row_limit: usize,
     /// The rows that an index-only scan has fetched from the table.
@@ -107,6 +109,7 @@ impl Scanner {
             unlocked,
             wanted: None,
             first_rows: None,
+            returned_row: None,
             row_limit: 0,
             fetched_rows: 0,
             bytes,
@@ -206,6 +209,15 @@ impl Scanner {
                     yielding::yield_if_due_amortized().await;
                     return Ok((!rows.is_empty()).then_some(rows));
                 }
+                State::Start
+                    if (self.first_rows, self.returned_row) == (Some(1), None)
+                        && let Some((id, row)) = lookup::first_row(&self.scan, cx) =>
+                {
+                    (self.returned_row, self.first_rows) = (Some(id), Some(2));
+                    self.batch_row_ids.push(id);
+                    yielding::yield_if_due_amortized().await;
+                    return Ok(Some(row));
+                }
                 State::Start if let Some(state) = start_plain(&self.scan, self.first_rows, cx) => {
                     self.state = state
                 }
@@ -258,6 +270,10 @@ impl Scanner {
                             out.truncate(self.batch_row_ids.len());
                             self.state = State::Failed(began.postpone(error, &out, cx)?);
                         }
+                    }
+                    if self.returned_row.take_if(|id| self.batch_row_ids.first() == Some(&*id)).is_some() {
+                        self.batch_row_ids.remove(0);
+                        out.skip(1);
                     }
                     if !out.is_empty() {
                         return Ok(Some(out));
@@ -492,6 +508,7 @@ fn take_sifted(
     if passing.iter().any(|n| has_large_values(reading.batch.get(*n as usize).1)) {
         return Ok(false);
     }
+    out.reserve(passing.len());
     for n in passing {
         let (id, bytes) = reading.batch.get(n as usize);
         out.push_with(|data| decode_any(scan, id, bytes, data))?;

@@ -20,8 +20,19 @@ impl Index {
     /// page, to report an error or to track the reads. The caller must then discard the rows.
     pub fn lookup_cached(
         &self,
+        of: (&Table, &Snapshot),
+        key: &[u8],
+        visit: &mut dyn FnMut(RowId, &[u8]) -> Option<()>,
+    ) -> Option<()> {
+        self.lookup_cached_up_to(of, key, usize::MAX, visit)
+    }
+
+    /// Like [`Index::lookup_cached`], for only the first `most` entries of the key.
+    pub fn lookup_cached_up_to(
+        &self,
         (table, snapshot): (&Table, &Snapshot),
         key: &[u8],
+        most: usize,
         visit: &mut dyn FnMut(RowId, &[u8]) -> Option<()>,
     ) -> Option<()> {
         if snapshot.is_tracked() {
@@ -29,7 +40,7 @@ impl Index {
         }
         let (mut rows, mut count) = ([RowId(0); ENTRIES_MAX + 1], 0);
         let mut collect = |entry: &[u8], _: &[u8]| match split_entry(entry) {
-            Some((own, row)) if count <= ENTRIES_MAX && own == key => {
+            Some((own, row)) if count < most.min(ENTRIES_MAX + 1) && own == key => {
                 rows[count] = row;
                 count += 1;
                 ControlFlow::Continue(())

@@ -111,3 +111,32 @@ select split(g) from unnest(array[10, 12, 0]) g;
 
 select split(g) from unnest(array[10, 12, 2]) g;
 --! 22003 smallint out of range
+
+create index on wide (kind);
+--> CREATE INDEX
+
+-- A cursor that is expected to return one row still returns each of the others once.
+create function rest_of(c refcursor) returns bigint language plpgsql as $$
+declare total bigint := 0; n int;
+begin
+    loop
+        fetch c into n;
+        exit when not found;
+        total := total + n;
+    end loop;
+    return total;
+end $$;
+--> CREATE FUNCTION
+
+do $$
+declare c refcursor; n bigint;
+begin
+    set local enable_seqscan = off;
+    open c for select id from wide where kind = 'k1';
+    fetch c into n;
+    n := n + rest_of(c);
+    close c;
+    raise notice '%', n;
+end $$;
+--> DO
+--. NOTICE: 1499500
