@@ -114,6 +114,7 @@ impl Cast {
             (Datum::Null, _) => owned(Datum::Null),
             (Datum::Int4(n), oids::INT8) => owned(Datum::Int8(i64::from(*n))),
             (Datum::Int4(n), oids::FLOAT8) => owned(Datum::Float8(f64::from(*n))),
+            (Datum::Numeric(n), oids::FLOAT8) if let Some(n) = n.short_to_f64() => owned(Datum::Float8(n)),
             (Datum::Int4(n), oids::NUMERIC) if to.typmod < 0 => owned(Datum::Numeric(i64::from(*n).into())),
             (Datum::Int8(n), oids::INT4) if let Ok(n) = i32::try_from(*n) => owned(Datum::Int4(n)),
             (Datum::Int8(n), oids::NUMERIC) if to.typmod < 0 => owned(Datum::Numeric((*n).into())),

@@ -302,7 +302,8 @@ impl Numeric {
     }
 
     /// Converts to a float if both the digits and the power of ten are exact floats. Their quotient is then correctly rounded.
-    pub(crate) fn short_to_f64(&self) -> Option<f64> {
+    #[must_use]
+    pub fn short_to_f64(&self) -> Option<f64> {
         let (unscaled, scale) = self.to_unscaled_and_scale()?;
         let power = 10u64.checked_pow(scale)?;
         (unscaled.unsigned_abs() <= 1 << f64::MANTISSA_DIGITS).then_some(unscaled as f64 / power as f64)
