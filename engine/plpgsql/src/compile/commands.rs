@@ -25,24 +25,41 @@ pub(super) struct BoundCursor {
 /// Whether a command is known to change rows. EXECUTE is, if the `earlier` instructions build such a command.
 pub(super) fn writes(command: &Command, earlier: &[Instruction]) -> bool {
     let parsed = command.static_text().and_then(|text| sextant_parser::parse(text).ok());
-    command.is_dynamic() && earlier.iter().any(builds_writing_command)
+    matches!(command, Command::Execute { query, .. } if builds_writing_command(query.text, earlier))
         || parsed.iter().flatten().any(|one| changes_rows(&one.statement))
 }
 
-/// Whether an instruction computes a value whose first string begins a statement that changes rows.
-fn builds_writing_command(instruction: &Instruction) -> bool {
-    let Op::Evaluate(evaluation) = &instruction.op else { return false };
-    let Source::Expression(value) = &evaluation.source else { return false };
-    let string = tokens(&value.text, false).find(|token| token.class == TokenClass::String);
-    // A keyword without any further text is a value of TG_OP.
+/// Whether a value's first string begins a statement that changes rows.
+fn begins_writing_command(value: &str) -> bool {
+    let string = tokens(value, false).find(|token| token.class == TokenClass::String);
     let keyword =
-        string.as_ref().and_then(|string| string.value.trim_start().split_once(char::is_whitespace));
-    !matches!(evaluation.destination, Destination::Branch { .. })
-        && keyword.is_some_and(|(keyword, _)| {
-            ["insert", "update", "delete", "merge", "truncate"]
-                .iter()
-                .any(|own| keyword.eq_ignore_ascii_case(own))
-        })
+        string.as_ref().and_then(|string| string.value.split_whitespace().next()).unwrap_or_default();
+    ["insert", "update", "delete", "merge", "truncate"].iter().any(|own| keyword.eq_ignore_ascii_case(own))
+}
+
+/// Whether the command in `slot` is built as one that changes rows, directly or in the variables that
+/// precede the first string of its expression.
+fn builds_writing_command(slot: Slot, earlier: &[Instruction]) -> bool {
+    let mut variables: Vec<String> = Vec::new();
+    for instruction in earlier.iter().rev() {
+        let Op::Evaluate(evaluation) = &instruction.op else { continue };
+        let Source::Expression(value) = &evaluation.source else { continue };
+        match &evaluation.destination {
+            Destination::Temporary(own) if *own == slot && variables.is_empty() => {}
+            Destination::Variable(target)
+                if variables.iter().any(|name| name.eq_ignore_ascii_case(&target.name)) => {}
+            _ => continue,
+        }
+        if begins_writing_command(&value.text) {
+            return true;
+        }
+        let leading = tokens(&value.text, false).take_while(|token| token.class != TokenClass::String);
+        variables.extend(leading.map(|token| token.value.into_owned()));
+        if variables.is_empty() {
+            break;
+        }
+    }
+    false
 }
 
 fn changes_rows(statement: &ast::Statement) -> bool {
