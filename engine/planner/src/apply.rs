@@ -9,7 +9,7 @@ use sextant_values::{Comparison, Datum};
 
 use super::fallibility::may_fail;
 use super::join::{Side, side};
-use super::subplan::{LOOKED_UP_COST_MIN, has_indexed_correlation, without_outer};
+use super::subplan::{LOOKED_UP_COST_MIN, without_outer};
 use super::switches::Switch;
 use super::{Apply, Plan, Request, Rewrite, estimate, filtered, whole};
 
@@ -23,8 +23,8 @@ pub(super) struct Lateral {
 }
 
 impl Lateral {
-    /// Returns an ordinary join if the right side would scan a large table for each left row, only to find the
-    /// rows with equal keys.
+    /// Returns an ordinary join if the right side only finds the rows with equal keys in a large table. The join
+    /// chooses between index lookups and hashing.
     #[inline(never)]
     fn as_join(&self) -> Option<Rel> {
         let Rel::Project(rows, outputs) = &self.right else { return None };
@@ -45,8 +45,7 @@ impl Lateral {
         };
         if !conditions.iter().any(is_key)
             || !conditions.iter().all(|one| is_key(one) || is_local(one))
-            || has_indexed_correlation(&table, &conditions)
-            || estimate(&whole(self.right.clone())).total <= LOOKED_UP_COST_MIN
+            || estimate(&whole(table.clone())).total <= LOOKED_UP_COST_MIN
         {
             return None;
         }

@@ -5,7 +5,7 @@ explain (costs off) select state from orders_of(null) where id = 7;
 
 explain (costs off) select state from orders_of(14);
 
--- A lateral call that no index serves becomes a join.
+-- A lateral call becomes a join.
 create function placed_at(p int) returns setof orders stable language sql as 'select * from orders where placed = p';
 
 explain (costs off) select o.state from customers c, placed_at(c.id) o;
