@@ -27,6 +27,7 @@ use crate::packed::PackedGroups;
 use crate::region::{RegionChange, Upstream};
 use crate::room::{DiskUsage, PlacementCandidate};
 use crate::state::{AuditRecord, Event, FolderRecord, FolderReport, MetaState};
+use crate::topology::{Topology, TopologyVersion};
 use crate::witness::{WitnessPoll, WitnessReply};
 use crate::{
     Candidate, CandidateReply, ClusterView, LeaseGrant, MemberChange, MemberChangePlan, Origin, PgInfo,
@@ -435,6 +436,10 @@ pub enum Request {
     Folder { cluster: ClusterId, node: NodeId, addr: SocketAddr, report: FolderReport },
     /// Lets a storage node's stale copies count as they are: [`crate::MetaClient::accept_rollback`].
     AcceptRollback { node: NodeId, dry_run: bool },
+    /// Reports a storage node's host label: [`crate::MetaClient::report_host`].
+    NodeHost { uuid: String, host: String },
+    /// Reads the nodes, and the groups that changed since a version: [`crate::MetaClient::topology`].
+    Topology { known: Option<TopologyVersion> },
     /// Records whether another region should follow a volume: [`crate::MetaClient::record_follower`].
     Followed { volume: VolumeId, is_followed: bool },
     /// Reads a member's clock: [`crate::MetaClient::cluster_time`]. Any member answers at any time.
@@ -464,6 +469,7 @@ impl Request {
                 Some(FeatureLevel::ENDPOINTS)
             }
             Request::Clock => Some(FeatureLevel::DISASTER_RECOVERY),
+            Request::NodeHost { .. } | Request::Topology { .. } => Some(FeatureLevel::LARGE_VOLUMES),
             Request::By { request, .. } => at_least(request.required_level(), Feature::Audit.level()),
             _ => self.required_feature().map(Feature::level),
         }
@@ -618,6 +624,8 @@ pub enum Reply {
     Committed(LogPosition),
     /// The reply to [`Request::Folder`] and [`Request::AcceptRollback`].
     Folder(FolderRecord),
+    /// The reply to [`Request::Topology`].
+    Topology(Topology),
     /// The reply to [`Request::Clock`].
     Clock(crate::clock::ClockReading),
 }

@@ -21,6 +21,7 @@ mod node_admin;
 mod pool;
 mod promotion;
 mod regions;
+mod topology;
 mod vitals;
 mod witness;
 

@@ -12,6 +12,8 @@
 //! | [`mod@packed`] | a compact encoding of a volume's protection groups |
 //! | `presence` | which processes are alive, and their feature levels: a pure core over monotonic time |
 //! | [`mod@replacement`] | automatic replacement of unresponsive storage nodes: a pure decision |
+//! | [`mod@rebalance`] | moving copies to new nodes and other hosts: a pure core over monotonic time |
+//! | [`mod@topology`] | the changes of groups that storage nodes poll for |
 //! | `facts` | text descriptions of the cluster's state, from which the event history is built |
 //! | `reconfiguration` | the steps of a Raft membership change: a pure decision |
 //! | [`mod@room`] | ranking storage nodes for the placement of new segments: a pure decision |
@@ -56,6 +58,7 @@ mod presence;
 mod process;
 pub mod promotion;
 mod raft;
+pub mod rebalance;
 pub mod rebuild;
 mod reconfiguration;
 pub mod region;
@@ -63,6 +66,7 @@ pub mod replacement;
 pub mod room;
 mod server;
 pub mod state;
+pub mod topology;
 mod types;
 pub mod vitals;
 pub mod witness;
@@ -72,7 +76,7 @@ pub use config::MetaConfig;
 pub use console::{routes as console_routes, set_runbooks};
 pub use error::{MetaError, Result};
 pub use facts::{FAILOVER_ALERT_THRESHOLD, FAILOVER_WINDOW, name_swaps_of, recent_failover_counts};
-pub use server::run;
+pub use server::{run, run_with_rebalancing};
 pub use sextant_redo::Origin;
 pub use sextant_redo::groups::{Member, PgInfo, Replacement};
 pub use state::{AuditClass, AuditRecord, EncryptionState, Event};

@@ -2,7 +2,8 @@
 //! It only begins and reverts replacements; writers bring the new segments up to date and finish them.
 //!
 //! Invariants:
-//! - At most one replacement runs per protection group, and few per cluster, so that copying does not overload the healthy nodes.
+//! - At most one replacement runs per protection group, and few per successor node. A lost node is thus
+//!   rebuilt by all nodes of its zone at once, and none is overloaded.
 //!   Only a lost full segment does not wait for the replacement of a lost tail, which may depend on it.
 //! - The groups with the fewest live copies go first.
 //! - If a node returns before its replacement is hydrated, the node stays and the replacement is reverted.
@@ -19,9 +20,10 @@ use std::time::Duration;
 use sextant_redo::{AzId, Geometry, NodeId, PgId, VolumeId};
 
 use crate::Replacement;
+use crate::room::{self, DiskUsage, PlacementCandidate};
 use crate::state::{Command, MetaState, PgMember, PgRecord, REPLACEMENTS_MAX};
 
-/// The maximum number of concurrent automatic replacements in groups of the default size.
+/// How many copies of the default size one node may receive at a time by automatic replacement.
 pub const AUTOMATIC_REPLACEMENTS_MAX: usize = 8;
 
 /// How many replacements in small groups count as one. They spend their time on round trips, not on copying.
@@ -69,33 +71,35 @@ impl NodeLiveness {
 /// rejected.
 #[must_use]
 pub fn plan_replacements(state: &MetaState, heard: &NodeLiveness, after: Duration) -> Vec<Command> {
+    plan_with_disks(state, heard, after, &BTreeMap::new())
+}
+
+/// Like [`plan_replacements`], and chooses successors by the size and the free space of their disks.
+pub(crate) fn plan_with_disks(
+    state: &MetaState,
+    heard: &NodeLiveness,
+    after: Duration,
+    disks: &BTreeMap<NodeId, DiskUsage>,
+) -> Vec<Command> {
     let lost = lost_nodes(state, heard, after);
     let mut all = state.volumes.values().flat_map(|volume| &volume.pgs);
     if lost.is_empty() && all.all(|group| group.replacements.is_empty()) {
         return Vec::new();
     }
-    let groups = || {
-        let numbered = |(id, volume): (&VolumeId, &'_ crate::state::VolumeRecord)| {
-            let id = *id;
-            (0..volume.pgs.len()).map(move |pg| (id, PgId(pg as u32))).collect::<Vec<_>>()
-        };
-        state.volumes.iter().flat_map(numbered).filter_map(|at| Some((at, state.group(at).ok()?)))
-    };
-    let automatic = |group: &PgRecord| group.replacements.iter().filter(|r| r.automatic).count() as u64;
-    let cost = |volume: VolumeId| cost_in_pages(state.volumes[&volume].geometry);
-    let repairable = groups().filter(|(_, group)| has_read_quorum(group, heard));
-    let mut under_way: u64 = repairable.map(|(at, group)| automatic(group) * cost(at.0)).sum();
+    let mut successors = Successors::new(state, heard, disks);
     let load = state.segments_per_node();
     let (mut steps, mut waiting) = (BTreeMap::new(), Vec::new());
-    for (at, group) in groups() {
+    for (at, group) in state.groups() {
         if steps.len() == STEPS_MAX {
             break;
         }
         let replaceable = find_lost_member((state, &load), at, group, &lost, &heard.alive);
-        if let Some(back) = group.replacements.iter().find(|r| is_needless(r, heard)) {
+        if let Some(back) = group.replacements.iter().find(|r| is_needless(r, heard) && !state.is_move(at, r))
+        {
             steps.insert(at, revert(at, group, back));
         } else if needs_repair(group, heard) {
-            steps.extend(plan_repair(at, group, replaceable, heard, after).map(|step| (at, step)));
+            let step = plan_repair(at, group, replaceable, heard, after);
+            steps.extend(step.and_then(|step| successors.assign(step, u64::MAX)).map(|step| (at, step)));
         } else if has_read_quorum(group, heard) {
             let is_doomed =
                 |r: &&Replacement| heard.is_dead(r.new, after) && (r.automatic || replaceable.is_some());
@@ -115,16 +119,52 @@ pub fn plan_replacements(state: &MetaState, heard: &NodeLiveness, after: Duratio
     waiting.sort_by_cached_key(|(_, group, _)| survivors(group, heard).len());
     let budget = AUTOMATIC_REPLACEMENTS_MAX as u64 * cost_in_pages(Geometry::DEFAULT);
     for (at, group, old) in waiting {
-        under_way += cost(at.0);
-        if under_way > budget || steps.len() == STEPS_MAX {
+        if steps.len() == STEPS_MAX {
             break;
         }
-        steps.insert(at, begin(at, group, old, heard));
+        steps.extend(successors.assign(begin(at, group, old, heard), budget).map(|step| (at, step)));
     }
     steps.into_values().collect()
 }
 
-/// Returns how much one replacement counts toward the cluster's limit.
+/// Spreads the replacements of one plan over the nodes.
+struct Successors<'a> {
+    state: &'a MetaState,
+    ranked: Vec<PlacementCandidate>,
+    /// The cost of the automatic replacements that each node receives.
+    incoming: BTreeMap<NodeId, u64>,
+}
+
+impl<'a> Successors<'a> {
+    fn new(state: &'a MetaState, heard: &NodeLiveness, disks: &BTreeMap<NodeId, DiskUsage>) -> Self {
+        let mut incoming = BTreeMap::<NodeId, u64>::new();
+        for (at, group) in state.groups() {
+            let counts =
+                |r: &&Replacement| r.automatic && !state.is_move(at, r) && has_read_quorum(group, heard);
+            for replacement in group.replacements.iter().filter(counts) {
+                *incoming.entry(replacement.new).or_default() += cost_in_pages(state.volumes[&at.0].geometry);
+            }
+        }
+        Successors { state, ranked: room::rank_nodes(state, &heard.alive, disks), incoming }
+    }
+
+    /// Chooses the successor of a `BeginReplacement`. Returns `None` if the best nodes would all exceed
+    /// `budget`: the group then waits, rather than getting two copies on one host.
+    fn assign(&mut self, mut step: Command, budget: u64) -> Option<Command> {
+        if let Command::BeginReplacement { volume, pg, old, alive, .. } = &mut step {
+            let cost = cost_in_pages(self.state.volume(*volume).ok()?.geometry);
+            let best = room::best_successors(self.state, &self.ranked, (*volume, *pg), *old);
+            let has_room = |node: &NodeId| self.incoming.get(node).unwrap_or(&0) + cost <= budget;
+            let new = best.into_iter().map(|place| place.node).find(has_room)?;
+            *self.incoming.entry(new).or_default() += cost;
+            room::adjust_copies(&mut self.ranked, new, 1);
+            *alive = [new].into();
+        }
+        Some(step)
+    }
+}
+
+/// Returns how much one replacement counts toward a node's limit.
 fn cost_in_pages(geometry: Geometry) -> u64 {
     let most = Geometry::DEFAULT.pages_per_pg;
     geometry.pages_per_pg.clamp(most / SMALL_GROUPS_PER_REPLACEMENT, most)
@@ -259,7 +299,7 @@ fn begin((volume, pg): (VolumeId, PgId), group: &PgRecord, old: NodeId, heard: &
     Command::BeginReplacement { volume, pg, membership, old, automatic: true, alive }
 }
 
-fn revert((volume, pg): (VolumeId, PgId), group: &PgRecord, replacement: &Replacement) -> Command {
+pub(crate) fn revert((volume, pg): (VolumeId, PgId), group: &PgRecord, replacement: &Replacement) -> Command {
     let Replacement { old, new, .. } = *replacement;
     Command::RevertReplacement { volume, pg, membership: group.membership, old, new }
 }
@@ -397,19 +437,23 @@ mod tests {
     }
 
     #[test]
-    fn few_are_under_way_in_a_cluster() {
-        let mut state = state(3, 40);
+    fn every_node_of_the_zone_receives_a_few_copies_at_a_time() {
+        let mut state = state(7, 280);
         let gone = heard(&state, &[(30, 400)]);
-        assert_eq!(take(&mut state, &gone), AUTOMATIC_REPLACEMENTS_MAX);
+        assert_eq!(take(&mut state, &gone), 6 * AUTOMATIC_REPLACEMENTS_MAX);
         assert_eq!(take(&mut state, &gone), 0);
+        for node in (31..37).map(NodeId) {
+            let received = state.groups().filter(|(_, group)| group.is_successor(node)).count();
+            assert_eq!(received, AUTOMATIC_REPLACEMENTS_MAX, "node {node}");
+        }
     }
 
     #[test]
     fn more_small_groups_are_replaced_at_once() {
-        let mut state = state(3, 200);
+        let mut state = state(3, 210);
         state.volumes.get_mut(&VOLUME).expect("there").geometry = Geometry { pages_per_pg: 16 };
         let gone = heard(&state, &[(30, 400)]);
-        assert_eq!((take(&mut state, &gone), take(&mut state, &gone)), (64, 0));
+        assert_eq!((take(&mut state, &gone), take(&mut state, &gone)), (2 * 64, 0));
     }
 
     #[test]
@@ -418,6 +462,7 @@ mod tests {
         let groups = &mut state.volumes.get_mut(&VOLUME).expect("there").pgs;
         *groups = vec![groups[0].clone(); 40];
         groups[39].members.iter_mut().find(|m| m.node == NodeId(20)).expect("a member").node = NodeId(22);
+        state.leaving.draining.insert(NodeId(20));
         let gone = heard(&state, &[(30, 400), (22, 400)]);
         assert_eq!(take(&mut state, &gone), AUTOMATIC_REPLACEMENTS_MAX);
         assert_eq!(state.group((VOLUME, PgId(39))).expect("there").replacements.len(), 1);

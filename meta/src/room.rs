@@ -3,6 +3,8 @@
 //! choice to the state machine as the set of live nodes ([`crate::state::Command::AddPg`]), so disk usage
 //! never enters the log.
 //!
+//! A host without a copy of the group goes before space and load.
+//!
 //! Invariant: the ranking orders nodes but excludes none. A zone whose nodes are all nearly full still gets
 //! segments, because a volume must be able to grow.
 
@@ -99,13 +101,45 @@ pub(crate) fn rank_nodes(
         })
         .collect();
     sort_best_first(&mut places);
-    let mut chosen: BTreeMap<AzId, usize> = BTreeMap::new();
-    for place in &mut places {
-        let chosen = chosen.entry(place.az).or_default();
-        place.is_next = *chosen < COPIES_PER_AZ;
-        *chosen += 1;
-    }
+    let next: Vec<NodeId> = best_in_zones(state, &places, |_| true).iter().map(|place| place.node).collect();
+    places.iter_mut().for_each(|place| place.is_next = next.contains(&place.node));
     places
+}
+
+impl PlacementCandidate {
+    /// Returns what counts before the node's load; less is better. The group has `neighbours` on its host.
+    fn class(&self, neighbours: usize) -> (PlacementFitness, bool, usize, PlacementFitness) {
+        let absence =
+            if self.fitness >= PlacementFitness::Draining { self.fitness } else { PlacementFitness::Able };
+        (absence, self.room.is_some_and(DiskUsage::is_exhausted), neighbours, self.fitness)
+    }
+}
+
+/// Returns up to two nodes of each zone for a new group, among those that `is_usable` accepts.
+fn best_in_zones<'a>(
+    state: &MetaState,
+    ranked: &'a [PlacementCandidate],
+    is_usable: impl Fn(&PlacementCandidate) -> bool,
+) -> Vec<&'a PlacementCandidate> {
+    let mut chosen = Vec::new();
+    for zone in ranked.chunk_by(|a, b| a.az == b.az) {
+        let usable = || zone.iter().filter(|place| is_usable(place));
+        let Some(first) = usable().min_by_key(|place| place.class(0)) else { continue };
+        let class = |place: &&PlacementCandidate| {
+            place.class(state.neighbours(place.node, std::iter::once(first.node)))
+        };
+        chosen.push(first);
+        chosen.extend(usable().filter(|place| place.node != first.node).min_by_key(class));
+    }
+    chosen
+}
+
+/// Counts `change` more copies on `node`, and restores the order.
+pub(crate) fn adjust_copies(ranked: &mut [PlacementCandidate], node: NodeId, change: isize) {
+    for place in ranked.iter_mut().filter(|place| place.node == node) {
+        place.copies = place.copies.saturating_add_signed(change);
+    }
+    sort_best_first(ranked);
 }
 
 fn sort_best_first(places: &mut [PlacementCandidate]) {
@@ -125,13 +159,14 @@ fn sort_best_first(places: &mut [PlacementCandidate]) {
 
 /// Chooses the nodes for up to `count` new groups as if they were added one by one. Returns each set of nodes with its number of groups.
 pub(crate) fn best_nodes_for_groups(
+    state: &MetaState,
     mut ranked: Vec<PlacementCandidate>,
     count: u32,
     may_hold: impl Fn(NodeId) -> bool,
 ) -> Vec<(BTreeSet<NodeId>, u32)> {
     let mut offers = BTreeMap::new();
     for _ in 0..count {
-        let nodes = best_nodes_for_group(&ranked, &may_hold);
+        let nodes = best_nodes_for_group(state, &ranked, &may_hold);
         ranked.iter_mut().filter(|place| nodes.contains(&place.node)).for_each(|place| place.copies += 1);
         sort_best_first(&mut ranked);
         *offers.entry(nodes).or_default() += 1;
@@ -145,20 +180,15 @@ pub(crate) fn best_nodes_for_groups(
 /// Returns the best live nodes of each zone for a new protection group, among those that `may_hold` accepts.
 /// If a zone has too few, returns all live nodes, so that the placement error reports the correct counts.
 pub(crate) fn best_nodes_for_group(
+    state: &MetaState,
     ranked: &[PlacementCandidate],
     may_hold: impl Fn(NodeId) -> bool,
 ) -> BTreeSet<NodeId> {
-    let mut chosen: BTreeMap<AzId, Vec<NodeId>> = BTreeMap::new();
-    for place in
-        ranked.iter().filter(|place| place.fitness != PlacementFitness::Silent && may_hold(place.node))
-    {
-        let chosen = chosen.entry(place.az).or_default();
-        if chosen.len() < COPIES_PER_AZ {
-            chosen.push(place.node);
-        }
-    }
-    match chosen.len() == AZ_COUNT && chosen.values().all(|nodes| nodes.len() == COPIES_PER_AZ) {
-        true => chosen.into_values().flatten().collect(),
+    let chosen = best_in_zones(state, ranked, |place| {
+        place.fitness != PlacementFitness::Silent && may_hold(place.node)
+    });
+    match chosen.len() == AZ_COUNT * COPIES_PER_AZ {
+        true => chosen.iter().map(|place| place.node).collect(),
         false => ranked
             .iter()
             .filter(|place| place.fitness != PlacementFitness::Silent)
@@ -170,27 +200,36 @@ pub(crate) fn best_nodes_for_group(
 /// Returns the nodes for the first group of a branch. A restore must work while a zone is down, so unresponsive nodes fill the
 /// remaining slots, provided that a write quorum is alive. They get their segments when they return, as when a volume grows.
 pub(crate) fn best_for_branch(
+    state: &MetaState,
     ranked: &[PlacementCandidate],
     may_hold: impl Fn(NodeId) -> bool,
 ) -> BTreeSet<NodeId> {
-    let mut chosen: BTreeMap<AzId, Vec<&PlacementCandidate>> = BTreeMap::new();
-    for is_silent in [false, true] {
-        for place in ranked
-            .iter()
-            .filter(|place| (place.fitness == PlacementFitness::Silent) == is_silent && may_hold(place.node))
-        {
-            let in_zone = chosen.entry(place.az).or_default();
-            if in_zone.len() < COPIES_PER_AZ {
-                in_zone.push(place);
-            }
-        }
+    let chosen = best_in_zones(state, ranked, |place| may_hold(place.node));
+    let silent = chosen.iter().filter(|place| place.fitness == PlacementFitness::Silent).count();
+    if chosen.len() == AZ_COUNT * COPIES_PER_AZ && (1..=COPIES_PER_AZ).contains(&silent) {
+        return chosen.iter().map(|place| place.node).collect();
     }
-    let silent = chosen.values().flatten().filter(|place| place.fitness == PlacementFitness::Silent).count();
-    if chosen.values().flatten().count() == AZ_COUNT * COPIES_PER_AZ && (1..=COPIES_PER_AZ).contains(&silent)
-    {
-        return chosen.into_values().flatten().map(|place| place.node).collect();
-    }
-    best_nodes_for_group(ranked, may_hold)
+    best_nodes_for_group(state, ranked, may_hold)
+}
+
+/// Returns the best nodes to replace `old`, which differ only in their load, least loaded first.
+pub(crate) fn best_successors<'a>(
+    state: &MetaState,
+    ranked: &'a [PlacementCandidate],
+    at: (VolumeId, PgId),
+    old: NodeId,
+) -> Vec<&'a PlacementCandidate> {
+    let (Ok(group), Some(leaving)) = (state.group(at), state.nodes.get(&old)) else { return Vec::new() };
+    let is_able = |place: &&PlacementCandidate| {
+        place.az == leaving.az && place.fitness != PlacementFitness::Silent && state.may_join(at, place.node)
+    };
+    let in_zone = |node: &NodeId| state.nodes.get(node).is_some_and(|node| node.az == leaving.az);
+    let others: Vec<NodeId> = group.members_beside(old).filter(in_zone).collect();
+    let class =
+        |place: &PlacementCandidate| place.class(state.neighbours(place.node, others.iter().copied()));
+    let able: Vec<_> = ranked.iter().filter(is_able).map(|place| (class(place), place)).collect();
+    let best = able.iter().map(|(class, _)| *class).min();
+    able.into_iter().filter(|(class, _)| Some(*class) == best).map(|(_, place)| place).collect()
 }
 
 /// Returns the best eligible node to replace `old`, as a set. If none is eligible, returns all live nodes, so
@@ -201,12 +240,11 @@ pub(crate) fn best_successor(
     at: (VolumeId, PgId),
     old: NodeId,
 ) -> BTreeSet<NodeId> {
-    let zone = state.nodes.get(&old).map(|node| node.az);
-    let alive = || ranked.iter().filter(|place| place.fitness != PlacementFitness::Silent);
-    let candidates = alive().filter(|place| Some(place.az) == zone).map(|place| BTreeSet::from([place.node]));
-    // Pass an empty load map: load only breaks ties between nodes, and each call checks a single node.
-    let mut able = candidates.filter(|one| state.successor_with_load(&BTreeMap::new(), at, old, one).is_ok());
-    able.next().unwrap_or_else(|| alive().map(|place| place.node).collect())
+    let alive = ranked.iter().filter(|place| place.fitness != PlacementFitness::Silent);
+    match best_successors(state, ranked, at, old).first() {
+        Some(best) => [best.node].into(),
+        None => alive.map(|place| place.node).collect(),
+    }
 }
 
 // Names that release 0.2.0 exported.
@@ -265,9 +303,9 @@ mod tests {
         assert_eq!(order(&ranked, 1), [20, 21, 22], "nothing is known of these");
         let next: Vec<u64> = ranked.iter().filter(|place| place.is_next).map(|place| place.node.0).collect();
         assert_eq!(next, [12, 11, 20, 21, 30, 31]);
-        assert_eq!(best_nodes_for_group(&ranked, |_| true).len(), 6);
+        assert_eq!(best_nodes_for_group(&state, &ranked, |_| true).len(), 6);
         assert!(
-            best_nodes_for_group(&ranked, |node| node != NodeId(12)).contains(&NodeId(10)),
+            best_nodes_for_group(&state, &ranked, |node| node != NodeId(12)).contains(&NodeId(10)),
             "a full one is better than none"
         );
     }
@@ -280,7 +318,8 @@ mod tests {
             .into();
         let make = |state: &mut MetaState, index: u64| {
             let ranked = rank_nodes(state, &alive(state), &rooms);
-            let (alive, geometry) = (best_nodes_for_group(&ranked, |_| true), Geometry { pages_per_pg: 16 });
+            let (alive, geometry) =
+                (best_nodes_for_group(state, &ranked, |_| true), Geometry { pages_per_pg: 16 });
             let segments = SegmentLayout::Full;
             let command = Command::CreateVolume { name: format!("v{index}"), geometry, segments, alive };
             state.apply(index, &command).0.expect("created");
@@ -298,7 +337,7 @@ mod tests {
         let mut state = state();
         let ranked = rank_nodes(&state, &alive(&state), &BTreeMap::new());
         let geometry = Geometry { pages_per_pg: 16 };
-        let alive_six = best_nodes_for_group(&ranked, |_| true);
+        let alive_six = best_nodes_for_group(&state, &ranked, |_| true);
         let create = Command::CreateVolume {
             name: "v".to_owned(),
             geometry,

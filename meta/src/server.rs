@@ -40,7 +40,7 @@ use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use sextant_node::http::Health;
 use sextant_node::identity::DataDir;
@@ -52,6 +52,7 @@ use crate::lease::{Leases, MonotonicTime};
 use crate::presence::Presence;
 use crate::promotion::PromotionCoordinator;
 use crate::raft::{Group, Store};
+use crate::rebalance::RebalanceSettings;
 use crate::replacement::NodeLiveness;
 use crate::{MetaClient, MetaConfig, MetaError, Result, console, process};
 
@@ -61,26 +62,44 @@ pub(crate) const FILE: &str = "meta.redb";
 /// Runs one metadata member until `shutdown` resolves, or until it fails with [`MetaError::Fatal`] or [`MetaError::Refused`].
 /// After such an error, the process must exit with a non-zero code.
 pub async fn run(config: MetaConfig, shutdown: impl Future<Output = ()>) -> Result<()> {
-    shutdown::run_with_shutdown(shutdown, |stop| start(config, stop)).await
+    run_with_rebalancing(config, RebalanceSettings::default(), shutdown).await
+}
+
+/// Like [`run`], with other than the default limits of rebalancing.
+pub async fn run_with_rebalancing(
+    config: MetaConfig,
+    rebalancing: RebalanceSettings,
+    shutdown: impl Future<Output = ()>,
+) -> Result<()> {
+    shutdown::run_with_shutdown(shutdown, |stop| start(config, rebalancing, stop)).await
 }
 
 /// Starts the member. This function is not generic, so that the member and Raft are compiled in this crate rather than in the
 /// caller's.
-fn start(config: MetaConfig, stop: BoxFuture<'static, ()>) -> BoxFuture<'static, Result<()>> {
-    Box::pin(run_until(config, stop))
+fn start(
+    config: MetaConfig,
+    rebalancing: RebalanceSettings,
+    stop: BoxFuture<'static, ()>,
+) -> BoxFuture<'static, Result<()>> {
+    Box::pin(run_until(config, rebalancing, stop))
 }
 
-async fn run_until(config: MetaConfig, stop: BoxFuture<'static, ()>) -> Result<()> {
+async fn run_until(
+    config: MetaConfig,
+    rebalancing: RebalanceSettings,
+    stop: BoxFuture<'static, ()>,
+) -> Result<()> {
     config.check()?;
     let mut dir = DataDir::open(&config.data, "meta").map_err(MetaError::fatal)?;
     let store = Store::open(&dir.path().join(FILE), config.id).await?;
     startup::check_folder(&mut dir, &store, config.id)?;
-    serve(config, &mut dir, store, stop).await
+    serve(config, rebalancing, &mut dir, store, stop).await
 }
 
 /// Runs the member on a data folder and store that have passed the startup checks.
 async fn serve(
     config: MetaConfig,
+    rebalancing: RebalanceSettings,
     dir: &mut DataDir,
     store: Store,
     stop: BoxFuture<'static, ()>,
@@ -89,6 +108,7 @@ async fn serve(
     cluster_transport::warn_if_unauthenticated(config.listen);
     disk_space::register_metrics("data", dir.path());
     let member = Arc::new(Member::new(config, store, dir.identity().uuid.clone()));
+    *member.rebalancing() = rebalancing;
     // Use a weak reference, so that the HTTP task does not keep the file open after this member has stopped.
     let health = Arc::downgrade(&member);
     let console = console::routes(member.client.clone(), member.config.http_token.clone());
@@ -154,6 +174,8 @@ struct Member {
     steady_clock: Mutex<crate::clock::SteadyClock>,
     /// How long a storage node may be silent before its segments are replaced, in seconds; 0 means never.
     replace_after_s: AtomicU64,
+    rebalancing: Mutex<RebalanceSettings>,
+    group_versions: Mutex<crate::topology::GroupVersions>,
 }
 
 impl Member {
@@ -178,6 +200,8 @@ impl Member {
             clock: Mutex::new(clock::load(&config.data)),
             steady_clock: Mutex::new(clock::load_steady(&config.data)),
             replace_after_s: AtomicU64::new(config.replace_after_s),
+            rebalancing: Mutex::default(),
+            group_versions: Mutex::default(),
             config,
         }
     }
@@ -198,6 +222,10 @@ impl Member {
         self.promotions.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    fn rebalancing(&self) -> MutexGuard<'_, RebalanceSettings> {
+        self.rebalancing.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     fn presence(&self) -> MutexGuard<'_, Presence> {
         self.presence.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -216,6 +244,16 @@ impl Member {
 /// Registers the settings that can be changed at run time.
 fn offer_settings(member: &Arc<Member>) {
     let member = Arc::downgrade(member);
+    let offer = |key: &'static str, set: fn(&mut RebalanceSettings, u64)| {
+        let member = member.clone();
+        live::register_numeric_setting(key, 0, move |value| {
+            if let Some(member) = member.upgrade() {
+                set(&mut member.rebalancing(), value);
+            }
+        });
+    };
+    offer("rebalance_moves", |settings, moves| settings.moves = moves);
+    offer("rebalance_after_s", |settings, seconds| settings.after = Duration::from_secs(seconds));
     live::register_setting("replace_after_s", move |text| {
         let wanted =
             text.parse::<u64>().map_err(|_| format!("replace_after_s must be a number, not \"{text}\""))?;

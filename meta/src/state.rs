@@ -31,6 +31,7 @@ mod nodes;
 mod placement;
 mod regions;
 mod roster;
+mod spread;
 #[cfg(test)]
 mod tests;
 mod volumes;
@@ -56,6 +57,7 @@ use sextant_redo::{
     AzId, ClusterId, FeatureLevel, Geometry, GeometryEpoch, MembershipEpoch, NodeId, PgId, SegmentKind,
     SegmentLayout, VolumeEpoch, VolumeId,
 };
+pub use spread::SpreadState;
 
 use crate::limits::VolumeLimits;
 use crate::managed::ManagedVolumes;
@@ -114,6 +116,9 @@ pub struct MetaState {
     /// The volumes that another region should follow, because one has done so.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub followed: BTreeSet<VolumeId>,
+    /// The hosts of storage nodes, and what the rebalancer must remember.
+    #[serde(default, skip_serializing_if = "SpreadState::is_empty")]
+    pub spread: SpreadState,
 }
 
 /// A registered storage node.
@@ -203,14 +208,17 @@ impl MetaState {
     pub fn apply(&mut self, index: u64, command: &Command) -> CommandResult {
         let applied = self.try_apply(index, command);
         CommandResult(match (command, applied) {
-            (Command::AddPg { volume, .. } | Command::MarkCreated { volume, .. }, Ok(_)) => {
-                self.volume_info(*volume).map(Applied::Volume)
-            }
+            (
+                Command::AddPg { volume, .. }
+                | Command::MarkCreated { volume, .. }
+                | Command::BeginReplacement { volume, .. },
+                Ok(_),
+            ) => self.volume_info(*volume).map(Applied::Volume),
             (_, applied) => applied,
         })
     }
 
-    /// Like [`MetaState::apply`], but commands that grow a volume return [`Applied::Done`] instead of a
+    /// Like [`MetaState::apply`], but commands that add copies return [`Applied::Done`] instead of a
     /// `VolumeInfo`. Building a `VolumeInfo` takes time proportional to the number of protection groups, and
     /// each new group needs seven such commands.
     pub(crate) fn apply_without_volume_info(&mut self, index: u64, command: &Command) -> CommandResult {
@@ -285,6 +293,11 @@ impl MetaState {
             Command::DrainNode { node, drains } => self.drain_node(*node, *drains),
             Command::Folder { node, report } => self.report_folder(*node, *report),
             Command::AcceptRollback { node } => self.accept_rollback(*node),
+            Command::NodeHost { uuid, host } => self.set_host(uuid, host),
+            Command::BeginMove { volume, pg, membership, old, new } => {
+                self.begin_move((*volume, *pg), *membership, (*old, *new))
+            }
+            Command::PinGroup { volume, pg, node } => self.pin_group((*volume, *pg), *node),
             Command::RemoveNode { node } => self.remove_node(*node),
             Command::AddMember { id, uuid, addr, replaces } => self.add_member(*id, uuid, *addr, *replaces),
             Command::RemoveMember { id } => self.remove_member(*id),

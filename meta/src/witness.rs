@@ -269,6 +269,7 @@ impl MetaState {
             | Command::MembersSettled { .. }
             | Command::Release { .. }
             | Command::Folder { .. }
+            | Command::NodeHost { .. }
             | Command::Record { .. }
             | Command::Audit { .. } => true,
             _ => false,

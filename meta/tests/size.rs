@@ -111,7 +111,7 @@ fn the_largest_volume_fits() {
     let (steps, node_lost) = timed(|| {
         plan_replacements(&state, &NodeLiveness { alive: rest, silent: one }, Duration::from_secs(300))
     });
-    assert_eq!(steps.len(), AUTOMATIC_REPLACEMENTS_MAX);
+    assert_eq!(steps.len(), 32 * AUTOMATIC_REPLACEMENTS_MAX, "one plan keeps most of the zone busy");
 
     let origin = Origin {
         archive: "s3://bucket/sextant".to_owned(),

@@ -88,6 +88,10 @@ pub struct SegmentConfig {
     pub advertise_http: Option<SocketAddr>,
     /// The node's availability zone. Each protection group has two copies in each of three zones.
     pub az: AzId,
+    /// The label of the node's machine. A group's copies go to different hosts if possible. Default: the
+    /// machine's host name.
+    #[serde(default)]
+    pub host: Option<String>,
     /// The addresses of all members of the metadata service.
     pub meta: Vec<SocketAddr>,
     /// Size of one hot log file in bytes, a multiple of 4096. Default 64 MiB: log space is freed in units of this size, and a new
@@ -150,6 +154,13 @@ impl SegmentConfig {
         self.advertise_http.unwrap_or_else(|| SocketAddr::new(host, self.http.port()))
     }
 
+    /// Returns the configured host label, or else the machine's host name if it has one.
+    #[must_use]
+    pub fn host_label(&self) -> Option<String> {
+        let name = || Some(std::fs::read_to_string("/proc/sys/kernel/hostname").ok()?.trim().to_owned());
+        self.host.clone().or_else(name).filter(|label| !label.is_empty())
+    }
+
     /// Settings with all defaults.
     #[must_use]
     pub fn new(data: PathBuf, listen: SocketAddr, http: SocketAddr, az: AzId, meta: Vec<SocketAddr>) -> Self {
@@ -160,6 +171,7 @@ impl SegmentConfig {
             advertise: None,
             advertise_http: None,
             az,
+            host: None,
             meta,
             log_file_bytes: log_file_bytes(),
             log_budget_bytes: log_budget_bytes(),
@@ -204,6 +216,10 @@ impl SegmentConfig {
         }
         if self.copy_bytes_per_s == 0 || self.scrub_bytes_per_s == 0 {
             return wrong("`copy_bytes_per_s` and `scrub_bytes_per_s` must not be 0".into());
+        }
+        let is_invalid = |host: &str| !(1..=200).contains(&host.len()) || host.contains(char::is_control);
+        if self.host.as_deref().is_some_and(is_invalid) {
+            return wrong("`host` must have 1 to 200 bytes, and no control characters".into());
         }
         let bytes = self.log_file_bytes;
         if bytes < LOG_FILE_BYTES_MIN || bytes > u64::from(u32::MAX) || !bytes.is_multiple_of(4096) {
@@ -312,7 +328,8 @@ mod tests {
     fn nonsense_is_refused_by_name() {
         assert!(config().check().is_ok());
         type Spoil = fn(&mut SegmentConfig);
-        let cases: [(&str, Spoil); 8] = [
+        let cases: [(&str, Spoil); 9] = [
+            ("host", |c| c.host = Some(String::new())),
             ("history_hours", |c| c.history_hours = 12),
             ("archive_hold_bytes", |c| {
                 (c.archive, c.archive_hold_bytes) = (Some("/archive".into()), 1 << 20);

@@ -11,7 +11,7 @@ use sextant_redo::{AzId, ClusterId, NodeId};
 
 /// The heartbeat interval.
 const HEARTBEAT: Duration = Duration::from_millis(500);
-/// The maximum number of heartbeats between attempts to report that the node is encrypted.
+/// The maximum number of heartbeats between reports of the node's host, or that it is encrypted.
 const ASK_AGAIN: u32 = 64;
 /// The delay between registration attempts.
 const REGISTER_RETRY: Duration = Duration::from_millis(500);
@@ -22,6 +22,7 @@ pub(crate) struct Registration {
     pub(crate) meta: MetaClient,
     pub(crate) uuid: String,
     pub(crate) az: AzId,
+    pub(crate) host: Option<String>,
     pub(crate) addr: SocketAddr,
     pub(crate) http: SocketAddr,
     /// Whether the node's data folder is encrypted.
@@ -37,7 +38,12 @@ impl Registration {
     ) -> Result<(ClusterId, NodeId), MetaError> {
         let mut failures = 0u32;
         loop {
-            let asked = self.meta.register_node(&self.uuid, self.az, self.addr, self.http, cluster).await;
+            // A new node reports its host first, because it may be given copies as soon as it is registered.
+            let reported = if cluster.is_none() { self.report_host().await } else { Ok(()) };
+            let asked = match reported {
+                Err(error @ MetaError::Unavailable { .. }) => Err(error),
+                _ => self.meta.register_node(&self.uuid, self.az, self.addr, self.http, cluster).await,
+            };
             match asked {
                 Ok((cluster, node)) => {
                     tracing::info!(%cluster, %node, az = %self.az, addr = %self.addr, "registered at the metadata service");
@@ -56,6 +62,11 @@ impl Registration {
         }
     }
 
+    async fn report_host(&self) -> Result<(), MetaError> {
+        let Some(host) = &self.host else { return Ok(()) };
+        self.meta.report_host(&self.uuid, host).await
+    }
+
     /// Sends heartbeats until the service rejects one, which means that another process has taken over this node's identity. Logs
     /// when the service becomes unreachable and when it returns. Sends none while `has_failed` is true.
     pub(crate) async fn heartbeats(&self, node: NodeId, has_failed: impl Fn() -> bool) -> MetaError {
@@ -72,7 +83,12 @@ impl Registration {
                     }
                     // The encryption report is rejected while the cluster has an older build, so retry with backoff.
                     beats = beats.wrapping_add(1);
-                    if untold && (beats.is_power_of_two() || beats.is_multiple_of(ASK_AGAIN)) {
+                    let is_due = beats.is_power_of_two() || beats.is_multiple_of(ASK_AGAIN);
+                    // The host is repeated even after a success, because a rebuilt group may lack it.
+                    if is_due && let Err(error) = self.report_host().await {
+                        tracing::debug!(%error, "cannot report this node's host yet");
+                    }
+                    if untold && is_due {
                         untold = self.meta.report_node_encrypted(node).await.is_err();
                     }
                 }

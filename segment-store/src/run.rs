@@ -91,6 +91,7 @@ async fn serve(config: &SegmentConfig, drives: usize) -> Result<std::convert::In
         meta: MetaClient::new(config.meta.clone()),
         uuid: data.identity().uuid.clone(),
         az: config.az,
+        host: config.host_label(),
         addr: config.advertise.unwrap_or_else(|| listener.local_addr().unwrap_or(config.listen)),
         http: config.advertised_http(),
         encrypts: key.is_some(),

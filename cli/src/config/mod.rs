@@ -43,7 +43,8 @@ pub(crate) enum Verb {
         ask: Ask,
     },
     /// Change a setting at run time: `log` on any process; `copy_bytes_per_s` and `scrub_bytes_per_s` on storage nodes;
-    /// `replace_after_s` on metadata processes. Exit code 1: a process rejected the change
+    /// `replace_after_s`, `rebalance_moves` and `rebalance_after_s` on metadata processes. Exit code 1: a
+    /// process rejected the change
     Set {
         /// The setting and its value
         #[arg(value_name = "KEY=VALUE")]

@@ -13,12 +13,21 @@ use crate::target::Ask;
 /// The JSON output of `sextant node placement`.
 #[derive(Debug, Serialize)]
 #[serde(transparent)]
-struct Places(Vec<PlacementCandidate>);
+struct Places(Vec<Place>);
+
+#[derive(Debug, Serialize)]
+struct Place {
+    #[serde(flatten)]
+    place: PlacementCandidate,
+    host: Option<String>,
+}
 
 fn why(place: &PlacementCandidate) -> &'static str {
     match (place.fitness, place.is_next) {
         (PlacementFitness::Able, true) => "the fewest copies for the size of its disk",
-        (PlacementFitness::Able, false) => "other nodes in the zone have fewer copies for their size",
+        (PlacementFitness::Able, false) => {
+            "other nodes in the zone have fewer copies for their size, or are on another host"
+        }
         (PlacementFitness::NearlyFull, false) => "less than a tenth of its disk is free",
         (PlacementFitness::NearlyFull, true) => {
             "less than a tenth of its disk is free, and the zone has no better node"
@@ -31,8 +40,8 @@ fn why(place: &PlacementCandidate) -> &'static str {
 
 impl Display for Places {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        let mut table = Table::new(["ZONE", "NODE", "NEXT", "COPIES", "DISK FREE", "WHY"]);
-        for place in &self.0 {
+        let mut table = Table::new(["ZONE", "NODE", "NEXT", "COPIES", "DISK FREE", "HOST", "WHY"]);
+        for Place { place, host } in &self.0 {
             let free = |room: DiskUsage| format!("{} of {}", bytes(room.free_bytes), bytes(room.total_bytes));
             let next = if place.is_next { "yes" } else { "no" };
             let (az, node, copies) = (place.az.to_string(), place.node.to_string(), place.copies.to_string());
@@ -42,6 +51,7 @@ impl Display for Places {
                 next.to_owned(),
                 copies,
                 or_dash(place.room.map(free)),
+                or_dash(host.clone()),
                 why(place).to_owned(),
             ]);
         }
@@ -54,7 +64,10 @@ impl Display for Places {
 }
 
 pub(super) async fn run(ask: Ask) -> Result<(), NodeError> {
-    let places = MetaClient::new(ask.target.addresses()?).placement_candidates().await?;
+    let client = MetaClient::new(ask.target.addresses()?);
+    let (ranked, nodes) = (client.placement_candidates().await?, client.topology(None).await?.nodes);
+    let host = |place: &PlacementCandidate| nodes.iter().find(|node| node.id == place.node)?.host.clone();
+    let places = ranked.into_iter().map(|place| Place { host: host(&place), place }).collect();
     Ok(ask.output.print(&Places(places))?)
 }
 
@@ -75,11 +88,14 @@ mod tests {
             is_next,
         };
         let text = Places(vec![
-            place(4, PlacementFitness::Able, true),
-            place(5, PlacementFitness::NearlyFull, false),
+            Place { place: place(4, PlacementFitness::Able, true), host: Some("db-1".to_owned()) },
+            Place { place: place(5, PlacementFitness::NearlyFull, false), host: None },
         ])
         .to_string();
-        assert!(text.contains("0     4     yes   3       5120 MiB of 100 GiB  the fewest copies"), "{text}");
+        assert!(
+            text.contains("0     4     yes   3       5120 MiB of 100 GiB  db-1  the fewest copies"),
+            "{text}"
+        );
         assert!(text.contains("5     no    3") && text.contains("less than a tenth"), "{text}");
     }
 }

@@ -3,10 +3,12 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::str::FromStr;
+use std::time::Duration;
 
 use clap::Args;
 use serde::Deserialize;
 use sextant_control::caretaker;
+use sextant_meta::rebalance::RebalanceSettings;
 use sextant_meta::{MetaClient, MetaConfig, MetaError};
 use sextant_node::shutdown;
 
@@ -49,6 +51,14 @@ pub(crate) struct Options {
     /// reboot, but short compared with the time to a second failure. 0 leaves replacement to `sextant segment replace`
     #[arg(long, value_name = "S")]
     replace_after_s: Option<u64>,
+    /// Number of copies that the rebalancer moves to or from one storage node at a time, each at that node's
+    /// copy rate. Default 2, which leaves room for repairs. 0 disables rebalancing
+    #[arg(long, value_name = "N")]
+    rebalance_moves: Option<u64>,
+    /// Seconds for which no storage node must have joined, failed or been repaired before copies are
+    /// rebalanced. Default 30, so that nodes that are added together are filled together
+    #[arg(long, value_name = "S")]
+    rebalance_after_s: Option<u64>,
     #[command(flatten)]
     #[serde(skip)]
     tls: Tls,
@@ -90,6 +100,15 @@ impl Options {
         self.resolve()
     }
 
+    fn rebalancing(&self) -> Result<RebalanceSettings, RoleError> {
+        let (file, default): (Options, _) = (from_file(self.config.path())?, RebalanceSettings::default());
+        let after_s = self.rebalance_after_s.or(file.rebalance_after_s);
+        Ok(RebalanceSettings {
+            moves: self.rebalance_moves.or(file.rebalance_moves).unwrap_or(default.moves),
+            after: after_s.map_or(default.after, Duration::from_secs),
+        })
+    }
+
     pub(super) fn resolve(self) -> Result<MetaConfig, RoleError> {
         let file: Options = from_file(self.config.path())?;
         let peers = list(self.peer, file.peer);
@@ -125,18 +144,25 @@ fn members(peers: &[Peer], own: u64) -> Result<BTreeMap<u64, SocketAddr>, RoleEr
 /// Serves until SIGINT or SIGTERM.
 pub(crate) async fn run(options: Options) -> Result<(), RoleError> {
     let file = options.config.clone();
+    let rebalancing = options.rebalancing()?;
     let config = options.prepare()?;
     config.check().map_err(|error| match error {
         MetaError::Refused { reason } => RoleError::Wrong(reason),
         other => other.into(),
     })?;
-    let used = [("lease_ms", config.lease_ms.into()), ("replace_after_s", config.replace_after_s.into())];
+    let used = [
+        ("lease_ms", config.lease_ms.into()),
+        ("replace_after_s", config.replace_after_s.into()),
+        ("rebalance_moves", rebalancing.moves.into()),
+        ("rebalance_after_s", rebalancing.after.as_secs().into()),
+    ];
     settings::publish("meta", file.path(), used, config.http_token.clone());
     sextant_control::health::monitor::start(config.peers.values().copied().collect(), config.id)?;
     let caretaker =
         caretaker::run(MetaClient::new(config.peers.values().copied().collect::<Vec<_>>()), config.id);
+    let member = sextant_meta::run_with_rebalancing(config, rebalancing, shutdown::wait_for_server_signal());
     tokio::select! {
-        ended = sextant_meta::run(config, shutdown::wait_for_server_signal()) => Ok(ended?),
+        ended = member => Ok(ended?),
         never = caretaker => match never {},
     }
 }

@@ -45,6 +45,10 @@ pub(crate) struct Options {
     /// copies. Required
     #[arg(long)]
     az: Option<u16>,
+    /// Label of the machine. Nodes with the same label get two copies of a protection group only if their
+    /// zone has no other host. Default: the host name; set it in containers and virtual machines
+    #[arg(long, value_name = "NAME")]
+    host: Option<String>,
     #[command(flatten)]
     meta: MetaAddresses,
     /// Size of each hot log file in bytes, a multiple of 4096. Space is freed one file at a time. Default 67108864 (64 MiB)
@@ -158,6 +162,7 @@ impl Options {
             encryption_key_file: self.encryption_key_file.or(file.encryption_key_file),
             encryption_key_command: self.encryption_key_command.or(file.encryption_key_command),
             archive: self.archive.or(file.archive),
+            host: self.host.or(file.host).or_else(|| defaults.host_label()),
             archive_hold_bytes: self
                 .archive_hold_bytes
                 .or(file.archive_hold_bytes)

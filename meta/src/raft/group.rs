@@ -169,7 +169,8 @@ impl Group {
             self.store.read(|state| (state.level, state.required_member_feature_level()));
         let known = match command {
             _ if level <= used => Ok(()),
-            Command::RaiseLevel { .. } if self.may_start_at(level) => Ok(()),
+            // A new cluster places its first volume before it has a level.
+            Command::RaiseLevel { .. } | Command::NodeHost { .. } if self.may_start_at(level) => Ok(()),
             // Only metadata members read this command, so only their feature levels matter.
             _ if command.is_metadata_internal() && level <= by_members => Ok(()),
             _ if command.is_metadata_internal() || matches!(command, Command::RaiseLevel { .. }) => {

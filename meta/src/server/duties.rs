@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use sextant_node::conditions::{self, Kind};
-use sextant_redo::ClusterId;
+use sextant_redo::{ClusterId, FeatureLevel};
 
 use super::Member;
 use super::history::{DowngradeWindow, EventRecorder};
@@ -16,6 +16,7 @@ use super::observe;
 use crate::lease::MonotonicTime;
 use crate::metrics::METRICS;
 use crate::raft::Group;
+use crate::rebalance::Rebalancer;
 use crate::replacement;
 use crate::state::Command;
 
@@ -25,11 +26,18 @@ const REFRESH: Duration = Duration::from_millis(500);
 /// The delay before retrying to commit the cluster ID. It is short because every process waits for that ID.
 const NAME_AGAIN: Duration = Duration::from_millis(20);
 
+/// The number of replacement steps that are proposed together, and share their flushes.
+const STEPS_AT_ONCE: usize = 32;
+
+/// How long a new leader listens for heartbeats before it takes their absence as a reason to cancel a move.
+const HEARD_ALL: Duration = Duration::from_secs(3);
+
 /// Runs forever: tracks leadership changes, and performs the leader's work while this member leads.
 pub(super) async fn follow_leadership(member: &Member, group: &Group) {
     let mut led = None;
     let mut was_cut_off = false;
     let mut listens = None;
+    let mut rebalancer = Rebalancer::default();
     let (mut recorder, mut audit) = (EventRecorder::default(), DowngradeWindow::default());
     loop {
         let now = group.leadership();
@@ -51,6 +59,7 @@ pub(super) async fn follow_leadership(member: &Member, group: &Group) {
             );
             led = leads;
             listens = None;
+            rebalancer = Rebalancer::default();
             member.attending.notify_waiters();
         }
         let cut_off = member.isolation_reason(now.leads);
@@ -79,6 +88,7 @@ pub(super) async fn follow_leadership(member: &Member, group: &Group) {
         member.observe_endpoints(listens);
         observe::update_gauges(member, group, listens);
         if let Some(since) = listens {
+            rebalance(member, group, &mut rebalancer, since).await;
             replace_lost(member, group, since).await;
             report_repairs(member, since);
             member.end_maintenance(group).await;
@@ -124,18 +134,35 @@ async fn replace_lost(member: &Member, group: &Group, since: MonotonicTime) {
         after => Duration::from_secs(after),
     };
     let heard = member.without_maintenance(member.node_liveness(since));
-    let mut steps = member.store.read(|state| replacement::plan_replacements(state, &heard, after));
+    let disks = member.presence().disk_usage();
+    let mut steps = member.store.read(|state| replacement::plan_with_disks(state, &heard, after, &disks));
     if steps.is_empty() {
         let (exhausted, roomy) = member.exhausted_and_roomy_nodes();
         steps = member
             .store
             .read(|state| replacement::plan_around_full_disks(state, &heard, after, &exhausted, &roomy));
+        steps = steps.into_iter().map(|step| member.with_best_successor(step)).collect();
     }
-    // The steps of one round share their flushes, but also their successors, so a plan takes several rounds.
-    for round in steps.chunks(steps.len().div_ceil(replacement::AUTOMATIC_REPLACEMENTS_MAX).max(1)) {
+    propose_steps(group, &steps).await;
+}
+
+/// Begins and cancels the moves that spread copies over nodes and hosts.
+async fn rebalance(member: &Member, group: &Group, rebalancer: &mut Rebalancer, since: MonotonicTime) {
+    let now = member.now();
+    if now < since + HEARD_ALL || member.store.read(|state| state.level) < FeatureLevel::LARGE_VOLUMES {
+        return;
+    }
+    let (alive, settings) = (member.alive(), *member.rebalancing());
+    let disks = member.presence().disk_usage();
+    let steps = member.store.read(|state| rebalancer.plan(state, (&alive, &disks), settings, now));
+    propose_steps(group, &steps).await;
+}
+
+async fn propose_steps(group: &Group, steps: &[Command]) {
+    for round in steps.chunks(STEPS_AT_ONCE) {
         let mut proposals = Vec::new();
         for step in round {
-            proposals.push(propose_step(group, member.with_best_successor(step.clone())));
+            proposals.push(propose_step(group, step.clone()));
         }
         join_all(proposals).await;
     }
@@ -146,7 +173,10 @@ async fn propose_step(group: &Group, step: Command) {
     match group.propose(step.clone()).await {
         Ok(_) => {
             METRICS.replacements.with_label_values(&[what.as_str()]).inc();
-            tracing::warn!(what, step = ?step, "automatic replacement step applied to a protection group");
+            match step {
+                Command::BeginMove { .. } => tracing::info!(?step, "a copy is moving, to even out the nodes"),
+                _ => tracing::warn!(what, ?step, "automatic replacement step applied to a protection group"),
+            }
         }
         Err(error) => tracing::debug!(what, %error, "could not commit an automatic replacement step"),
     }

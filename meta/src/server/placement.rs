@@ -5,9 +5,11 @@ use std::collections::BTreeSet;
 use sextant_redo::{FeatureLevel, NodeId, PgId, VolumeId};
 
 use super::Member;
-use crate::room;
+use crate::api::Reply;
+use crate::raft::Group;
 use crate::room::{DiskUsage, PlacementCandidate, PlacementFitness};
 use crate::state::Command;
+use crate::{Result, room};
 
 /// The maximum number of protection groups that one command adds. The limit exists because lease renewals
 /// wait while a command is applied.
@@ -17,6 +19,34 @@ impl Member {
     /// Records the disk usage that a storage node reported.
     pub(super) fn record_disk_usage(&self, node: NodeId, room: DiskUsage) {
         self.presence().record_disk_usage(node, room);
+    }
+
+    /// Records a storage node's host label, unless it is known.
+    pub(super) async fn record_host(&self, group: &Group, uuid: String, host: String) -> Result<Reply> {
+        group.read_barrier().await?;
+        if self.store.read(|state| state.spread.host_of_folder(&uuid) != Some(host.as_str())) {
+            group.propose(Command::NodeHost { uuid, host }).await?;
+        }
+        Ok(Reply::Done)
+    }
+
+    /// Keeps the rebalancer from undoing that an operator has taken `node` out of a group. A draining node
+    /// needs no such record, and should be filled again if it is resumed.
+    pub(super) async fn pin_group(
+        &self,
+        group: &Group,
+        (volume, pg): (VolumeId, PgId),
+        node: NodeId,
+    ) -> Result<()> {
+        let is_needed = self.store.read(|state| {
+            state.level >= FeatureLevel::LARGE_VOLUMES
+                && state.nodes.contains_key(&node)
+                && !state.leaving.draining.contains(&node)
+        });
+        if is_needed {
+            group.propose(Command::PinGroup { volume, pg, node }).await?;
+        }
+        Ok(())
     }
 
     /// Returns all nodes ranked for placement, best first within each zone.
@@ -43,7 +73,8 @@ impl Member {
     /// Returns the live nodes on which to place a new protection group of `volume`.
     pub(super) fn best_nodes(&self, volume: VolumeId) -> BTreeSet<NodeId> {
         let places = self.ranked_nodes();
-        self.store.read(|state| room::best_nodes_for_group(&places, |node| state.may_hold(volume, node)))
+        self.store
+            .read(|state| room::best_nodes_for_group(state, &places, |node| state.may_hold(volume, node)))
     }
 
     /// Like `best_nodes` for up to `count` new groups. Returns each set of nodes with its number of groups.
@@ -53,7 +84,7 @@ impl Member {
             // Below this feature level the command is rejected anyway, so do not spend time placing more than
             // one group.
             let most = if state.level < FeatureLevel::GROUP_BATCHES { 1 } else { GROUPS_AT_ONCE };
-            room::best_nodes_for_groups(places, count.min(most), |node| state.may_hold(volume, node))
+            room::best_nodes_for_groups(state, places, count.min(most), |node| state.may_hold(volume, node))
         })
     }
 
@@ -61,7 +92,9 @@ impl Member {
     pub(super) fn best_nodes_for_new(&self, encrypted: bool) -> BTreeSet<NodeId> {
         let places = self.ranked_nodes();
         self.store.read(|state| {
-            room::best_nodes_for_group(&places, |node| !encrypted || state.encryption.nodes.contains(&node))
+            room::best_nodes_for_group(state, &places, |node| {
+                !encrypted || state.encryption.nodes.contains(&node)
+            })
         })
     }
 
@@ -69,7 +102,7 @@ impl Member {
     pub(super) fn best_nodes_for_branch(&self, encrypted: bool) -> BTreeSet<NodeId> {
         let places = self.ranked_nodes();
         self.store.read(|state| {
-            room::best_for_branch(&places, |node| !encrypted || state.encryption.nodes.contains(&node))
+            room::best_for_branch(state, &places, |node| !encrypted || state.encryption.nodes.contains(&node))
         })
     }
 

@@ -69,6 +69,8 @@ impl Member {
             Request::Witness(poll) => self.witness(group, poll).await,
             Request::Inventory { .. } => Err(MetaError::refused("the metadata group is not being rebuilt")),
             Request::Cluster => self.cluster_view(group).await,
+            Request::Topology { known } => self.topology(group, known).await,
+            Request::NodeHost { uuid, host } => self.record_host(group, uuid, host).await,
             Request::RegisterNode { uuid, az, addr, http, cluster, process } => {
                 let node = NodeRecord { uuid, az, addr, http };
                 self.register(group, node, cluster, (process, level)).await
@@ -160,7 +162,10 @@ impl Member {
                 let alive = self.best_successor((id, pg), old);
                 let command =
                     Command::BeginReplacement { volume: id, pg, membership, old, automatic: false, alive };
-                volume(group.propose(command).await?)
+                group.propose(command).await?;
+                let begun = self.store.read(|state| state.volume_info(id));
+                self.pin_group(group, (id, pg), old).await?;
+                begun.map(Reply::Volume)
             }
             Request::MarkHydrated { volume: id, epoch, pg, new } => {
                 volume(group.propose(Command::MarkHydrated { volume: id, epoch, pg, new }).await?)
@@ -171,7 +176,9 @@ impl Member {
             }
             Request::RevertReplacement { volume: id, pg, membership, old, new } => {
                 let command = Command::RevertReplacement { volume: id, pg, membership, old, new };
-                volume(group.propose(command).await?)
+                let reverted = group.propose(command).await?;
+                self.pin_group(group, (id, pg), new).await?;
+                volume(reverted)
             }
             Request::JoinMember { id, uuid } => {
                 group.propose(Command::JoinMember { id, uuid }).await.map(|_| Reply::Done)

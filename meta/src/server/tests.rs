@@ -51,7 +51,7 @@ async fn slow_disks_slow_the_group_down_and_no_more() {
         members.spawn(async move {
             let mut dir = DataDir::open(&config.data, "meta").unwrap();
             let store = slow_store(config.id, Duration::from_millis(250), flushes).await;
-            serve(config, &mut dir, store, Box::pin(std::future::pending())).await
+            serve(config, Default::default(), &mut dir, store, Box::pin(std::future::pending())).await
         });
     }
     let client = MetaClient::new(peers.values().copied().collect()).with_call_timeout(LIMIT);

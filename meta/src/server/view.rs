@@ -1,6 +1,7 @@
 //! Builds the leader's view of the whole cluster, and a single member's local view.
 
 use std::net::SocketAddr;
+use std::sync::PoisonError;
 use std::time::Duration;
 
 use sextant_redo::{NodeId, VolumeId};
@@ -9,6 +10,7 @@ use super::Member;
 use crate::api::{MemberStatus, Reply};
 use crate::raft::Group;
 use crate::state::{NodeRecord, VolumeRecord};
+use crate::topology::{Topology, TopologyNode, TopologyVersion};
 use crate::{ClusterView, MetaMember, NodeInfo, Result};
 
 impl Member {
@@ -33,7 +35,32 @@ impl Member {
         })
     }
 
-    /// Returns a packed [`Reply::Cluster`]. Every storage node polls it, so the protection groups are never expanded here.
+    /// Returns the storage nodes, and the groups that have changed since `known`.
+    pub(super) async fn topology(&self, group: &Group, known: Option<TopologyVersion>) -> Result<Reply> {
+        let term = group.read_barrier().await?;
+        let now = self.now();
+        let led = self.leases().become_leader(term, now);
+        let mut versions = self.group_versions.lock().unwrap_or_else(PoisonError::into_inner);
+        // The index is read before the state, so a change in between is only compared twice.
+        let changed = self.store.last_change();
+        self.store.read(|state| {
+            versions.update(state, changed);
+            let node = |(id, node): (&NodeId, &NodeRecord)| TopologyNode {
+                id: *id,
+                addr: node.addr,
+                silent_ms: u64::try_from(self.presence().silence(*id, led, now).as_millis()).ok(),
+                host: state.spread.host_of_folder(&node.uuid).map(str::to_owned),
+            };
+            Ok(Reply::Topology(Topology {
+                cluster: state.cluster()?,
+                level: state.level,
+                nodes: state.nodes.iter().map(node).collect(),
+                groups: versions.changes_since(known, self.process),
+            }))
+        })
+    }
+
+    /// Returns a packed [`Reply::Cluster`]. It is polled, so the protection groups are never expanded here.
     pub(super) async fn cluster_view(&self, group: &Group) -> Result<Reply> {
         let term = group.read_barrier().await?;
         let (now, alive) = (self.now(), self.alive());

@@ -329,6 +329,13 @@ pub enum Command {
     Folder { node: NodeId, report: FolderReport },
     /// Lets a storage node's stale copies count in quorums as they are.
     AcceptRollback { node: NodeId },
+    /// Records the host label of the storage node with this data folder.
+    NodeHost { uuid: String, host: String },
+    /// Starts an automatic replacement of a live member, for the rebalancer.
+    BeginMove { volume: VolumeId, pg: PgId, membership: MembershipEpoch, old: NodeId, new: NodeId },
+    /// Records that an operator has taken `node` out of a group. While the node is registered, the rebalancer
+    /// leaves the group's copies in its zone alone.
+    PinGroup { volume: VolumeId, pg: PgId, node: NodeId },
     /// Records whether another region should follow a volume.
     Followed { volume: VolumeId, is_followed: bool },
 }
@@ -361,6 +368,9 @@ impl Command {
             Command::VolumePaused { .. } => Feature::PausedVolumes.level(),
             Command::AddGroups { .. } | Command::MarkCopies { .. } => FeatureLevel::GROUP_BATCHES,
             Command::ManageVolume { .. } => FeatureLevel::ENDPOINTS,
+            Command::NodeHost { .. } | Command::BeginMove { .. } | Command::PinGroup { .. } => {
+                FeatureLevel::LARGE_VOLUMES
+            }
             Command::LimitVolume { .. } => FeatureLevel::LARGE_VOLUMES,
             Command::Folder { .. } | Command::AcceptRollback { .. } => FeatureLevel::DISASTER_RECOVERY,
             Command::Followed { .. } => FeatureLevel::DISASTER_RECOVERY,
@@ -443,6 +453,9 @@ impl fmt::Display for Command {
             Command::ManageVolume { .. } => "manage volume",
             Command::LimitVolume { .. } => "limit volume",
             Command::Folder { .. } => "folder",
+            Command::NodeHost { .. } => "node host",
+            Command::BeginMove { .. } => "begin move",
+            Command::PinGroup { .. } => "pin group",
             Command::AcceptRollback { .. } => "accept rollback",
         };
         f.write_str(name)

@@ -88,6 +88,7 @@ impl MetaState {
         self.leaving.draining.remove(&node);
         self.maintenance.remove(&node);
         self.folders.remove(&node);
+        self.spread.forget_node(node, &uuid);
         for group in self.volumes.values_mut().flat_map(|volume| &mut volume.pgs) {
             group.former.remove(&node);
             group.left.remove(&node);

@@ -20,6 +20,7 @@ impl MetaState {
                 self.limits.remove(&volume.name);
             }
             self.encryption.volumes.remove(&id);
+            self.spread.forget_volume(id);
             self.followed.remove(&id);
             self.dropped.insert(id);
         }

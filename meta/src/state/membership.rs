@@ -91,19 +91,20 @@ impl MetaState {
             group.members.push(PgMember { node: new, created: false, since: group.membership, kind });
             group.replacements.push(Replacement { old, new, hydrated: false, automatic });
         }
-        self.volume_info(at.0).map(Applied::Volume)
+        Ok(Applied::Done)
     }
 
     /// Chooses the node that would replace `old`: a live node in the same zone that has no segment of the
-    /// group and that the writer cannot still believe to be a member. Prefers the node with the fewest
-    /// segments, then the lowest id.
+    /// group and that the writer cannot still believe to be a member. Prefers a host without a copy, then the
+    /// node with the fewest segments, then the lowest id.
     pub fn choose_replacement_node(
         &self,
         at: (VolumeId, PgId),
         old: NodeId,
         alive: &BTreeSet<NodeId>,
     ) -> Result<NodeId> {
-        self.successor_with_load(&self.segments_per_node(), at, old, alive)
+        let load = if alive.len() > 1 { self.segments_per_node() } else { BTreeMap::new() };
+        self.successor_with_load(&load, at, old, alive)
     }
 
     /// Like [`MetaState::choose_replacement_node`], with the number of segments per node precomputed in `load`, for callers that check many
@@ -131,6 +132,14 @@ impl MetaState {
         self.spare_for(load, (volume, pg), old, alive)
     }
 
+    /// Whether `node` may become a successor in the group, apart from its zone and its liveness.
+    pub(crate) fn may_join(&self, at: (VolumeId, PgId), node: NodeId) -> bool {
+        let (Ok(volume), Ok(group)) = (self.volume(at.0), self.group(at)) else { return false };
+        let left_long_ago = group.left.get(&node).is_none_or(|left| *left < volume.epoch);
+        let is_fresh = !group.has_member(node) && !group.former.contains(&node) && left_long_ago;
+        is_fresh && self.may_hold(at.0, node) && !self.leaving.draining.contains(&node)
+    }
+
     /// Chooses a node that could replace `old`, regardless of the replacements that are under way.
     pub(crate) fn spare_for(
         &self,
@@ -142,14 +151,11 @@ impl MetaState {
         let group = self.group((volume, pg))?;
         let az = self.nodes.get(&old).ok_or(MetaError::UnknownNode { node: old })?.az;
         let in_zone = || self.nodes.iter().filter(|(_, node)| node.az == az).map(|(id, _)| *id);
-        let epoch = self.volume(volume)?.epoch;
-        let left_long_ago = |node: &NodeId| group.left.get(node).is_none_or(|left| *left < epoch);
-        let fresh = |node: &NodeId| {
-            let is_fresh = !group.has_member(*node) && !group.former.contains(node) && left_long_ago(node);
-            is_fresh && self.may_hold(volume, *node) && !self.leaving.draining.contains(node)
+        let able = in_zone().filter(|node| alive.contains(node) && self.may_join((volume, pg), *node));
+        let order = |node: &NodeId| {
+            (self.neighbours(*node, group.members_beside(old)), load.get(node).copied().unwrap_or(0), *node)
         };
-        let able = in_zone().filter(|node| fresh(node) && alive.contains(node));
-        able.min_by_key(|node| (load.get(node).copied().unwrap_or(0), *node)).ok_or_else(|| {
+        able.min_by_key(order).ok_or_else(|| {
             let living = in_zone().filter(|node| alive.contains(node)).count();
             MetaError::NotEnoughNodes {
                 needed: format!(

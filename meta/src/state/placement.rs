@@ -1,7 +1,7 @@
 //! Places the six segments of a protection group: two in each of three zones, on distinct nodes, least loaded first (P17 2.2: a
 //! zone plus one more node may fail without data loss). If the volume has tail segments, one of the two in each zone is a tail, so
 //! that a full segment survives the failure of a zone and one more node (P18 4.2). An encrypted volume is placed on nodes that
-//! encrypt.
+//! encrypt. The two nodes of a zone are on different hosts if possible.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -76,6 +76,10 @@ impl MetaState {
                 .filter(|(dead, ..)| !dead || need == LivenessRequirement::WriteQuorumAlive)
                 .collect();
             candidates.sort_unstable();
+            if let Some((first, others)) = candidates.split_first_mut() {
+                let shares_host = |node: NodeId| self.neighbours(node, std::iter::once(first.3));
+                others.sort_by_cached_key(|&(is_dead, drains, _, node)| (is_dead, drains, shares_host(node)));
+            }
             let chosen: Vec<NodeId> = candidates.iter().take(COPIES_PER_AZ).map(|(.., node)| *node).collect();
             let tail = match segments {
                 SegmentLayout::Full => None,

@@ -41,11 +41,12 @@ impl MetaState {
         let mut left: Vec<(AzId, NodeId)> =
             self.nodes.iter().filter(|(id, _)| usable(id)).map(|(id, node)| (node.az, *id)).collect();
         let mut in_zone: BTreeMap<AzId, usize> = BTreeMap::new();
-        let mut members = Vec::new();
+        let mut members: Vec<(AzId, NodeId)> = Vec::new();
         while members.len() < AZ_COUNT * COPIES_PER_AZ {
             let order = |(az, id): &(AzId, NodeId)| {
                 let (is_dead, drains) = (!alive.contains(id), self.leaving.draining.contains(id));
-                (in_zone.get(az).copied().unwrap_or(0), is_dead, drains, load.segments_on(*id), *id)
+                let on_host = self.neighbours(*id, members.iter().map(|(_, node)| *node));
+                (in_zone.get(az).copied().unwrap_or(0), is_dead, drains, on_host, load.segments_on(*id), *id)
             };
             let at = left.iter().enumerate().min_by_key(|(_, node)| order(node)).map(|(at, _)| at)?;
             let (az, node) = left.swap_remove(at);

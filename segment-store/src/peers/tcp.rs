@@ -1,5 +1,6 @@
 //! Peer access over TCP. Each peer has one connection, opened on demand and reopened after a failure, and requests are multiplexed
-//! on it by ID. Membership is fetched from the metadata service every few seconds, and promptly when a peer reports a newer one.
+//! on it by ID. Changes of membership are fetched from the metadata service every few seconds, and promptly
+//! when a peer reports a newer one.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -8,11 +9,14 @@ use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 use sextant_meta::MetaClient;
+use sextant_meta::topology::{GroupMembers, KnownGroups};
 use sextant_node::cluster_transport;
 use sextant_node::cluster_transport::{ReadHalf, WriteHalf};
 use sextant_node::net::FrameReader;
 use sextant_redo::wire::{PeerKind, Reply, Request};
-use sextant_redo::{ClusterId, FeatureLevel, MembershipEpoch, NodeId, SegmentId, VolumeId, frame};
+use sextant_redo::{
+    ClusterId, FeatureLevel, MembershipEpoch, NodeId, SegmentId, SegmentKind, VolumeId, frame,
+};
 use tokio::io::AsyncWriteExt;
 use tokio::sync::{Mutex, Notify, oneshot};
 use tokio::task::{AbortHandle, spawn_local};
@@ -40,22 +44,31 @@ const SILENT_PAUSE: Duration = Duration::from_secs(30);
 /// The cluster state last reported by the metadata service.
 #[derive(Debug, Default)]
 struct View {
-    /// The members of each range of consecutive groups with identical membership, keyed by the range's last
-    /// group.
-    groups: BTreeMap<SegmentId, Membership>,
+    groups: KnownGroups,
+    /// How often `groups` has changed.
+    changes: u64,
     /// The number of groups of all volumes.
     group_count: u32,
-    /// The former members of each group.
-    left: BTreeMap<SegmentId, Vec<NodeId>>,
+    /// The groups that each node has left, with their membership epochs.
+    left: BTreeMap<NodeId, Vec<(SegmentId, MembershipEpoch)>>,
     addrs: BTreeMap<NodeId, SocketAddr>,
     /// Nodes from which the metadata leader has had no heartbeat for [`SILENT_MS`].
     silent: BTreeSet<NodeId>,
 }
 
 impl View {
-    fn group(&self, segment: SegmentId) -> Option<&Membership> {
-        let (last, members) = self.groups.range(segment..).next()?;
-        (last.volume == segment.volume).then_some(members)
+    fn group(&self, segment: SegmentId) -> Option<&GroupMembers> {
+        self.groups.get(segment.volume, segment.pg)
+    }
+
+    fn on_groups_changed(&mut self) {
+        (self.changes, self.group_count, self.left) = (self.changes + 1, 0, BTreeMap::new());
+        for (volume, pg, group) in self.groups.iter() {
+            self.group_count += 1;
+            for node in &group.former {
+                self.left.entry(*node).or_default().push((SegmentId { volume, pg }, group.membership));
+            }
+        }
     }
 }
 
@@ -124,41 +137,25 @@ impl TcpPeers {
     async fn look(&self) {
         // If the service is unreachable, keep the last view. That is safe, because a node that is no longer a
         // member rejects requests.
-        let Ok(view) = self.meta.cluster().await else { return };
+        let known = self.view.borrow().groups.version();
+        let Ok(view) = self.meta.topology(known).await else { return };
         if view.cluster != self.cluster {
             return tracing::warn!(theirs = %view.cluster, "the metadata service belongs to another cluster; ignoring it");
         }
-        let addrs = view.nodes.iter().map(|node| (node.id, node.addr)).collect();
-        let (mut groups, mut left) = (BTreeMap::new(), BTreeMap::new());
-        for volume in &view.volumes {
-            let runs = volume.pgs.chunk_by(|a, b| {
-                a.membership == b.membership && a.members == b.members && a.former.is_empty()
-            });
-            for group in runs.filter_map(<[_]>::last) {
-                let members = group.members.iter().map(|member| member.node).collect();
-                let full = group.members.iter().filter(|m| m.kind.is_full()).map(|m| m.node).collect();
-                let id = SegmentId { volume: volume.id, pg: group.pg };
-                groups.insert(id, Membership { epoch: group.membership, members, full });
-                if !group.former.is_empty() {
-                    left.insert(id, group.former.clone());
-                }
-            }
-        }
+        let mut ours = self.view.borrow_mut();
+        ours.addrs = view.nodes.iter().map(|node| (node.id, node.addr)).collect();
         let silent = view.nodes.iter().filter(|node| node.silent_ms.is_some_and(|ms| ms >= SILENT_MS));
-        let group_count = view.volumes.iter().map(|volume| volume.pgs.len() as u32).sum();
-        self.view.replace(View {
-            groups,
-            group_count,
-            left,
-            addrs,
-            silent: silent.map(|node| node.id).collect(),
-        });
+        ours.silent = silent.map(|node| node.id).collect();
+        if ours.groups.apply(view.groups) {
+            ours.on_groups_changed();
+        }
     }
 
     /// Whether the last cluster view shows `node` as down, or as no longer a full member of the segment's group.
     pub(crate) fn is_gone(&self, segment: SegmentId, node: NodeId) -> bool {
         let view = self.view.borrow();
-        view.silent.contains(&node) || view.group(segment).is_some_and(|group| !group.full.contains(&node))
+        view.silent.contains(&node)
+            || view.group(segment).is_some_and(|group| !group.members.contains(&(node, SegmentKind::Full)))
     }
 
     async fn ask(&self, node: NodeId, request: &Request) -> Result<Reply, PeerError> {
@@ -233,7 +230,15 @@ async fn read_replies(mut reader: FrameReader<ReadHalf>, calls: Rc<Calls>) {
 
 impl Peers for TcpPeers {
     fn members(&self, segment: SegmentId) -> Option<Membership> {
-        self.view.borrow().group(segment).cloned()
+        let view = self.view.borrow();
+        let group = view.group(segment)?;
+        let members = group.members.iter().map(|(node, _)| *node).collect();
+        let full = group.members.iter().filter(|(_, kind)| kind.is_full()).map(|(node, _)| *node).collect();
+        Some(Membership { epoch: group.membership, members, full })
+    }
+
+    fn membership_changes(&self) -> Option<u64> {
+        Some(self.view.borrow().changes)
     }
 
     fn dropped(&self, volumes: Vec<VolumeId>) -> LocalFuture<'_, Vec<VolumeId>> {
@@ -241,9 +246,7 @@ impl Peers for TcpPeers {
     }
 
     fn left(&self, node: NodeId) -> Vec<(SegmentId, MembershipEpoch)> {
-        let view = self.view.borrow();
-        let groups = view.left.iter().filter(|(_, nodes)| nodes.contains(&node));
-        groups.filter_map(|(id, _)| Some((*id, view.group(*id)?.epoch))).collect()
+        self.view.borrow().left.get(&node).cloned().unwrap_or_default()
     }
 
     fn copy_is_gone(&self, node: NodeId, segment: SegmentId, epoch: MembershipEpoch) -> LocalFuture<'_, ()> {

@@ -35,7 +35,7 @@ fn a_batch_is_spread_by_the_size_of_the_disks() {
     let size = |n: usize| if n < 3 { 2000 } else { 1000 };
     let disk = |(n, node)| (node, DiskUsage { total_bytes: size(n), free_bytes: size(n) });
     let disks = all(&state).into_iter().enumerate().map(disk).collect();
-    let offers = best_nodes_for_groups(rank_nodes(&state, &all(&state), &disks), 2499, |_| true);
+    let offers = best_nodes_for_groups(&state, rank_nodes(&state, &all(&state), &disks), 2499, |_| true);
     state.apply(index, &add(volume, 1, offers)).0.unwrap();
     for (n, segments) in state.segments_per_node().into_values().enumerate() {
         assert!(size(n).abs_diff(segments as u64) <= 1, "node {n} has {segments}");
