@@ -55,6 +55,12 @@ pub async fn differs_at(
     }
 }
 
+/// Returns the LSN up to which the whole volume of `group` is archived. [`bypasses`] is false above it.
+pub async fn whole_lsn(archive: &dyn Archive, group: Group) -> Result<Lsn, DocumentError> {
+    let first = Group { segment: SegmentId { pg: PgId(0), ..group.segment }, ..group };
+    Ok(intact_list(archive, first).await?.and_then(|list| list.whole).unwrap_or(Lsn::ZERO))
+}
+
 /// Whether the volume's archived records link up across `lsn` without the group's record at that LSN. This
 /// exposes new log in a group that the archived history did not write.
 pub async fn bypasses(archive: &dyn Archive, group: Group, lsn: Lsn) -> Result<bool, DocumentError> {

@@ -11,6 +11,7 @@
 //! CLUSTER/VOLUME/key-N.json                  the key of an encrypted volume, wrapped by the operator's key
 //! CLUSTER/VOLUME/refused-NODE                the storage node cannot archive the volume because it lacks a key
 //! CLUSTER/VOLUME/keep-POINT-X                retains an LSN while a restore reads it
+//! CLUSTER/VOLUME/sweep-TIME                  asks for new images of the groups that changed until then
 //! CLUSTER/VOLUME/PG/list-N.json              the run list of a protection group
 //! CLUSTER/VOLUME/PG/run-N-FROM-TO-X.sxh      a run
 //! ```
@@ -122,8 +123,7 @@ pub enum ObjectName {
     },
     /// A run of archived log records and page images.
     Run {
-        /// The number of the next run list at the time when the run was started. The run first appears in
-        /// that list, or in a later one if the same node has remained the archiver.
+        /// The number of the run list in which the run first appears.
         number: u64,
         /// The exclusive lower bound of the run's LSN range.
         from: Lsn,

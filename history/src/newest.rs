@@ -8,14 +8,18 @@
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
+use futures_util::future::try_join_all;
 use sextant_redo::points::ContiguousChain;
 use sextant_redo::{Lsn, RecordLinks};
 
-use crate::archive::LocalFuture;
+use crate::archive::{LocalFuture, MAX_CONCURRENT_REQUESTS};
 use crate::list::RunList;
 use crate::page::GroupHistory;
 use crate::run::ReadError;
 use crate::volume::{VolumeHistory, VolumeHistoryError};
+
+/// The small runs of each group that are read before they are needed: their number, and the size of each.
+const READ_AHEAD: (usize, u64) = (4, 64 << 10);
 
 /// A cursor over a group's records above an LSN, in LSN order. It holds the records' links to their predecessors in memory, for
 /// one run at a time.
@@ -29,6 +33,20 @@ struct Records<'h, 'a> {
 }
 
 impl Records<'_, '_> {
+    /// Reads the first run, and the next ones if they have at most `bytes` each. All groups do this
+    /// concurrently, whereas later runs are read one by one.
+    async fn start(&mut self, bytes: u64) -> Result<(), ReadError> {
+        self.peek(&mut 0).await?;
+        let later = self.group.list().runs[self.run..].iter().take(READ_AHEAD.0);
+        for _ in 0..later.take_while(|run| run.bytes <= bytes).count() {
+            // `peek` reports the error if the run is needed.
+            let Ok(links) = self.group.links(self.run, self.above).await else { break };
+            self.links.splice(0..0, links.into_iter().rev());
+            self.run += 1;
+        }
+        Ok(())
+    }
+
     /// Returns the LSN of the next record. Adds the size of each run that it reads to `read`.
     async fn peek(&mut self, read: &mut u64) -> Result<Option<Lsn>, ReadError> {
         while self.links.is_empty()
@@ -88,10 +106,13 @@ impl VolumeHistory<'_> {
         let mut all: Vec<_> =
             self.groups.loaded().map(|group| Records { group, above, run: 0, links: Vec::new() }).collect();
         let (mut chain, mut next, mut read) = (ContiguousChain::ending_at(above), BinaryHeap::new(), 0);
+        let ahead = if all.len() > MAX_CONCURRENT_REQUESTS { READ_AHEAD.1.min(bytes) } else { 0 };
+        for some in all.chunks_mut(MAX_CONCURRENT_REQUESTS) {
+            try_join_all(some.iter_mut().map(|records| records.start(ahead))).await?;
+        }
         for (at, records) in all.iter_mut().enumerate() {
             next.extend(records.peek(&mut read).await?.map(|lsn| Reverse((lsn, at))));
         }
-        read = 0;
         while let Some(Reverse((_, at))) = next.pop()
             && all[at].links.pop().is_some_and(|links| chain.extend(&links))
             && read <= bytes

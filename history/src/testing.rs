@@ -128,6 +128,15 @@ impl Volume {
         }
     }
 
+    pub(crate) fn deallocate(&mut self, pages: impl Iterator<Item = u64>) {
+        for page in pages.map(PageId) {
+            let mut mtr = Mtr::new();
+            let at = mtr.add_page(page, self.page(page, Lsn::MAX).lsn());
+            mtr.patch(at, Patch::DEALLOCATE);
+            self.log(&mtr);
+        }
+    }
+
     fn log(&mut self, mtr: &Mtr) -> Lsn {
         let mut builder = BatchBuilder::new(group().segment, VolumeEpoch(1));
         for (at, change) in mtr.changes().iter().enumerate() {

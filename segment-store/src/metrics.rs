@@ -63,6 +63,11 @@ pub(crate) struct Metrics {
     pub(crate) scrub_repaired: IntCounterVec,
     pub(crate) scrub_unrepairable: IntCounter,
     pub(crate) archive_written: IntCounter,
+    pub(crate) archive_uploaded: IntCounter,
+    pub(crate) archive_requests: IntCounter,
+    pub(crate) archive_audit_requests: IntCounter,
+    pub(crate) archive_sweeps: IntCounter,
+    pub(crate) archive_backlog_seconds: IntGauge,
     pub(crate) archive_held: IntGauge,
     pub(crate) archive_away_seconds: IntGauge,
     pub(crate) archive_damaged_groups: IntGauge,
@@ -258,6 +263,20 @@ impl Metrics {
                 "Repair attempts for which no peer had the required data; they are retried",
             )?,
             archive_written: counter("archive_written_bytes_total", "Bytes of runs written to the archive")?,
+            archive_uploaded: counter(
+                "archive_uploaded_bytes_total",
+                "Bytes sent to the archive, including merged runs and lists",
+            )?,
+            archive_requests: counter("archive_requests_total", "Requests to the archive")?,
+            archive_audit_requests: counter(
+                "archive_audit_requests_total",
+                "Requests to the archive that verify the objects of a group",
+            )?,
+            archive_sweeps: counter("archive_sweeps_total", "Sweeps begun so that older runs can expire")?,
+            archive_backlog_seconds: gauge(
+                "archive_backlog_seconds",
+                "Age of the oldest unarchived log of the groups that this node archives",
+            )?,
             archive_held: gauge(
                 "archive_held_bytes",
                 "Bytes of log retained only because they are not archived yet",

@@ -40,6 +40,8 @@ pub struct Stats {
     pub pages: u64,
     /// Past page versions that were rebuilt from the archive and verified.
     pub past_pages: u64,
+    /// Sweeps that began in the last run of log, and were in the archive when it was verified.
+    pub paid_sweeps: u64,
     /// Volumes restored from the archive.
     pub restored: u64,
     /// Clones created.
@@ -87,6 +89,7 @@ impl Stats {
         self.acked += other.acked;
         self.pages += other.pages;
         self.past_pages += other.past_pages;
+        self.paid_sweeps += other.paid_sweeps;
         self.restored += other.restored;
         self.cloned += other.cloned;
         self.rewound += other.rewound;
@@ -118,8 +121,8 @@ impl fmt::Display for Stats {
         )?;
         writeln!(
             f,
-            "past page versions compared {}; volumes restored {}, cloned {}, rewound {}, followed {}",
-            self.past_pages, self.restored, self.cloned, self.rewound, self.followed
+            "past page versions compared {}, sweeps {}; volumes restored {}, cloned {}, rewound {}, followed {}",
+            self.past_pages, self.paid_sweeps, self.restored, self.cloned, self.rewound, self.followed
         )?;
         writeln!(
             f,

@@ -8,9 +8,13 @@ use sextant_redo::PageId;
 
 use crate::archive::UPLOAD_PART_BYTES;
 use crate::run::{
-    FinishedRun, Merge, MergeStep, ReadError, ReadRequest, Run, RunError, RunHeader, RunId, RunWriter,
-    SealTimes, WriteError,
+    Entry, FinishedRun, Merge, MergeStep, ReadError, ReadRequest, Replay, Run, RunError, RunHeader, RunId,
+    RunWriter, SealTimes, WriteError,
 };
+
+/// A page needs an image if a merged run ends with this many bytes of its records. Such images add at most
+/// half to the log.
+const REPLAY_BYTES_MAX: usize = 16 * 1024;
 
 /// An error while merging (folding) runs. The input runs are left unchanged.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -63,6 +67,8 @@ pub struct Fold {
     writer: Option<RunWriter>,
     finished: Option<FinishedRun>,
     times: SealTimes,
+    /// The page of the last entry, after the earlier pages that need an image.
+    replays: Vec<Replay>,
 }
 
 impl std::fmt::Debug for Fold {
@@ -89,6 +95,7 @@ impl Fold {
             writer: None,
             finished: None,
             times: SealTimes::starting_after(id.to),
+            replays: Vec::new(),
         })
     }
 
@@ -118,7 +125,10 @@ impl Fold {
             }
             match self.merge.next_step()? {
                 MergeStep::Read(wanted) => return Ok(Step::Read(wanted)),
-                MergeStep::Entry(entry) => self.writer()?.push(&entry)?,
+                MergeStep::Entry(entry) => {
+                    self.count_replay(&entry);
+                    self.writer()?.push(&entry)?;
+                }
                 MergeStep::End => {
                     let seconds = self.merge.time_table();
                     let times = std::mem::replace(&mut self.times, SealTimes::starting_after(self.id.to));
@@ -128,6 +138,19 @@ impl Fold {
                 }
             }
         }
+    }
+
+    fn count_replay(&mut self, entry: &Entry) {
+        let same = self.replays.pop_if(|last| last.page == entry.page);
+        self.replays.pop_if(|last| !last.needs_image(REPLAY_BYTES_MAX));
+        let mut replay = same.unwrap_or_else(|| Replay::before(entry));
+        replay.add(entry);
+        self.replays.push(replay);
+    }
+
+    /// Returns the pages on which log has accumulated since their last image, once the merge is done.
+    pub(super) fn pages_needing_image(&self) -> Vec<PageId> {
+        self.replays.iter().filter(|it| it.needs_image(REPLAY_BYTES_MAX)).map(|it| it.page).collect()
     }
 
     /// Supplies the bytes that a [`Step::Read`] requested.

@@ -1,37 +1,88 @@
 //! Chooses which runs to merge (fold).
+//!
+//! Only runs of a similar size are merged, so small changes never cause a large run to be rewritten. A *tier*
+//! reaches from the oldest run to the last one that is nearly as large as the largest, and the runs after it
+//! form the next tiers.
 
 use std::ops::Range;
 
-use crate::list::RunInfo;
+use crate::list::{RunInfo, RunList};
 
 /// The number of adjacent runs that are merged at once.
 pub const FOLD_RUNS: usize = 32;
 /// The maximum size in bytes of a merged run.
 pub const FOLD_BYTES: u64 = 1024 * 1024 * 1024;
+/// The number of runs that are worth merging if no more will join them.
+const LEFTOVER_RUNS: usize = 8;
+/// The ratio of sizes within a tier.
+const TIER_RATIO: u64 = 8;
+const DAY_S: u32 = 24 * 3600;
 
-/// Returns the oldest range of adjacent runs worth merging: [`FOLD_RUNS`] runs that have been merged equally often, or as many of
-/// them as fit into one run. As a result, each byte is rewritten at most two or three times whatever the run sizes. Apart from
-/// full-size runs, a list has about [`FOLD_RUNS`] runs at each merge level.
+/// Returns the next runs of a list to merge.
+///
+/// A run expires whole, so no merge crosses the start of a day's last sweep. The last run of log stays as it
+/// is too, because the next sweep may start in it.
 #[must_use]
-pub fn choose_runs_to_merge(runs: &[RunInfo]) -> Option<Range<usize>> {
-    (0..runs.len()).find_map(|start| worth_folding(&runs[start..]).map(|count| start..start + count))
+pub fn next_merge(list: &RunList) -> Option<Range<usize>> {
+    let runs = &list.runs;
+    let starts = list.sweeps.iter().map(|it| it.from).chain(list.sweeping.map(|it| it.from));
+    let mut borders: Vec<usize> =
+        starts.rev().map(|from| runs.partition_point(|run| run.to <= from)).collect();
+    borders.dedup_by_key(|at| runs.get(*at).and_then(|run| run.seconds).map(|[_, last]| last / DAY_S));
+    let newest = borders.first().copied().unwrap_or(0);
+    borders.extend(runs.iter().rposition(RunInfo::has_records).into_iter().chain([runs.len()]));
+    borders.sort_unstable();
+    let mut next = 0;
+    borders.into_iter().find_map(|end| {
+        let start = std::mem::replace(&mut next, end + 1);
+        Some(shifted(choose(runs.get(start..end)?, end < newest)?, start))
+    })
 }
 
-/// Returns how many runs at the start of `runs` should be merged, if any.
-fn worth_folding(runs: &[RunInfo]) -> Option<usize> {
-    let (mut bytes, mut count) = (0, 0);
-    for run in runs.iter().take(FOLD_RUNS) {
-        // Never merge across a gap in the log, and never merge runs that have been merged a different number of times.
-        if count > 0 && (runs[count - 1].to != run.from || runs[count - 1].folds != run.folds) {
-            return None;
+/// Returns the oldest range of adjacent runs worth merging: [`FOLD_RUNS`] runs of one tier, or as many of
+/// them as fit into one run. Each byte is thus rewritten two or three times.
+#[must_use]
+pub fn choose_runs_to_merge(runs: &[RunInfo]) -> Option<Range<usize>> {
+    choose(runs, false)
+}
+
+fn shifted(range: Range<usize>, by: usize) -> Range<usize> {
+    range.start + by..range.end + by
+}
+
+/// Chooses among `runs`. `is_closed` says that no later run can be merged with them.
+fn choose(runs: &[RunInfo], is_closed: bool) -> Option<Range<usize>> {
+    let can_join =
+        |one: &RunInfo, next: &RunInfo| one.to == next.from && one.bytes.max(next.bytes) <= FOLD_BYTES / 2;
+    let mut start = 0;
+    for joined in runs.chunk_by(can_join) {
+        let end = start + joined.len();
+        let precedes_full_run = runs.get(end).is_some_and(|run| run.bytes > FOLD_BYTES / 2);
+        let enough = if is_closed || precedes_full_run { LEFTOVER_RUNS } else { FOLD_RUNS };
+        while let Some(largest) = runs[start..end].iter().map(|run| run.bytes).max() {
+            let is_small = |run: &RunInfo| run.bytes < largest / TIER_RATIO;
+            let tier =
+                &runs[start..end - runs[start..end].iter().rev().take_while(|run| is_small(run)).count()];
+            let fitting = fitting(tier);
+            if fitting >= enough || (1 < fitting && fitting < tier.len()) {
+                // Small runs between bursts are merged among themselves, which spares the large ones.
+                let small = tier[..fitting].windows(LEFTOVER_RUNS).position(|some| some.iter().all(is_small));
+                let count = |at: usize| tier[at..fitting].iter().take_while(|run| is_small(run)).count();
+                return Some(shifted(small.map_or(0..fitting, |at| at..at + count(at)), start));
+            }
+            start += tier.len();
         }
-        bytes += run.bytes;
-        if bytes > FOLD_BYTES {
-            return (count > 1).then_some(count);
-        }
-        count += 1;
     }
-    (count == FOLD_RUNS).then_some(count)
+    None
+}
+
+/// Returns how many of the first `runs` one merge can take.
+fn fitting(runs: &[RunInfo]) -> usize {
+    let sums = runs.iter().take(FOLD_RUNS).scan(0, |sum: &mut u64, run| {
+        *sum = sum.saturating_add(run.bytes);
+        Some(*sum)
+    });
+    sums.take_while(|sum| *sum <= FOLD_BYTES).count()
 }
 
 #[cfg(test)]
@@ -58,6 +109,24 @@ mod tests {
         assert_eq!(choose_runs_to_merge(&runs(&[200 * MIB; 5])), None);
         assert_eq!(choose_runs_to_merge(&runs(&[200 * MIB; 6])), Some(0..5));
         assert_eq!(choose_runs_to_merge(&runs(&[900 * MIB; 40])), None);
+    }
+
+    #[test]
+    fn small_runs_cause_no_large_one_to_be_rewritten() {
+        let sizes = |small: usize| [vec![MIB; 20], vec![500; small]].concat();
+        assert_eq!(choose_runs_to_merge(&runs(&sizes(31))), None);
+        assert_eq!(choose_runs_to_merge(&runs(&sizes(32))), Some(20..52));
+        assert_eq!(choose_runs_to_merge(&runs(&[sizes(11), vec![MIB]].concat())), Some(20..31));
+    }
+
+    #[test]
+    fn no_merge_takes_the_last_log_or_crosses_the_start_of_a_sweep() {
+        let mut list = RunList::empty(sextant_redo::NodeId(1), Lsn::ZERO);
+        (0..32).for_each(|at| list.push(run(at, 500)));
+        assert_eq!(next_merge(&list), None);
+        list.sweeping = list.next_sweep();
+        (32..65).for_each(|at| list.push(run(at, 500)));
+        assert_eq!(next_merge(&list), Some(32..64));
     }
 
     #[test]

@@ -96,7 +96,9 @@ impl Keeper {
         builder: &mut RunBuilder,
         (from, to, last): (Lsn, Lsn, Lsn),
     ) -> Range<PageId> {
-        let begins = SweepProgress { from, next: PageId(0), highest: Lsn::ZERO };
+        // Older builds start a sweep with its first run of images, and so does every build after a gap.
+        let inside_last_run = list.next_sweep().filter(|_| from == list.archived && world.random.one_in(2));
+        let begins = inside_last_run.unwrap_or(SweepProgress { from, next: PageId(0), highest: Lsn::ZERO });
         let SweepProgress { from, next, mut highest } = list.sweeping.take().unwrap_or(begins);
         let end = PageId((next.0 + 1 + world.random.below(PAGES / 2)).min(PAGES));
         for page in (next.0..end.0).map(PageId) {

@@ -96,6 +96,9 @@ impl World {
                     let pages = [page, page + 1];
                     let pages = &pages[..1 + self.random.below(2) as usize];
                     self.volume.write(&mut self.random, pages);
+                    if self.random.one_in(10) {
+                        self.volume.deallocate(page..page + 1);
+                    }
                 }
             }
             5..8 => keeper.archive(self).await,

@@ -79,7 +79,12 @@ impl PageChain {
                     self.records.retain(|record| record.lsn > entry.lsn);
                 }
                 EntryKind::Record => {
-                    self.begins_at = Some(entry.record().map_err(|_| bad)?.prev_page);
+                    let record = entry.record().map_err(|_| bad)?;
+                    if record.deallocates() {
+                        self.image = Some(Page::deallocated(self.page, entry.lsn));
+                        break;
+                    }
+                    self.begins_at = Some(record.prev_page);
                     self.record_bytes += entry.bytes.len();
                     if self.record_bytes > RECORDS_MAX {
                         return Err(ChainError::TooLong);

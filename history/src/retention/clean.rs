@@ -2,7 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sextant_redo::NodeId;
+use futures_util::{StreamExt, TryStreamExt, stream};
+use sextant_redo::{Lsn, NodeId};
 
 use crate::archive::{Archive, ObjectInfo};
 use crate::list::{self, DocumentError, RunList};
@@ -13,6 +14,9 @@ pub const LIST_RETENTION_SECS: u64 = 3600;
 
 /// The age in seconds after which an unfinished upload is considered abandoned.
 const UPLOAD_STAYS_S: u64 = 3600;
+
+/// The number of objects of one group that are deleted concurrently.
+const DELETES_AT_ONCE: usize = 8;
 
 /// Returns the numbers of the run lists to retain: the newest, and every list that was the newest within the last hour.
 #[must_use]
@@ -65,24 +69,46 @@ pub async fn delete_garbage(
     unfinished: &BTreeSet<String>,
     now: u64,
 ) -> Result<usize, DocumentError> {
+    Ok(collect_garbage(archive, group, keeper, unfinished, now).await?.0)
+}
+
+/// Like [`delete_garbage`], but also returns whether no more garbage can arise before the next list.
+pub async fn collect_garbage(
+    archive: &dyn Archive,
+    group: &Group,
+    keeper: NodeId,
+    unfinished: &BTreeSet<String>,
+    now: u64,
+) -> Result<(usize, bool), DocumentError> {
     // Base all decisions on a single folder listing. A run list published later can name only runs that are spared here, or runs
     // that are not in this listing.
     let folder = archive.list(&group.folder()).await?.objects;
-    let mut lists = BTreeMap::new();
-    for number in retained_lists(&folder, now) {
-        lists.insert(number, list::read(archive, group, number, &folder).await?);
+    let (mut lists, mut unread) = (BTreeMap::new(), BTreeSet::new());
+    // A list names only its predecessor's runs and those with its own number, so most lists need not be read.
+    // Of consecutive ones the first two are, because a paused node may have taken the first number again.
+    for numbers in retained_lists(&folder, now).chunk_by(|one, next| one + 1 == *next) {
+        for (at, &number) in numbers.iter().enumerate() {
+            let list = if at < 2 || at + 1 == numbers.len() {
+                list::read::<RunList>(archive, group, number, &folder).await?
+            } else {
+                unread.insert(number);
+                RunList::empty(keeper, Lsn::ZERO)
+            };
+            lists.insert(number, list);
+        }
     }
-    let garbage = find_garbage(&folder, &lists, keeper, unfinished);
-    for object in &garbage {
-        archive.delete(&group.object(object)).await?;
-    }
-    Ok(garbage.len() + archive.discard_uploads(&group.folder(), now.saturating_sub(UPLOAD_STAYS_S)).await?)
+    let mut garbage = find_garbage(&folder, &lists, keeper, unfinished);
+    garbage.retain(|name| {
+!matches!(ObjectName::parse(name), Some(ObjectName::Run { number, .. }) if unread.contains(&number))
+});
+    let deletes = stream::iter(&garbage).map(|name| async move { archive.delete(&group.object(name)).await });
+    deletes.buffered(DELETES_AT_ONCE).try_collect::<()>().await?;
+    let uploads = archive.discard_uploads(&group.folder(), now.saturating_sub(UPLOAD_STAYS_S)).await?;
+    Ok((garbage.len() + uploads, lists.len() <= 1))
 }
 
 #[cfg(test)]
 mod tests {
-    use sextant_redo::Lsn;
-
     use super::*;
     use crate::list::RunInfo;
 

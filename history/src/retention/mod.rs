@@ -8,18 +8,22 @@
 
 mod abandoned;
 mod clean;
+mod deletion;
 mod keep;
 mod pins;
+mod sweeps;
 mod window;
 
 use sextant_redo::Lsn;
 
 pub use abandoned::expire_timelines;
-pub use clean::{LIST_RETENTION_SECS, delete_garbage, find_garbage, retained_lists};
+pub use clean::{LIST_RETENTION_SECS, collect_garbage, delete_garbage, find_garbage, retained_lists};
+pub use deletion::{ArchivedVolume, Dependent};
 pub use keep::{RetentionMark, create_retention_mark, delete_retention_mark, retention_marks};
 pub use pins::{
     PIN_TEXT_PREFIX, delete_expired_marks, is_pin_lost, pin_branch_point, pin_text, unpin_branch_point,
 };
+pub use sweeps::{PageSample, request_sweep, requested_sweep};
 pub use window::{declare_window, longest_window};
 
 use crate::archive::ObjectInfo;

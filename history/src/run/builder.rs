@@ -7,13 +7,10 @@ use bytes::Bytes;
 use sextant_redo::{Batch, Lsn, Page, PageId, Record, RecordLocation, Truncations, page};
 
 use super::{
-    Entry, EntryKind, FinishedRun, RunHeader, RunId, RunWriter, SealTime, SealTimes, TimeTableEntry,
+    Entry, EntryKind, FinishedRun, Replay, RunHeader, RunId, RunWriter, SealTime, SealTimes, TimeTableEntry,
     WriteError,
 };
 use crate::name::Group;
-
-/// A page that was created within a run gets an image in that run only once its records reach this size (one chunk).
-const NEW_PAGE_BYTES: usize = 64 * 1024;
 
 /// Collects the records, images and timestamps for a new run.
 #[derive(Debug)]
@@ -101,19 +98,15 @@ impl RunBuilder {
     }
 
     /// Returns the pages that have at least `bytes` of records, so that an image would save readers much
-    /// replay. For a page created in this run, the threshold is at least [`NEW_PAGE_BYTES`]. Otherwise a bulk
+    /// replay. For a page created in this run, the threshold is at least 64 KiB. Otherwise a bulk
     /// load would be archived twice, as records and as images.
     #[must_use]
     pub fn pages_needing_image(&self, bytes: usize) -> Vec<PageId> {
-        let mut pages = BTreeMap::<PageId, (usize, bool)>::new();
+        let mut pages = BTreeMap::new();
         for record in self.entries.iter().filter(|entry| entry.kind == EntryKind::Record) {
-            let is_new = || record.record().is_ok_and(|record| record.prev_page == Lsn::ZERO);
-            pages.entry(record.page).or_insert_with(|| (0, is_new())).0 += record.bytes.len();
+            pages.entry(record.page).or_insert_with(|| Replay::before(record)).add(record);
         }
-        let is_busy = |(of_page, is_new): (usize, bool)| {
-            of_page >= if is_new { NEW_PAGE_BYTES.max(bytes) } else { bytes }
-        };
-        pages.into_iter().filter(|(_, page)| is_busy(*page)).map(|(page, _)| page).collect()
+        pages.into_values().filter(|replay| replay.needs_image(bytes)).map(|replay| replay.page).collect()
     }
 
     /// Returns the run's start LSN (exclusive).

@@ -10,8 +10,10 @@ use sextant_redo::{Lsn, PageId};
 
 use super::{Entry, EntryKind, RUN_HEADER_SIZE, Run, RunError, RunHeader, TimeTableEntry};
 
-/// The number of compressed bytes read from a run per request, unless a single chunk is larger.
-const SPAN: u64 = 256 * 1024;
+/// The compressed bytes that a merge buffers, unless it has very many runs.
+const BUFFERED_BYTES: u64 = 32 << 20;
+/// The bounds of the compressed bytes read from a run per request, unless a single chunk is larger.
+const SPAN: (u64, u64) = (256 << 10, 1 << 20);
 
 /// The result of one [`Merge::next_step`]: an entry, a read request, or the end.
 #[derive(Debug)]
@@ -35,7 +37,7 @@ pub struct ReadRequest {
     pub range: Range<u64>,
 }
 
-/// A sorted merge of several runs. Each run uses about half a MiB of memory.
+/// A sorted merge of several runs. Each run uses up to about 1 MiB of memory.
 pub struct Merge {
     parts: Vec<Part>,
     /// The runs that have no entry in `heads` and may need more bytes.
@@ -69,7 +71,8 @@ impl Merge {
     pub fn next_step(&mut self) -> Result<MergeStep, RunError> {
         loop {
             while let Some(at) = self.hungry.pop() {
-                if let Some((object, range)) = self.parts[at].ask() {
+                let span = (BUFFERED_BYTES / self.parts.len() as u64).clamp(SPAN.0, SPAN.1);
+                if let Some((object, range)) = self.parts[at].ask(span) {
                     return Ok(MergeStep::Read(ReadRequest { run: at, object, range }));
                 }
             }
@@ -133,14 +136,14 @@ impl Part {
     }
 
     /// Returns the next range to read, or `None` at the end of the run. The first range includes the header.
-    fn ask(&mut self) -> Option<(String, Range<u64>)> {
+    fn ask(&mut self, span: u64) -> Option<(String, Range<u64>)> {
         let (start, chunks) = (self.asked.end, self.run.chunk_count());
         if start == chunks && self.begun {
             return None;
         }
         let mut end = (start + 1).min(chunks);
         while end < chunks
-            && self.run.byte_range(start..end + 1).end - self.run.byte_range(start..end).start <= SPAN
+            && self.run.byte_range(start..end + 1).end - self.run.byte_range(start..end).start <= span
         {
             end += 1;
         }

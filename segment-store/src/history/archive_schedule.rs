@@ -17,6 +17,7 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
+use sextant_history::list::{NewestVersion, RunList};
 use sextant_redo::{Lsn, NodeId, PageId};
 
 /// A run is written once this many bytes of log have accumulated.
@@ -24,6 +25,8 @@ pub(crate) const RUN_BYTES: u64 = 32 << 20;
 /// A run is written at the latest when its oldest log is this old. Log should be archived within a minute, and the remaining time
 /// is for writing the run, or for another segment to take over.
 pub(crate) const RUN_TIME: Duration = Duration::from_secs(45);
+/// The pause between the runs of a sweep that can wait.
+const SWEEP_PAUSE: Duration = Duration::from_secs(15);
 /// How long the archived LSN must stall before another segment takes over from a running keeper.
 pub(crate) const STALL_TIMEOUT: Duration = Duration::from_secs(180);
 /// The shorter [`STALL_TIMEOUT`] that applies while a client waits for a small amount of log to be archived.
@@ -64,6 +67,20 @@ pub(crate) struct ListSummary {
     pub(crate) needs_sweep: bool,
 }
 
+impl ListSummary {
+    pub(crate) fn of(NewestVersion { number, document: list }: &NewestVersion<RunList>) -> ListSummary {
+        let needs_sweep = list.restorable_from_lsn().is_none();
+        let sweeps_from = list.sweeping.map(|sweep| sweep.next).or(needs_sweep.then_some(PageId(0)));
+        ListSummary {
+            number: *number,
+            keeper: list.keeper,
+            archived: list.archived,
+            sweeps_from,
+            needs_sweep,
+        }
+    }
+}
+
 /// A segment's view of the log that may not be archived yet.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Backlog {
@@ -82,6 +99,8 @@ pub(crate) struct Backlog {
     pub(crate) needs_space: bool,
     /// Whether a client is waiting for the backlog to be archived.
     pub(crate) is_wanted: bool,
+    /// Whether the node has capacity for a sweep that can wait.
+    pub(crate) can_sweep: bool,
 }
 
 /// The next archiving step for a segment.
@@ -113,6 +132,8 @@ pub(crate) struct ArchiveSchedule {
     /// have published first.
     is_sure: bool,
     asked_at: Duration,
+    /// When `known` became the newest list.
+    listed_at: Duration,
     /// The time since which log has been waiting without the archived LSN advancing.
     behind_since: Option<Duration>,
     /// Since when a client has been waiting for the backlog.
@@ -137,6 +158,7 @@ impl ArchiveSchedule {
             expects_list: false,
             is_sure: false,
             asked_at,
+            listed_at: Duration::ZERO,
             behind_since,
             awaited_since,
             arrivals,
@@ -199,10 +221,12 @@ impl ArchiveSchedule {
     /// Decides the next archiving step.
     pub(crate) fn next(&mut self, now: Duration, copy: &Backlog) -> ArchiveStep {
         let next = self.decide(now, copy);
-        let has_gap = |known: ListSummary| {
-            known.needs_sweep || (known.keeper == self.me && copy.log_start > known.archived)
+        let has_work = |known: ListSummary| {
+            known.needs_sweep
+                || (known.keeper == self.me
+                    && (copy.log_start > known.archived || known.sweeps_from.is_some()))
         };
-        let is_done = copy.bytes == 0 && self.failures == 0 && !self.known.is_some_and(has_gap);
+        let is_done = copy.bytes == 0 && self.failures == 0 && !self.known.is_some_and(has_work);
         self.settled = (next == ArchiveStep::Idle && is_done).then_some((copy.log_start, copy.end));
         next
     }
@@ -232,7 +256,8 @@ impl ArchiveSchedule {
             let is_awaited = copy.is_wanted && copy.bytes > 0;
             let ends =
                 copy.bytes >= RUN_BYTES || self.lag(now) >= RUN_TIME || known.needs_sweep || is_awaited;
-            return if ends { ArchiveStep::Run } else { ArchiveStep::Idle };
+            let sweeps = known.sweeps_from.is_some() && copy.can_sweep && now >= self.listed_at + SWEEP_PAUSE;
+            return if ends || sweeps { ArchiveStep::Run } else { ArchiveStep::Idle };
         }
         let is_awaited = copy.bytes < SMALL_BACKLOG_BYTES && elapsed(self.awaited_since, now) >= AWAITED;
         // There is no need to reread the run list before taking over: publishing the next list fails if ours
@@ -259,7 +284,7 @@ impl ArchiveSchedule {
             self.behind_since = None;
         }
         if newest.map(|list| list.number) != self.known.map(|list| list.number) || self.failures > 0 {
-            self.awaited_since = None;
+            (self.awaited_since, self.listed_at) = (None, now);
         }
         self.arrivals.retain(|(_, end)| Some(*end) > archived(newest));
         (self.known, self.is_sure, self.asked_at, self.failures) = (newest, true, now, 0);

@@ -3,6 +3,8 @@
 
 use std::rc::Rc;
 
+use futures_util::StreamExt;
+use futures_util::stream::FuturesUnordered;
 use sextant_history::archive::LocalFuture;
 use tokio::sync::{mpsc, oneshot};
 
@@ -14,7 +16,7 @@ type Job = Box<dyn FnOnce(Rc<ArchiveWriter>) -> LocalFuture<'static, ()> + Send>
 /// saturates the host.
 const NICE: libc::c_int = 3;
 
-/// The handle of the archive worker thread. The thread exits once this is dropped and its last job is done.
+/// The handle of the archive worker thread. The thread exits once this is dropped.
 pub(crate) struct ArchiveWorker {
     jobs: mpsc::UnboundedSender<Job>,
 }
@@ -48,7 +50,7 @@ impl ArchiveWorker {
         ArchiveWorker { jobs }
     }
 
-    /// Runs `work` on the worker after all earlier jobs, and returns its result.
+    /// Runs `work` on the worker beside its other jobs, and returns its result.
     pub(crate) async fn run_job<T: Send + 'static>(
         &self,
         work: impl FnOnce(Rc<ArchiveWriter>) -> LocalFuture<'static, Result<T, HistoryError>> + Send + 'static,
@@ -68,7 +70,15 @@ impl ArchiveWorker {
 }
 
 async fn work(writer: Rc<ArchiveWriter>, mut queue: mpsc::UnboundedReceiver<Job>) {
-    while let Some(job) = queue.recv().await {
-        job(writer.clone()).await;
+    let mut running = FuturesUnordered::<LocalFuture<'static, ()>>::new();
+    loop {
+        tokio::select! {
+            biased;
+            job = queue.recv() => match job {
+                Some(job) => running.push(job(writer.clone())),
+                None => return,
+            },
+            Some(()) = running.next() => {}
+        }
     }
 }

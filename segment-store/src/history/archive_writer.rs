@@ -1,5 +1,5 @@
 //! Builds, compresses and stores archive runs and lists. This is the part of the archiver that accesses the archive. It runs on
-//! its own thread ([`super::archive_worker`]) and does one job at a time, so a slow archive leads to longer runs but delays nothing else.
+//! its own thread ([`super::archive_worker`]) and has one job at a time for each group.
 //!
 //! Invariant: a run is started from a list that names this node as keeper and was the newest when last seen. After any failure
 //! that list is discarded, and the newest list is read again before the next run.
@@ -8,21 +8,17 @@ use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::rc::Rc;
-use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use bytes::Bytes;
 use sextant_history::archive::{Archive, ArchiveError, create_uniquely_named, probe};
-use sextant_history::fold::{FoldError, choose_runs_to_merge, fold_interruptibly};
+use sextant_history::fold::FoldError;
 use sextant_history::list;
 use sextant_history::list::{
     DescriptionTimestamp, DocumentError, NewestVersion, RunList, Sweep, SweepProgress,
 };
 use sextant_history::marker::ArchiveMarker;
-use sextant_history::name::{Group, volume_folder};
-use sextant_history::retention::{
-    RetentionPolicy, apply_retention_policy, declare_window, delete_expired_marks, delete_garbage,
-    longest_window,
-};
+use sextant_history::name::Group;
+use sextant_history::retention::{declare_window, longest_window};
 use sextant_history::run::{ReadError, RunBuilder, WriteError};
 use sextant_history::survey::{MISSING_KEY_RENEWAL_SECS, clear_key_missing, mark_key_missing};
 use sextant_history::volume::{VolumeHistory, VolumeHistoryError};
@@ -33,30 +29,25 @@ use sextant_redo::{
     Batch, BatchError, ClusterId, Lsn, NodeId, Page, PageId, PgId, RecordLinks, SegmentId, Truncations,
     VolumeId,
 };
+use tokio::sync::{Mutex, OnceCell};
 
 use super::archive_schedule::ListSummary;
 use super::audit::Scrubbed;
 use super::clock::{AgreedClock, Clocks};
 use super::dropped_origins::OrphanedClone;
 use super::identity::Identity;
+use super::maintenance::Maintenance;
 use super::retention_policy;
 use super::retention_policy::{Described, Describer, IsEncrypted};
 use super::volume_chain::LastLsns;
 
 /// A page with this many bytes of records in a run also gets an image, so that readers need not replay them.
 const BUSY_BYTES: usize = 4096;
-/// Seconds between the end of a sweep over all pages and the start of the next.
-const SWEEP_AGAIN_S: u64 = 3600;
 /// Seconds between scans for objects that no list refers to any more.
 pub(super) const CLEAN_AGAIN_S: u64 = 3600;
 /// The maximum bytes of other groups' runs that one call of `follow_volume_chain` reads. Reading that much takes a few seconds,
-/// during which the node archives nothing.
+/// during which group 0 archives nothing.
 const FOLLOWED_BYTES: u64 = 1 << 30;
-
-/// Merging (folding) this many bytes of runs takes a fraction of a second, so it is never postponed.
-const QUICK_FOLD_BYTES: u64 = 8 << 20;
-/// The number of runs that may accumulate while merging is postponed: 32 GiB of log.
-const UNFOLDED_MAX: usize = 1024;
 
 /// Why archiving failed. The affected log is retained.
 #[derive(Debug, thiserror::Error)]
@@ -79,7 +70,7 @@ pub(crate) enum HistoryError {
     Unreadable(#[from] SegmentError),
     #[error("local log was recycled before it could be archived")]
     Freed,
-    #[error("a page is unreadable, so the archive cannot get its first complete set of page images")]
+    #[error("a page is unreadable, so the archive cannot get a complete set of page images")]
     Stuck,
     #[error("the new archive run is based on an outdated run list")]
     Superseded,
@@ -154,7 +145,6 @@ pub(crate) struct Swept {
 
 /// A run that is being built.
 struct Draft {
-    segment: SegmentId,
     to: Lsn,
     builder: RunBuilder,
     /// The highest page LSN among the images that this run contributes to the sweep (the pass over all
@@ -168,7 +158,7 @@ struct Draft {
 /// Opens the archive.
 pub(crate) type Opener = Box<dyn Fn() -> Result<Rc<dyn Archive>, ArchiveError>>;
 
-/// The archive thread's state: the open archive, the current lists and the run being built.
+/// The archive thread's state: the open archive, the current lists and the runs being built.
 pub(crate) struct ArchiveWriter {
     pub(super) cluster: ClusterId,
     /// The cluster ID of each volume's timeline, if that is not its first.
@@ -177,18 +167,15 @@ pub(crate) struct ArchiveWriter {
     open: Opener,
     pub(super) clock: Clocks,
     random: Cell<u64>,
-    archive: RefCell<Option<Rc<dyn Archive>>>,
+    archive: OnceCell<Rc<dyn Archive>>,
     /// The newest run list of each group that this node archives.
-    lists: RefCell<BTreeMap<SegmentId, NewestVersion<RunList>>>,
-    draft: RefCell<Option<Draft>>,
+    pub(super) lists: RefCell<BTreeMap<SegmentId, NewestVersion<RunList>>>,
+    drafts: RefCell<BTreeMap<SegmentId, Draft>>,
     /// For group 0 of each volume: how far the volume's record chain was followed after the last run. A run
     /// may end inside a mini-transaction, so this position can be beyond [`RunList::whole`]. Remembering it
     /// avoids rereading that run in order to link the next one.
     chains: RefCell<BTreeMap<SegmentId, ContiguousChain>>,
-    /// When each group's last sweep (a pass that archives an image of every page) finished.
-    swept: RefCell<BTreeMap<SegmentId, u64>>,
-    /// When each group's unreferenced objects were last deleted.
-    cleaned: RefCell<BTreeMap<SegmentId, u64>>,
+    pub(super) maintenance: Maintenance,
     /// When each volume last had no expired timeline left.
     pub(super) timelines_expired: RefCell<BTreeMap<VolumeId, u64>>,
     /// For each clone of a dropped volume, the protection group at which the next audit of its origins begins.
@@ -199,7 +186,9 @@ pub(crate) struct ArchiveWriter {
     /// Looks up whether a volume is encrypted. `None` on an unencrypted node, which holds no encrypted volumes.
     is_encrypted: Option<IsEncrypted>,
     /// Volumes for which archive encryption has been set up.
-    protected: RefCell<BTreeSet<VolumeId>>,
+    protected: RefCell<BTreeSet<(ClusterId, VolumeId)>>,
+    /// Held while encryption is set up, so that the groups of a volume do it once.
+    protecting: Mutex<()>,
     /// The volumes for which this process has updated `groups-N.json`.
     recorded: RefCell<BTreeSet<VolumeId>>,
     /// Encrypted volumes for which this node has no archive key, and when that was last reported.
@@ -226,18 +215,18 @@ impl ArchiveWriter {
             open,
             clock: Clocks { own: clock, agreed: None },
             random: Cell::new(random),
-            archive: RefCell::default(),
+            archive: OnceCell::new(),
             lists: RefCell::default(),
-            draft: RefCell::default(),
+            drafts: RefCell::default(),
             chains: RefCell::default(),
-            swept: RefCell::default(),
-            cleaned: RefCell::default(),
+            maintenance: Maintenance::default(),
             timelines_expired: RefCell::default(),
             origin_audits: RefCell::default(),
             describe: None,
             window: Cell::default(),
             is_encrypted: None,
             protected: RefCell::default(),
+            protecting: Mutex::default(),
             recorded: RefCell::default(),
             refused: RefCell::default(),
             identity: None,
@@ -268,11 +257,14 @@ impl ArchiveWriter {
     /// Moves a volume to another timeline, and forgets what was known of the previous one.
     pub(super) fn set_key(&self, (cluster, volume): (ClusterId, VolumeId)) {
         self.timelines.borrow_mut().insert(volume, cluster);
-        self.lists.borrow_mut().retain(|id, _| id.volume != volume);
-        self.chains.borrow_mut().retain(|id, _| id.volume != volume);
-        self.swept.borrow_mut().retain(|id, _| id.volume != volume);
-        self.protected.borrow_mut().remove(&volume);
+        self.forget(|id| id.volume == volume);
         self.recorded.borrow_mut().remove(&volume);
+    }
+
+    pub(super) fn forget(&self, is_gone: impl Fn(&SegmentId) -> bool) {
+        self.lists.borrow_mut().retain(|id, _| !is_gone(id));
+        self.chains.borrow_mut().retain(|id, _| !is_gone(id));
+        self.maintenance.forget(is_gone);
     }
 
     /// Returns what the metadata service says of a volume, or `None` if it has no such volume.
@@ -315,18 +307,25 @@ impl ArchiveWriter {
     /// Returns the archive after checking its marker. On first use, also opens it and probes for the guarantees that archiving
     /// relies on. Opening is lazy because a shared folder may be mounted late.
     pub(super) async fn archive(&self) -> Result<Rc<dyn Archive>, HistoryError> {
-        let is_new = self.archive.borrow().is_none();
-        let archive = self.archive_for_reading().await?;
-        if is_new {
-            probe(&*archive, self.random()).await?;
-            self.archive.replace(Some(archive.clone()));
+        match self.archive.get() {
+            Some(_) => self.archive_for_reading().await,
+            None => self.opened_archive().await,
         }
-        Ok(archive)
+    }
+
+    /// Like [`ArchiveWriter::archive`], but checks the marker only on first use.
+    pub(super) async fn opened_archive(&self) -> Result<Rc<dyn Archive>, HistoryError> {
+        let open = || async {
+            let archive = self.archive_for_reading().await?;
+            probe(&*archive, self.random()).await?;
+            Ok::<_, HistoryError>(archive)
+        };
+        self.archive.get_or_try_init(open).await.cloned()
     }
 
     /// Returns the archive after checking its marker, but without the probe, which writes to it.
     pub(super) async fn archive_for_reading(&self) -> Result<Rc<dyn Archive>, HistoryError> {
-        let known = self.archive.borrow().clone();
+        let known = self.archive.get().cloned();
         let archive = known.map_or_else(|| (self.open)(), Ok)?;
         self.identify(&*archive).await?;
         Ok(archive)
@@ -343,15 +342,19 @@ impl ArchiveWriter {
     /// may become encrypted at any time, but never becomes unencrypted.
     pub(crate) async fn ensure_encryption(&self, volume: VolumeId) -> Result<(), HistoryError> {
         let Some(is_encrypted) = &self.is_encrypted else { return Ok(()) };
-        let is_done = self.protected.borrow().contains(&volume);
-        if is_done || !is_encrypted(volume).await? {
+        let is_done = || self.protected.borrow().contains(&self.key(volume));
+        if is_done() || !is_encrypted(volume).await? {
+            return Ok(());
+        }
+        let _protecting = self.protecting.lock().await;
+        if is_done() {
             return Ok(());
         }
         let (archive, of) = (self.archive().await?, self.key(volume));
         match archive.protect(of).await {
             Ok(()) => {
                 clear_key_missing(&*archive, of, self.node).await?;
-                self.protected.borrow_mut().insert(volume);
+                self.protected.borrow_mut().insert(of);
                 Ok(())
             }
             Err(error) if error.is_key_error() => {
@@ -382,19 +385,11 @@ impl ArchiveWriter {
 
     /// Summarizes a group's newest list, and caches it if this node archives the group.
     pub(super) fn remember_list(&self, segment: SegmentId, newest: NewestVersion<RunList>) -> ListSummary {
-        let list = &newest.document;
-        let needs_sweep = list.restorable_from_lsn().is_none();
-        let swept = self.swept.borrow().get(&segment).copied();
-        let is_due = needs_sweep || self.clock.has_passed(swept, SWEEP_AGAIN_S);
-        let sweeps_from = match &list.sweeping {
-            Some(SweepProgress { next, .. }) => Some(*next),
-            None => is_due.then_some(PageId(0)),
-        };
-        let (number, keeper, archived) = (newest.number, list.keeper, list.archived);
-        if keeper == self.node {
+        let summary = ListSummary::of(&newest);
+        if summary.keeper == self.node {
             self.lists.borrow_mut().insert(segment, newest);
         }
-        ListSummary { number, keeper, archived, sweeps_from, needs_sweep }
+        summary
     }
 
     /// Reads a group's newest list. Returns `None` if the group has none.
@@ -413,10 +408,19 @@ impl ArchiveWriter {
         next: NewestVersion<RunList>,
     ) -> Result<Option<ListSummary>, HistoryError> {
         self.lists.borrow_mut().remove(&segment);
-        let archive = self.archive().await?;
-        let counts = list::publish(&*archive, &self.group(segment), next.number, &next.document).await?;
+        self.publish_in(&*self.archive().await?, segment, next).await
+    }
+
+    /// Like [`ArchiveWriter::publish`], for a caller that has taken the cached list and checked the marker.
+    async fn publish_in(
+        &self,
+        archive: &dyn Archive,
+        segment: SegmentId,
+        next: NewestVersion<RunList>,
+    ) -> Result<Option<ListSummary>, HistoryError> {
+        let counts = list::publish(archive, &self.group(segment), next.number, &next.document).await?;
         // Check the marker again: the list is valid only if it reached the archive and not a temporarily empty mount point.
-        self.identify(&*archive).await?;
+        self.identify(archive).await?;
         Ok(counts.then(|| self.remember_list(segment, next)))
     }
 
@@ -472,14 +476,23 @@ impl ArchiveWriter {
         log.add_to(&mut builder, segment, |links| _ = chain.extend(links))?;
         let to = log.batches.last().map_or(from, |(_, last)| *last);
         let busy = builder.pages_needing_image(BUSY_BYTES);
-        self.draft.replace(Some(Draft { segment, to, builder, highest: Lsn::ZERO, chain }));
+        self.drafts.borrow_mut().insert(segment, Draft { to, builder, highest: Lsn::ZERO, chain });
         Ok(busy)
     }
 
+    pub(super) fn discard_draft(&self, segment: SegmentId) {
+        self.drafts.borrow_mut().remove(&segment);
+    }
+
     /// Adds page images to the run. Each comes with the LSN up to which it contains all records of its page.
-    pub(crate) fn add_images(&self, images: &[(Page, Lsn)], of_sweep: bool) -> Result<(), HistoryError> {
-        let mut draft = self.draft.borrow_mut();
-        let draft = draft.as_mut().ok_or(HistoryError::Superseded)?;
+    pub(crate) fn add_images(
+        &self,
+        segment: SegmentId,
+        images: &[(Page, Lsn)],
+        of_sweep: bool,
+    ) -> Result<(), HistoryError> {
+        let mut drafts = self.drafts.borrow_mut();
+        let draft = drafts.get_mut(&segment).ok_or(HistoryError::Superseded)?;
         for (page, complete) in images {
             draft.builder.add_image(page, *complete)?;
             if of_sweep {
@@ -496,10 +509,11 @@ impl ArchiveWriter {
         segment: SegmentId,
         swept: Option<Swept>,
     ) -> Result<(Option<ListSummary>, u64), HistoryError> {
-        let (draft, newest) = (self.draft.take(), self.lists.borrow_mut().remove(&segment));
-        let draft = draft.filter(|draft| draft.segment == segment).ok_or(HistoryError::Superseded)?;
+        let (draft, newest) =
+            (self.drafts.borrow_mut().remove(&segment), self.lists.borrow_mut().remove(&segment));
+        let draft = draft.ok_or(HistoryError::Superseded)?;
         let NewestVersion { number, document: mut list } = newest.ok_or(HistoryError::Superseded)?;
-        let Draft { to, builder, highest, chain, .. } = draft;
+        let Draft { to, builder, highest, chain } = draft;
         let from = builder.from();
         let pages = swept.as_ref().map_or(PageId(0)..PageId(0), |swept| swept.pages.clone());
         let (finished, bytes) = builder.finish(to, pages)?;
@@ -509,12 +523,10 @@ impl ArchiveWriter {
         list.push(run);
         list.whole = Some(chain.point).filter(|point| *point > Lsn::ZERO);
         if let Some(swept) = swept {
-            if swept.is_complete {
-                self.swept.borrow_mut().insert(segment, self.now());
-            }
             note_sweep(&mut list, (from, to), highest, &swept);
         }
-        let known = self.publish(segment, NewestVersion { number: number + 1, document: list }).await?;
+        let known =
+            self.publish_in(&*archive, segment, NewestVersion { number: number + 1, document: list }).await?;
         if known.is_some() && segment.pg == PgId(0) {
             self.chains.borrow_mut().insert(segment, chain);
         }
@@ -638,58 +650,6 @@ impl ArchiveWriter {
             }
         }
         Ok(())
-    }
-
-    /// Performs archive maintenance: merges runs when due, drops expired runs, and deletes objects that no
-    /// list refers to. Returns `None` if another node has taken over archiving. Nothing is archived during a merge,
-    /// so a large one is postponed as soon as `is_hurried` is set.
-    pub(crate) async fn run_maintenance(
-        &self,
-        segment: SegmentId,
-        is_hurried: &AtomicBool,
-    ) -> Result<Option<ListSummary>, HistoryError> {
-        let newest = self.lists.borrow().get(&segment).cloned();
-        let Some(NewestVersion { number, document: mut list }) = newest else { return Ok(None) };
-        let (archive, group) = (self.archive().await?, self.group(segment));
-        if let Some(range) = choose_runs_to_merge(&list.runs) {
-            let old = list.runs[range.clone()].to_vec();
-            let bytes: u64 = old.iter().map(|run| run.bytes).sum();
-            let can_wait = bytes > QUICK_FOLD_BYTES && list.runs.len() - range.start < UNFOLDED_MAX;
-            let must_wait = || can_wait && is_hurried.load(Relaxed);
-            match fold_interruptibly(&*archive, group, &old, (number + 1, self.random()), &must_wait).await {
-                Err(FoldError::Interrupted) => {}
-                folded => {
-                    if list.replace(&old, folded?) {
-                        return self
-                            .publish(segment, NewestVersion { number: number + 1, document: list })
-                            .await;
-                    }
-                }
-            }
-        }
-        let cleaned = self.cleaned.borrow().get(&segment).copied();
-        if self.clock.has_passed(cleaned, CLEAN_AGAIN_S)
-            && let Some(now) = self.clock.expiry_second().await
-        {
-            if segment.pg == PgId(0) {
-                let folder = archive.list(&volume_folder(group.cluster, segment.volume)).await?.objects;
-                delete_expired_marks(&*archive, self.key(segment.volume), &folder, now).await?;
-            }
-            // Reading the retention policy is expensive, so skip it if no policy could drop a run.
-            let shortest = RetentionPolicy { floor: Lsn::MAX, points: Vec::new() };
-            if apply_retention_policy(&list, &shortest) != list
-                && let Some(needs) = retention_policy::retention_needs(&*archive, group, &list, now).await?
-            {
-                let kept = apply_retention_policy(&list, &needs);
-                if kept != list {
-                    return self.publish(segment, NewestVersion { number: number + 1, document: kept }).await;
-                }
-            }
-            // Pass no unfinished runs: this node does one job at a time, so it has no upload in progress.
-            delete_garbage(&*archive, &group, self.node, &BTreeSet::new(), now).await?;
-            self.cleaned.borrow_mut().insert(segment, self.now());
-        }
-        Ok(Some(self.remember_list(segment, NewestVersion { number, document: list })))
     }
 }
 

@@ -20,6 +20,7 @@ use sextant_redo::{Lsn, PageId, PgId, SegmentId};
 use super::Archiver;
 use super::archive_schedule::ListSummary;
 use super::archive_writer::{ArchiveWriter, HistoryError, RunLog, unless_undescribed};
+use super::timed_archive::RequestTimer;
 use crate::metrics::METRICS;
 
 /// The number of chunks verified per request: at most 4 MiB.
@@ -52,6 +53,7 @@ struct Findings {
     lost: Vec<(RunInfo, String)>,
     /// The number of bytes of runs that the audit read.
     read: u64,
+    requests: u64,
     /// Whether the archive has returned to an older copy of itself.
     went_back: bool,
 }
@@ -61,7 +63,8 @@ impl ArchiveWriter {
     /// bytes of runs. Returns `None` if this node does not archive the group.
     async fn audit(&self, segment: SegmentId, budget: u64) -> Result<Option<Findings>, HistoryError> {
         let Some(ours) = self.own_list(segment) else { return Ok(None) };
-        let (archive, group) = (self.archive().await?, self.group(segment));
+        let counter = RequestTimer::default();
+        let (archive, group) = (counter.wrap(self.archive().await?), self.group(segment));
         let folder = archive.list(&group.folder()).await?.objects;
         let is_newer = |name| matches!(ObjectName::parse(name), Some(ObjectName::List { number }) if number > ours.number);
         if folder.iter().any(|object| is_newer(&object.name)) {
@@ -93,7 +96,8 @@ impl ArchiveWriter {
             );
             self.publish(segment, NewestVersion { number: ours.number + 1, ..ours }).await?
         };
-        Ok(known.map(|known| Findings { known, lost, read, went_back }))
+        // The check of the marker was a request too.
+        Ok(known.map(|known| Findings { known, lost, read, requests: counter.started() + 1, went_back }))
     }
 
     /// Checks that a group's `folder` has all of `runs`, and continues to verify them for about `budget` bytes. Returns the runs
@@ -252,7 +256,8 @@ impl Archiver {
             .worker
             .run_job(move |writer| Box::pin(async move { writer.audit(id, allowed).await }))
             .await?;
-        let Some(Findings { known, lost, read, went_back }) = found else { return Ok(None) };
+        let Some(Findings { known, lost, read, requests, went_back }) = found else { return Ok(None) };
+        METRICS.archive_audit_requests.inc_by(requests);
         *budget = budget.saturating_sub(read);
         if went_back {
             self.report_rollback(id);

@@ -137,14 +137,23 @@ impl Archiver {
             .segments()
             .get(&id)
             .and_then(|slot| archivable(&slot.segment, archived).next().map(|batch| batch.last));
-        let Some(lsn) = next else { return Ok(()) };
+        let is_checked =
+            |lsn: &Lsn| self.unbypassed.borrow().get(&id.volume).is_some_and(|it| it.contains(lsn));
+        let Some(lsn) = next.filter(|lsn| !is_checked(lsn)) else { return Ok(()) };
+        // The answer also holds for the records of other groups that are durable by now.
+        let of = |pg| SegmentId { pg: PgId(pg), ..id };
+        let durable =
+            self.node.store().segments().range(of(0)..=of(u32::MAX)).map(|(_, it)| it.segment.vdl()).max();
         let job = self.worker.run_job(move |writer| {
             Box::pin(async move {
-                let archive = writer.archive().await?;
-                Ok(fork::bypasses(&*archive, writer.group(id), lsn).await?)
+                let (archive, group) = (writer.archive().await?, writer.group(id));
+                let whole = fork::whole_lsn(&*archive, group).await?;
+                Ok((whole, whole >= lsn && fork::bypasses(&*archive, group, lsn).await?))
             })
         });
-        if job.await? { self.close_timeline(id, opening, lsn).await } else { Ok(()) }
+        let (whole, is_bypassed) = job.await?;
+        self.unbypassed.borrow_mut().insert(id.volume, whole.advance(1)..=durable.unwrap_or(lsn));
+        if is_bypassed { self.close_timeline(id, opening, lsn).await } else { Ok(()) }
     }
 
     /// Closes the timeline, and fails with the reason why nothing is archived.

@@ -5,8 +5,9 @@ use std::ops::Range;
 use std::time::Duration;
 
 use bytes::Bytes;
+use sextant_history::retention::PageSample;
 use sextant_redo::wire::SegmentError;
-use sextant_redo::{Lsn, PAGE_SIZE, Page, PageId, SegmentId};
+use sextant_redo::{Lsn, Page, PageId, SegmentId};
 
 use super::archive_schedule::{ListSummary, RUN_BYTES};
 use super::archive_writer::{HistoryError, RunLog, Swept};
@@ -18,11 +19,9 @@ use crate::log::NodeLog;
 const PART_BYTES: u64 = 1 << 20;
 /// The number of page images built between pauses.
 const IMAGES_AT_ONCE: usize = 32;
-/// The minimum and maximum number of page images that a sweep (the pass over all pages) adds to one run: 512
-/// KiB to 32 MiB.
-const SWEEP_PAGES: (u64, u64) = (64, 4096);
-/// The number of runs within which a sweep (a pass that archives an image of every page) should complete: one day's worth.
-const RUNS_A_SWEEP: u64 = 24 * 60;
+/// The number of pages in a sample of a group, and about how many blocks of its page map they come from.
+const SAMPLE_PAGES: usize = 256;
+const SAMPLE_BLOCKS: usize = 64;
 
 impl Archiver {
     /// Reads the log in `(after, up_to]`, up to the size of one run.
@@ -90,6 +89,25 @@ impl Archiver {
         Ok((self.node.page_at(segment, page, complete).await?, complete))
     }
 
+    /// Builds the images of a few pages, stopping at the first unreadable one, and then pauses.
+    async fn images(&self, id: SegmentId, pages: &[PageId]) -> Vec<(Page, Lsn)> {
+        let (host, _reading) = (&self.node.context.host, self.limits.page_readers.acquire().await);
+        let (began, mut images) = (host.now(), Vec::with_capacity(pages.len()));
+        for page in pages {
+            match self.image(id, *page).await {
+                Ok(image) => images.push(image),
+                // The failed read has listed the page for repair.
+                Err(error) => {
+                    tracing::warn!(segment = ?id, %page, %error, "cannot read a page to archive it");
+                    break;
+                }
+            }
+        }
+        // Do not throttle while a client is waiting for the archive.
+        host.sleep(if self.node.log.hold.is_wanted(id) { Duration::ZERO } else { host.now() - began }).await;
+        images
+    }
+
     /// Adds images of `pages` to the run, stopping at the first unreadable page. Returns the number added.
     pub(super) async fn add_images(
         &self,
@@ -97,31 +115,17 @@ impl Archiver {
         pages: &[PageId],
         of_sweep: bool,
     ) -> Result<usize, HistoryError> {
-        let (host, mut added) = (&self.node.context.host, 0);
+        let mut added = 0;
         for some in pages.chunks(IMAGES_AT_ONCE) {
-            let began = host.now();
-            let mut images = Vec::with_capacity(some.len());
-            for page in some {
-                match self.image(id, *page).await {
-                    Ok(image) => images.push(image),
-                    // The failed read has listed the page for repair.
-                    Err(error) => {
-                        tracing::warn!(segment = ?id, %page, %error, "cannot read a page to archive it");
-                        break;
-                    }
-                }
-            }
+            let images = self.images(id, some).await;
             let made = images.len();
             self.worker
-                .run_job(move |writer| Box::pin(async move { writer.add_images(&images, of_sweep) }))
+                .run_job(move |writer| Box::pin(async move { writer.add_images(id, &images, of_sweep) }))
                 .await?;
             added += made;
             if made < some.len() {
                 break;
             }
-            // Do not throttle while a client is waiting for the archive.
-            host.sleep(if self.node.log.hold.is_wanted(id) { Duration::ZERO } else { host.now() - began })
-                .await;
         }
         Ok(added)
     }
@@ -132,10 +136,10 @@ impl Archiver {
         &self,
         id: SegmentId,
         known: &ListSummary,
-        log_bytes: u64,
+        limit: usize,
     ) -> Result<Option<Swept>, HistoryError> {
         let Some(start) = known.sweeps_from else { return Ok(None) };
-        let (mut next, mut left) = (start, self.pages_to_sweep(id, known, log_bytes));
+        let (mut next, mut left) = (start, limit);
         while left > 0 {
             let Ok((pages, behind)) = self.pages_from(id, next, left).await else { break };
             let added = self.add_images(id, &pages, true).await?;
@@ -153,17 +157,27 @@ impl Archiver {
         Ok((!pages.is_empty()).then_some(Swept { pages, is_complete: false }))
     }
 
-    /// Returns how many sweep images to put in the next run, within [`SWEEP_PAGES`]. The minimum is the
-    /// number that completes the sweep in a day. Unless the run is already full of log, it gets at least as
-    /// many bytes of images as of log.
-    fn pages_to_sweep(&self, id: SegmentId, known: &ListSummary, log_bytes: u64) -> usize {
-        let store = self.node.store();
-        let blocks =
-            store.segments().get(&id).map_or(0, |slot| slot.pages.map().block_numbers_from(0).count());
-        let share = blocks as u64 * PAGES_PER_BLOCK / RUNS_A_SWEEP;
-        let with_log = if log_bytes < RUN_BYTES { log_bytes / PAGE_SIZE as u64 } else { 0 };
-        let wanted = if known.needs_sweep { u64::MAX } else { share.max(with_log) };
-        wanted.clamp(SWEEP_PAGES.0, SWEEP_PAGES.1) as usize
+    /// Reads evenly spaced pages of a group. Returns `None` if one is unreadable.
+    pub(super) async fn sample_pages(&self, id: SegmentId) -> Option<PageSample> {
+        let blocks: Vec<u64> =
+            self.node.store().segments().get(&id)?.pages.map().block_numbers_from(0).collect();
+        // Each listed page stands for `stride` pages: either blocks are skipped, or pages within a block.
+        let stride = blocks.len().div_ceil(SAMPLE_BLOCKS).max(1);
+        let (mut listed, mut next) = (Vec::new(), Some(PageId(0)));
+        while let Some(from) = next {
+            let (pages, after) = self.pages_from(id, from, PAGES_PER_BLOCK as usize).await.ok()?;
+            let at = pages.first().and_then(|first| blocks.binary_search(&(first.0 / PAGES_PER_BLOCK)).ok());
+            let skips_to = at.filter(|_| stride > 1).and_then(|at| blocks.get(at + stride));
+            listed.extend(pages.into_iter().step_by(if skips_to.is_some() { 1 } else { stride }));
+            next = skips_to.map(|block| PageId(block * PAGES_PER_BLOCK)).or(after);
+        }
+        let count = listed.len().min(SAMPLE_PAGES);
+        let chosen: Vec<PageId> = (0..count).map(|n| listed[n * listed.len() / count]).collect();
+        let mut pages = Vec::with_capacity(count);
+        for some in chosen.chunks(IMAGES_AT_ONCE) {
+            pages.extend(self.images(id, some).await.into_iter().map(|(page, _)| page));
+        }
+        (pages.len() == count).then_some(PageSample { total_pages: (listed.len() * stride) as u64, pages })
     }
 
     /// Returns up to `limit` existing pages starting at `from`, and the page to continue at.

@@ -86,9 +86,8 @@ impl ArchiveHold {
         }
     }
 
-    /// Returns a flag that starts as `is_hurried`, and is set by the next request to archive any group.
-    pub(crate) fn hurry_flag(&self, is_hurried: bool) -> Arc<AtomicBool> {
-        self.is_hurried.store(is_hurried, Relaxed);
+    /// Returns a flag that each request to archive any group sets.
+    pub(crate) fn hurry_flag(&self) -> Arc<AtomicBool> {
         Arc::clone(&self.is_hurried)
     }
 

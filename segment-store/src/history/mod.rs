@@ -5,9 +5,11 @@
 //! | module | purpose |
 //! | --- | --- |
 //! | `archive_schedule` | decides a segment's next step, without clock or I/O |
-//! | `pass` | the order in which groups take their turns |
+//! | `turns`, `dispatch` | which groups are worked on concurrently, and the loop that runs them |
+//! | `next_run` | archives one run, within the memory that all runs share |
+//! | `maintenance` | merges and expires runs, and starts sweeps |
 //! | `gather` | reads log and page images for a run in the background |
-//! | `archive_writer`, `archive_worker` | build, store and merge runs and lists on a separate thread |
+//! | `archive_writer`, `archive_worker` | build and store runs and lists on a separate thread |
 //! | `retention_policy` | volume descriptions and the retention window |
 //! | `volume_chain` | advances the LSN up to which a whole volume is archived |
 //! | `audit` | finds and repairs missing or damaged objects |
@@ -20,7 +22,7 @@
 //! | `metadata_backup` | copies the backup of the metadata to the archive |
 //! | `identity` | the marker of the archive that this node writes to |
 //! | `report` | the archive status for operators |
-//! | `timed_archive` | measures how long requests stay unanswered |
+//! | `timed_archive` | counts requests, and measures how long they stay unanswered |
 //! | `hold` | retains log for the archive |
 //!
 //! Invariants:
@@ -37,6 +39,7 @@ mod archive_worker;
 mod archive_writer;
 mod audit;
 mod clock;
+mod dispatch;
 mod dropped_origins;
 mod forks;
 mod gaps;
@@ -44,8 +47,9 @@ mod gather;
 mod hold;
 mod identity;
 mod lost_pins;
+mod maintenance;
 mod metadata_backup;
-mod pass;
+mod next_run;
 mod report;
 mod retention_policy;
 mod rollback;
@@ -53,11 +57,13 @@ mod rollback;
 mod tests;
 mod timed_archive;
 mod timelines;
+mod turns;
 mod volume_chain;
 
 use std::cell::{Cell, RefCell, RefMut};
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher, Hasher, RandomState};
+use std::ops::RangeInclusive;
 use std::rc::Rc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -67,7 +73,6 @@ use archive_writer::{ArchiveWriter, HistoryError, Opener};
 pub use clock::AgreedClock;
 pub(crate) use hold::ArchiveHold;
 use identity::Identity;
-use pass::Pass;
 use report::Report;
 use sextant_history::archive;
 use sextant_history::archive::{Archive, ArchiveError};
@@ -75,6 +80,7 @@ use sextant_history::list::VolumeDescription;
 use sextant_meta::MetaClient;
 use sextant_node::disk_space;
 use sextant_redo::{Lsn, PgId, SegmentId, VolumeId};
+use tokio::sync::Notify;
 
 use crate::core::{Segment, StoredBatch};
 use crate::metrics::METRICS;
@@ -117,6 +123,12 @@ pub(crate) struct Archiver {
     /// The LSN up to which each segment's log is known to be the archived one.
     compared: RefCell<BTreeMap<SegmentId, Lsn>>,
     rollback: RefCell<rollback::RollbackWatch>,
+    /// For each volume, the LSNs whose records the archive is known to have a place for.
+    unbypassed: RefCell<BTreeMap<VolumeId, RangeInclusive<Lsn>>>,
+    turns: RefCell<turns::Turns>,
+    turn_ended: Notify,
+    limits: next_run::RunLimits,
+    idle: maintenance::IdleGroups,
 }
 
 /// A node's archiving options.
@@ -193,6 +205,7 @@ pub(crate) fn start(node: &Rc<Node>, config: &SegmentConfig, peers: Rc<TcpPeers>
     // The archive thread has its own runtime, so it needs its own connections.
     let meta = MetaClient::new(config.meta.clone());
     let timer = node.log.hold.report.borrow().requests.clone();
+    timer.export_to(METRICS.archive_requests.clone(), METRICS.archive_uploaded.clone());
     let writer = move || {
         let writer = ArchiveWriter::new(of, opener(address, timer), Box::new(unix_time), random)
             .with_identity(identity);
@@ -261,6 +274,11 @@ impl Archiver {
             openings: RefCell::default(),
             compared: RefCell::default(),
             rollback: RefCell::default(),
+            unbypassed: RefCell::default(),
+            turns: RefCell::default(),
+            turn_ended: Notify::new(),
+            limits: next_run::RunLimits::default(),
+            idle: maintenance::IdleGroups::default(),
         });
         host.spawn(Box::pin(keeper.run()));
         host.spawn(Box::pin(watch_space(node.clone(), has_room)));
@@ -272,44 +290,6 @@ impl Archiver {
 
     fn report(&self) -> RefMut<'_, Report> {
         self.node.log.hold.report.borrow_mut()
-    }
-
-    /// Processes the segments in turn until the node fails.
-    async fn run(self: Rc<Self>) {
-        while !self.node.context.has_failed() {
-            self.report().set_active(self.now());
-            self.forget_dropped();
-            if self.audit_due.get().is_some_and(|due| self.now() >= due) {
-                self.audit_some().await;
-                self.report_unkept_coverage().await;
-                self.audit_due.set(Some(self.now() + AUDIT));
-            }
-            let has_suspects = self.watch_for_rollback().await;
-            if !self.run_pass().await && !has_suspects {
-                tokio::select! {
-                    biased;
-                    () = self.node.log.hold.archiving_requested() => {}
-                    () = self.node.context.host.sleep(POLL_INTERVAL) => {}
-                }
-            }
-        }
-    }
-
-    /// Gives each unsettled segment a turn. Returns true if more may be due immediately.
-    async fn run_pass(&self) -> bool {
-        let (mut pass, mut ordered_at, mut has_more) = (Pass::over(self.unsettled()), self.now(), false);
-        while let Some(id) = pass.take_turn() {
-            if self.run_due_steps(id).await {
-                pass.on_run(id);
-                has_more = true;
-            }
-            if self.now() >= ordered_at + POLL_INTERVAL {
-                has_more |= self.watch_for_rollback().await;
-                pass.prefer(self.unsettled().into_iter().filter(|id| self.node.log.hold.is_wanted(*id)));
-                ordered_at = self.now();
-            }
-        }
-        has_more
     }
 
     fn forget_dropped(&self) {
@@ -325,10 +305,11 @@ impl Archiver {
             let of = |volume, pg| SegmentId { volume, pg: PgId(pg) };
             let has_volume = |id| store.segments().range(of(id, 0)..=of(id, u32::MAX)).next().is_some();
             self.openings.borrow_mut().retain(|volume, _| has_volume(*volume));
+            self.unbypassed.borrow_mut().retain(|volume, _| has_volume(*volume));
         }
     }
 
-    /// Returns the segments that may have work due, starting with those that a client is waiting for.
+    /// Returns the segments that may have work due.
     fn unsettled(&self) -> Vec<SegmentId> {
         let (store, schedules, hold) = (self.node.store(), self.schedules.borrow(), &self.node.log.hold);
         let mut schedules = schedules.iter().peekable();
@@ -346,7 +327,6 @@ impl Archiver {
                 due.push(*id);
             }
         }
-        due.sort_by_key(|id| !hold.is_wanted(*id));
         due
     }
 
@@ -380,6 +360,7 @@ impl Archiver {
     }
 
     async fn audit_group(&self, id: SegmentId, budget: &mut u64) {
+        let _turn = self.wait_for_turn(id).await;
         let can_repair = self.schedules.borrow().get(&id).is_some_and(|it| self.backlog(id, it).is_some());
         if !can_repair || !self.is_on_timeline(id).await || !self.continues_archive(id).await {
             return;
@@ -388,6 +369,11 @@ impl Archiver {
         // the group's list, which reveals whether the list is lost.
         let outcome = Box::pin(self.audit(id, budget)).await;
         self.conclude_audit(id, outcome);
+        let job = self
+            .worker
+            .run_job(move |writer| Box::pin(async move { writer.look_for_sweep_request(id.volume).await }));
+        // The audit reports an archive that cannot be read.
+        let _ = job.await;
         self.report_coverage(id).await;
         if id.pg == PgId(0) {
             self.expire_abandoned(id.volume).await;
@@ -412,7 +398,14 @@ impl Archiver {
             };
             let seen = known.map_or(0, |known| known.number);
             let outcome = match next {
-                ArchiveStep::Idle => return false,
+                ArchiveStep::Idle => {
+                    let is_due = self.idle.due.borrow_mut().remove(&id)
+                        && self.schedules.borrow().get(&id).is_some_and(|it| !it.is_failing());
+                    if let Some(known) = known.filter(|_| is_due) {
+                        Box::pin(self.maintain_idle(id, known)).await;
+                    }
+                    return false;
+                }
                 ArchiveStep::ReadList => {
                     self.worker.run_job(move |writer| Box::pin(async move { writer.newest(id).await })).await
                 }
@@ -426,7 +419,7 @@ impl Archiver {
                         .run_job(move |writer| Box::pin(async move { writer.claim(id, seen, from).await }))
                         .await
                 }
-                ArchiveStep::Run => self.archive(id, known).await,
+                ArchiveStep::Run => Box::pin(self.archive(id, known)).await,
             };
             let is_done = matches!(outcome, Ok(Some(_)));
             // After a failure, such as an outage for the archive's restore, the audit has no list to compare.
@@ -559,59 +552,8 @@ impl Archiver {
             holds_much_log: is_pressed || is_held && self.node.log.damage.has_file_below(released),
             needs_space: is_held && self.node.context.space.is_tight(),
             is_wanted,
+            can_sweep: self.limits.sweeps.available_permits() > 0,
         })
-    }
-
-    /// Archives the next run. Returns `None` if another node has taken over archiving.
-    async fn archive(
-        &self,
-        id: SegmentId,
-        known: Option<ListSummary>,
-    ) -> Result<Option<ListSummary>, HistoryError> {
-        let (mut known, opening) = (known.ok_or(HistoryError::Superseded)?, self.opening_of(id));
-        self.check_next_run((id, opening), known.archived).await?;
-        // The client that waits for this run will also rely on the earlier runs, so audit them first.
-        if self.audit_due.get().is_some() && self.node.log.hold.is_wanted(id) {
-            let Some(audited) = self.audit(id, &mut 0).await? else { return Ok(None) };
-            known = audited;
-        }
-        self.worker
-            .run_job(move |writer| Box::pin(async move { writer.ensure_encryption(id.volume).await }))
-            .await?;
-        let log = self.read_log(id, known.archived, Lsn::MAX).await?;
-        let log_bytes = log.bytes();
-        let busy = self.worker.run_job(move |writer| Box::pin(async move { writer.begin(id, &log) })).await;
-        if matches!(busy, Err(HistoryError::Batch(_))) {
-            self.locate_damage(id, known.archived, log_bytes).await?;
-        }
-        self.add_images(id, &busy?, false).await?;
-        let swept = self.sweep(id, &known, log_bytes).await?;
-        if log_bytes == 0 && swept.is_none() {
-            return Err(HistoryError::Stuck);
-        }
-        // The run may hold log of an opening that has not been compared with the archive.
-        if self.opening_of(id) != opening {
-            return Ok(None);
-        }
-        let finish =
-            self.worker.run_job(move |writer| Box::pin(async move { writer.finish(id, swept).await }));
-        let (made, bytes) = finish.await?;
-        METRICS.archive_written.inc_by(bytes);
-        let Some(made) = made else { return Ok(None) };
-        let is_hurried =
-            self.node.log.hold.hurry_flag(log_bytes >= RUN_BYTES || self.node.log.hold.is_wanted(id));
-        // Record the progress now, even if the remaining steps fail.
-        self.set_compared(id, made.archived);
-        self.rollback.borrow_mut().newest = Some(id);
-        if log_bytes < RUN_BYTES {
-            self.node.log.hold.clear_request(id);
-        }
-        if id.pg == PgId(0) {
-            self.follow_volume_chain(id).await?;
-        }
-        self.worker
-            .run_job(move |writer| Box::pin(async move { writer.run_maintenance(id, &is_hurried).await }))
-            .await
     }
 }
 

@@ -119,12 +119,17 @@ impl Report {
         self.restorable.retain(|segment, _| exists(segment));
     }
 
+    /// Returns the age of the oldest unarchived log of the groups that this node archives.
+    pub(super) fn lag(&self, now: Duration) -> Duration {
+        self.unarchived.values().min().map_or(Duration::ZERO, |since| now.saturating_sub(*since))
+    }
+
     /// Updates the gauges and returns the problems for /health, at most one of each kind. Returns null without an archive.
     pub(crate) fn publish(&self, now: Duration) -> Value {
         let Some(active) = self.active else { return Value::Null };
-        let is_hung = self.requests.unanswered_for().is_some_and(|time| time >= HUNG);
-        let silent = (is_hung || now >= active + BEHIND)
-            .then(|| (active, "a request to the archive has not been answered".to_owned()));
+        let hung = self.requests.unanswered_for().filter(|time| *time >= HUNG);
+        let silent = hung.map(|time| now.saturating_sub(time)).or((now >= active + BEHIND).then_some(active));
+        let silent = silent.map(|since| (since, "a request to the archive has not been answered".to_owned()));
         let failing = self.failing.values().filter(|(since, _)| now >= *since + AWAY);
         let away = failing.min_by_key(|(since, _)| *since).cloned().or(silent);
         let lost = self.lost.as_ref().filter(|(at, _)| now < *at + LOSS_REPORTED);
@@ -142,6 +147,7 @@ impl Report {
         let seconds = |since: Duration| now.saturating_sub(since).as_secs();
         METRICS.archive_away_seconds.set(away.as_ref().map_or(0, |(since, _)| seconds(*since)) as i64);
         METRICS.archive_damaged_groups.set((self.damaged.len() + self.lost_origins.len()) as i64);
+        METRICS.archive_backlog_seconds.set(self.lag(now).as_secs() as i64);
         let incomplete = self.lost_origins.values().min().cloned();
         let problems = [("away", away), ("damaged", damaged), ("incomplete", incomplete), ("behind", behind)]
             .into_iter()

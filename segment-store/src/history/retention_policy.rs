@@ -16,6 +16,7 @@ use sextant_history::list::{
 };
 use sextant_history::name::{Group, volume_folder};
 use sextant_history::retention::{RetentionPolicy, marked_lsns};
+use sextant_history::run::{Run, RunId};
 use sextant_history::volume::VolumeHistory;
 use sextant_meta::{MetaClient, MetaError, VolumeInfo, name_swaps_of};
 use sextant_redo::{Feature, FeatureLevel, Lsn, NodeId, PgId, SegmentId, VolumeEpoch, VolumeId};
@@ -131,13 +132,21 @@ pub(crate) async fn retention_needs(
         return Ok(None);
     };
     let oldest = now.saturating_sub(u64::from(about.document.window_h) * 3600 + GRACE_S);
-    let floor = if pg == PgId(0) {
-        floor(list, oldest)
+    let first = Group { cluster, segment: SegmentId { volume, pg: PgId(0) } };
+    let stored;
+    let first_list = if pg == PgId(0) {
+        list
     } else {
-        let first = Group { cluster, segment: SegmentId { volume, pg: PgId(0) } };
-        let Some(first) = read_newest::<RunList>(archive, &first).await? else { return Ok(None) };
-        floor(&first.document, oldest)
+        let Some(newest) = read_newest::<RunList>(archive, &first).await? else { return Ok(None) };
+        stored = newest.document;
+        &stored
     };
+    let floor = exact_floor(archive, first, first_list, oldest).await;
+    // The last log before an idle period may be in this group, above all records of group 0.
+    let timed = list.runs.iter().filter_map(|run| Some((u64::from(run.seconds?[1]), run.to)));
+    let own = timed.take_while(|(last, _)| *last < oldest).last().map_or(Lsn::ZERO, |(_, to)| to);
+    // The newest point at which all groups are archived never expires.
+    let floor = first_list.whole.map_or(floor, |whole| floor.max(own).min(whole));
     let folder = archive.list(&volume_folder(cluster, volume)).await?.objects;
     Ok(Some(RetentionPolicy { floor, points: marked_lsns(&folder) }))
 }
@@ -188,6 +197,18 @@ fn floor(first_group: &RunList, oldest: u64) -> Lsn {
     let is_of_window = |seconds: [u32; 2]| u64::from(seconds[1]) >= oldest;
     let run = first_group.runs.iter().find(|run| run.seconds.is_some_and(is_of_window));
     run.map_or(first_group.archived, |run| run.from)
+}
+
+/// Like [`floor`], but looks into the run in which the window begins. A merged run may span weeks.
+async fn exact_floor(archive: &dyn Archive, group: Group, list: &RunList, oldest: u64) -> Lsn {
+    let from = floor(list, oldest);
+    let Some(info) = list.runs.iter().find(|run| run.to > from).filter(|run| run.folds > 0) else {
+        return from;
+    };
+    let id = RunId { group, from: info.from, to: info.to };
+    // The audit reports a run that cannot be read.
+    let Ok(run) = Run::open(archive, &group.object(&info.object), id, info.bytes).await else { return from };
+    run.time_table().iter().take_while(|at| u64::from(at.second) < oldest).last().map_or(from, |at| at.cpl)
 }
 
 #[cfg(test)]

@@ -28,6 +28,7 @@ use crate::log::LogIdentity;
 use crate::node::Node;
 use crate::testing::{Clock, IDENTITY, SEGMENT, Writer, append, block_on, create, options, submit};
 
+mod scale;
 mod timelines;
 
 const GROUP: Group = Group { cluster: IDENTITY.cluster, segment: SEGMENT };
@@ -250,7 +251,7 @@ fn pages_as_of_every_point_can_be_made_of_runs_alone() {
             assert_eq!(list.archived, copies.writer.vdl, "nothing is archived that may become void");
         }
         let list = copies.archived().await;
-        assert!(list.runs.len() >= 4 && !list.sweeps.is_empty(), "{list:?}");
+        assert!(list.runs.len() >= 4 && list.sweeps.is_empty(), "{list:?}");
         for point in points {
             copies.check(list.clone(), point).await;
         }

@@ -1,5 +1,5 @@
-//! Measures how long the archive has left requests unanswered. That tells a hung archive from an archive
-//! thread that is busy with a long merge.
+//! Counts requests, and measures how long the archive has left them unanswered. That tells a hung archive
+//! from an archive thread that is busy with a long merge.
 
 use std::ops::Range;
 use std::rc::Rc;
@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
+use prometheus::IntCounter;
 use sextant_history::archive::{Archive, ArchiveError, ArchiveFuture, Listing, Upload};
 use sextant_redo::{ClusterId, VolumeId};
 
@@ -15,6 +16,9 @@ struct Waiting {
     requests: usize,
     /// Since when none of them has ended.
     since: Option<Instant>,
+    started: u64,
+    /// The metrics of all requests, and of the bytes that they upload.
+    metrics: Option<(IntCounter, IntCounter)>,
 }
 
 /// The archive thread's open requests, which the node's thread can see even while that thread is blocked.
@@ -36,6 +40,19 @@ impl RequestTimer {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    pub(super) fn export_to(&self, requests: IntCounter, uploaded_bytes: IntCounter) {
+        self.waiting().metrics = Some((requests, uploaded_bytes));
+    }
+
+    /// Returns the number of requests so far.
+    pub(super) fn started(&self) -> u64 {
+        self.waiting().started
+    }
+
+    fn count_upload(&self, bytes: &Bytes) {
+        self.waiting().metrics.iter().for_each(|(_, uploaded)| uploaded.inc_by(bytes.len() as u64));
+    }
+
     pub(super) fn unanswered_for(&self) -> Option<Duration> {
         self.waiting().since.map(|since| since.elapsed())
     }
@@ -43,6 +60,8 @@ impl RequestTimer {
     fn time<'a, T: 'a>(&self, request: ArchiveFuture<'a, T>) -> ArchiveFuture<'a, T> {
         let (open, mut waiting) = (OpenRequest(self.clone()), self.waiting());
         waiting.requests += 1;
+        waiting.started += 1;
+        waiting.metrics.iter().for_each(|(requests, _)| requests.inc());
         waiting.since.get_or_insert_with(Instant::now);
         Box::pin(async move {
             let _open = open;
@@ -62,6 +81,7 @@ struct Timed<T> {
 
 impl Archive for Timed<Rc<dyn Archive>> {
     fn create<'a>(&'a self, object: &'a str, bytes: Bytes) -> ArchiveFuture<'a, ()> {
+        self.timer.count_upload(&bytes);
         self.timer.time(self.inner.create(object, bytes))
     }
 
@@ -104,6 +124,7 @@ impl Archive for Timed<Rc<dyn Archive>> {
 
 impl Upload for Timed<Box<dyn Upload + '_>> {
     fn part(&mut self, bytes: Bytes) -> ArchiveFuture<'_, ()> {
+        self.timer.count_upload(&bytes);
         self.timer.time(self.inner.part(bytes))
     }
 

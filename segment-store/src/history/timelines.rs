@@ -1,9 +1,10 @@
 //! Chooses the timeline to which a segment's log belongs ([`sextant_history::timeline`]).
 //!
 //! Invariant: a segment archives nothing, and counts no log as archived, until its newest opening has been
-//! compared with the archive.
+//! compared with the archive. A volume changes its timeline only while no other of its groups has a turn.
 
 use std::collections::BTreeMap;
+use std::rc::Rc;
 use std::time::Duration;
 
 use sextant_history::archive::Archive;
@@ -12,6 +13,7 @@ use sextant_history::run::MICROS_PER_SECOND;
 use sextant_history::timeline::{Lineage, Timeline, archived_end, lineage_of, record_opening};
 use sextant_node::conditions::{self, Kind};
 use sextant_redo::{Lsn, PgId, SegmentId, TruncationRange, VolumeId};
+use tokio::sync::Mutex;
 
 use super::Archiver;
 use super::archive_schedule::ArchiveStep;
@@ -34,6 +36,8 @@ enum Verdict {
     Unrecorded,
     /// The log must not be archived now.
     Refused,
+    /// The volume must first move to another timeline.
+    MustMove,
     Failed,
 }
 
@@ -46,12 +50,19 @@ struct Check {
 
 /// The last checks of one volume's openings. A node's segments learn of a new opening one by one.
 #[derive(Debug, Default)]
-pub(super) struct OpeningChecks(BTreeMap<TruncationRange, Check>);
+pub(super) struct OpeningChecks {
+    last: BTreeMap<TruncationRange, Check>,
+    /// Held during a check, so that the volume's groups share its verdict.
+    checking: Rc<Mutex<()>>,
+    /// Whether the verdicts were withdrawn after the last check began.
+    is_expired: bool,
+}
 
 impl OpeningChecks {
     /// Withdraws every verdict, so that the openings are compared with the archive again.
     pub(super) fn expire(&mut self) {
-        self.0.values_mut().for_each(|check| check.verdict = Verdict::Refused);
+        self.is_expired = true;
+        self.last.values_mut().for_each(|check| check.verdict = Verdict::Refused);
     }
 }
 
@@ -77,8 +88,11 @@ impl Archiver {
         if self.node.store().trust().is_stale(id) {
             return false;
         }
+        let checking = self.openings.borrow_mut().entry(id.volume).or_default().checking.clone();
+        let _checking = checking.lock().await;
         let Some(opening) = self.opening_of(id) else { return true };
-        let last = self.openings.borrow().get(&id.volume).and_then(|checks| checks.0.get(&opening).copied());
+        let last =
+            self.openings.borrow().get(&id.volume).and_then(|checks| checks.last.get(&opening).copied());
         let lasts = |verdict| match verdict {
             Verdict::Recorded => RECHECK,
             // The cluster may just have reached the feature level.
@@ -86,20 +100,36 @@ impl Archiver {
             Verdict::Unrecorded => 10 * RETRY,
             _ => RETRY,
         };
-        let verdict = match last.filter(|last| self.now() < last.at + lasts(last.verdict)) {
+        let is_moving = self.turns.borrow().moving.contains(&id.volume);
+        let mut verdict = match last.filter(|last| self.now() < last.at + lasts(last.verdict)) {
+            _ if is_moving => Verdict::MustMove,
             Some(last) => last.verdict,
-            None => self.check_opening(id, opening, last).await,
+            None => self.check_opening(id, opening, last, false).await,
         };
+        if verdict == Verdict::MustMove {
+            self.turns.borrow_mut().moving.insert(id.volume);
+            if self.turns.borrow().running_of(id.volume) == 1 {
+                verdict = self.check_opening(id, opening, last, true).await;
+                self.turns.borrow_mut().moving.remove(&id.volume);
+            }
+        }
         matches!(verdict, Verdict::Recorded | Verdict::Unrecorded) && self.opening_of(id) == Some(opening)
     }
 
-    async fn check_opening(&self, id: SegmentId, opening: TruncationRange, last: Option<Check>) -> Verdict {
+    async fn check_opening(
+        &self,
+        id: SegmentId,
+        opening: TruncationRange,
+        last: Option<Check>,
+        may_move: bool,
+    ) -> Verdict {
+        self.openings.borrow_mut().entry(id.volume).or_default().is_expired = false;
         let (all, uptime) = (self.openings_of(id, <[_]>::to_vec), self.now());
         let was_recorded = last.is_some_and(|last| last.was_recorded);
         let job = self.worker.run_job(move |writer| {
             Box::pin(async move {
                 let before = writer.key(id.volume);
-                let verdict = writer.place_opening(id.volume, &all, was_recorded, uptime).await;
+                let verdict = writer.place_opening(id.volume, &all, was_recorded, uptime, may_move).await;
                 Ok((verdict, writer.key(id.volume) != before))
             })
         });
@@ -120,7 +150,9 @@ impl Archiver {
             Verdict::Failed
         });
         let (at, mut openings) = (self.now(), self.openings.borrow_mut());
-        let OpeningChecks(checks) = openings.entry(id.volume).or_default();
+        let OpeningChecks { last: checks, is_expired, .. } = openings.entry(id.volume).or_default();
+        // Another group may have closed the timeline during this check.
+        let verdict = if *is_expired { Verdict::Refused } else { verdict };
         checks.retain(|other, check| *other > opening || at < check.at + RECHECK);
         checks.insert(
             opening,
@@ -141,6 +173,7 @@ impl Archiver {
     /// Forgets what the previous timeline had archived of a volume.
     fn archive_anew(&self, volume: VolumeId) {
         self.openings.borrow_mut().remove(&volume);
+        self.unbypassed.borrow_mut().remove(&volume);
         self.schedules.borrow_mut().retain(|id, _| id.volume != volume);
         self.report().retain(|id| id.volume != volume);
         self.compared.borrow_mut().retain(|id, _| id.volume != volume);
@@ -178,11 +211,15 @@ impl ArchiveWriter {
         openings: &[TruncationRange],
         was_recorded: bool,
         uptime: Duration,
+        may_move: bool,
     ) -> Result<Verdict, HistoryError> {
         let Some(own) = openings.last() else { return Ok(Verdict::Unrecorded) };
         let archive = self.archive().await?;
         let mut timeline = Timeline::at(&*archive, (self.cluster, volume), None).await?;
         loop {
+            if timeline.key != self.key(volume) && !may_move {
+                return Ok(Verdict::MustMove);
+            }
             self.enter(timeline).await?;
             match lineage_of(&*archive, timeline.key, openings).await? {
                 Lineage::Recorded => return Ok(Verdict::Recorded),

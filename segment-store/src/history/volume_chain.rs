@@ -49,6 +49,7 @@ impl Archiver {
                 .worker
                 .run_job(move |writer| Box::pin(async move { Ok(writer.has_chain_to_follow(id, &last)) }));
             if matches!(is_due.await, Ok(true)) {
+                let _turn = self.wait_for_turn(id).await;
                 let followed = async {
                     self.follow_volume_chain(id).await?;
                     self.audit(id, &mut 0).await

@@ -52,6 +52,8 @@ impl World {
     fn check_archived_group(&mut self, archive: &SimArchive, volume: VolumeId, pg: PgId) -> CheckResult {
         let Some(list) = list_of(archive, volume, pg)? else { return Ok(()) };
         self.check_commit_times(archive, &list)?;
+        let is_inside = |from: Lsn| list.runs.iter().any(|run| run.to == from.advance(1));
+        self.stats.paid_sweeps += list.sweeps.iter().filter(|sweep| is_inside(sweep.from)).count() as u64;
         let line = &self.lines[&volume];
         let floor = self.floor(archive, line);
         // Skip a former volume under test whose archive is incomplete. Its archiver may never have learned

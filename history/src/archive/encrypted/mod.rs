@@ -70,7 +70,12 @@ impl EncryptedArchive {
 
     async fn look_up(&self, volume: Volume) -> Result<Option<VolumeKey>, ArchiveError> {
         let key = VolumeKey::find(&*self.inner, volume, &self.keys).await?;
-        self.volumes.borrow_mut().insert(volume, key.clone());
+        // A lookup that began before the key was made must not make later writes forget it.
+        let mut volumes = self.volumes.borrow_mut();
+        let known = volumes.entry(volume).or_default();
+        if key.is_some() {
+            known.clone_from(&key);
+        }
         Ok(key)
     }
 
