@@ -9,6 +9,7 @@
 //! | [`region`] | cross-region replication |
 //! | [`rebuild`] | reads the archive for a rebuild of the metadata group |
 //! | [`salvage`] | saves what is left of a volume without a read quorum |
+//! | [`archive_space`] | deletes and compacts the backups of a volume |
 //! | [`recovery`] | clones, restores and rewinds volumes |
 //! | [`managed`] | branches and endpoints: volumes with a URL, whose engines run on demand |
 //! | [`branch`] | finds a point in a volume's history, and creates a volume from it |
@@ -25,6 +26,7 @@
 //! start with `sextant::`, because operators' filters name them so.
 
 pub mod archive_key;
+pub mod archive_space;
 pub mod autoscale;
 pub mod branch;
 pub mod caretaker;

@@ -4,6 +4,7 @@
 mod change_key;
 mod init;
 mod kept;
+mod space;
 mod volumes;
 
 use std::fmt::{self, Display, Formatter};
@@ -12,6 +13,7 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand};
 use serde::Serialize;
 use sextant_control::archive_key::ArchiveKeyError;
+use sextant_control::archive_space::SpaceError;
 use sextant_control::branch::BranchError;
 use sextant_control::moment::{now, time, truncate_to_seconds};
 use sextant_history::archive::{self, Archive, ArchiveError, EncryptedArchive};
@@ -46,6 +48,8 @@ pub(crate) enum Verb {
     Release(kept::Release),
     ChangeKey(change_key::ChangeKey),
     Init(init::Init),
+    Compact(space::Compact),
+    Delete(space::Delete),
 }
 
 #[derive(Debug, Args)]
@@ -115,6 +119,10 @@ pub(crate) enum HistoryError {
         "nothing was changed: pass --yes if the archive is lost for good. If it is only unmounted, mount it instead"
     )]
     NotLost,
+    #[error(transparent)]
+    Space(#[from] SpaceError),
+    #[error("nothing was deleted: pass --yes to delete these backups. The volume can then never be restored")]
+    NotConfirmed,
     #[error("{address} contains no archive. Check the address, and that the folder is mounted")]
     Empty { address: String },
     #[error("cannot print: {0}")]
@@ -162,6 +170,8 @@ pub(crate) async fn run(verb: Verb) -> Result<bool, HistoryError> {
         Verb::Keep(keep) => return kept::keep(keep).await.map(|()| true),
         Verb::Kept(options) => return kept::list(options).await.map(|()| true),
         Verb::Release(release) => return kept::release(release).await.map(|()| true),
+        Verb::Compact(compact) => return space::compact(compact).await.map(|()| true),
+        Verb::Delete(delete) => return space::delete(delete).await.map(|()| true),
         Verb::Init(init) => return init::run(init).await.map(|()| true),
         Verb::ChangeKey(change) => return change_key::run(change).await.map(|()| true),
     };

@@ -374,3 +374,44 @@ async fn a_reused_name_and_a_lost_origin_are_reported() {
     }
     cluster.stop();
 }
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn the_archive_of_a_dropped_volume_is_deleted_once_nothing_needs_it() {
+    let mut cluster = Cluster::started();
+    run(&cluster.connect().await, "create table t as select 1 as a").await;
+    let done = |words: &[&str]| cluster.sextant(words).expect("done");
+    let refused = |volume: &str, why: &str| {
+        wait_until(why, || {
+            cluster.sextant(&["history", "delete", volume, "--yes"]).expect_err("needed").contains(why)
+        });
+    };
+    for (source, name) in [("main", "parent"), ("parent", "child")] {
+        done(&["clone", source, "--to", name, "--no-endpoint"]);
+        let (engine, port) = cluster.engine_for(name, name, 1, &["--must-exist"]);
+        run(&connect_to(port).await, "insert into t select max(a) + 1 from t").await;
+        done(&["history", "keep", name, "--name", name]);
+        engine.stop();
+    }
+    done(&["history", "release", "parent"]);
+    refused("parent", "exists");
+    refused("nobody", "has no volume");
+    done(&["volume", "drop", "parent", "--yes", "--no-wait"]);
+    refused("parent", "reads pages");
+    assert_eq!(rows_of(&cluster, "child").await, "1,2,3");
+    done(&["volume", "drop", "child", "--yes", "--no-wait"]);
+    refused("child", "restore point");
+    refused("parent", "beginning of volume");
+    done(&["history", "release", "child"]);
+    for name in ["child", "parent"] {
+        assert!(done(&["history", "delete", name, "--dry-run"]).contains("would be deleted"));
+        assert!(cluster.sextant(&["history", "delete", name]).expect_err("unconfirmed").contains("--yes"));
+        assert!(done(&["history", "status"]).contains(name));
+        done(&["history", "delete", name, "--yes"]);
+        assert!(!done(&["history", "status"]).contains(name));
+    }
+    assert!(done(&["history", "kept"]).contains("no restore point"));
+    done(&["history", "compact", "main"]);
+    done(&["history", "verify"]);
+    cluster.stop();
+}

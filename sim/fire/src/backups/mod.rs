@@ -52,9 +52,10 @@ enum Action {
     Drain,
     ArchiveOutage,
     KillEngine,
+    FreeSpace,
 }
 
-const ACTIONS: [Action; 11] = {
+const ACTIONS: [Action; 12] = {
     use Action::*;
     [
         AsOf,
@@ -68,6 +69,7 @@ const ACTIONS: [Action; 11] = {
         Drain,
         ArchiveOutage,
         KillEngine,
+        FreeSpace,
     ]
 };
 
@@ -80,6 +82,8 @@ pub(crate) struct Operator {
     /// The rows that undoing the last rewind would bring back.
     left: Option<Rows>,
     moments: Vec<Moment>,
+    /// The dropped branches whose backups may still exist.
+    dropped: Vec<String>,
     /// A counter for row values and volume names.
     counter: i64,
     /// The operator's event counts and detected failures.
@@ -90,8 +94,17 @@ impl Operator {
     /// Creates the ledger volume. The cluster must be healthy.
     pub(crate) async fn start(tools: Tools, rng: Rng) -> Result<Operator, String> {
         let (engine, rows, report) = (tools.engine(0, VOLUME), Rows::default(), Report::default());
-        let mut operator =
-            Operator { tools, rng, engine, rows, left: None, moments: Vec::new(), counter: 0, report };
+        let mut operator = Operator {
+            tools,
+            rng,
+            engine,
+            rows,
+            left: None,
+            moments: Vec::new(),
+            dropped: Vec::new(),
+            counter: 0,
+            report,
+        };
         let create = "create table filler as select repeat(md5(n::text), 30) from generate_series(1, 600) n; \
                       create table ledger (n bigint, filler text)";
         query(&operator.connect().await?, create).await?;
@@ -173,6 +186,7 @@ impl Operator {
                 Some(left) => self.rewind(&["--undo"], left).await,
                 None => Ok(()),
             },
+            Action::FreeSpace => self.free_space().await,
             Action::Drain => self.drain().await,
             Action::ArchiveOutage => self.unmount_archive().await,
             Action::KillEngine => {
@@ -246,7 +260,22 @@ impl Operator {
         // Wait for the lease to expire. If the drop fails, the volume just remains without an engine.
         sleep(Duration::from_secs(1)).await;
         let _ = self.tools.command(&["volume", "drop", name, "--yes", "--no-wait"]).await;
+        self.dropped.push(name.to_owned());
         Ok(())
+    }
+
+    /// Starts a sweep of the ledger and deletes the backups of its dropped branches. Neither may change its past.
+    async fn free_space(&mut self) -> Result<(), String> {
+        for name in std::mem::take(&mut self.dropped) {
+            // The branch may never have been archived, or a storage node may still have it.
+            if self.tools.with_archive(&["history", "delete", &name, "--yes"]).await.is_ok() {
+                self.report.event("archives deleted");
+            }
+        }
+        // After a rewind, the ledger has no archive until this.
+        self.counter += 1;
+        self.tools.with_archive(&["history", "keep", VOLUME, "--name", &self.counter.to_string()]).await?;
+        self.tools.with_archive(&["history", "compact", VOLUME]).await
     }
 
     /// Clones the ledger while its writer is paused, and checks that the clone does not fence the writer.
