@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use sextant_meta::limits::VolumeSummary;
 use sextant_meta::{
     Candidate, CandidateReply, LeaseGrant, LeaseRenewal, MetaClient, MetaError, PgInfo, VolumeInfo,
 };
@@ -64,6 +65,13 @@ pub trait MetadataService {
 
     /// Returns the current metadata of the volume called `name`.
     fn volume<'a>(&'a self, name: &'a str) -> MetaFuture<'a, VolumeInfo>;
+
+    /// Returns the limits of the volume called `name`, and a digest of its other metadata.
+    fn volume_summary<'a>(&'a self, _name: &'a str) -> MetaFuture<'a, VolumeSummary> {
+        Box::pin(std::future::ready(Err(MetaError::Refused {
+            reason: "this service stores no limits".to_owned(),
+        })))
+    }
 
     /// Requests the right to write, which comes with the next volume epoch.
     fn acquire<'a>(&'a self, volume: VolumeId, instance: &'a Instance) -> MetaFuture<'a, LeaseGrant>;
@@ -200,6 +208,10 @@ impl MetadataService for MetaClient {
 
     fn volume<'a>(&'a self, name: &'a str) -> MetaFuture<'a, VolumeInfo> {
         Box::pin(self.volume(name))
+    }
+
+    fn volume_summary<'a>(&'a self, name: &'a str) -> MetaFuture<'a, VolumeSummary> {
+        Box::pin(self.volume_summary(name))
     }
 
     fn acquire<'a>(&'a self, volume: VolumeId, instance: &'a Instance) -> MetaFuture<'a, LeaseGrant> {

@@ -25,7 +25,7 @@ use crate::host::Moment;
 /// a busy engine, another session's commit sends the log much sooner.
 const GATHER: Duration = Duration::from_millis(10);
 /// The amount of log, in bytes, that is sent even if no commit waits for it.
-pub(crate) const GATHERED_BYTES: u64 = 64 * 1024;
+pub(crate) const GATHERED_BYTES: u64 = 256 * 1024;
 /// How long a commit waits for open transactions to commit too, as a multiple of the average round duration.
 const FOR_OPEN: u32 = 2;
 /// How long to wait for the previous round's sessions to commit again, as a multiple of the average round

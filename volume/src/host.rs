@@ -23,6 +23,12 @@ use sextant_node::cluster_transport;
 use sextant_node::cluster_transport::Stream;
 pub use sextant_volume_interface::clock::{Clock, Moment};
 
+use crate::VolumeError;
+
+/// An engine gets one thread for page reads for this many processors, up to [`READ_THREADS_MAX`].
+const PROCESSORS_PER_READ_THREAD: usize = 8;
+const READ_THREADS_MAX: usize = 8;
+
 /// A boxed future that is not `Send`.
 pub type LocalFuture<'a, T> = Pin<Box<dyn Future<Output = T> + 'a>>;
 
@@ -60,6 +66,12 @@ pub trait Host {
 
     /// Spawns a task on the same thread. It does not start until the caller yields.
     fn spawn(&self, task: LocalFuture<'static, ()>);
+
+    /// Returns the number of threads for page reads, which run on [`TokioHost`]. With 0, reads are tasks of this
+    /// host.
+    fn read_threads(&self) -> usize {
+        0
+    }
 
     /// Connects to a storage node. The caller must apply a timeout.
     fn connect(&self, addr: SocketAddr) -> LocalFuture<'static, io::Result<Rc<dyn Connection>>>;
@@ -122,11 +134,31 @@ impl Host for TokioHost {
         tokio::task::spawn_local(task);
     }
 
+    fn read_threads(&self) -> usize {
+        let processors = std::thread::available_parallelism().map_or(1, usize::from);
+        processors.div_ceil(PROCESSORS_PER_READ_THREAD).min(READ_THREADS_MAX)
+    }
+
     fn connect(&self, addr: SocketAddr) -> LocalFuture<'static, io::Result<Rc<dyn Connection>>> {
         Box::pin(async move {
             Ok(Rc::new(TcpConnection(cluster_transport::connect(addr).await?)) as Rc<dyn Connection>)
         })
     }
+}
+
+/// Runs `main` on a new thread with a [`TokioHost`]. The tasks that it spawns end with it.
+pub(crate) fn spawn_thread<F: Future<Output = ()>>(
+    name: &str,
+    main: impl FnOnce(Rc<dyn Host>) -> F + Send + 'static,
+) -> Result<(), VolumeError> {
+    let failed =
+        |error: io::Error| VolumeError::Protocol(format!("the thread {name} could not be started: {error}"));
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(failed)?;
+    let run = move || {
+        let local = tokio::task::LocalSet::new();
+        local.block_on(&runtime, main(Rc::new(TokioHost)));
+    };
+    std::thread::Builder::new().name(name.to_owned()).spawn(run).map(drop).map_err(failed)
 }
 
 struct TcpConnection(Stream);

@@ -1,5 +1,5 @@
 //! Multi-page reads of full or filtered pages. Pages are fetched in as few requests as possible and verified on the caller's
-//! thread, because the driver's thread is shared.
+//! thread, because a lane's thread is shared.
 
 use std::sync::Arc;
 
@@ -9,19 +9,19 @@ use sextant_redo::wire::{PageResult, Reply};
 use sextant_redo::{NodeId, PageId};
 pub(crate) use sextant_volume_interface::images::{all, requests};
 use sextant_volume_interface::{FilteredPagesFuture, PageImage};
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::oneshot;
 
-use crate::driver::{Command, PagesRead, PagesReply, ReadPoint};
 use crate::metrics::METRICS;
+use crate::reads::{PagesRead, PagesReply, ReadPoint, Reads};
 
-/// Immediately sends one multi-page read to the driver. The future yields an image per page, or `None` for a page that must be
+/// Immediately sends one multi-page read to a lane. The future yields an image per page, or `None` for a page that must be
 /// read individually.
 pub(crate) fn request_pages(
-    commands: &mpsc::UnboundedSender<Command>,
+    reads: &Reads,
     pages: &[PageId],
     at: Option<ReadPoint>,
 ) -> impl Future<Output = Vec<Option<PageImage>>> + Send + use<> {
-    let (answer, pages) = (send(commands, pages, at, None), pages.to_vec());
+    let (answer, pages) = (send(reads, pages, at, None), pages.to_vec());
     async move {
         match answer.await {
             Ok(Some(PagesReply { from, reply: Reply::PageResults(results) })) => check(&pages, from, results),
@@ -30,14 +30,14 @@ pub(crate) fn request_pages(
     }
 }
 
-/// Immediately sends the driver one read of filtered pages.
+/// Immediately sends a lane one read of filtered pages.
 pub(crate) fn request_filtered_pages(
-    commands: &mpsc::UnboundedSender<Command>,
+    reads: &Reads,
     pages: &[PageId],
     at: Option<ReadPoint>,
     selection: &Arc<Selection>,
 ) -> FilteredPagesFuture {
-    let (answer, count) = (send(commands, pages, at, Some(selection.clone())), pages.len());
+    let (answer, count) = (send(reads, pages, at, Some(selection.clone())), pages.len());
     Box::pin(async move {
         let Ok(Some(PagesReply { from, reply: Reply::Excerpts(all) })) = answer.await else {
             return vec![None; count];
@@ -50,16 +50,13 @@ pub(crate) fn request_filtered_pages(
 }
 
 fn send(
-    commands: &mpsc::UnboundedSender<Command>,
+    reads: &Reads,
     pages: &[PageId],
     at: Option<ReadPoint>,
     selection: Option<Arc<Selection>>,
 ) -> oneshot::Receiver<Option<PagesReply>> {
-    let (reply, answer) = oneshot::channel();
-    let wanted = PagesRead { pages: pages.to_vec(), at, statement: statement::current_id(), selection };
-    // If the driver has stopped there is no reply, and the single-page fallback reports the reason.
-    let _ = commands.send(Command::ReadPages { wanted, reply });
-    answer
+    // If the lane has stopped there is no reply, and the single-page fallback reports the reason.
+    reads.pages(PagesRead { pages: pages.to_vec(), at, statement: statement::current_id(), selection })
 }
 
 fn check(pages: &[PageId], from: NodeId, results: Vec<PageResult>) -> Vec<Option<PageImage>> {

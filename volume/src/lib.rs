@@ -1,6 +1,7 @@
 //! The storage driver, on which any page-based engine can run. It allocates LSNs, sends redo to the six segments of each
 //! protection group, tracks PGCL, VCL and VDL, acknowledges commits, reads pages, and opens (and thereby fences) volumes.
 
+mod calls;
 mod candidacy;
 mod commit;
 mod commit_clock;
@@ -13,6 +14,7 @@ mod group_commit;
 mod hand_over;
 pub mod host;
 mod images;
+mod limits;
 mod log;
 mod log_quota;
 mod lost;
@@ -23,6 +25,7 @@ mod outages;
 pub mod past;
 pub mod progress;
 pub mod quorum;
+mod reads;
 pub mod recovery;
 mod renewer;
 mod rounds;

@@ -3,9 +3,10 @@
 use std::sync::LazyLock;
 
 use prometheus::{
-    Gauge, Histogram, HistogramVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, exponential_buckets,
-    histogram_opts, register_gauge, register_histogram, register_histogram_vec, register_int_counter,
-    register_int_counter_vec, register_int_gauge, register_int_gauge_vec,
+    Counter, Gauge, Histogram, HistogramVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec,
+    exponential_buckets, histogram_opts, register_counter, register_gauge, register_histogram,
+    register_histogram_vec, register_int_counter, register_int_counter_vec, register_int_gauge,
+    register_int_gauge_vec,
 };
 
 pub(crate) struct Metrics {
@@ -19,6 +20,16 @@ pub(crate) struct Metrics {
     pub(crate) batches: IntCounter,
     /// Batches put on a connection, by node.
     pub(crate) sends: IntCounterVec,
+    /// Frames with batches put on a connection, by node.
+    pub(crate) frames: IntCounterVec,
+    /// Bytes that compression kept off the connections to storage.
+    pub(crate) saved_bytes: IntCounter,
+    /// The size of the pages in use, while the volume has a size limit.
+    pub(crate) size: IntGauge,
+    pub(crate) size_limit: IntGauge,
+    pub(crate) write_rate_limit: IntGauge,
+    /// The time that writers have waited for the rate limit.
+    pub(crate) throttled_seconds: Counter,
     /// Bytes written to a connection, by node.
     pub(crate) sent_bytes: IntCounterVec,
     /// Vectored writes, by node.
@@ -77,6 +88,16 @@ pub(crate) static METRICS: LazyLock<Metrics> = LazyLock::new(|| {
         .expect("the name is registered once"),
         batches: counter("sextant_volume_batches_total", "Batches sealed"),
         sends: by_node("sextant_volume_sends_total", "Batches sent, by node"),
+        frames: by_node("sextant_volume_log_frames_total", "Frames with batches sent, by node"),
+        saved_bytes: counter("sextant_volume_compression_saved_bytes_total", "Bytes of log that compression saved on the way to storage"),
+        size: gauge("sextant_volume_size_bytes", "Size of the pages in use; 0 without a size limit"),
+        size_limit: gauge("sextant_volume_size_limit_bytes", "The volume's size limit, or 0"),
+        write_rate_limit: gauge("sextant_volume_write_rate_limit_bytes", "Bytes of log allowed per second, or 0"),
+        throttled_seconds: register_counter!(
+            "sextant_volume_throttled_seconds_total",
+            "Time that writers have waited for the volume's write rate limit"
+        )
+        .expect("the name is registered once"),
         sent_bytes: by_node("sextant_volume_sent_bytes_total", "Bytes sent, by node"),
         writes: by_node("sextant_volume_writes_total", "Vectored socket writes, by node"),
         acks: by_node("sextant_volume_acks_total", "Append acknowledgements, by node"),

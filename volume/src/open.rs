@@ -5,6 +5,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::join;
 use sextant_meta::promotion::TIER_DEFAULT;
 use sextant_meta::region::Upstream;
 use sextant_meta::{LeaseGrant, MetaClient, MetaError};
@@ -13,7 +14,7 @@ use tokio::sync::{mpsc, oneshot};
 
 use crate::directory::{Instance, MetaFuture, MetadataService, from_meta};
 use crate::driver::{Attempt, Command, Driver, Setup};
-use crate::host::{Host, Moment, TokioHost};
+use crate::host::{Host, Moment, spawn_thread};
 use crate::{BoxFuture, Candidacy, LogStore, Tuning, Volume, VolumeError};
 
 /// The LSN allocation limit: the maximum number of log bytes above the VDL. It is the same for all writers,
@@ -95,7 +96,7 @@ pub enum IfMissing {
 pub struct WriteGrant {
     /// The metadata service's response.
     pub grant: LeaseGrant,
-    /// When the request was sent, by the clock of [`TokioHost`]. The lease counts from this time.
+    /// When the request was sent, by the clock of [`crate::host::TokioHost`]. The lease counts from this time.
     pub asked: Moment,
 }
 
@@ -220,16 +221,8 @@ impl Opener {
         if_missing: IfMissing,
     ) -> OpenResult {
         let (reply, opened) = oneshot::channel();
-        let start = || {
-            let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-            std::thread::Builder::new().name("volume-driver".to_owned()).spawn(move || {
-                let (host, directory) = (Rc::new(TokioHost), Rc::new(directory));
-                let local = tokio::task::LocalSet::new();
-                local.block_on(&runtime, self.run_with(host, directory, reply, if_missing));
-            })
-        };
-        start().map_err(|error| {
-            VolumeError::Protocol(format!("the driver's thread could not be started: {error}"))
+        spawn_thread("volume-driver", move |host| {
+            self.run_with(host, Rc::new(directory), reply, if_missing)
         })?;
         opened.await.unwrap_or(Err(VolumeError::Closed))
     }
@@ -302,10 +295,9 @@ impl Opener {
             lal: self.lal_bytes,
             reach: self.reach,
             tuning: self.tuning,
-            reads_only: false,
             origin: directory.past(&info),
         };
-        let driver = Driver::new(Rc::clone(&host), Rc::clone(&directory), setup);
+        let driver = Driver::new(Rc::clone(&host), Rc::clone(&directory), setup)?;
         let mut in_hand = self.granted;
         loop {
             let WriteGrant { grant, asked } = match in_hand.take() {
@@ -342,7 +334,7 @@ impl Opener {
                     driver.notify_renewer(true);
                 }
                 Attempt::Done { vdl } => {
-                    driver.start_commit_clock(vdl).await;
+                    join(driver.start_commit_clock(vdl), driver.refresh_limits()).await;
                     if let Some(shared) = driver.shared.get() {
                         *shared.granted_rpo_ms.lock() = grant.volume.region.rpo_ms;
                     }

@@ -41,7 +41,7 @@ impl Default for Tuning {
             grow_deadline: Duration::from_secs(20),
             stalled_ticks: 5,
             retained_bytes: 32 * 1024 * 1024,
-            batch_bytes: 512 * 1024,
+            batch_bytes: 256 * 1024,
             copy_bytes: 1024 * 1024,
             chain_records: 100_000,
             ranges_few: 16,

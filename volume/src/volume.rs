@@ -7,9 +7,10 @@ use sextant_redo::excerpt::Selection;
 use sextant_redo::{AzId, Geometry, Lsn, Mtr, Page, PageId, VolumeEpoch, VolumeId};
 use tokio::sync::{mpsc, oneshot};
 
-use crate::driver::{Command, PageRead, ReadPoint, Shared};
+use crate::driver::{Command, Shared};
 use crate::past::PointInTimeReader;
-use crate::status::VolumeStatus;
+use crate::reads::{ReadPoint, Reads};
+use crate::status::{GroupStatus, NodeStatus, VolumeStatus};
 use crate::{
     BoxFuture, Feed, FilteredPagesFuture, LogStore, OpenTransaction, PageImage, Reservation, VolumeError,
     images,
@@ -20,6 +21,7 @@ use crate::{
 pub struct Volume {
     pub(crate) shared: Arc<Shared>,
     pub(crate) commands: mpsc::UnboundedSender<Command>,
+    pub(crate) reads: Reads,
     pub(crate) id: VolumeId,
     pub(crate) name: String,
     pub(crate) epoch: VolumeEpoch,
@@ -54,6 +56,19 @@ impl Volume {
     #[must_use]
     pub fn status(&self) -> VolumeStatus {
         let (groups, nodes) = self.shared.members.lock().clone();
+        self.status_with(groups, nodes)
+    }
+
+    /// Like [`Volume::status`], but omits the groups whose copies are all live and up to date.
+    #[must_use]
+    pub fn status_of_active_groups(&self) -> VolumeStatus {
+        let active = self.shared.active.lock().clone();
+        let members = self.shared.members.lock();
+        let groups = active.iter().filter_map(|index| members.0.get(*index)).cloned().collect();
+        self.status_with(groups, members.1.clone())
+    }
+
+    fn status_with(&self, groups: Vec<GroupStatus>, nodes: Vec<NodeStatus>) -> VolumeStatus {
         VolumeStatus {
             volume: self.id,
             name: self.name.clone(),
@@ -96,13 +111,12 @@ impl Volume {
         read_point: Lsn,
         required_scl: Lsn,
     ) -> Result<Page, VolumeError> {
-        let at = Some(ReadPoint { lsn: read_point, required_scl });
-        let wanted = PageRead { page, at, statement: statement::current_id() };
-        self.call_driver(move |reply| Command::Read { wanted, reply }).await
+        self.reads.page(page, Some(ReadPoint { lsn: read_point, required_scl })).await
     }
 
     /// Reads pages from the copies in `zone`, unless they are slow or behind. With `None`, latency alone decides.
     pub fn prefer_zone(&self, zone: Option<AzId>) {
+        self.reads.routes.write().zone = zone;
         // An error only means that the driver has stopped.
         let _ = self.commands.send(Command::PreferZone(zone));
     }
@@ -169,11 +183,17 @@ impl LogStore for Volume {
     }
 
     fn try_reserve(&self, bytes: u64) -> Option<Reservation> {
-        if self.excess_backlog().is_some() { None } else { self.shared.log.quota.try_reserve(bytes) }
+        let Shared { log, limits, .. } = &*self.shared;
+        if self.excess_backlog().is_some() || !limits.admits(log, bytes) {
+            None
+        } else {
+            log.quota.try_reserve(bytes)
+        }
     }
 
     fn reserve(&self, bytes: u64) -> BoxFuture<'_, Result<Reservation, VolumeError>> {
         Box::pin(async move {
+            self.shared.limits.pace(&self.shared.log, bytes, &self.shared.lost).await;
             if let Some(last) = self.excess_backlog() {
                 self.shared.log.count_waiting_commit(last);
                 self.shared.commits.durable(last).await?;
@@ -222,9 +242,9 @@ impl LogStore for Volume {
     }
 
     fn read_page(&self, page: PageId) -> BoxFuture<'_, Result<Page, VolumeError>> {
-        let wanted = PageRead { page, at: None, statement: statement::current_id() };
+        let read = self.reads.page(page, None);
         Box::pin(async move {
-            let read = self.call_driver(move |reply| Command::Read { wanted, reply }).await;
+            let read = read.await;
             if read.is_err() {
                 *self.shared.unreadable.lock() = Some(page);
             }
@@ -234,14 +254,18 @@ impl LogStore for Volume {
 
     fn read_pages(&self, pages: &[PageId]) -> BoxFuture<'_, Vec<Option<PageImage>>> {
         let asked: Vec<_> = images::requests(self.geometry, pages)
-            .map(|some| images::request_pages(&self.commands, some, None))
+            .map(|some| images::request_pages(&self.reads, some, None))
             .collect();
         Box::pin(images::all(asked))
     }
 
     fn read_excerpts(&self, pages: &[PageId], selection: &Arc<Selection>) -> FilteredPagesFuture {
-        let ask = |some| images::request_filtered_pages(&self.commands, some, None, selection);
+        let ask = |some| images::request_filtered_pages(&self.reads, some, None, selection);
         Box::pin(images::all(images::requests(self.geometry, pages).map(ask).collect()))
+    }
+
+    fn read_page_lsns(&self, pages: &[PageId]) -> BoxFuture<'_, Option<Vec<Lsn>>> {
+        Box::pin(self.reads.page_lsns(pages))
     }
 
     fn ensure_pages(&self, last: PageId) -> BoxFuture<'_, Result<(), VolumeError>> {
@@ -255,6 +279,14 @@ impl LogStore for Volume {
 
     fn has_room_for(&self, page: PageId) -> bool {
         !self.shared.room.is_full(self.geometry.pg_for_page(page))
+    }
+
+    fn size_limit(&self) -> Option<u64> {
+        self.shared.limits.size_limit()
+    }
+
+    fn record_size(&self, bytes: u64) {
+        self.shared.limits.record_size(bytes);
     }
 
     fn set_read_floor(&self, lsn: Lsn) {

@@ -27,7 +27,7 @@ pub const KIND_ACKS: u8 = 192;
 
 /// A frame takes no batch that would bring its log above this size, so that the node can write the start of a
 /// large round while the rest arrives.
-const LOG_BYTES_MAX: usize = 1024 * 1024;
+const LOG_BYTES_MAX: usize = 256 * 1024;
 /// The maximum number of batches or acknowledgements in a frame.
 const ENTRIES_MAX: usize = 16 * 1024;
 /// A batch up to this size is copied into the frame, which costs less than a slice of a vectored write.

@@ -13,8 +13,8 @@ use sextant_redo::wire::{Reply, Request};
 use tokio::sync::oneshot;
 
 use super::Driver;
-use super::copies::{InFlightRequest, next_reply};
 use crate::VolumeError;
+use crate::calls::{InFlightRequest, next_reply};
 use crate::host::{Moment, timeout};
 use crate::quorum::MemberSet;
 

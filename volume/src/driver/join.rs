@@ -9,8 +9,8 @@ use sextant_redo::wire::{Reply, Request, SegmentError, SegmentState};
 use sextant_redo::{BatchHeader, Lsn};
 
 use super::Driver;
-use super::link::CallError;
 use super::state::Core;
+use crate::calls::CallError;
 use crate::recovery::SegmentIndex;
 
 /// The initial and maximum pause before retrying a segment.

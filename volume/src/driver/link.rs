@@ -1,83 +1,57 @@
 //! Maintains one connection per storage node: connects, performs the handshake, reads, writes when the socket has room, and
-//! reconnects after a failure. All requests share the connection and are distinguished by ID.
+//! reconnects after a failure. All requests but page reads share the connection, and are distinguished by ID.
 
 use std::future::poll_fn;
-use std::io::ErrorKind;
 use std::rc::Rc;
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
 use sextant_redo::frame::{self, Frame};
 use sextant_redo::statement::request_id;
-use sextant_redo::wire::{Append, PeerKind, Reply, Request, SegmentError};
-use sextant_redo::{Lsn, StatementId};
+use sextant_redo::wire::round::{KIND_ACKS, batch_group, decode_acks};
+use sextant_redo::wire::{Append, Reply, Request, SegmentError};
 use tokio::sync::{Notify, oneshot};
 
 use super::Driver;
-use super::copies::pages_read;
-use super::send::batch_group;
-use super::state::{Call, Link};
+use super::state::Link;
 use crate::VolumeError;
-use crate::host::{Connection, timeout};
+use crate::calls::{self, CallError, RECONNECT_PAUSE, USEFUL_FRAMES};
+use crate::host::Connection;
 use crate::recovery::SegmentIndex;
 
-/// The initial and maximum pause before reconnecting.
-const PAUSE: (Duration, Duration) = (Duration::from_millis(20), Duration::from_secs(1));
-/// A connection that delivered this many replies before it broke resets the reconnect backoff.
-const USEFUL_FRAMES: u64 = 8;
 /// The pause before resynchronizing a segment that rejected a batch.
 const REFUSED_PAUSE: Duration = Duration::from_millis(200);
 /// When a node has more outstanding requests than this, further requests are coalesced into one write.
 const CALLS_FEW: usize = 16;
-const READ_BYTES: usize = 64 * 1024;
-
-/// The reason why a request to a node failed.
-#[derive(Debug, Clone, thiserror::Error)]
-pub(crate) enum CallError {
-    #[error("no connection")]
-    Down,
-    #[error("no answer in time")]
-    TimedOut,
-    #[error("{0}")]
-    Refused(SegmentError),
-    /// No peer's log has the missing records any more, so the segment must first copy a peer's pages.
-    #[error(
-        "the peers' log starts at {log_start}, after the end of the segment's log: it cannot be brought up to date from log alone"
-    )]
-    NeedsPages { log_start: Lsn },
-    #[error("{0}")]
-    Unexpected(String),
-}
 
 impl Driver {
     /// Keeps a node connected while the driver runs and the node hosts a member.
     pub(crate) async fn run_link(self: Rc<Self>, node: usize) {
-        let mut pause = PAUSE.0;
+        let mut pause = RECONNECT_PAUSE.0;
         loop {
             {
                 let mut core = self.core.borrow_mut();
-                if core.stopped || !core.is_used(node) {
+                if core.stopped || !core.nodes[node].is_used {
                     core.nodes[node].linked = false;
                     return;
                 }
             }
             let addr = self.core.borrow().nodes[node].addr;
             let limit = self.setup.tuning.call_timeout;
-            let ended = match timeout(&*self.host, limit, self.host.connect(addr)).await {
-                Some(Ok(connection)) => {
+            let ended = match calls::connect(&*self.host, addr, limit).await {
+                Ok(connection) => {
                     if self.core.borrow().nodes[node].generation > 0 {
                         self.core.borrow().nodes[node].counters.reconnects.inc();
                     }
                     self.serve_link(node, connection).await
                 }
-                Some(Err(error)) => format!("connection failed: {error}"),
-                None => format!("no answer within {limit:?}"),
+                Err(why) => why,
             };
             if self.link_down(node, ended) >= USEFUL_FRAMES {
-                pause = PAUSE.0;
+                pause = RECONNECT_PAUSE.0;
             }
             self.host.sleep(pause).await;
-            pause = (pause * 2).min(PAUSE.1);
+            pause = (pause * 2).min(RECONNECT_PAUSE.1);
         }
     }
 
@@ -95,13 +69,11 @@ impl Driver {
 
     async fn introduce(self: &Rc<Self>, node: usize) -> String {
         let id = self.core.borrow().nodes[node].id;
-        let hello = Request::Hello { cluster: self.setup.cluster, node: id, peer: PeerKind::Engine };
-        match self.call(node, &hello).await {
-            Ok(Reply::Hello { cluster, node: answered })
-                if (cluster, answered) == (self.setup.cluster, id) => {}
-            Ok(other) => return format!("unexpected handshake reply from the node: {other:?}"),
-            Err(error) => return format!("the handshake with the node failed: {error}"),
+        let cluster = self.setup.cluster;
+        if let Err(why) = calls::check_hello(cluster, id, self.call(node, &calls::hello(cluster, id)).await) {
+            return why;
         }
+        self.publish_nodes();
         {
             let mut core = self.core.borrow_mut();
             core.nodes[node].last_error = None;
@@ -119,32 +91,12 @@ impl Driver {
     }
 
     async fn read_frames(self: &Rc<Self>, node: usize, connection: &dyn Connection) -> String {
-        let mut buffer = BytesMut::with_capacity(READ_BYTES);
+        let mut buffer = BytesMut::new();
         loop {
-            if let Err(error) = poll_fn(|context| connection.poll_readable(context)).await {
-                return error.to_string();
-            }
-            // Grow the buffer only if needed. Space for the rest of a long frame is already reserved, and
-            // growing would copy the part that has arrived.
-            if buffer.capacity() - buffer.len() < READ_BYTES / 4 && buffer.len() < READ_BYTES {
-                buffer.reserve(READ_BYTES);
-            }
-            match connection.try_read(&mut buffer) {
-                Ok(0) => return "the node closed the connection".to_owned(),
-                Ok(_) => {}
-                Err(error) if error.kind() == ErrorKind::WouldBlock => continue,
-                Err(error) => return error.to_string(),
-            }
-            loop {
-                match frame::decode(&mut buffer) {
-                    Ok(Some(frame)) => {
-                        if let Err(error) = self.on_frame(node, &frame) {
-                            return error;
-                        }
-                    }
-                    Ok(None) => break,
-                    Err(error) => return error.to_string(),
-                }
+            if let Err(why) =
+                calls::receive(connection, &mut buffer, |frame| self.on_frame(node, frame)).await
+            {
+                return why;
             }
             self.publish_points();
         }
@@ -168,8 +120,13 @@ impl Driver {
     }
 
     fn on_frame(self: &Rc<Self>, node: usize, frame: &Frame) -> Result<(), String> {
-        let reply =
-            Reply::decode(frame.kind, &frame.payload).map_err(|e| format!("unreadable reply: {e}"))?;
+        if frame.kind == KIND_ACKS {
+            let (acks, mut core) =
+                (decode_acks(&frame.payload).map_err(calls::unreadable)?, self.core.borrow_mut());
+            core.nodes[node].link.iter_mut().for_each(|link| link.frames_received += 1);
+            return acks.into_iter().try_for_each(|(segment, scl)| core.on_appended(node, segment, scl));
+        }
+        let reply = Reply::decode(frame.kind, &frame.payload).map_err(calls::unreadable)?;
         if let Some(link) = &mut self.core.borrow_mut().nodes[node].link {
             link.level = frame.level;
             link.is_vouched |= matches!(reply, Reply::Vouched(true));
@@ -178,19 +135,16 @@ impl Driver {
             self.on_room(node, bytes);
             return Ok(());
         }
-        let call = self.core.borrow_mut().take_call(self.host.now(), node, frame.request);
+        let call = self.core.borrow_mut().take_call(node, frame.request);
         match &reply {
             Reply::Appended { segment, scl } => self.core.borrow_mut().on_appended(node, *segment, *scl)?,
-            // A read-only instance is not fenced: it learns the new epoch from the next writer.
-            Reply::Error(SegmentError::Fenced { current })
-                if *current > self.epoch.get() && !self.setup.reads_only =>
-            {
+            Reply::Error(SegmentError::Fenced { current }) if *current > self.epoch.get() => {
                 self.lose(VolumeError::Fenced { ours: self.epoch.get(), current: *current });
             }
             Reply::Error(error) => {
                 if matches!(error, SegmentError::StaleMembership { .. }) {
                     // Ignore a rejection of a request that an earlier attempt to open the volume sent.
-                    let concerns_us = call.as_ref().is_some_and(|call| !call.reply.is_closed());
+                    let concerns_us = call.as_ref().is_some_and(|call| !call.is_closed());
                     self.outdated.set(self.outdated.get() || concerns_us);
                     self.ask_members.notify_one();
                 }
@@ -199,8 +153,8 @@ impl Driver {
             _ => {}
         }
         if let Some(call) = call {
-            // Sending fails if the caller has stopped waiting, for example because another copy answered a hedged read.
-            let _ = call.reply.send(reply);
+            // Sending fails if the caller has stopped waiting.
+            let _ = call.send(reply);
         }
         Ok(())
     }
@@ -208,7 +162,7 @@ impl Driver {
     /// Handles a rejected batch. After a pause, the driver asks the segment for its state and resynchronizes
     /// it.
     fn on_refused(self: &Rc<Self>, node: usize, request: u64, error: &SegmentError) {
-        let Some(group) = batch_group(request) else { return };
+        let Some(group) = batch_group(request).map(|pg| pg.0 as usize) else { return };
         let mut core = self.core.borrow_mut();
         let Some(member) = core.groups.get(group).and_then(|group| group.member_on(node)) else { return };
         let at = SegmentIndex { group, member };
@@ -240,6 +194,7 @@ impl Driver {
             core.member(at).queued = false;
         }
         drop(core);
+        self.publish_routes();
         self.changed.notify_waiters();
         frames
     }
@@ -250,18 +205,7 @@ impl Driver {
         node: usize,
         request: &Request,
     ) -> Result<oneshot::Receiver<Reply>, CallError> {
-        self.start_call_for(None, node, request)
-    }
-
-    /// Like `start_call`, but tags the request with a statement ID for the node's log.
-    pub(crate) fn start_call_for(
-        &self,
-        statement: Option<StatementId>,
-        node: usize,
-        request: &Request,
-    ) -> Result<oneshot::Receiver<Reply>, CallError> {
-        let payload = request.payload();
-        self.send_frame(node, request.kind(), &payload, Bytes::new(), pages_read(request), statement)
+        self.send_frame(node, request.kind(), &request.payload(), Bytes::new())
     }
 
     fn send_frame(
@@ -270,19 +214,16 @@ impl Driver {
         kind: u8,
         head: &[u8],
         body: Bytes,
-        pages: usize,
-        statement: Option<StatementId>,
     ) -> Result<oneshot::Receiver<Reply>, CallError> {
         let mut core = self.core.borrow_mut();
-        let id = request_id(statement, core.next_request);
+        let id = request_id(None, core.next_request);
         core.next_request = core.next_request.wrapping_add(1);
         let link = core.nodes[node].link.as_mut().filter(|l| !l.broken).ok_or(CallError::Down)?;
         link.push_frame([&frame::header(kind, id, &[head, &body]), head], body);
         let (reply, wait) = oneshot::channel();
-        let read = (pages > 0).then(|| (self.host.now(), pages));
-        link.calls.insert(id, Call { reply, read });
-        if pages > 0 || link.calls.len() > CALLS_FEW {
-            // Let the write task coalesce the requests: page reads, and requests to all of a node's segments, come in bursts.
+        link.calls.insert(id, reply);
+        if link.calls.len() > CALLS_FEW {
+            // Let the write task coalesce the requests, because those to all of a node's segments come in bursts.
             link.want_write.notify_one();
         } else {
             core.flush(node);
@@ -311,17 +252,12 @@ impl Driver {
             let epochs = core.epochs(at.group, self.epoch.get());
             (core.node_of(at), Append::encode_prefix(core.groups[at.group].segment, epochs))
         };
-        self.send_frame(node, Request::KIND_APPEND, &prefix, batch, 0, None)
+        self.send_frame(node, Request::KIND_APPEND, &prefix, batch)
     }
 
     /// Waits for the reply to a request. An error reply is returned as `Err`.
     pub(crate) async fn await_reply(&self, reply: oneshot::Receiver<Reply>) -> Result<Reply, CallError> {
-        match timeout(&*self.host, self.setup.tuning.call_timeout, reply).await {
-            Some(Ok(Reply::Error(error))) => Err(CallError::Refused(error)),
-            Some(Ok(reply)) => Ok(reply),
-            Some(Err(_)) => Err(CallError::Down),
-            None => Err(CallError::TimedOut),
-        }
+        calls::await_reply(&*self.host, self.setup.tuning.call_timeout, reply).await
     }
 
     /// Resolves when the node is connected.

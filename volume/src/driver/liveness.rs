@@ -27,7 +27,10 @@ const UNWRITTEN_TOLD_MAX: usize = 1536;
 impl Driver {
     /// Runs the periodic checks once. `check_stalls` is true once a second.
     pub(crate) fn tick(self: &Rc<Self>, check_stalls: bool) {
-        self.publish_room();
+        // A change of members or connections makes the affected groups active.
+        if !self.core.borrow().active.is_empty() {
+            self.publish_room();
+        }
         let mut core = self.core.borrow_mut();
         let lagging = core.fill_holes();
         if let Some(shared) = self.shared.get() {
@@ -38,6 +41,7 @@ impl Driver {
         }
         drop(core);
         lagging.into_iter().for_each(|at| self.spawn_join(at));
+        self.publish_routes();
         let mut core = self.core.borrow_mut();
         let Some(shared) = self.shared.get() else { return };
         // A follower's records keep the source volume's LSNs, so `next_lsn` does not mark the end of its log.
@@ -53,6 +57,7 @@ impl Driver {
         let (mut groups, nodes) = (core.group_statuses(), core.node_statuses());
         let second = if core.know_seconds() { self.commit_second() } else { 0 };
         core.retire_groups_at_rest();
+        shared.active.lock().clone_from(&core.active);
         core.active.extend(new);
         drop(core);
         shared.second.store(second, SeqCst);
@@ -70,6 +75,7 @@ impl Driver {
         }
         if check_stalls {
             self.update_alert_metrics();
+            shared.limits.report(&self.setup.name);
         }
         let mut published = shared.members.lock();
         published.1 = nodes;
@@ -194,13 +200,13 @@ impl Core {
                     Request::Advance { segment: group.segment, epochs, vdl: points.0, pgmrpl: points.1 };
                 let mut frame = Vec::new();
                 frame::encode(&mut frame, advance.kind(), id, &advance.payload());
-                link.push(Outgoing::Frame(frame, Bytes::new()));
+                link.push(Outgoing(frame, Bytes::new()));
             }
         }
         (0..self.nodes.len()).for_each(|node| self.flush(node));
     }
 
-    pub(super) fn break_stalled(&mut self, limit: u32) {
+    fn break_stalled(&mut self, limit: u32) {
         for index in 0..self.nodes.len() {
             let waits = self
                 .active
@@ -248,10 +254,9 @@ impl Core {
             az: n.az,
             addr: n.addr,
             connected: n.is_ready(),
-            read_latency_us: n.read_latency.map_or(0, |l| l.as_micros() as u64),
+            read_latency_us: n.read_latency_us.load(SeqCst),
             last_error: n.last_error.clone(),
         };
-        let used = (0..self.nodes.len()).filter(|index| self.is_used(*index));
-        used.map(|index| node(&self.nodes[index])).collect()
+        self.nodes.iter().filter(|n| n.is_used).map(node).collect()
     }
 }

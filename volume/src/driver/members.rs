@@ -1,8 +1,8 @@
 //! Follows membership changes (P18 section 4.1). The driver polls the metadata service periodically, and immediately when a
 //! segment reports a newer membership. [`crate::membership`] decides which quorums apply during a change.
 //!
-//! The driver uses a newer membership epoch in all requests at once. Connections preserve order, so no segment sees the older
-//! epoch after the newer one. Each live segment is also asked to record the epoch. A replacement copy joins like any other
+//! The driver uses a newer membership epoch in all requests at once. A segment that hears it first from a page read or a peer
+//! refuses the batches that were under way, and gets them again. Each live segment is also asked to record the epoch. A replacement copy joins like any other
 //! segment: it is created, receives the truncation ranges, and catches up from a peer. Once it has all durable data, the driver
 //! records that and the old member leaves.
 //!
@@ -21,12 +21,19 @@ use super::Driver;
 use super::state::Core;
 use crate::VolumeError;
 use crate::directory::from_meta;
+use crate::host::{Moment, timeout};
 use crate::recovery::SegmentIndex;
 
 /// The metadata polling interval while the membership is stable.
 const REFRESH: Duration = Duration::from_secs(2);
 /// The metadata polling interval during a membership change.
 const CHANGING: Duration = Duration::from_millis(250);
+
+/// The volume's groups are fetched at least this often, even if their digest stays the same. A change that is undone
+/// between two polls leaves no trace in the digest, but may have been fetched.
+const FULL_REFRESH: Duration = Duration::from_secs(60);
+/// How long the driver waits for the volume's limits. Until they arrive, the known ones stay in force.
+const LIMITS_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The number of concurrent metadata requests. The client keeps this many connections open.
 const STEPS_AT_ONCE: usize = 8;
@@ -43,6 +50,8 @@ impl Driver {
     /// Tracks node address and membership changes, and completes replacements whose new copy has caught up.
     pub(crate) async fn follow_volume(self: Rc<Self>) {
         let mut changing_until = self.host.now();
+        // The digest of the metadata that was last adopted in full, and when that was.
+        let mut adopted: Option<(u64, Moment)> = None;
         loop {
             // The leader replaces a lost node's copies a few at a time, so one change often follows another.
             if self.core.borrow().is_changing() {
@@ -52,9 +61,16 @@ impl Driver {
             tokio::select! {
                 biased;
                 () = self.host.sleep(pause) => {}
-                () = self.ask_members.notified() => {}
+                () = self.ask_members.notified() => adopted = None,
             }
+            let digest = self.refresh_limits().await;
             let steps = self.core.borrow().next_steps();
+            adopted = adopted.filter(|(known, at)| {
+                steps.is_empty() && digest == Some(*known) && self.since(*at) < FULL_REFRESH
+            });
+            if adopted.is_some() {
+                continue;
+            }
             let asked = match self.take_steps(&steps).await {
                 Some(Ok(_)) if steps.len() > 1 => self.directory.volume(&self.setup.name).await,
                 // Refresh the membership before the next step, because a rejected step may be based on
@@ -69,7 +85,11 @@ impl Driver {
                 Some(answer) => answer,
             };
             match asked {
-                Ok(info) if info.id == self.setup.volume => self.adopt_volume(&info),
+                Ok(info) if info.id == self.setup.volume => {
+                    self.adopt_volume(&info);
+                    let is_complete = steps.is_empty() && self.core.borrow().has_adopted(&info);
+                    adopted = digest.filter(|_| is_complete).map(|digest| (digest, self.host.now()));
+                }
                 // This volume was dropped, unless members with empty folders have formed another cluster.
                 Ok(_) | Err(MetaError::UnknownVolume { .. }) => {
                     if self.directory.cluster().await.is_ok_and(|cluster| cluster == self.setup.cluster) {
@@ -83,6 +103,17 @@ impl Driver {
                 Err(error) => tracing::debug!(%error, "cannot refresh the volume's membership"),
             }
         }
+    }
+
+    /// Applies the limits of an open volume, and returns the digest of its other metadata. Returns `None` if the
+    /// metadata leader does not answer, or runs an older build.
+    pub(crate) async fn refresh_limits(&self) -> Option<u64> {
+        let shared = self.shared.get()?;
+        let answer =
+            timeout(&*self.host, LIMITS_TIMEOUT, self.directory.volume_summary(&self.setup.name)).await;
+        let summary = answer?.ok().filter(|summary| summary.id == self.setup.volume)?;
+        shared.limits.set(summary.limits, shared.log.next_lsn());
+        Some(summary.digest)
     }
 
     fn lose_dropped(&self) {
@@ -153,7 +184,7 @@ impl Driver {
 
     fn adopt_members(self: &Rc<Self>, info: &PgInfo) {
         let group = info.pg.0 as usize;
-        let Some(members) = self.core.borrow_mut().adopt_members(group, info, self.epoch.get()) else {
+        let Some(members) = self.core.borrow_mut().adopt_members(group, info) else {
             return;
         };
         tracing::info!(pg = %info.pg, membership = %info.membership, "a protection group's membership is changing");
@@ -199,6 +230,11 @@ impl Core {
         self.tracker.is_some() && self.active.iter().any(|index| changes(&self.groups[*index]))
     }
 
+    /// Whether every group has the membership that `info` lists.
+    fn has_adopted(&self, info: &VolumeInfo) -> bool {
+        self.groups.iter().map(|group| group.membership.epoch()).eq(info.pgs.iter().map(|pg| pg.membership))
+    }
+
     fn next_steps(&self) -> Vec<Step> {
         self.active.iter().filter_map(|index| self.next_step(*index)).collect()
     }
@@ -230,12 +266,7 @@ impl Core {
 
     /// Updates the addresses of storage nodes that have moved.
     pub(super) fn follow_addresses(&mut self, info: &VolumeInfo) {
-        self.move_nodes(&info.pgs);
-    }
-
-    /// Updates node addresses from the members of `groups`.
-    pub(super) fn move_nodes(&mut self, groups: &[PgInfo]) {
-        for member in groups.chunk_by(|a, b| a.members == b.members).flat_map(|run| &run[0].members) {
+        for member in info.pgs.chunk_by(|a, b| a.members == b.members).flat_map(|run| &run[0].members) {
             if let Some(node) = self.nodes.iter_mut().find(|n| n.id == member.node && n.addr != member.addr) {
                 tracing::info!(node = %node.id, from = %node.addr, to = %member.addr, "a storage node's address changed");
                 node.addr = member.addr;
@@ -244,12 +275,7 @@ impl Core {
     }
 
     /// Adopts a newer membership and returns the indices of all its members.
-    fn adopt_members(
-        &mut self,
-        index: usize,
-        info: &PgInfo,
-        volume: sextant_redo::VolumeEpoch,
-    ) -> Option<Vec<usize>> {
+    fn adopt_members(&mut self, index: usize, info: &PgInfo) -> Option<Vec<usize>> {
         let group = self.groups.get_mut(index)?;
         let is_hydrated_since = group.membership.replacements() != info.replacements;
         let change = group.membership.update(info, |member| group.members[member].joining);
@@ -275,7 +301,6 @@ impl Core {
             }
         }
         self.count_by_members(index);
-        self.encode_heads_again(index, volume);
         Some(self.groups[index].membership.members().collect())
     }
 

@@ -13,9 +13,7 @@
 //! | `segments` | creates, opens and truncates segments in batches, by node |
 //! | `join` | prepares a segment to receive new batches |
 //! | `members` | follows and completes membership changes |
-//! | `copies` | chooses the copy for a page read, and duplicates slow reads |
-//! | `read`, `read_many` | single-page and multi-page reads |
-//! | `replica` | page reads for a read replica |
+//! | `routes` | tells the [read lanes](crate::reads) which copies they can use |
 //! | `lease` | renews the writer's lease |
 //! | `confirm` | confirms that this writer is the newest, for reads without a lease |
 //! | `archive` | asks storage nodes to archive their log |
@@ -31,7 +29,6 @@
 mod archive;
 mod commit_times;
 mod confirm;
-mod copies;
 mod growth;
 mod join;
 mod lease;
@@ -39,12 +36,9 @@ mod link;
 mod liveness;
 mod members;
 mod opening;
-mod read;
-mod read_many;
-mod read_order;
 mod repair;
-mod replica;
 mod room;
+mod routes;
 mod segments;
 mod send;
 mod slow;
@@ -60,9 +54,8 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use sextant_meta::{LeaseGrant, PgInfo};
 use sextant_node::statement;
-use sextant_redo::{
-    AzId, ClusterId, Geometry, Lsn, Page, PgId, SegmentId, StatementId, VolumeEpoch, VolumeId,
-};
+use sextant_redo::compression::COMPRESS_BYTES_MIN;
+use sextant_redo::{AzId, ClusterId, Geometry, Lsn, PgId, SegmentId, StatementId, VolumeEpoch, VolumeId};
 use sextant_volume_interface::Lease;
 use tokio::sync::{Notify, mpsc, oneshot, watch};
 
@@ -71,10 +64,12 @@ use crate::commit_clock::CommitClock;
 use crate::directory::{Instance, MetadataService, from_meta};
 use crate::hand_over::HandOver;
 use crate::host::{Host, Moment, timeout};
+use crate::limits::Limits;
 use crate::log::Log;
 use crate::lost::LossSignal;
 use crate::outages::Outages;
 use crate::past::PointInTimeReader;
+use crate::reads::{ReadSetup, Reads};
 use crate::recovery::{Outcome, Recovery, SegmentIndex};
 use crate::renewer::DriverHeartbeat;
 use crate::rounds::Rounds;
@@ -82,10 +77,7 @@ use crate::status::{GroupStatus, NodeStatus};
 use crate::tracker::Tracker;
 use crate::{Feed, Tuning, Volume, VolumeError};
 use confirm::Confirmations;
-pub(crate) use copies::ReadPoint;
 pub(crate) use opening::Attempt;
-pub(crate) use read::PageRead;
-pub(crate) use read_many::{PagesRead, PagesReply};
 use state::Core;
 
 /// The interval between periodic checks.
@@ -105,8 +97,6 @@ pub(crate) struct Setup {
     /// LSNs can jump ahead.
     pub(crate) reach: Lsn,
     pub(crate) tuning: Tuning,
-    /// Whether this driver only reads, while another engine writes.
-    pub(crate) reads_only: bool,
     /// The source of the pages that a branch has not written itself.
     pub(crate) origin: Option<Arc<PointInTimeReader>>,
 }
@@ -127,6 +117,9 @@ pub(crate) struct Shared {
     pub(crate) lease: Arc<Lease>,
     pub(crate) hand_over: Arc<HandOver>,
     pub(crate) members: Mutex<(Vec<GroupStatus>, Vec<NodeStatus>)>,
+    /// The groups that were not at rest at the last tick.
+    pub(crate) active: Mutex<Vec<usize>>,
+    pub(crate) limits: Limits,
     pub(crate) feed: Arc<Feed>,
     pub(crate) rounds: Rounds,
     /// The page of the last read that failed.
@@ -163,14 +156,6 @@ impl Shared {
 
 /// A request to the driver's thread.
 pub(crate) enum Command {
-    Read {
-        wanted: PageRead,
-        reply: oneshot::Sender<Result<Page, VolumeError>>,
-    },
-    ReadPages {
-        wanted: PagesRead,
-        reply: oneshot::Sender<Option<PagesReply>>,
-    },
     Grow {
         /// The statement that needs the space, if any.
         statement: Option<StatementId>,
@@ -178,24 +163,13 @@ pub(crate) enum Command {
         reply: oneshot::Sender<Result<(), VolumeError>>,
     },
     /// Asks storage to confirm that no newer writer has opened the volume.
-    Confirm {
-        reply: oneshot::Sender<Result<(), VolumeError>>,
-    },
+    Confirm { reply: oneshot::Sender<Result<(), VolumeError>> },
     /// Stops reading from the volume's origin, because the volume's own segments now have every page.
-    ForgetOrigin {
-        reply: oneshot::Sender<Result<(), VolumeError>>,
-    },
-    /// Gives a read-only driver the writer's epoch and the volume's protection groups.
-    Follow {
-        epoch: VolumeEpoch,
-        groups: Vec<PgInfo>,
-    },
-    /// Sets the zone whose copies are preferred for page reads.
+    ForgetOrigin { reply: oneshot::Sender<Result<(), VolumeError>> },
+    /// Sets the engine's zone, within which log is not compressed.
     PreferZone(Option<AzId>),
     /// Stops immediately and releases the lease.
-    Close {
-        reply: oneshot::Sender<()>,
-    },
+    Close { reply: oneshot::Sender<()> },
 }
 
 pub(crate) struct Driver {
@@ -205,6 +179,7 @@ pub(crate) struct Driver {
     /// The most recently granted epoch.
     pub(crate) epoch: Cell<VolumeEpoch>,
     pub(crate) core: RefCell<Core>,
+    reads: Reads,
     /// Notified when a connection or a member changes.
     pub(crate) changed: Notify,
     pub(crate) lost: Arc<LossSignal>,
@@ -234,16 +209,37 @@ pub(crate) struct Driver {
 
 impl Driver {
     /// Creates a driver without an epoch or connections.
-    pub(crate) fn new(host: Rc<dyn Host>, directory: Rc<dyn MetadataService>, setup: Setup) -> Rc<Driver> {
+    pub(crate) fn new(
+        host: Rc<dyn Host>,
+        directory: Rc<dyn MetadataService>,
+        setup: Setup,
+    ) -> Result<Rc<Driver>, VolumeError> {
         let lease = Arc::new(Lease::new(host.clock()));
-        Rc::new(Driver {
+        let (lost, (refuse, refusals)) = (Arc::<LossSignal>::default(), mpsc::unbounded_channel());
+        let read_setup = ReadSetup {
+            cluster: setup.cluster,
+            volume: setup.volume,
+            geometry: setup.geometry,
+            tuning: setup.tuning.clone(),
+            origin: setup.origin.clone(),
+            lost: Arc::clone(&lost),
+            refusals: Some(refuse),
+        };
+        let reads = match host.read_threads() {
+            0 => Reads::on_host(read_setup, &host),
+            count => Reads::on_threads(read_setup, count)?,
+        };
+        // The threshold shrinks with the batches, so that the simulator's small ones reach it.
+        let core = RefCell::new(Core::new(COMPRESS_BYTES_MIN.min(setup.tuning.batch_bytes / 16)));
+        let driver = Rc::new(Driver {
             host,
             directory,
             setup,
             epoch: Cell::new(VolumeEpoch(0)),
-            core: RefCell::new(Core::new()),
+            core,
+            reads,
             changed: Notify::new(),
-            lost: Arc::default(),
+            lost,
             lease,
             hand_over: Arc::default(),
             pulse: watch::Sender::default(),
@@ -257,7 +253,9 @@ impl Driver {
             ask_members: Notify::new(),
             outages: RefCell::default(),
             commit_clock: RefCell::default(),
-        })
+        });
+        driver.host.spawn(Box::pin(Rc::clone(&driver).follow_refusals(refusals)));
+        Ok(driver)
     }
 
     /// Starts an attempt to open the volume with the epoch and members of `grant`, which was requested at
@@ -272,6 +270,7 @@ impl Driver {
         self.granted.replace(grant.volume.pgs.clone());
         {
             let mut core = self.core.borrow_mut();
+            core.epoch = grant.epoch;
             core.clear_groups();
             for pg in &grant.volume.pgs {
                 core.add_group(SegmentId { volume: self.setup.volume, pg: pg.pg }, pg);
@@ -291,6 +290,7 @@ impl Driver {
         for node in unlinked {
             self.host.spawn(Box::pin(Rc::clone(self).run_link(node)));
         }
+        self.publish_nodes();
     }
 
     /// Creates the tracker and the log. From here on the volume accepts appends.
@@ -316,6 +316,8 @@ impl Driver {
             lease: Arc::clone(&self.lease),
             hand_over: Arc::clone(&self.hand_over),
             members: Mutex::default(),
+            active: Mutex::default(),
+            limits: Limits::new(self.host.clock()),
             rounds: Rounds::default(),
             room: room::Room::ample(),
             feed: Feed::new(
@@ -363,6 +365,7 @@ impl Driver {
         Volume {
             shared,
             commands,
+            reads: self.reads.clone(),
             id: *volume,
             name: name.clone(),
             epoch: self.epoch.get(),
@@ -404,15 +407,12 @@ impl Driver {
         self.host.spawn(Box::pin(async move {
             // `send` fails only if the caller has stopped waiting.
             match command {
-                Command::Read { wanted, reply } => drop(reply.send(driver.read_page(wanted).await)),
-                Command::ReadPages { wanted, reply } => drop(reply.send(driver.read_pages(wanted).await)),
                 Command::Grow { statement, pg, reply } => {
                     drop(reply.send(statement::with_statement_id(statement, driver.grow(pg)).await));
                 }
                 Command::Confirm { reply } => driver.confirm_epoch(reply).await,
                 Command::ForgetOrigin { reply } => drop(reply.send(driver.forget_origin().await)),
                 Command::PreferZone(zone) => driver.core.borrow_mut().own_zone = zone,
-                Command::Follow { .. } => {}
                 Command::Close { reply } => drop(reply.send(())),
             }
         }));
@@ -451,6 +451,7 @@ impl Driver {
             }
             (vcl, vdl)
         };
+        self.publish_routes();
         shared.vcl.fetch_max(vcl.0, SeqCst);
         if vdl > shared.commits.vdl() {
             shared.feed.advance_vdl(vdl);
@@ -487,6 +488,10 @@ impl Driver {
         }
         self.lost.set(error);
         self.changed.notify_waiters();
+    }
+
+    fn since(&self, started: Moment) -> Duration {
+        self.host.now().saturating_sub(started)
     }
 
     /// Resolves at time `at`, or never if it is `None`.

@@ -10,9 +10,9 @@ use sextant_redo::{Feature, Lsn, TruncationRange};
 use tokio::sync::mpsc;
 
 use super::Driver;
-use super::link::CallError;
 use super::segments::States;
 use crate::VolumeError;
+use crate::calls::CallError;
 use crate::host::{Moment, timeout};
 use crate::recovery::{Action, Event, Outcome, Recovery, SegmentIndex};
 

@@ -8,8 +8,8 @@ use sextant_redo::wire::{Reply, Request, SegmentError, SegmentState};
 
 use super::Driver;
 use super::join::state_of;
-use super::link::CallError;
 use super::state::Core;
+use crate::calls::CallError;
 use crate::directory::from_meta;
 use crate::recovery::SegmentIndex;
 

@@ -1,6 +1,9 @@
 //! The send path. Rounds of batches are taken from the log, sealed once, retained for segments that lack them, and written to the
 //! connections in vectored writes.
 //!
+//! A node gets its batches of a round in one frame, or in several if they are large. Large batches are compressed,
+//! except for nodes in the engine's own zone. A node of an older build gets a plain frame for each batch.
+//!
 //! One round is in flight at a time. Log written meanwhile goes into the next round ([`crate::group_commit`] decides when), so the
 //! busier the engine, the more commits each storage flush covers. A round's size is limited only by the amount logged in that
 //! time.
@@ -9,15 +12,17 @@
 //! behind without delaying the others. When the retained log exceeds its budget, durable batches are dropped, and members that
 //! still lacked them catch up from a peer.
 
+use std::cell::OnceCell;
 use std::io::{ErrorKind, IoSlice};
 use std::rc::Rc;
 
 use bytes::Bytes;
-use sextant_redo::statement::BATCH_REQUEST_FLAG;
+use sextant_redo::compression::compress;
+use sextant_redo::wire::round::{RoundBuilder, batch_request};
 use sextant_redo::wire::{Append, Epochs, Request};
-use sextant_redo::{BatchName, PgId, VolumeEpoch, frame};
+use sextant_redo::{BatchName, FeatureLevel, PgId, frame};
 
-use super::state::{BATCH_HEAD, Core, Group, Link, OutBatch, Outgoing};
+use super::state::{Core, Link, OutBatch, Outgoing};
 use super::{Driver, Shared};
 use crate::group_commit::SendDecision;
 use crate::log::{ClosedBatch, Round};
@@ -31,11 +36,6 @@ const OUT_BYTES: usize = 1024 * 1024;
 const SLICES: usize = 64;
 /// The maximum size of a buffer into which small frames are coalesced.
 const SHARED_BYTES: usize = 16 * 1024;
-
-/// Returns the group encoded in a batch's request ID, which is the same for all six copies.
-pub(crate) fn batch_group(request: u64) -> Option<usize> {
-    (request & BATCH_REQUEST_FLAG != 0).then_some(((request & !BATCH_REQUEST_FLAG) >> 31) as usize)
-}
 
 impl Driver {
     /// Takes a round from the log and sends it, unless a round is in flight or group commit decides to wait.
@@ -63,7 +63,7 @@ impl Driver {
         shared.log.set_busy(true);
         METRICS.rounds.with_label_values(&[why.name()]).inc();
         let micros = if shared.second() > 0 { self.stamp_round() } else { 0 };
-        core.seal_round(self.epoch.get(), micros, round, shared);
+        core.seal_round(micros, round, shared);
         let nodes = core.nodes.len();
         (0..nodes).for_each(|node| core.flush(node));
         let lagging = core.keep_to_budget(self.setup.tuning.retained_bytes);
@@ -75,7 +75,7 @@ impl Driver {
 impl Core {
     /// Finishes the round's batches (header and checksum), registers them with the tracker, and queues them
     /// for the members.
-    fn seal_round(&mut self, epoch: VolumeEpoch, micros: u64, round: Round, shared: &Shared) {
+    fn seal_round(&mut self, micros: u64, round: Round, shared: &Shared) {
         let Some(tracker) = &mut self.tracker else { return };
         let vdl = tracker.vdl();
         let read_floor = shared.read_floor().min(vdl);
@@ -91,12 +91,13 @@ impl Core {
                 last: header.last,
             });
             let to = &mut self.groups[group];
-            let head = to.batch_head(group, to.log_end(), epoch, &bytes);
+            self.undurable.push_back((start.first, group));
             self.retained_bytes += bytes.len();
             METRICS.batches.inc();
             sealed.push((group, bytes.clone(), header.last));
-            let batch = OutBatch { head, bytes, prev_pg: start.prev_pg, last: header.last };
-            to.log.push_back(Rc::new(batch));
+            let batch =
+                OutBatch { bytes, compressed: OnceCell::new(), prev_pg: start.prev_pg, last: header.last };
+            to.log.push_back(batch);
             to.last = header.last;
             grown.push(group);
         }
@@ -110,18 +111,6 @@ impl Core {
                 self.enqueue(SegmentIndex { group, member });
             }
         }
-    }
-
-    /// Re-encodes the headers of retained batches with the new membership epoch.
-    pub(crate) fn encode_heads_again(&mut self, index: usize, volume: VolumeEpoch) {
-        let group = &mut self.groups[index];
-        let mut log = std::mem::take(&mut group.log);
-        for (seq, batch) in (group.log_base..).zip(&mut log) {
-            let OutBatch { ref bytes, prev_pg, last, .. } = **batch;
-            let head = group.batch_head(index, seq, volume, bytes);
-            *batch = Rc::new(OutBatch { head, bytes: bytes.clone(), prev_pg, last });
-        }
-        group.log = log;
     }
 
     /// Drops retained batches that exceed the budget and are durable in their group. Returns the live members that still lacked
@@ -152,14 +141,16 @@ impl Core {
 
     /// Queues batches on the node's connection until its queue is full.
     fn refill(&mut self, node: usize) {
-        let Core { nodes, groups, .. } = self;
+        let Core { nodes, groups, epoch, own_zone, compress_bytes_min, .. } = self;
         let node_state = &mut nodes[node];
         let Some(link) = node_state.link.as_mut().filter(|l| l.ready) else { return };
+        let (is_remote, mut round) = (*own_zone != Some(node_state.az), None::<RoundBuilder>);
         while link.out_bytes < OUT_BYTES
             && let Some(&index) = node_state.dirty.front()
         {
             let group = &mut groups[index];
             let (base, end) = (group.log_base, group.log_end());
+            let (segment, membership) = (group.segment, group.membership.epoch());
             let Some(member) = group.member_on(node).map(|member| &mut group.members[member]) else {
                 node_state.dirty.pop_front();
                 continue;
@@ -174,7 +165,24 @@ impl Core {
             }
             let batch = &group.log[(member.next - base) as usize];
             if batch.last > member.scl {
-                link.push(Outgoing::Batch(Rc::clone(batch)));
+                if let Some(full) = round.take_if(|round| !round.has_room_for(&batch.bytes)) {
+                    link.push_round(full);
+                    continue;
+                }
+                if round.is_none() {
+                    node_state.counters.frames.inc();
+                }
+                if link.level >= FeatureLevel::LARGE_VOLUMES {
+                    let compresses = is_remote && batch.bytes.len() >= *compress_bytes_min;
+                    let compressed = if compresses { batch.compress_once() } else { None };
+                    let round = round.get_or_insert_with(|| RoundBuilder::new(segment.volume, *epoch));
+                    round.push(segment.pg, membership, &batch.bytes, compressed);
+                } else {
+                    let prefix = Append::encode_prefix(segment, Epochs { volume: *epoch, membership });
+                    let id = batch_request(segment.pg, member.next);
+                    let header = frame::header(Request::KIND_APPEND, id, &[&prefix, &batch.bytes]);
+                    link.push_frame([&header, &prefix], batch.bytes.clone());
+                }
                 member.sent_to = batch.last;
                 node_state.counters.sends.inc();
                 if member.next < member.sent {
@@ -183,6 +191,9 @@ impl Core {
             }
             member.next += 1;
             member.sent = member.sent.max(member.next);
+        }
+        if let Some(round) = round {
+            link.push_round(round);
         }
     }
 
@@ -213,20 +224,12 @@ impl Core {
     }
 }
 
-impl Group {
-    /// Returns the frame header and request prefix for batch `seq`, which are the same for every member.
-    fn batch_head(&self, index: usize, seq: u64, volume: VolumeEpoch, bytes: &Bytes) -> [u8; BATCH_HEAD] {
-        let id = BATCH_REQUEST_FLAG | (index as u64) << 31 | (seq & 0x7fff_ffff);
-        let prefix =
-            Append::encode_prefix(self.segment, Epochs { volume, membership: self.membership.epoch() });
-        let mut head = [0; BATCH_HEAD];
-        head[..frame::FRAME_HEADER_SIZE].copy_from_slice(&frame::header(
-            Request::KIND_APPEND,
-            id,
-            &[&prefix, bytes],
-        ));
-        head[frame::FRAME_HEADER_SIZE..].copy_from_slice(&prefix);
-        head
+impl OutBatch {
+    /// Returns the compressed form for one more node, and counts what that saves.
+    fn compress_once(&self) -> Option<&Bytes> {
+        let compressed = self.compressed.get_or_init(|| compress(&self.bytes)).as_ref()?;
+        METRICS.saved_bytes.inc_by((self.bytes.len() - compressed.len()) as u64);
+        Some(compressed)
     }
 }
 
@@ -236,19 +239,24 @@ impl Link {
         self.out.push_back(outgoing);
     }
 
+    fn push_round(&mut self, round: RoundBuilder) {
+        self.rounds += 1;
+        for (copied, shared) in round.finish(self.rounds) {
+            self.push(Outgoing(copied, shared));
+        }
+    }
+
     /// Queues a frame that consists of `front` and `body`. If the queue already exceeds one vectored write,
     /// small frames are coalesced into a shared buffer.
     pub(crate) fn push_frame(&mut self, front: [&[u8]; 2], body: Bytes) {
         let is_long = self.out.len() > SLICES;
         match self.out.back_mut() {
-            Some(Outgoing::Frame(shared, end))
-                if is_long && end.is_empty() && shared.len() < SHARED_BYTES =>
-            {
+            Some(Outgoing(shared, end)) if is_long && end.is_empty() && shared.len() < SHARED_BYTES => {
                 self.out_bytes += front[0].len() + front[1].len() + body.len();
                 front.iter().for_each(|part| shared.extend_from_slice(part));
                 *end = body;
             }
-            _ => self.push(Outgoing::Frame(front.concat(), body)),
+            _ => self.push(Outgoing(front.concat(), body)),
         }
     }
 
@@ -256,7 +264,7 @@ impl Link {
         let mut slices = [IoSlice::new(&[]); SLICES];
         let mut used = 0;
         let mut skip = self.written;
-        let parts = self.out.iter().flat_map(|o| <[&[u8]; 2]>::from(o.parts()));
+        let parts = self.out.iter().flat_map(|o| [&o.0[..], &o.1[..]]);
         for part in parts {
             let rest = part.get(skip..).unwrap_or(&[]);
             skip -= part.len() - rest.len();

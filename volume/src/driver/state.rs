@@ -1,21 +1,23 @@
 //! The driver's state: groups and their members, nodes and their connections, and the log retained for lagging segments. The
 //! driver's thread owns it, and nothing here waits.
 
+use std::cell::OnceCell;
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 use std::rc::Rc;
-use std::time::Duration;
+use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
 
 use bytes::Bytes;
 use prometheus::IntCounter;
 use sextant_meta::{Member as MemberInfo, PgInfo};
-use sextant_redo::wire::{Append, Epochs, Reply};
+use sextant_redo::wire::{Epochs, Reply};
 use sextant_redo::{
-    AzId, Feature, FeatureLevel, Lsn, MembershipEpoch, NodeId, SegmentId, SegmentKind, TruncationRange, frame,
+    AzId, Feature, FeatureLevel, Lsn, MembershipEpoch, NodeId, SegmentId, SegmentKind, TruncationRange,
+    VolumeEpoch,
 };
 use tokio::sync::{Notify, Semaphore, oneshot};
 
-use super::copies::HedgeBudget;
 use crate::group_commit::GroupCommit;
 use crate::host::{Connection, Moment};
 use crate::membership::Membership;
@@ -24,47 +26,26 @@ use crate::quorum::MemberSet;
 use crate::recovery::SegmentIndex;
 use crate::tracker::Tracker;
 
-/// The size of the frame header and request prefix before a batch. Both are the same for all six copies.
-pub(crate) const BATCH_HEAD: usize = frame::FRAME_HEADER_SIZE + Append::PREFIX_SIZE;
-
 /// The number of pieces of log that are copied to one node concurrently.
 const COPIES_AT_ONCE: usize = 32;
 
 /// A sealed batch, encoded once for all six copies.
 pub(crate) struct OutBatch {
-    pub(crate) head: [u8; BATCH_HEAD],
     pub(crate) bytes: Bytes,
+    /// The compressed form, if that is smaller. It is made when the first node needs it.
+    pub(crate) compressed: OnceCell<Option<Bytes>>,
     /// The LSN of the group's record that precedes this batch.
     pub(crate) prev_pg: Lsn,
     pub(crate) last: Lsn,
 }
 
-/// A message queued for writing to a connection.
-pub(crate) enum Outgoing {
-    Batch(Rc<OutBatch>),
-    /// One or more whole frames in two parts; the second may be empty.
-    Frame(Vec<u8>, Bytes),
-}
+/// Bytes queued for writing to a connection: copied ones, followed by shared ones.
+pub(crate) struct Outgoing(pub(crate) Vec<u8>, pub(crate) Bytes);
 
 impl Outgoing {
-    pub(crate) fn parts(&self) -> (&[u8], &[u8]) {
-        match self {
-            Outgoing::Batch(batch) => (&batch.head, &batch.bytes),
-            Outgoing::Frame(head, body) => (head, body),
-        }
-    }
-
     pub(crate) fn len(&self) -> usize {
-        let (head, body) = self.parts();
-        head.len() + body.len()
+        self.0.len() + self.1.len()
     }
-}
-
-/// A request that waits for its reply.
-pub(crate) struct Call {
-    pub(crate) reply: oneshot::Sender<Reply>,
-    /// For page reads: the send time and the number of pages.
-    pub(crate) read: Option<(Moment, usize)>,
 }
 
 pub(crate) struct Link {
@@ -73,7 +54,7 @@ pub(crate) struct Link {
     pub(crate) out_bytes: usize,
     /// The number of bytes of the first entry of `out` that are already written.
     pub(crate) written: usize,
-    pub(crate) calls: BTreeMap<u64, Call>,
+    pub(crate) calls: BTreeMap<u64, oneshot::Sender<Reply>>,
     /// Wakes the task that waits for the connection to become writable.
     pub(crate) want_write: Rc<Notify>,
     /// Whether the handshake has completed.
@@ -85,6 +66,8 @@ pub(crate) struct Link {
     /// Whether the node has replied that it has all log of the volume that it ever acknowledged.
     pub(crate) is_vouched: bool,
     pub(crate) broken: bool,
+    /// The number of frames with rounds that were queued.
+    pub(crate) rounds: u64,
     pub(crate) frames_received: u64,
     pub(crate) frames_seen: u64,
     pub(crate) idle_ticks: u32,
@@ -104,6 +87,7 @@ impl Link {
             room: u64::MAX,
             is_vouched: false,
             broken: false,
+            rounds: 0,
             frames_received: 0,
             frames_seen: 0,
             idle_ticks: 0,
@@ -115,6 +99,8 @@ pub(crate) struct Node {
     pub(crate) id: NodeId,
     pub(crate) az: AzId,
     pub(crate) addr: SocketAddr,
+    /// Whether the node hosts a member of any group.
+    pub(crate) is_used: bool,
     /// Whether a task maintains the connection to this node.
     pub(crate) linked: bool,
     pub(crate) link: Option<Link>,
@@ -122,10 +108,8 @@ pub(crate) struct Node {
     pub(crate) generation: u64,
     /// The groups whose member on this node has unsent batches.
     pub(crate) dirty: VecDeque<usize>,
-    /// The moving average latency of single-page reads.
-    pub(crate) read_latency: Option<Duration>,
-    /// The moving average latency per page of multi-page reads.
-    shared_latency: Option<Duration>,
+    /// The usual latency of page reads, as the read lanes report it.
+    pub(crate) read_latency_us: Arc<AtomicU64>,
     pub(crate) last_error: Option<String>,
     pub(crate) counters: NodeCounters,
     /// Limits the log that is being copied to this node, which may need it for thousands of groups at once.
@@ -135,6 +119,7 @@ pub(crate) struct Node {
 /// A node's metric counters, cached to avoid label lookups.
 pub(crate) struct NodeCounters {
     pub(crate) sends: IntCounter,
+    pub(crate) frames: IntCounter,
     pub(crate) sent_bytes: IntCounter,
     pub(crate) writes: IntCounter,
     pub(crate) acks: IntCounter,
@@ -147,6 +132,7 @@ impl Node {
         let label = info.node.to_string();
         let counters = NodeCounters {
             sends: METRICS.sends.with_label_values(&[&label]),
+            frames: METRICS.frames.with_label_values(&[&label]),
             sent_bytes: METRICS.sent_bytes.with_label_values(&[&label]),
             writes: METRICS.writes.with_label_values(&[&label]),
             acks: METRICS.acks.with_label_values(&[&label]),
@@ -157,12 +143,12 @@ impl Node {
             id: info.node,
             az: info.az,
             addr: info.addr,
+            is_used: false,
             linked: false,
             link: None,
             generation: 0,
             dirty: VecDeque::new(),
-            read_latency: None,
-            shared_latency: None,
+            read_latency_us: Arc::default(),
             last_error: None,
             counters,
             copy_permits: Rc::new(Semaphore::new(COPIES_AT_ONCE)),
@@ -181,18 +167,6 @@ impl Node {
 
     pub(crate) fn is_ready(&self) -> bool {
         self.link.as_ref().is_some_and(|l| l.ready && !l.broken)
-    }
-
-    /// Returns the expected latency of a read of `pages` pages, if one has been measured.
-    pub(crate) fn usual_latency(&self, pages: usize) -> Option<Duration> {
-        if pages > 1 { self.shared_latency.map(|usual| usual * pages as u32) } else { self.read_latency }
-    }
-
-    /// Adds a read of `pages` pages to the latency average.
-    pub(crate) fn record_read_latency(&mut self, time: Duration, pages: usize) {
-        let usual = if pages > 1 { &mut self.shared_latency } else { &mut self.read_latency };
-        let time = time / pages.max(1) as u32;
-        *usual = Some(usual.map_or(time, |usual| (usual * 7 + time) / 8));
     }
 }
 
@@ -237,7 +211,7 @@ pub(crate) struct Group {
     /// The members, indexed as in `membership`. Former members keep their entries but are sent nothing.
     pub(crate) members: Vec<Member>,
     /// Batches that some member may still need.
-    pub(crate) log: VecDeque<Rc<OutBatch>>,
+    pub(crate) log: VecDeque<OutBatch>,
     /// The sequence number of the first batch in `log`.
     pub(crate) log_base: u64,
     /// The LSN of the last record that was handed over for sending.
@@ -246,6 +220,8 @@ pub(crate) struct Group {
     pub(crate) confirmed: MembershipEpoch,
     /// Whether the group is in [`Core::active`].
     pub(crate) is_active: bool,
+    /// Whether the group is in [`Core::unpublished`].
+    pub(crate) is_unpublished: bool,
 }
 
 impl Member {
@@ -297,6 +273,10 @@ pub(crate) struct Core {
     pub(crate) groups: Vec<Group>,
     /// The groups that have changed since the last tick or still had work then. Periodic work skips all others.
     pub(crate) active: Vec<usize>,
+    /// The groups that have changed since their routes were last published to the read lanes.
+    pub(crate) unpublished: Vec<usize>,
+    /// The first LSN and the group of each batch above the last published VCL, in order.
+    pub(crate) undurable: VecDeque<(Lsn, usize)>,
     pub(crate) nodes: Vec<Node>,
     /// The tracker of acknowledgements. It is set once the volume is open.
     pub(crate) tracker: Option<Tracker>,
@@ -313,17 +293,21 @@ pub(crate) struct Core {
     /// Whether sending has stopped because the volume is lost or closed.
     pub(crate) stopped: bool,
     pub(crate) next_request: u32,
-    pub(crate) reads: u64,
-    pub(crate) hedges: HedgeBudget,
+    /// The volume epoch under which batches are sent.
+    pub(crate) epoch: VolumeEpoch,
+    /// The size from which a batch is compressed.
+    pub(crate) compress_bytes_min: usize,
     /// The engine's zone, if it is known.
     pub(crate) own_zone: Option<AzId>,
 }
 
 impl Core {
-    pub(crate) fn new() -> Core {
+    pub(crate) fn new(compress_bytes_min: usize) -> Core {
         Core {
             groups: Vec::new(),
             active: Vec::new(),
+            unpublished: Vec::new(),
+            undurable: VecDeque::new(),
             nodes: Vec::new(),
             tracker: None,
             ranges: Vec::new(),
@@ -334,9 +318,9 @@ impl Core {
             retained_bytes: 0,
             stopped: false,
             next_request: 1,
-            reads: 0,
+            epoch: VolumeEpoch(0),
+            compress_bytes_min,
             own_zone: None,
-            hedges: HedgeBudget::full(),
         }
     }
 
@@ -351,6 +335,7 @@ impl Core {
             last: Lsn::ZERO,
             confirmed: info.membership,
             is_active: false,
+            is_unpublished: false,
         };
         if let Some(tracker) = &mut self.tracker {
             tracker.add_group(group.membership.quorums().clone(), group.members.len(), Lsn::ZERO);
@@ -363,12 +348,16 @@ impl Core {
     pub(crate) fn clear_groups(&mut self) {
         self.groups.clear();
         self.active.clear();
+        self.unpublished.clear();
     }
 
-    /// Marks a group for the next tick's periodic work.
+    /// Marks a group for the next tick's periodic work, and for the next publication of routes.
     pub(crate) fn activate(&mut self, group: usize) {
         if !std::mem::replace(&mut self.groups[group].is_active, true) {
             self.active.push(group);
+        }
+        if !std::mem::replace(&mut self.groups[group].is_unpublished, true) {
+            self.unpublished.push(group);
         }
     }
 
@@ -382,15 +371,15 @@ impl Core {
         Member::new(node, info)
     }
 
-    /// Whether the node hosts a member of any group.
-    pub(crate) fn is_used(&self, node: usize) -> bool {
-        self.groups.iter().any(|group| group.member_on(node).is_some())
-    }
-
-    /// Returns the nodes that host a member but have no connection task. The caller must start one for each.
+    /// Notes which nodes host a member, and returns those that have no connection task. The caller must start
+    /// one for each.
     pub(crate) fn unlinked(&mut self) -> Vec<usize> {
-        let idle: Vec<usize> =
-            (0..self.nodes.len()).filter(|node| !self.nodes[*node].linked && self.is_used(*node)).collect();
+        for (index, node) in self.nodes.iter_mut().enumerate() {
+            node.is_used = self.groups.iter().any(|group| group.member_on(index).is_some());
+        }
+        let idle: Vec<usize> = (0..self.nodes.len())
+            .filter(|node| !self.nodes[*node].linked && self.nodes[*node].is_used)
+            .collect();
         idle.iter().for_each(|node| self.nodes[*node].linked = true);
         idle
     }
@@ -411,15 +400,10 @@ impl Core {
     }
 
     /// Removes and returns the outstanding call that a reply belongs to.
-    pub(crate) fn take_call(&mut self, now: Moment, node: usize, request: u64) -> Option<Call> {
-        let node = &mut self.nodes[node];
-        let link = node.link.as_mut()?;
+    pub(crate) fn take_call(&mut self, node: usize, request: u64) -> Option<oneshot::Sender<Reply>> {
+        let link = self.nodes[node].link.as_mut()?;
         link.frames_received += 1;
-        let call = link.calls.remove(&request)?;
-        if let Some((since, pages)) = call.read {
-            node.record_read_latency(now.saturating_sub(since), pages);
-        }
-        Some(call)
+        link.calls.remove(&request)
     }
 
     /// Handles an append acknowledgement. Fails if the segment is not part of this volume.
@@ -504,7 +488,7 @@ impl Core {
         member.sent_to = Lsn::ZERO;
     }
 
-    pub(crate) fn epochs(&self, group: usize, volume: sextant_redo::VolumeEpoch) -> Epochs {
+    pub(crate) fn epochs(&self, group: usize, volume: VolumeEpoch) -> Epochs {
         Epochs { volume, membership: self.groups[group].membership.epoch() }
     }
 }

@@ -54,7 +54,7 @@ impl Driver {
     /// it can have acknowledged. This must not outlive the connection, which identifies the node's process.
     pub(super) async fn vouch_for(&self, node: usize) {
         let (volume, is_vouched) = (self.setup.volume, || self.core.borrow().nodes[node].is_vouched());
-        if self.setup.reads_only || is_vouched() {
+        if is_vouched() {
             return;
         }
         // The connection records the replies. Without one, the node stays unvouched.

@@ -1,145 +1,99 @@
 //! Reads pages of a volume that another engine writes. It uses the epochs that the writer reported, so it never causes a segment
 //! to fence the writer.
 
+use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use sextant_meta::promotion::TIER_DEFAULT;
+use bytes::Bytes;
 use sextant_meta::{MetaClient, PgInfo, VolumeInfo};
-use sextant_node::statement;
 use sextant_redo::excerpt::Selection;
-use sextant_redo::{AzId, ClusterId, Geometry, Lsn, Page, PageId, VolumeEpoch, VolumeId};
-use tokio::sync::{mpsc, oneshot};
+use sextant_redo::{AzId, ClusterId, Geometry, Lsn, Page, PageId, PgId, VolumeEpoch, VolumeId};
 
 use super::PageSource;
-use crate::directory::{Instance, MetadataService};
-use crate::driver::{Command, Driver, PageRead, ReadPoint, Setup};
+use crate::directory::MetadataService;
 use crate::host::{Host, TokioHost};
 use crate::past::PointInTimeReader;
-use crate::{BoxFuture, Candidacy, FilteredPagesFuture, LAL_BYTES, PageImage, Tuning, VolumeError, images};
+use crate::reads::{GroupRoute, LogRead, NodeRoute, ReadPoint, ReadSetup, Reads};
+use crate::{BoxFuture, FilteredPagesFuture, PageImage, Tuning, VolumeError, images};
 
 /// A handle for reading pages of a volume that another engine writes.
 #[derive(Debug, Clone)]
 pub struct PageReader {
-    commands: mpsc::UnboundedSender<Command>,
-    geometry: Geometry,
-    identity: (ClusterId, VolumeId),
+    reads: Reads,
 }
 
-fn setup(
-    cluster: ClusterId,
-    volume: (VolumeId, String),
-    geometry: Geometry,
-    origin: Option<Arc<PointInTimeReader>>,
-    tuning: Tuning,
-) -> Setup {
-    let nobody = Instance {
-        name: String::new(),
-        advertise: String::new(),
-        http: String::new(),
-        standing: Candidacy::without_writer(TIER_DEFAULT, 0),
-    };
-    let (volume, name) = volume;
-    Setup {
-        cluster,
-        volume,
-        name,
-        geometry,
-        instance: nobody,
-        lal: LAL_BYTES,
-        reach: Lsn::ZERO,
-        tuning,
-        reads_only: true,
-        origin,
-    }
-}
-
-/// Serves page reads until all handles are dropped.
-async fn serve(
-    host: Rc<dyn Host>,
-    directory: Rc<dyn MetadataService>,
-    setup: Setup,
-    mut commands: mpsc::UnboundedReceiver<Command>,
-) {
-    let driver = Driver::new(host, directory, setup);
-    driver.serve_reads(&mut commands).await;
-    driver.lose(VolumeError::Closed);
+fn setup(cluster: ClusterId, volume: VolumeId, geometry: Geometry, tuning: Tuning) -> ReadSetup {
+    ReadSetup { cluster, volume, geometry, tuning, origin: None, lost: Arc::default(), refusals: None }
 }
 
 impl PageReader {
-    /// Starts the thread that maintains the connections to storage. It exits when the last clone of the reader is dropped.
+    /// Starts the threads that maintain the connections to storage. They exit when the last clone of the reader is dropped.
     ///
     /// # Errors
-    /// [`VolumeError::Protocol`] if the thread cannot be started.
+    /// [`VolumeError::Protocol`] if a thread cannot be started.
     pub fn start(
-        meta: MetaClient,
+        _meta: MetaClient,
         cluster: ClusterId,
         volume: VolumeInfo,
     ) -> Result<PageReader, VolumeError> {
         let origin = PointInTimeReader::for_branch(&volume);
-        let VolumeInfo { id, name, geometry, .. } = volume;
-        let (commands, receiver) = mpsc::unbounded_channel();
-        let setup = setup(cluster, (id, name), geometry, origin, Tuning::default());
-        let start = || {
-            let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-            std::thread::Builder::new().name("volume-reader".to_owned()).spawn(move || {
-                let local = tokio::task::LocalSet::new();
-                local.block_on(&runtime, serve(Rc::new(TokioHost), Rc::new(meta), setup, receiver));
-            })
-        };
-        start().map_err(|error| {
-            VolumeError::Protocol(format!("the thread that reads pages could not be started: {error}"))
-        })?;
-        Ok(PageReader { commands, geometry, identity: (cluster, id) })
+        let setup = ReadSetup { origin, ..setup(cluster, volume.id, volume.geometry, Tuning::default()) };
+        Ok(PageReader { reads: Reads::on_threads(setup, TokioHost.read_threads())? })
     }
 
     /// Like `start`, but runs the reader as a task of `host` instead of a thread.
     #[must_use]
     pub fn start_on_host(
         host: &Rc<dyn Host>,
-        directory: Rc<dyn MetadataService>,
+        _directory: Rc<dyn MetadataService>,
         cluster: ClusterId,
         volume: (VolumeId, String),
         geometry: Geometry,
         tuning: Tuning,
     ) -> PageReader {
-        let (commands, receiver) = mpsc::unbounded_channel();
-        let identity = (cluster, volume.0);
-        let setup = setup(cluster, volume, geometry, None, tuning);
-        host.spawn(Box::pin(serve(Rc::clone(host), directory, setup, receiver)));
-        PageReader { commands, geometry, identity }
+        PageReader { reads: Reads::on_host(setup(cluster, volume.0, geometry, tuning), host) }
     }
 
     /// Reads pages from the copies in `zone`, unless they are slow or behind. With `None`, latency alone decides.
     pub fn prefer_zone(&self, zone: Option<AzId>) {
-        // An error only means that the driver has stopped.
-        let _ = self.commands.send(Command::PreferZone(zone));
-    }
-
-    async fn ask(&self, page: PageId, at: ReadPoint) -> Result<Page, VolumeError> {
-        let (reply, answer) = oneshot::channel();
-        let wanted = PageRead { page, at: Some(at), statement: statement::current_id() };
-        if self.commands.send(Command::Read { wanted, reply }).is_ok()
-            && let Ok(answer) = answer.await
-        {
-            return answer;
-        }
-        Err(VolumeError::Closed)
+        self.reads.routes.write().zone = zone;
     }
 }
 
 impl PageSource for PageReader {
     fn geometry(&self) -> Geometry {
-        self.geometry
+        self.reads.setup.geometry
     }
 
     fn identity(&self) -> Option<(ClusterId, VolumeId)> {
-        Some(self.identity)
+        Some((self.reads.setup.cluster, self.reads.setup.volume))
     }
 
     fn follow(&self, epoch: VolumeEpoch, groups: Vec<PgInfo>) {
-        // This cannot fail, because the thread outlives this handle.
-        let _ = self.commands.send(Command::Follow { epoch, groups });
+        let (mut nodes, mut known) = (BTreeMap::new(), Vec::with_capacity(groups.len()));
+        for group in &groups {
+            let mut route = GroupRoute { membership: group.membership, ..GroupRoute::default() };
+            for member in group.members.iter().filter(|member| member.kind.is_full()) {
+                let (id, az, addr) = (member.node, member.az, member.addr);
+                nodes.entry(id).or_insert_with(|| NodeRoute { id, az, addr, latency_us: Arc::default() });
+                route.copies.push((id, Lsn::MAX));
+            }
+            known.push(route);
+        }
+        self.reads.set_nodes(&nodes.into_values().collect::<Vec<_>>());
+        let mut routes = self.reads.routes.write();
+        (routes.epoch, routes.groups) = (epoch, known);
+    }
+
+    fn read_log(
+        &self,
+        pg: PgId,
+        after: Lsn,
+        up_to: Lsn,
+        max_bytes: u32,
+    ) -> BoxFuture<'_, Result<Option<Bytes>, VolumeError>> {
+        Box::pin(self.reads.log(LogRead { pg, after, up_to, max_bytes }))
     }
 
     fn read(
@@ -148,7 +102,7 @@ impl PageSource for PageReader {
         read_point: Lsn,
         required_scl: Lsn,
     ) -> BoxFuture<'_, Result<Page, VolumeError>> {
-        Box::pin(self.ask(page, ReadPoint { lsn: read_point, required_scl }))
+        Box::pin(self.reads.page(page, Some(ReadPoint { lsn: read_point, required_scl })))
     }
 
     fn read_several(
@@ -157,11 +111,7 @@ impl PageSource for PageReader {
         read_point: Lsn,
         required_scl: Lsn,
     ) -> BoxFuture<'_, Vec<Option<PageImage>>> {
-        Box::pin(images::request_pages(
-            &self.commands,
-            pages,
-            Some(ReadPoint { lsn: read_point, required_scl }),
-        ))
+        Box::pin(images::request_pages(&self.reads, pages, Some(ReadPoint { lsn: read_point, required_scl })))
     }
 
     fn cut_several(
@@ -172,7 +122,7 @@ impl PageSource for PageReader {
         selection: &Arc<Selection>,
     ) -> FilteredPagesFuture {
         images::request_filtered_pages(
-            &self.commands,
+            &self.reads,
             pages,
             Some(ReadPoint { lsn: read_point, required_scl }),
             selection,

@@ -1,10 +1,12 @@
 //! An in-memory metadata service for tests, with a single volume.
 
+use std::hash::{DefaultHasher, Hasher};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
+use sextant_meta::limits::{VolumeLimits, VolumeSummary};
 use sextant_meta::{
     LeaseGrant, LeaseRenewal, Member, MetaError, PgInfo, Replacement, VolumeInfo, WriterInfo,
 };
@@ -26,6 +28,9 @@ struct Inner {
     /// Whether lease renewals fail while all other requests succeed.
     renews_nothing: bool,
     dropped: bool,
+    limits: VolumeLimits,
+    /// How often the summary, and the whole volume, were fetched.
+    fetched: (u64, u64),
     /// The instance to which the writer is told to hand over.
     successor: Option<String>,
     /// The instance to which the writer handed its lease.
@@ -43,6 +48,8 @@ impl FakeDirectory {
             away: false,
             renews_nothing: false,
             dropped: false,
+            limits: VolumeLimits::default(),
+            fetched: (0, 0),
             successor: None,
             handed_to: None,
         }))
@@ -66,6 +73,14 @@ impl FakeDirectory {
     /// Makes all further lease renewals fail.
     pub(crate) fn renew_nothing(&self) {
         self.0.lock().renews_nothing = true;
+    }
+
+    pub(crate) fn set_limits(&self, limits: VolumeLimits) {
+        self.0.lock().limits = limits;
+    }
+
+    pub(crate) fn fetched(&self) -> (u64, u64) {
+        self.0.lock().fetched
     }
 
     pub(crate) fn info(&self) -> VolumeInfo {
@@ -176,7 +191,17 @@ impl MetadataService for Arc<FakeDirectory> {
         })
     }
 
+    fn volume_summary<'a>(&'a self, _: &'a str) -> MetaFuture<'a, VolumeSummary> {
+        self.with(|inner| {
+            inner.fetched.0 += 1;
+            let (volume, mut hasher) = (inner.volume.as_ref().expect("created"), DefaultHasher::new());
+            hasher.write(&serde_json::to_vec(volume).expect("JSON"));
+            Ok(VolumeSummary { id: volume.id, limits: inner.limits, digest: hasher.finish() })
+        })
+    }
+
     fn volume<'a>(&'a self, _: &'a str) -> MetaFuture<'a, VolumeInfo> {
+        self.0.lock().fetched.1 += 1;
         self.with(|inner| Ok(inner.volume.clone().expect("created")))
     }
 

@@ -9,7 +9,8 @@ use std::time::Duration;
 use bytes::Bytes;
 use parking_lot::Mutex;
 use sextant_node::net::FrameReader;
-use sextant_redo::frame::{self, Frame};
+use sextant_redo::frame;
+use sextant_redo::wire::round::{AckBuilder, KIND_ROUND, decode_round};
 use sextant_redo::wire::{PageResult, Reply, Request, SegmentError};
 use sextant_redo::{ClusterId, FeatureLevel, Lsn, NodeId, PageId, PgId, SegmentId, VolumeId, page};
 use tokio::io::AsyncWriteExt;
@@ -50,6 +51,8 @@ struct Inner {
     connections: u64,
     frames: u64,
     appends: u64,
+    /// The size of each frame with a round.
+    round_sizes: Vec<usize>,
     /// The number of single-page reads.
     reads: u64,
     /// The number of requests for pages that the node has ignored.
@@ -143,6 +146,10 @@ impl FakeNode {
         self.inner.lock().appends
     }
 
+    pub(crate) fn round_sizes(&self) -> Vec<usize> {
+        self.inner.lock().round_sizes.clone()
+    }
+
     pub(crate) fn reads(&self) -> u64 {
         self.inner.lock().reads
     }
@@ -197,27 +204,34 @@ async fn serve(stream: TcpStream, id: NodeId, inner: Arc<Mutex<Inner>>) {
             inner.lock().ignored_reads += u64::from(asks_pages);
             continue;
         }
-        let request = frame.request;
-        let (reply, pause) = answer(&frame, id, &inner, &manner);
+        let (mut out, mut acks, mut pause) = (Vec::new(), AckBuilder::default(), Duration::ZERO);
+        let level = manner.level.unwrap_or(FeatureLevel::CURRENT);
+        let is_round = frame.kind == KIND_ROUND && level >= FeatureLevel::LARGE_VOLUMES;
+        let requests = if is_round {
+            inner.lock().round_sizes.push(frame.payload.len());
+            let appends = decode_round(&frame).expect("a round").into_iter();
+            appends.map(|(number, append)| (number, Request::Append(append))).collect()
+        } else {
+            vec![(frame.request, asked.expect("a request that this build knows"))]
+        };
+        for (number, request) in requests {
+            let (reply, delay) = answer(request, id, &inner, &manner);
+            pause = pause.max(delay);
+            if !(is_round && acks.collect(&mut out, number, &reply)) {
+                frame::encode_with_level(level, &mut out, reply.kind(), number, &reply.payload());
+            }
+        }
+        acks.finish(&mut out);
         if !pause.is_zero() {
             tokio::time::sleep(pause).await;
         }
-        let mut out = Vec::new();
-        let level = manner.level.unwrap_or(FeatureLevel::CURRENT);
-        frame::encode_with_level(level, &mut out, reply.kind(), request, &reply.payload());
         if write.write_all(&out).await.is_err() {
             return;
         }
     }
 }
 
-fn answer(frame: &Frame, id: NodeId, inner: &Mutex<Inner>, manner: &NodeBehavior) -> (Reply, Duration) {
-    let request = match Request::decode(frame.kind, &frame.payload) {
-        Ok(request) => request,
-        Err(error) => {
-            return (Reply::Error(SegmentError::BadRequest { what: error.to_string() }), Duration::ZERO);
-        }
-    };
+fn answer(request: Request, id: NodeId, inner: &Mutex<Inner>, manner: &NodeBehavior) -> (Reply, Duration) {
     let pause = match &request {
         Request::ReadPage { .. } | Request::ReadPages { .. } => manner.read_delay,
         Request::Append(_) => manner.append_delay,

@@ -5,6 +5,7 @@ use std::time::Duration;
 use sextant_redo::wire::SegmentError;
 use sextant_redo::{Lsn, PageId};
 
+use crate::host::{Host, TokioHost};
 use crate::testing::{Cluster, FakeNode, Writer, eventually, value};
 use crate::{LogStore, VolumeError};
 
@@ -90,6 +91,7 @@ async fn an_overloaded_node_is_sent_less_and_keeps_its_connection() {
     let first = writer.commit(&[1], b"first").await.expect("durable");
     eventually("all have it", || cluster.copies_to(0, first) == 6).await;
     let node = &cluster.nodes[4];
+    eventually("the lanes are connected too", || node.connections() > TokioHost.read_threads() as u64).await;
     let connections = node.connections();
     node.behave(|m| m.refuse_appends = Some(SegmentError::Overloaded));
     writer.commit(&[1], b"refused").await.expect("five others have it");

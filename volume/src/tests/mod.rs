@@ -2,7 +2,10 @@
 
 mod faults;
 mod keeping;
+mod lanes;
+mod limits;
 mod opening;
 mod paths;
 mod replacing;
+mod rounds;
 mod together;

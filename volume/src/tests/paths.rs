@@ -50,7 +50,7 @@ async fn what_nobody_waits_for_gathers_and_goes_out_all_the_same() {
     assert!(batches <= 20, "{batches} batches for 200 records that nobody waited for");
 
     // This much log exceeds group commit's size limit, so sending starts before its timer expires.
-    for n in 0..2000u64 {
+    for n in 0..3000u64 {
         last = writer.write(&[2], &[n as u8; 100]).await.expect("logged");
     }
     eventually("much log is durable too", || volume.vdl() >= last).await;

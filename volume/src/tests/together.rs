@@ -78,7 +78,7 @@ async fn a_page_that_a_copy_lacks_is_left_to_a_read_of_its_own() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nodes_of_older_builds_are_asked_for_single_pages() {
-    let cluster = Cluster::start().await;
+    let mut cluster = Cluster::start().await;
     let older = FeatureLevel(Feature::ReadPages.level().0 - 1);
     cluster.nodes.iter().for_each(|node| node.behave(|m| m.level = Some(older)));
     let volume = open(&cluster).await;
@@ -86,8 +86,10 @@ async fn nodes_of_older_builds_are_asked_for_single_pages() {
     assert_eq!(value(&volume, 7, 8).await, 7u64.to_le_bytes());
     // Older nodes get no multi-page request, even for a single page, because they would close the connection.
     assert!(cluster.nodes.iter().all(|node| node.asked_together().is_empty()));
-    // One node is upgraded to this version, which its next reply announces.
+    // One node is upgraded to this version, which its next handshake announces.
+    cluster.nodes[2].kill().await;
     cluster.nodes[2].behave(|m| m.level = None);
+    cluster.nodes[2].revive().await;
     let mut writer = Writer::new(&volume);
     let last = writer.commit(&[90], b"more").await.expect("durable");
     eventually("it has answered", || cluster.nodes[2].scl(0) >= last).await;

@@ -176,6 +176,11 @@ impl Tracker {
         self.pending.len()
     }
 
+    /// Returns the last LSN of the group's newest batch that has a record at or below the VCL.
+    pub(crate) fn durable_last(&self, group: usize) -> Lsn {
+        self.groups[group].durable_last
+    }
+
     /// Returns the SCL that a segment of `group` needs to serve reads at the VDL. It covers the group's last record at or below
     /// the VDL, does not exceed the VDL, and has been reached by a write quorum.
     #[must_use]

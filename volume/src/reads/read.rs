@@ -7,9 +7,10 @@ use sextant_node::logging::SLOW_OPERATION_THRESHOLD;
 use sextant_redo::wire::{Reply, Request};
 use sextant_redo::{Lsn, Page, PageId, StatementId, page};
 
-use super::Driver;
-use super::copies::{CopyResponse, Failure, PageRequest, ReadPoint};
+use super::copies::{CopyResponse, Failure, PageRequest, ReadKind, ReadPoint};
+use super::lane::Lane;
 use crate::VolumeError;
+use crate::host::timeout;
 use crate::metrics::METRICS;
 
 /// The pause before retrying after all eligible copies have failed.
@@ -25,12 +26,12 @@ pub(crate) struct PageRead {
     pub(crate) statement: Option<StatementId>,
 }
 
-impl Driver {
+impl Lane {
     /// Reads a page at the current VDL, or at an earlier point.
-    pub(crate) async fn read_page(self: Rc<Self>, wanted: PageRead) -> Result<Page, VolumeError> {
+    pub(super) async fn read_page(self: Rc<Self>, wanted: PageRead) -> Result<Page, VolumeError> {
         let Some(origin) = &self.setup.origin else { return self.read_written(wanted).await };
         let group = self.setup.geometry.pg_for_page(wanted.page).0 as usize;
-        let is_ours = group < self.core.borrow().groups.len();
+        let is_ours = group < self.routes.read().groups.len();
         let page = if is_ours { self.read_written(wanted).await? } else { Page::zero() };
         if page.lsn() == Lsn::ZERO { origin.read_page(wanted.page).await } else { Ok(page) }
     }
@@ -49,21 +50,20 @@ impl Driver {
             if let (Some(at), Some(oldest)) = (at, failure.collected) {
                 return Err(VolumeError::ReadPointGone { page, read_point: at.lsn, oldest });
             }
-            if let Some(error) = self.lost.reason().cloned() {
+            if let Some(error) = self.setup.lost.reason().cloned() {
                 return Err(error);
             }
             if self.since(started) > self.setup.tuning.read_deadline {
                 return Err(VolumeError::Unreadable { page, last: failure.last });
             }
-            self.host.sleep(PAUSE).await;
+            timeout(&*self.host, PAUSE, self.connected.notified()).await;
         }
     }
 
     /// Tries each eligible copy once.
     async fn read_round(&self, wanted: PageRead, failure: &mut Failure) -> Option<Page> {
         let PageRead { page, at, statement } = wanted;
-        let group = self.setup.geometry.pg_for_page(page).0 as usize;
-        let copies = self.copies_for(group, at, (1, None), failure)?;
+        let copies = self.copies_for(self.setup.geometry.pg_for_page(page), at, ReadKind::PAGE, failure)?;
         let request = Request::ReadPage {
             segment: copies.segment,
             epochs: copies.epochs,
@@ -82,7 +82,7 @@ impl Driver {
         PageRead { page, statement, .. }: PageRead,
         failure: &mut Failure,
     ) -> Result<Page, String> {
-        let id = self.core.borrow().nodes[node].id;
+        let id = self.core.borrow().nodes[node].route.id;
         let statement = statement.map(tracing::field::display);
         let label = id.to_string();
         let count = |result| METRICS.page_reads.with_label_values(&[label.as_str(), result]).inc();

@@ -8,8 +8,8 @@ use sextant_redo::excerpt::Selection;
 use sextant_redo::wire::{PageResult, Reply, Request};
 use sextant_redo::{Feature, NodeId, PageId, StatementId};
 
-use super::Driver;
-use super::copies::{CopyResponse, Failure, PageRequest, ReadPoint};
+use super::copies::{CopyResponse, Failure, PageRequest, ReadKind, ReadPoint};
+use super::lane::Lane;
 use crate::metrics::METRICS;
 
 /// A request to read several pages together.
@@ -29,19 +29,20 @@ pub(crate) struct PagesRead {
 #[derive(Debug)]
 pub(crate) struct PagesReply {
     pub(crate) from: NodeId,
-    /// One image or filtered page per requested page. They are not verified yet, because that would slow down the shared driver
+    /// One image or filtered page per requested page. They are not verified yet, because that would slow down the lane's
     /// thread.
     pub(crate) reply: Reply,
 }
 
-impl Driver {
+impl Lane {
     /// Reads several pages at the current VDL, or at an earlier point; `None` if no copy answers.
-    pub(crate) async fn read_pages(&self, wanted: PagesRead) -> Option<PagesReply> {
+    pub(super) async fn read_pages(&self, wanted: PagesRead) -> Option<PagesReply> {
         let PagesRead { pages, at, statement, selection } = wanted;
-        let (group, count) = (self.setup.geometry.pg_for_page(*pages.first()?).0 as usize, pages.len());
+        let (pg, count) = (self.setup.geometry.pg_for_page(*pages.first()?), pages.len());
         let mut failure = Failure::none_asked();
         let needs = if selection.is_some() { Feature::Excerpts } else { Feature::ReadPages };
-        let copies = self.copies_for(group, at, (count, Some(needs)), &mut failure)?;
+        let kind = ReadKind { pages: count, level: needs.level(), is_pushdown: selection.is_some() };
+        let copies = self.copies_for(pg, at, kind, &mut failure)?;
         let request = Request::ReadPages {
             segment: copies.segment,
             epochs: copies.epochs,
@@ -75,7 +76,7 @@ impl Driver {
         (count, kind): (usize, Feature),
         statement: Option<StatementId>,
     ) -> Result<PagesReply, String> {
-        let from = self.core.borrow().nodes[node].id;
+        let from = self.core.borrow().nodes[node].route.id;
         let label = from.to_string();
         let failed = |result, why: String| {
             METRICS.page_reads.with_label_values(&[label.as_str(), result]).inc();

@@ -1,21 +1,16 @@
 //! Chooses the copy of a protection group from which to read pages. A read needs no quorum, only one full segment with a high
-//! enough SCL (P18 section 3.1). The driver asks the first copy of `read_order`. It sends a second (hedged) request when the
+//! enough SCL (P18 section 3.1). A lane asks the first copy of `read_order`. It sends a second (hedged) request when the
 //! first is slow, and tries the next copy after an error or corruption. These decisions are made once per request, however many
 //! pages it has.
 
-use std::future::poll_fn;
-use std::pin::Pin;
-use std::task::Poll;
 use std::time::Duration;
 
 use sextant_redo::wire::{Epochs, Reply, Request, SegmentError};
-use sextant_redo::{Feature, Lsn, SegmentId, StatementId};
-use tokio::sync::oneshot;
+use sextant_redo::{FeatureLevel, Lsn, NodeId, PgId, SegmentId, StatementId};
 
-use super::Driver;
-use super::link::CallError;
+use super::lane::Lane;
 use super::read_order::{Candidate, read_order, slow_threshold};
-use super::state::Member;
+use crate::calls::{CallError, InFlightRequest, next_reply};
 use crate::host::{Moment, timeout};
 use crate::metrics::METRICS;
 
@@ -50,7 +45,18 @@ impl HedgeBudget {
     }
 }
 
-pub(super) type InFlightRequest = (usize, oneshot::Receiver<Reply>);
+/// What decides which copies suit a read.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct ReadKind {
+    pub(super) pages: usize,
+    /// The feature level that the node needs.
+    pub(super) level: FeatureLevel,
+    pub(super) is_pushdown: bool,
+}
+
+impl ReadKind {
+    pub(super) const PAGE: ReadKind = ReadKind { pages: 1, level: FeatureLevel(0), is_pushdown: false };
+}
 
 /// The LSN at which a page is read, for reads below the VDL.
 #[derive(Debug, Clone, Copy)]
@@ -67,7 +73,7 @@ pub(super) struct Copies {
     pub(super) epochs: Epochs,
     pub(super) at: ReadPoint,
     /// The nodes to try, best first.
-    nodes: Vec<usize>,
+    pub(super) nodes: Vec<usize>,
 }
 
 /// A request for pages.
@@ -105,44 +111,38 @@ impl Failure {
     }
 }
 
-impl Driver {
-    /// Returns the copies of a group that can serve a read of `pages` pages and that support the feature in `needs`, if any.
+impl Lane {
+    /// Returns the copies of a group that can serve a read at `at`, or else at the VDL.
     pub(super) fn copies_for(
         &self,
-        group: usize,
+        pg: PgId,
         at: Option<ReadPoint>,
-        (pages, needs): (usize, Option<Feature>),
+        kind: ReadKind,
         failure: &mut Failure,
     ) -> Option<Copies> {
         let mut core = self.core.borrow_mut();
         core.reads += 1;
         core.hedges.earn();
-        let Some(of) = core.groups.get(group) else {
-            failure.last = format!("its protection group, {group}, does not exist yet");
+        let routes = self.routes.read();
+        let Some(group) = routes.groups.get(pg.0 as usize) else {
+            failure.last = format!("its protection group, {pg}, does not exist yet");
             return None;
         };
-        let tracker = core.tracker.as_ref();
-        let newest = || {
-            let tracker = tracker?;
-            Some(ReadPoint { lsn: tracker.vdl(), required_scl: tracker.required_scl(group) })
+        let at = at.or(routes.vdl.map(|lsn| ReadPoint { lsn, required_scl: group.durable_last.min(lsn) }))?;
+        let candidate = |(id, scl): &(NodeId, Lsn)| {
+            let index = *core.indexes.get(id)?;
+            let node = &core.nodes[index];
+            (*scl >= at.required_scl && node.link.as_ref()?.serves(kind.level)).then(|| Candidate {
+                node: index,
+                is_local: routes.zone == Some(node.route.az),
+                latency: node.usual_latency(kind.pages).unwrap_or_default(),
+            })
         };
-        let at = at.or_else(newest)?;
-        // A read-only instance does not track SCLs, so each segment checks for itself that it has the log.
-        let has_log = |m: &&Member| tracker.is_none() || (m.live && m.scl >= at.required_scl);
-        let understands = |m: &&Member| needs.is_none_or(|feature| core.nodes[m.node].knows(feature));
-        let able = of.members.iter().filter(|m| m.kind.is_full() && core.nodes[m.node].is_ready());
-        let candidate = |m: &Member| {
-            let node = &core.nodes[m.node];
-            Candidate {
-                node: m.node,
-                is_local: core.own_zone == Some(node.az),
-                latency: node.usual_latency(pages).unwrap_or_default(),
-            }
-        };
-        let candidates = able.filter(has_log).filter(understands).map(candidate).collect();
-        let nodes = read_order(candidates, core.reads, needs == Some(Feature::Excerpts));
-        let epochs = core.epochs(group, self.epoch.get());
-        Some(Copies { segment: of.segment, epochs, at, nodes })
+        let candidates = group.copies.iter().filter_map(candidate).collect();
+        let epochs = Epochs { volume: routes.epoch, membership: group.membership };
+        drop(routes);
+        let nodes = read_order(candidates, core.reads, kind.is_pushdown);
+        Some(Copies { segment: SegmentId { volume: self.setup.volume, pg }, epochs, at, nodes })
     }
 
     /// Tries the copies in order, moving on when one fails or is slow, until `accept` accepts a response.
@@ -236,20 +236,4 @@ pub(super) fn pages_read(request: &Request) -> usize {
         Request::ReadPages { pages, .. } => pages.len(),
         _ => 0,
     }
-}
-
-/// Waits for the first reply among the in-flight requests and removes that request from the list.
-pub(super) async fn next_reply(flying: &mut Vec<InFlightRequest>) -> (usize, Result<Reply, CallError>) {
-    poll_fn(|cx| {
-        for at in 0..flying.len() {
-            let (node, reply) = &mut flying[at];
-            if let Poll::Ready(reply) = Pin::new(reply).poll(cx) {
-                let node = *node;
-                flying.swap_remove(at);
-                return Poll::Ready((node, reply.map_err(|_| CallError::Down)));
-            }
-        }
-        Poll::Pending
-    })
-    .await
 }
