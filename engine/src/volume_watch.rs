@@ -52,7 +52,8 @@ impl VolumeWatch {
         let (began, mut watch) = (Instant::now(), ProgressWatch::default());
         loop {
             sleep(SAMPLE_INTERVAL).await;
-            let progress = watch.observe(began.elapsed(), &self.volume.status(), self.volume.last());
+            let progress =
+                watch.observe(began.elapsed(), &self.volume.status_of_active_groups(), self.volume.last());
             *self.progress.lock() = progress;
         }
     }

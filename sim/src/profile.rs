@@ -153,6 +153,8 @@ pub struct Profile {
     pub health: HealthOptions,
     /// The amount of sent log that the writer retains, in bytes.
     pub retained_bytes: usize,
+    /// The volume's limit on bytes of log per second.
+    pub write_rate: Option<u64>,
     /// The sector size, at which writes tear.
     pub sector: usize,
     /// The mean one-way message latency.
@@ -233,6 +235,7 @@ impl Profile {
                 scrub_period: Duration::from_millis(500),
             },
             retained_bytes: 1 << 20,
+            write_rate: None,
             sector: 512,
             delay: MS,
             loss_ppm: 0,
@@ -286,6 +289,9 @@ impl Profile {
         }
         if profile.branches {
             profile.make_room_for_images();
+        }
+        if seed % 8 == 5 && !profile.branches {
+            profile.write_rate = Some(16 << 10);
         }
         let mut disasters = Rng::new(seed ^ DISASTERS);
         // A faulty disk would be a fourth lost copy, and repairs need gossip.
@@ -350,6 +356,7 @@ impl Profile {
                 scrub_bytes_per_s: [1 << 20, 64 << 20][rng.index(2)],
                 scrub_period: Duration::from_millis([200, 2_000, 60_000][rng.index(3)]),
             },
+            write_rate: None,
             retained_bytes: [0, 4 << 10, 64 << 10, 1 << 20][rng.index(4)],
             sector: [512, 4096][rng.index(2)],
             delay: [200, MS, 3 * MS, 10 * MS][rng.index(4)],

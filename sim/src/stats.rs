@@ -5,6 +5,25 @@ use std::fmt;
 
 use crate::schedule::Time;
 
+/// How often the writers' drivers took their rarer paths.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct DriverStats {
+    /// Frames with several batches.
+    pub shared_frames: u64,
+    /// Frames with a compressed batch.
+    pub compressed_frames: u64,
+    /// Writes that the volume's rate limit held back.
+    pub throttled: u64,
+}
+
+impl DriverStats {
+    pub(crate) fn add(&mut self, other: &DriverStats) {
+        self.shared_frames += other.shared_frames;
+        self.compressed_frames += other.compressed_frames;
+        self.throttled += other.throttled;
+    }
+}
+
 /// Counts of one run or of many.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Stats {
@@ -20,6 +39,7 @@ pub struct Stats {
     pub openings: u64,
     /// Writer processes started.
     pub writers: u64,
+    pub driver: DriverStats,
     /// Storage processes that recovered their log.
     pub restarts: u64,
     /// Page images written by storage nodes.
@@ -87,6 +107,7 @@ impl Stats {
         self.log_given += other.log_given;
         self.logged += other.logged;
         self.acked += other.acked;
+        self.driver.add(&other.driver);
         self.pages += other.pages;
         self.past_pages += other.past_pages;
         self.paid_sweeps += other.paid_sweeps;
@@ -108,6 +129,11 @@ impl fmt::Display for Stats {
             f,
             "mini-transactions logged {}, commits acknowledged {}, pages compared {}",
             self.logged, self.acked, self.pages
+        )?;
+        writeln!(
+            f,
+            "frames with several batches {}, compressed {}; writes throttled {}",
+            self.driver.shared_frames, self.driver.compressed_frames, self.driver.throttled
         )?;
         writeln!(
             f,

@@ -147,7 +147,7 @@ impl Host for TokioHost {
 }
 
 /// Runs `main` on a new thread with a [`TokioHost`]. The tasks that it spawns end with it.
-pub(crate) fn spawn_thread<F: Future<Output = ()>>(
+pub(crate) fn spawn_thread<F: Future<Output = ()> + 'static>(
     name: &str,
     main: impl FnOnce(Rc<dyn Host>) -> F + Send + 'static,
 ) -> Result<(), VolumeError> {

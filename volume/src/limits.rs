@@ -21,7 +21,7 @@ use crate::metrics::METRICS;
 
 /// A reservation up to this size may run a second ahead of larger ones, so that a bulk load slows short
 /// transactions as little as possible.
-const SMALL_BYTES: u64 = 4096;
+const SMALL_BYTES: u64 = 32 * 1024;
 /// The longest sleep before a waiting writer looks at the limit again.
 const SLEEP_MAX: Duration = Duration::from_millis(100);
 /// How long a finding lasts unless it is raised again.
@@ -150,7 +150,7 @@ mod tests {
     use super::*;
 
     const RATE: u64 = 100_000;
-    const LARGE: u64 = 10_000;
+    const LARGE: u64 = 50_000;
     const SECOND: Duration = Duration::from_secs(1);
 
     #[test]

@@ -6,7 +6,9 @@
 use bytes::{Bytes, BytesMut};
 use sextant_redo::excerpt::{Column, Predicate, Selection};
 use sextant_redo::frame::{self, Frame, FrameError};
-use sextant_redo::wire::{Append, Epochs, PageResult, PeerKind, Reply, Request, SegmentError, SegmentState};
+use sextant_redo::wire::{
+    Append, Epochs, PageResult, PeerKind, Reply, Request, SegmentError, SegmentState, round,
+};
 use sextant_redo::{
     ClusterId, Lsn, MembershipEpoch, NodeId, PAGE_SIZE, PageId, PgId, RecordLinks, SegmentId, SegmentKind,
     TruncationRange, VolumeEpoch, VolumeId,
@@ -80,6 +82,13 @@ pub fn frame_seeds() -> Vec<Vec<u8>> {
 pub fn fuzz_messages(data: &[u8]) {
     let Some((kind, payload)) = data.split_first() else { return };
     let payload = Bytes::copy_from_slice(payload);
+    let level = sextant_redo::FeatureLevel::CURRENT;
+    if let Ok(appends) =
+        round::decode_round(&frame::Frame { kind: *kind, level, request: 0, payload: payload.clone() })
+    {
+        assert!(appends.iter().map(|(_, append)| append.batch.len()).sum::<usize>() <= frame::MAX_PAYLOAD);
+    }
+    let _ = round::decode_acks(&payload);
     if let Ok(request) = Request::decode(*kind, &payload) {
         let bytes = Bytes::from(request.payload());
         assert_eq!(Request::decode(request.kind(), &bytes), Ok(request));

@@ -8,9 +8,10 @@ use std::time::Duration;
 use sextant_node::cluster_transport;
 use sextant_node::cluster_transport::{ReadHalf, Stream};
 use sextant_node::net::{FrameReader, NetError};
-use sextant_redo::FeatureLevel;
 use sextant_redo::frame::Frame;
+use sextant_redo::wire::round::{KIND_ROUND, decode_round};
 use sextant_redo::wire::{PeerKind, Reply, Request, SegmentError};
+use sextant_redo::{DecodeError, FeatureLevel};
 use tokio::net::TcpStream;
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
@@ -147,14 +148,12 @@ async fn requests(
 ) -> Result<(), CloseReason> {
     let mut taken = 0;
     while let Some(frame) = reader.next().await? {
-        taken += frame.payload.len().max(REQUEST_BYTES_MIN);
-        handle(node, id, frame)?;
+        taken += handle(node, id, outbox, &frame)?.max(REQUEST_BYTES_MIN);
         // Handle the frames from the same socket read before flushing, so that they share one log group and one write.
         while taken < TURN_BYTES
             && let Some(frame) = reader.next_buffered()?
         {
-            taken += frame.payload.len().max(REQUEST_BYTES_MIN);
-            handle(node, id, frame)?;
+            taken += handle(node, id, outbox, &frame)?.max(REQUEST_BYTES_MIN);
         }
         outbox.flush();
         if taken >= TURN_BYTES {
@@ -169,20 +168,30 @@ async fn requests(
     Ok(())
 }
 
-fn handle(node: &Rc<Node>, id: u64, frame: Frame) -> Result<(), CloseReason> {
+/// Passes a frame's requests to the node, and returns their size after decompression.
+fn handle(node: &Rc<Node>, id: u64, outbox: &Outbox, frame: &Frame) -> Result<usize, CloseReason> {
     let ticket = ReplyAddress { connection: id, request: frame.request };
-    let request = match Request::decode(frame.kind, &frame.payload) {
-        Ok(request) => request,
-        Err(error) => {
-            let what = error.to_string();
-            node.replies.push(ticket, &Reply::Error(SegmentError::BadRequest { what: what.clone() }));
-            return Err(CloseReason::Refused(what));
-        }
+    let refuse = |error: DecodeError| {
+        let what = error.to_string();
+        node.replies.push(ticket, &Reply::Error(SegmentError::BadRequest { what: what.clone() }));
+        CloseReason::Refused(what)
     };
-    METRICS.requests.with_label_values(&[kind(&request)]).inc();
-    node.on_request(ticket, request);
+    let mut bytes = 0;
+    if frame.kind == KIND_ROUND {
+        let appends = decode_round(frame).map_err(refuse)?;
+        outbox.combine_acks();
+        METRICS.requests.with_label_values(&["append"]).inc_by(appends.len() as u64);
+        for (request, append) in appends {
+            bytes += append.batch.len();
+            node.on_request(ReplyAddress { connection: id, request }, Request::Append(append));
+        }
+    } else {
+        let request = Request::decode(frame.kind, &frame.payload).map_err(refuse)?;
+        METRICS.requests.with_label_values(&[kind(&request)]).inc();
+        node.on_request(ticket, request);
+    }
     node.poll_log_writer();
-    Ok(())
+    Ok(frame.payload.len().max(bytes))
 }
 
 fn kind(request: &Request) -> &'static str {

@@ -12,6 +12,7 @@ use std::io::IoSlice;
 use bytes::{Buf, Bytes};
 use sextant_node::cluster_transport::WriteHalf;
 use sextant_redo::frame;
+use sextant_redo::wire::round::AckBuilder;
 use sextant_redo::wire::{PageResult, Reply};
 use tokio::sync::Notify;
 
@@ -31,6 +32,8 @@ struct Waiting {
     gathered: Vec<u8>,
     /// The number of bytes of `gathered` that have been sent.
     sent: usize,
+    /// The acknowledgements that follow `gathered`, if the peer takes several in a frame.
+    acks: Option<AckBuilder>,
 }
 
 impl Waiting {
@@ -94,9 +97,17 @@ impl Outbox {
         }
     }
 
+    /// Combines acknowledgements into one frame from now on. A peer that sends rounds understands that.
+    pub(crate) fn combine_acks(&self) {
+        self.waiting.borrow_mut().acks.get_or_insert_default();
+    }
+
     /// Sends as much as possible without blocking. Returns true if everything was sent.
     fn try_send(&self) -> io::Result<bool> {
         let mut waiting = self.waiting.borrow_mut();
+        if let Waiting { acks: Some(acks), gathered, .. } = &mut *waiting {
+            acks.finish(gathered);
+        }
         while waiting.len() > 0 {
             match waiting.send(&self.socket) {
                 Ok(0) => return Err(io::ErrorKind::WriteZero.into()),
@@ -149,7 +160,10 @@ impl Outbox {
 impl ReplySink for Outbox {
     fn push(&self, request: u64, reply: &Reply) {
         let mut waiting = self.waiting.borrow_mut();
-        let gathered = &mut waiting.gathered;
+        let Waiting { acks, gathered, .. } = &mut *waiting;
+        if acks.as_mut().is_some_and(|acks| acks.collect(gathered, request, reply)) {
+            return;
+        }
         match reply {
             Reply::Page { image } => frame::encode(gathered, reply.kind(), request, image),
             Reply::PageResults(results) => {

@@ -7,6 +7,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use sextant_node::net::{self, FrameReader};
 use sextant_redo::frame::{self, Frame};
+use sextant_redo::wire::round::{self, RoundBuilder};
 use sextant_redo::wire::{PageResult, PeerKind, Reply, Request, SegmentError, SegmentState};
 use sextant_redo::{Batch, ClusterId, Lsn, NodeId, PageId, VolumeEpoch, page};
 use sextant_testkit::eventually;
@@ -125,6 +126,34 @@ fn refused(reply: Reply) -> SegmentError {
         Reply::Error(error) => error,
         other => panic!("{other:?}"),
     }
+}
+
+#[test]
+fn a_round_is_acknowledged_in_one_frame_and_a_refusal_names_its_group() {
+    block_on(async {
+        let dir = tempfile::tempdir().expect("a folder");
+        let served = Served::start(dir.path()).await;
+        let (mut peer, mut writer) = (served.connect().await, Writer::new(1));
+        peer.ask(&create(1)).await;
+        let (mut frame, unknown) =
+            (RoundBuilder::new(SEGMENT.volume, VolumeEpoch(1)), sextant_redo::PgId(999));
+        frame.push(unknown, epochs(1).membership, &Writer::new(1).batch(&[(1, 1)]), None);
+        for n in 0..3 {
+            frame.push(SEGMENT.pg, epochs(1).membership, &writer.batch(&[(1, n)]), None);
+        }
+        for (copied, shared) in frame.finish(1) {
+            peer.writer.write_all(&[&copied[..], &shared[..]].concat()).await.expect("sent");
+        }
+        let (request, reply) = peer.receive().await.expect("a refusal");
+        assert!(
+            round::batch_group(request) == Some(unknown) && matches!(reply, Reply::Error(_)),
+            "{reply:?}"
+        );
+        let acks = peer.reader.next().await.expect("a frame").expect("connected");
+        assert_eq!(acks.kind, round::KIND_ACKS);
+        assert_eq!(round::decode_acks(&acks.payload), Ok(vec![(SEGMENT, writer.last); 3]));
+        served.kill().await;
+    });
 }
 
 /// Appends many batches in flight at once, then reads every page at many LSNs, kills, restarts, reads again.

@@ -52,6 +52,7 @@ impl World {
         let line = self.lines.get(&process.writer.volume).unwrap_or(&self.lines[&self.meta.volume]);
         act(&mut process.writer, now, &line.model, &mut outs);
         process.writer.run(&mut outs);
+        self.stats.driver.add(&process.writer.take_stats());
         let load = process.writer.load();
         let alive = process.writer.alive;
         let mut checked = Ok(());

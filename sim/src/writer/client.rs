@@ -298,7 +298,9 @@ impl Client {
             }
         }
         let page = PageId(self.rng.below(self.pages()));
-        if self.rng.chance_percent(10) && !self.cache.contains_key(&page) && self.filling.insert(page) {
+        let is_durable = self.cache.get(&page).is_none_or(|cached| cached.lsn() <= self.volume.vdl());
+        if self.rng.chance_percent(10) && is_durable && self.filling.insert(page) {
+            self.cache.remove(&page);
             let (volume, told) = (Arc::clone(&self.volume), Rc::clone(&self.told));
             self.seam.spawn(Box::pin(async move {
                 let lsns = volume.read_page_lsns(&[page]).await;
@@ -319,7 +321,12 @@ impl Client {
 
     /// Logs a mini-transaction over cached pages. Returns false if no log space can be reserved now.
     fn log(&mut self, mtr: &mut Mtr, out: &mut Vec<WriterOutput>) -> bool {
-        let Some(reservation) = self.volume.try_reserve(mtr.max_log_bytes() as u64) else { return false };
+        let Some(reservation) = self.volume.try_reserve(mtr.max_log_bytes() as u64) else {
+            // With no log in flight, the allocation limit is not the reason.
+            let is_throttled = self.profile.write_rate.is_some() && self.waiting.is_empty();
+            self.seam.0.stats.borrow_mut().throttled += u64::from(is_throttled);
+            return false;
+        };
         let cpl = self.volume.append(reservation, mtr, &mut |_| ());
         let first = mtr.changes()[0].lsn;
         let mut changes = Vec::with_capacity(mtr.changes().len());

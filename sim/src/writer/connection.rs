@@ -7,19 +7,28 @@ use std::rc::Rc;
 use std::task::{Context, Poll, Waker};
 
 use bytes::{BufMut, BytesMut};
-use sextant_redo::frame;
+use sextant_redo::FeatureLevel;
+use sextant_redo::frame::{self, Frame};
+use sextant_redo::wire::round::{AckBuilder, KIND_ROUND, decode_round};
 use sextant_redo::wire::{Reply, Request};
 use sextant_volume::host::Connection;
 
 use super::machine::Sent;
+use crate::stats::DriverStats;
 
 /// The send buffer size. It is small so that the driver encounters a full buffer and partial writes.
 const BUFFER: usize = 64 << 10;
+/// On one in this many connections, the node claims to run a build without frames for rounds.
+const OLDER_EVERY: u64 = 13;
 
 /// A writer's end of a simulated connection.
 pub(super) struct Link {
     number: u64,
     sent: Rc<RefCell<Vec<Sent>>>,
+    stats: Rc<RefCell<DriverStats>>,
+    level: FeatureLevel,
+    /// Set once the driver has sent a round.
+    acks: RefCell<Option<AckBuilder>>,
     /// Bytes received but not yet read.
     received: RefCell<BytesMut>,
     /// Bytes written that do not form a complete frame yet.
@@ -32,10 +41,14 @@ pub(super) struct Link {
 }
 
 impl Link {
-    pub(super) fn new(number: u64, sent: Rc<RefCell<Vec<Sent>>>) -> Link {
+    pub(super) fn new(number: u64, sent: Rc<RefCell<Vec<Sent>>>, stats: Rc<RefCell<DriverStats>>) -> Link {
+        let is_older = number.is_multiple_of(OLDER_EVERY);
         Link {
             number,
             sent,
+            stats,
+            level: if is_older { FeatureLevel::DISASTER_RECOVERY } else { FeatureLevel::CURRENT },
+            acks: RefCell::default(),
             received: RefCell::default(),
             written: RefCell::default(),
             waiting: Cell::new(0),
@@ -46,9 +59,12 @@ impl Link {
     }
 
     pub(super) fn receive(&self, id: u64, reply: &Reply) {
-        let mut frame = Vec::new();
-        frame::encode(&mut frame, reply.kind(), id, &reply.payload());
-        self.received.borrow_mut().put_slice(&frame);
+        let (mut frames, mut acks) = (Vec::new(), self.acks.borrow_mut());
+        if !acks.as_mut().is_some_and(|acks| acks.collect(&mut frames, id, reply)) {
+            frame::encode_with_level(self.level, &mut frames, reply.kind(), id, &reply.payload());
+        }
+        acks.iter_mut().for_each(|acks| acks.finish(&mut frames));
+        self.received.borrow_mut().put_slice(&frames);
         wake(&self.reader);
     }
 
@@ -72,12 +88,27 @@ impl Link {
     fn send_whole_frames(&self) {
         let mut written = self.written.borrow_mut();
         while let Some(frame) = frame::decode(&mut written).expect("the driver writes frames") {
-            let request = Request::decode(frame.kind, &frame.payload).expect("the driver sends requests");
-            let bytes = frame::FRAME_HEADER_SIZE + frame.payload.len();
+            let mut bytes = frame::FRAME_HEADER_SIZE + frame.payload.len();
             self.waiting.set(self.waiting.get() + bytes);
-            let sent = Sent::Frame { link: self.number, id: frame.request, request, bytes };
-            self.sent.borrow_mut().push(sent);
+            for (id, request) in self.requests_in(&frame) {
+                let bytes = std::mem::take(&mut bytes);
+                self.sent.borrow_mut().push(Sent::Frame { link: self.number, id, request, bytes });
+            }
         }
+    }
+
+    /// Decodes a frame as a node does. The batches of a round then travel singly, so that faults can part them.
+    fn requests_in(&self, frame: &Frame) -> Vec<(u64, Request)> {
+        if frame.kind != KIND_ROUND || self.level < FeatureLevel::LARGE_VOLUMES {
+            let request = Request::decode(frame.kind, &frame.payload).expect("the node knows the request");
+            return vec![(frame.request, request)];
+        }
+        self.acks.borrow_mut().get_or_insert_default();
+        let (appends, mut stats) = (decode_round(frame).expect("a valid round"), self.stats.borrow_mut());
+        let log_bytes: usize = appends.iter().map(|(_, append)| append.batch.len()).sum();
+        stats.shared_frames += u64::from(appends.len() > 1);
+        stats.compressed_frames += u64::from(log_bytes > frame.payload.len());
+        appends.into_iter().map(|(id, append)| (id, Request::Append(append))).collect()
     }
 }
 

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use sextant_history::archive::Archive;
+use sextant_meta::limits::{VolumeLimits, VolumeSummary};
 use sextant_meta::{LeaseGrant, LeaseRenewal, MetaError, VolumeInfo};
 use sextant_redo::{
     BranchCopyMode, ClusterId, Geometry, Lsn, MembershipEpoch, NodeId, Origin, PgId, SegmentLayout,
@@ -37,6 +38,10 @@ pub(super) struct SimDirectory {
     /// The last volume description that was fetched. Only an injected bug uses it.
     before: RefCell<Option<VolumeInfo>>,
     archive: Option<Rc<SimArchive>>,
+    /// The volume's limit. Without one, the service acts like an older build, which has no summaries.
+    pub(super) write_rate: Cell<Option<u64>>,
+    /// The volume as it was last summarized, and the number of its changes, which serves as the digest.
+    summarized: RefCell<(Option<VolumeInfo>, u64)>,
 }
 
 impl SimDirectory {
@@ -46,7 +51,16 @@ impl SimDirectory {
         archive: Option<Rc<SimArchive>>,
     ) -> SimDirectory {
         let (next, waiting, before) = (Cell::new(1), RefCell::default(), RefCell::default());
-        SimDirectory { machine, mutant, next, waiting, before, archive }
+        SimDirectory {
+            machine,
+            mutant,
+            next,
+            waiting,
+            before,
+            archive,
+            write_rate: Cell::default(),
+            summarized: RefCell::default(),
+        }
     }
 
     /// Delivers a response. It is dropped if no task is waiting for it.
@@ -140,6 +154,22 @@ impl MetadataService for SimDirectory {
             let info = self.named(name).await?;
             self.before.replace(Some(info.clone()));
             Ok(info)
+        })
+    }
+
+    fn volume_summary<'a>(&'a self, name: &'a str) -> MetaFuture<'a, VolumeSummary> {
+        Box::pin(async move {
+            let unknown = || MetaError::Refused { reason: "unknown request".to_owned() };
+            let rate = self.write_rate.get().ok_or_else(unknown)?;
+            let info = self.named(name).await?;
+            let (id, (known, changes)) = (info.id, self.summarized.take());
+            let digest = changes + u64::from(known.as_ref() != Some(&info));
+            self.summarized.replace((Some(info), digest));
+            Ok(VolumeSummary {
+                id,
+                limits: VolumeLimits { size_bytes: None, write_bytes_per_s: Some(rate) },
+                digest,
+            })
         })
     }
 

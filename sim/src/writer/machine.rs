@@ -21,6 +21,7 @@ use crate::archive::{SimArchive, WallClock};
 use crate::meta::{MetaCall, node_at};
 use crate::node::agenda::{Agenda, EventRequest, SimHost};
 use crate::schedule::Time;
+use crate::stats::DriverStats;
 
 /// A network action of a writer's process.
 #[derive(Debug)]
@@ -48,6 +49,7 @@ impl Clock for SimClock {
 /// The executor, clock and connections of one writer process.
 pub(crate) struct Machine {
     pub(super) host: Rc<SimHost>,
+    pub(super) stats: Rc<RefCell<DriverStats>>,
     clock: Arc<SimClock>,
     agenda: Rc<Agenda>,
     sent: Rc<RefCell<Vec<Sent>>>,
@@ -67,6 +69,7 @@ impl Machine {
         let agenda = Rc::new(Agenda::default());
         Machine {
             host: Rc::new(SimHost::new(Rc::clone(&agenda))),
+            stats: Rc::default(),
             clock: Arc::default(),
             agenda,
             sent: Rc::default(),
@@ -198,7 +201,7 @@ impl Host for DriverHost {
             if !accepted.await.unwrap_or(false) {
                 return Err(ErrorKind::ConnectionRefused.into());
             }
-            let link = Rc::new(Link::new(number, Rc::clone(&machine.sent)));
+            let link = Rc::new(Link::new(number, Rc::clone(&machine.sent), Rc::clone(&machine.stats)));
             machine.links.borrow_mut().insert(number, Rc::downgrade(&link));
             Ok(link as Rc<dyn Connection>)
         })

@@ -45,6 +45,7 @@ use crate::mutant::Mutant;
 use crate::profile::Profile;
 use crate::rng::Rng;
 use crate::schedule::Time;
+use crate::stats::DriverStats;
 use client::Client;
 pub(crate) use client::ReadKind;
 use directory::SimDirectory;
@@ -122,6 +123,7 @@ impl Writer {
     ) -> Writer {
         let machine = Rc::new(Machine::new(number, archive.clone()));
         let directory = Rc::new(SimDirectory::new(Rc::clone(&machine), mutant, archive));
+        directory.write_rate.set(profile.write_rate);
         let (tell, opened) = oneshot::channel();
         let seam = Rc::new(DriverHost(Rc::clone(&machine)));
         let driver = opener(&task, profile, mutant).run(seam.clone(), directory.clone(), tell);
@@ -251,6 +253,11 @@ impl Writer {
     /// Whether everything logged is durable and no read is in flight.
     pub(crate) fn is_idle(&self) -> bool {
         self.client.as_ref().is_some_and(Client::is_idle)
+    }
+
+    /// Returns what the driver has done since the last call.
+    pub(crate) fn take_stats(&self) -> DriverStats {
+        self.machine.stats.take()
     }
 
     /// Returns the number of unfinished tasks.

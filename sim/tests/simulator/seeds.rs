@@ -28,6 +28,8 @@ fn seeds_are_clean_and_reach_background_work() {
         assert!(found.stats.acked > 0 && found.stats.pages > 0, "seed {seed} did nothing: {}", found.stats);
         total.add(&found.stats);
     }
+    let driver = &total.driver;
+    assert!(driver.shared_frames > 0 && driver.compressed_frames > 0 && driver.throttled > 0, "{total}");
     assert!(total.images > 1_000 && total.checkpoints > 200 && total.log_files_freed > 200, "{total}");
     assert!(total.cloned + total.rewound + total.followed > 0, "{total}");
 }
