@@ -209,7 +209,9 @@ fn unpack(chunk: &ChunkIndexEntry, packed: &[u8]) -> Result<Vec<Entry>, &'static
     if crc32c::crc32c(packed) != chunk.crc {
         return Err("a chunk's checksum does not match its bytes");
     }
-    let plain = zstd::bulk::decompress(packed, CHUNK_MAX).map_err(|_| "a chunk cannot be decompressed")?;
+    let size = zstd::zstd_safe::get_frame_content_size(packed).ok().flatten();
+    let room = size.map_or(CHUNK_MAX, |size| size.min(CHUNK_MAX as u64) as usize);
+    let plain = zstd::bulk::decompress(packed, room).map_err(|_| "a chunk cannot be decompressed")?;
     let entries = entry::entries(&Bytes::from(plain)).map_err(|_| "an entry is malformed")?;
     match entries.first() {
         Some(first) if (first.page, first.lsn) == (chunk.page, chunk.lsn) => Ok(entries),

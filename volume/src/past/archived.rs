@@ -12,7 +12,7 @@ use sextant_history::archive::{Archive, open as open_archive};
 use sextant_history::catalog::read_entry;
 use sextant_history::page::{PageChain, PageHistoryError, PastPage};
 use sextant_history::volume::VolumeHistory;
-use sextant_redo::{BranchCopyMode, Geometry, Origin, Page, PageId, page};
+use sextant_redo::{BranchCopyMode, Geometry, Lsn, Origin, Page, PageId, page};
 use tokio::sync::mpsc;
 
 use super::{ArchivedPageRequest, PointInTimeReader};
@@ -69,8 +69,11 @@ pub(super) async fn serve_requests(
             return Err(why);
         }
     };
-    let read =
-        |ArchivedPageRequest { page, reply }| async move { drop(reply.send(archived.page(page).await)) };
+    let read = |ArchivedPageRequest { page, reply }| async move {
+        if !reply.is_closed() {
+            drop(reply.send(archived.page(page).await));
+        }
+    };
     let mut reading = FuturesUnordered::new();
     reading.push(read(first));
     loop {
@@ -135,6 +138,7 @@ impl<'a> Archived<'a> {
             found => found,
         };
         let mut whole = match found.map_err(text)? {
+            PastPage::Whole(whole) if whole.lsn() > Lsn::ZERO => return Ok(whole),
             PastPage::Whole(whole) => whole,
             PastPage::OnOrigin(changes) => {
                 let own = if changes.is_empty() {

@@ -2,7 +2,10 @@
 //! returns are left to single-page reads.
 
 use std::sync::Arc;
+use std::time::Duration;
 
+use bytes::Bytes;
+use futures_util::future::join_all;
 use sextant_node::logging::SLOW_OPERATION_THRESHOLD;
 use sextant_redo::excerpt::Selection;
 use sextant_redo::wire::{PageResult, Reply, Request};
@@ -10,7 +13,11 @@ use sextant_redo::{Feature, NodeId, PageId, StatementId};
 
 use super::copies::{CopyResponse, Failure, PageRequest, ReadKind, ReadPoint};
 use super::lane::Lane;
+use crate::host::timeout;
 use crate::metrics::METRICS;
+
+/// How long a branch's own pages wait for those of its origin, which are then left to single-page reads.
+const ORIGIN_PATIENCE: Duration = Duration::from_secs(1);
 
 /// A request to read several pages together.
 #[derive(Debug)]
@@ -55,10 +62,10 @@ impl Lane {
         let accept = |answer, _: &mut Failure| self.take_pages(answer, (count, needs), statement);
         let mut came = self.read_from_copies(copies, &question, &mut failure, accept).await;
         match &mut came {
-            // A page that this volume has not written must come from its origin, which a single-page read handles.
-            Some(PagesReply { reply: Reply::PageResults(results), .. }) if self.setup.origin.is_some() => {
-                let unwritten = results.iter_mut().filter(|result| **result == PageResult::Zero);
-                unwritten.for_each(|result| *result = PageResult::Failed);
+            Some(PagesReply { reply: Reply::PageResults(results), .. }) => {
+                if let Request::ReadPages { pages, .. } = &question.request {
+                    self.fill_from_origin(pages, results).await;
+                }
             }
             Some(_) => {}
             None => tracing::debug!(
@@ -68,6 +75,21 @@ impl Lane {
             ),
         }
         came
+    }
+
+    /// Replaces the pages that a branch has not written with those of its origin.
+    async fn fill_from_origin(&self, pages: &[PageId], results: &mut [PageResult]) {
+        let Some(origin) = &self.setup.origin else { return };
+        let unwritten = pages.iter().zip(results).filter(|(_, result)| **result == PageResult::Zero);
+        let reads = unwritten.map(|(page, result)| {
+            *result = PageResult::Failed;
+            async move {
+                if let Ok(found) = origin.read_page(*page).await {
+                    *result = PageResult::Image(Bytes::from(found.0 as Box<[u8]>));
+                }
+            }
+        });
+        timeout(&*self.host, ORIGIN_PATIENCE, join_all(reads.collect::<Vec<_>>())).await;
     }
 
     fn take_pages(
