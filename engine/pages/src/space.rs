@@ -209,7 +209,11 @@ pub async fn copy_origin_pages(
 ) -> Result<Option<PageId>, StorageError> {
     let used = pool.run(|| usage(pool)).await?.pages;
     let end = used.min(from.0.saturating_add(count));
-    for page in (from.0..end).map(PageId) {
+    let pages: Vec<PageId> = (from.0..end).map(PageId).collect();
+    if let Some(pool) = pool.this.upgrade() {
+        pool.prefetch(&pages, 0);
+    }
+    for page in pages {
         let bring = |mtr: &mut MiniTxn<'_>| {
             let page = mtr.latch(page)?;
             mtr.copy_from_origin(page);
