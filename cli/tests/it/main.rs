@@ -114,3 +114,4 @@ mod tutorial;
 mod two_phase;
 mod upgrading;
 mod verify;
+mod volume_limits;

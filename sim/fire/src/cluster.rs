@@ -261,6 +261,10 @@ impl Cluster {
         [port(self.writer), port(1 - self.writer)]
     }
 
+    pub(crate) fn writer_http_address(&self) -> String {
+        self.addresses().port(50, self.writer).to_string()
+    }
+
     /// `host:port` of a storage node's `/health` and `/metrics`.
     #[must_use]
     pub fn node_http_address(&self, node: usize) -> String {

@@ -15,6 +15,7 @@
 //! | `disasters` | permanent losses, stale folders, wrong clocks and hung disks, and the recovery from them |
 //! | `truth` | checking that `sextant health` reports outages, and nothing in a healed cluster |
 //! | [`backups`] | concurrent clones, restores and rewinds |
+//! | `limits` | checking that the volume's limits outlast the faults |
 //! | `subscriber` | a second database that follows the bank by logical replication |
 //! | [`run`] | the whole run: start, inject faults, recover, verify, kill everything, verify again |
 //! | `verify` | the checks after the cluster has recovered |
@@ -35,6 +36,7 @@ pub mod disk;
 mod failovers;
 mod full_disk;
 mod ledger;
+mod limits;
 pub mod plan;
 pub mod ports;
 pub mod process;

@@ -22,7 +22,7 @@ use crate::ports::Ports;
 use crate::report::Report;
 use crate::storm::{FaultInjector, START_LIMIT};
 use crate::verify::verify;
-use crate::{bank, subscriber, truth};
+use crate::{bank, limits, subscriber, truth};
 
 /// The clients of the bank workload.
 const CREW: LoadConfig = LoadConfig { first: 0, tellers: 8, readers: 2, patience: Duration::from_secs(3) };
@@ -199,6 +199,7 @@ async fn under_fire(
     let routers = cluster.start_routers(&config.sextant, dir)?;
     bank::create_tables(&client).await?;
     ledger::create(&client).await?;
+    limits::set(cluster, report).await;
     // A rewind drops the slots and disables the subscriptions.
     if cluster.tools.is_none() {
         subscriber::create(&client, &ports).await?;
@@ -267,6 +268,7 @@ async fn under_fire(
     storm.kill_and_restart_all(Duration::ZERO).await?;
     storm.heal_all().await?;
     verify(config, pages, &mut storm, &outcome, &scripts).await?;
+    limits::check(cluster, report).await;
     report.flips = cluster.proxies().map(|link| link.flipped_bit_count()).sum();
     for link in cluster.proxies() {
         let (connections, resets) = link.accepted_and_reset_counts();
