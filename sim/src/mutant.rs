@@ -87,6 +87,8 @@ mutants! {
     TakeOldList = "gossip-takes-an-old-list",
     /// Page images copied from a peer overwrite newer pages.
     CopyOverwrites = "copy-overwrites",
+    /// A page copy leaves out the pages that changed only in log that the peer has freed.
+    CopyMissesChanges = "copy-misses-changes",
     /// Scrubbing fails to detect corrupt pages.
     ScrubBlind = "scrub-sees-nothing",
     /// A storage node deletes its copy of a volume that the metadata service does not list, without checking that the volume was

@@ -293,6 +293,9 @@ impl Profile {
         if seed % 8 == 5 && !profile.branches {
             profile.write_rate = Some(16 << 10);
         }
+        if seed % 8 == 2 && !profile.peers_silent && !profile.archive {
+            profile.add_long_absences();
+        }
         let mut disasters = Rng::new(seed ^ DISASTERS);
         // A faulty disk would be a fourth lost copy, and repairs need gossip.
         if disasters.chance_percent(85)
@@ -303,6 +306,14 @@ impl Profile {
             profile.add_disaster(&mut disasters);
         }
         profile
+    }
+
+    /// Keeps nodes down for longer than their peers retain log, so that they copy pages when they return.
+    fn add_long_absences(&mut self) {
+        (self.log_file_bytes, self.log_budget_files, self.retained_bytes) = (64 << 10, 2, 0);
+        (self.commit_gap, self.repair) = (2 * MS, 2 * SECOND);
+        self.pages_per_pg *= 8;
+        self.faults.push((Fault::NodePowerLoss, Fault::NodePowerLoss.weight()));
     }
 
     fn add_disaster(&mut self, rng: &mut Rng) {

@@ -88,6 +88,7 @@ mod lost_metadata;
 mod manual;
 mod many_groups;
 mod members;
+mod moving_copies;
 mod observing;
 mod old_definitions;
 mod operating;

@@ -46,11 +46,11 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The log file size. This and the following limits are small, so that a short run fills log files, materializes pages, overflows
 /// the page cache and grows the volume.
-const LOG_FILE_BYTES: u64 = 8 << 20;
+pub(crate) const LOG_FILE_BYTES: u64 = 8 << 20;
 /// The log budget of a storage node. It is large, so that the node with the small disk still has to allocate
 /// log files after that disk is filled. All nodes use the same budget, so that a lagging node can catch up
 /// from its peers' log.
-const LOG_BUDGET_BYTES: u64 = 160 << 20;
+pub(crate) const LOG_BUDGET_BYTES: u64 = 160 << 20;
 const CACHE_BYTES: u64 = 4 << 20;
 const PAGES_PER_PG: u64 = 1024;
 /// The silence after which a storage node is replaced. Ordinary faults are shorter.
@@ -206,6 +206,22 @@ impl Cluster {
         Ok((engine, at.port(17, 0).port()))
     }
 
+    /// Prepares an empty storage node on another host of the second zone, and returns it with its address.
+    pub(crate) fn new_node(&self) -> io::Result<(RoleProcess, SocketAddr)> {
+        let (at, n, data) = (self.addresses(), STORAGE_NODE_COUNT + 2, self.dir.join("newcomer"));
+        if data.exists() {
+            std::fs::remove_dir_all(&data)?;
+        }
+        let mut arguments = line("segment", at.node(n), at.node_http(n));
+        arguments.extend(["--az=1", "--host=newcomer"].map(str::to_owned));
+        arguments
+            .extend([format!("--data={}", data.display()), format!("--log-file-bytes={LOG_FILE_BYTES}")]);
+        arguments.extend(self.tools.iter().map(|tools| format!("--archive={}", tools.archive.display())));
+        arguments.extend(self.flags());
+        let log = self.dir.join("logs").join("newcomer.log");
+        Ok((RoleProcess::new("newcomer".to_owned(), &self.sextant, arguments, log), at.node(n)))
+    }
+
     /// Returns the flags that a command needs to reach the cluster.
     pub(crate) fn flags(&self) -> Vec<String> {
         self.addresses().meta_flags().chain(self.tls.iter().cloned()).collect()
@@ -336,6 +352,7 @@ impl Addresses {
         let mut out = line("meta", self.meta(n), self.meta_http(n));
         out.extend(["--id".to_owned(), (n + 1).to_string()]);
         out.extend(["--replace-after-s".to_owned(), REPLACE_AFTER_S.to_string()]);
+        out.extend(["--rebalance-after-s", "3"].map(str::to_owned));
         for peer in 0..META_MEMBER_COUNT {
             out.extend(["--peer".to_owned(), format!("{}={}", peer + 1, self.meta_proxy(peer))]);
         }

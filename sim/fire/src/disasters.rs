@@ -11,6 +11,7 @@ use sextant_sim::rng::Rng;
 use sextant_testkit::faults::{SmallDisk, copy_folder};
 
 use crate::cluster::{META_MEMBER_COUNT, STORAGE_NODE_COUNT};
+use crate::moving_copies::{long_absence, new_node};
 use crate::plan::zone_and_one_more;
 use crate::report::Report;
 use crate::run::COMMITS_IN_FLIGHT_MAX;
@@ -18,7 +19,7 @@ use crate::storm::FaultInjector;
 use crate::{bank, truth};
 
 /// How long commits, or six copies of every group, may take to return.
-const REPAIR_LIMIT: Duration = Duration::from_secs(180);
+pub(crate) const REPAIR_LIMIT: Duration = Duration::from_secs(180);
 /// The time of ordinary faults before and between disasters.
 const PAUSE: Duration = Duration::from_secs(6);
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -27,6 +28,8 @@ const CLOCK_JUMPS_S: [i64; 4] = [-3700, 60, 3700, 30 * 86_400];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Disaster {
+    LongAbsence,
+    NewNode,
     NodeLost,
     ZoneAndNodeLost,
     /// The empty nodes come only after health has been asked about the outage.
@@ -43,7 +46,7 @@ enum Disaster {
 }
 
 /// A run takes the disasters in turn and starts where its seed says, so consecutive seeds cover them evenly.
-const DISASTERS: [(Disaster, &str); 9] = [
+const DISASTERS: [(Disaster, &str); 11] = [
     (Disaster::NodeLost, "node lost for good"),
     (Disaster::StaleQuorum, "two stale folders beside two lagging copies"),
     (Disaster::ClockJump, "clock jumped"),
@@ -53,6 +56,8 @@ const DISASTERS: [(Disaster, &str); 9] = [
     (Disaster::ZoneAndNodeLostForLong, "zone and one node lost without new nodes at first"),
     (Disaster::HungDiskWithoutZone, "disk hung while a zone is down"),
     (Disaster::Flood, "nodes flooded by another volume"),
+    (Disaster::LongAbsence, "node away for longer than its peers retain log"),
+    (Disaster::NewNode, "new node killed while it receives copies"),
 ];
 
 fn survived(name: &str) -> String {
@@ -114,6 +119,8 @@ impl Disasters {
                 let is_long = disaster == Disaster::ZoneAndNodeLostForLong;
                 lose(storm, &zone_and_one_more(node, &mut self.rng), is_long).await?;
             }
+            Disaster::LongAbsence => long_absence(storm).await?,
+            Disaster::NewNode => new_node(storm).await?,
             Disaster::StaleFolder => stale_folder(storm, node).await?,
             Disaster::StaleQuorum => stale_quorum(storm, node).await?,
             Disaster::HungDisk => hang_disk(storm, &[]).await?,
@@ -156,12 +163,12 @@ impl Disasters {
     }
 }
 
-fn kill(storm: &mut FaultInjector<'_>, nodes: &[usize]) {
+pub(crate) fn kill(storm: &mut FaultInjector<'_>, nodes: &[usize]) {
     nodes.iter().for_each(|node| storm.cluster.nodes[*node].send_sigkill());
     storm.report.kills += nodes.iter().filter(|node| storm.cluster.nodes[**node].reap()).count() as u64;
 }
 
-fn start(storm: &mut FaultInjector<'_>, nodes: &[usize]) -> io::Result<()> {
+pub(crate) fn start(storm: &mut FaultInjector<'_>, nodes: &[usize]) -> io::Result<()> {
     nodes.iter().try_for_each(|node| storm.cluster.nodes[*node].start())
 }
 

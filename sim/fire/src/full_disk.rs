@@ -98,7 +98,7 @@ async fn refuses(storm: &FaultInjector<'_>, disk: &SmallDisk) -> bool {
 }
 
 /// Updates the same rows repeatedly, which generates megabytes of log without adding pages.
-async fn fill_log(ports: [u16; 2]) {
+pub(crate) async fn fill_log(ports: [u16; 2]) {
     let Some(client) = bank::connect_to_writer(&ports, REFUSED_LIMIT).await else { return };
     let create = "CREATE TABLE fire_bulk (id int PRIMARY KEY, filler text)";
     // Ignore the error: the table already exists after the first disk-full fault.

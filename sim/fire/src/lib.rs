@@ -13,6 +13,7 @@
 //! | [`catch_up`] | checking that a storage node has caught up with its peers |
 //! | [`full_disk`], [`replace`] | the two multi-step faults |
 //! | `disasters` | permanent losses, stale folders, wrong clocks and hung disks, and the recovery from them |
+//! | `moving_copies` | two of those disasters: a long absence of a node, and a new node |
 //! | `truth` | checking that `sextant health` reports outages, and nothing in a healed cluster |
 //! | [`backups`] | concurrent clones, restores and rewinds |
 //! | `limits` | checking that the volume's limits outlast the faults |
@@ -37,6 +38,7 @@ mod failovers;
 mod full_disk;
 mod ledger;
 mod limits;
+mod moving_copies;
 pub mod plan;
 pub mod ports;
 pub mod process;

@@ -44,6 +44,14 @@ impl RoleProcess {
         self.arguments.extend_from_slice(more);
     }
 
+    /// Changes the value that follows `flag`, or adds both. This takes effect at the next start.
+    pub(crate) fn set_argument(&mut self, flag: &str, value: String) {
+        match self.arguments.iter().position(|argument| argument == flag) {
+            Some(at) => self.arguments[at + 1] = value,
+            None => self.arguments.extend([flag.to_owned(), value]),
+        }
+    }
+
     /// Starts the process unless it is already running.
     pub fn start(&mut self) -> io::Result<()> {
         if self.child.is_some() {

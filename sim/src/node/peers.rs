@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use sextant_history::list::VolumeDescription;
 use sextant_redo::wire::{Reply, Request};
-use sextant_redo::{MembershipEpoch, NodeId, SegmentId, VolumeId};
+use sextant_redo::{FeatureLevel, MembershipEpoch, NodeId, SegmentId, VolumeId};
 use sextant_segment_store::disk::LocalFuture;
 use sextant_segment_store::host;
 use sextant_segment_store::peers::{Membership, PeerError, Peers};
@@ -144,6 +144,11 @@ impl Peers for SimPeers {
     fn copy_is_gone(&self, _: NodeId, segment: SegmentId, epoch: MembershipEpoch) -> LocalFuture<'_, ()> {
         self.gone.borrow_mut().push((segment, epoch));
         Box::pin(std::future::ready(()))
+    }
+
+    /// Treats every fifth node as one of an older build, so that both ways of copying pages run side by side.
+    fn level_of(&self, node: NodeId) -> FeatureLevel {
+        if node.0.is_multiple_of(5) { FeatureLevel::DISASTER_RECOVERY } else { FeatureLevel::CURRENT }
     }
 
     /// Does nothing, because the simulated metadata service updates every node ten times a second.

@@ -18,6 +18,11 @@ const FILE_HEADER: usize = 4096;
 
 /// Changes a request before the node sees it.
 pub(super) fn request(mutant: Mutant, store: &Store, request: &mut Request) {
+    if let (Mutant::CopyMissesChanges, Request::CopyChanges { segment, since, .. }) = (mutant, &mut *request)
+        && let Some(slot) = store.segments().get(segment)
+    {
+        *since = slot.segment.chain().log_start().max(*since);
+    }
     if let (Mutant::NoEpochCheck, Request::Append(Append { segment, epochs, .. })) = (mutant, request)
         && let Some(slot) = store.segments().get(segment)
     {
@@ -58,7 +63,7 @@ pub(super) fn reply(mutant: Mutant, store: &Store, reads_page: bool, reply: &mut
 /// Alters a peer's response before the node receives it.
 pub(super) fn answer(mutant: Mutant, reply: &mut Reply) {
     match (mutant, reply) {
-        (Mutant::CopyOverwrites, Reply::Pages(part)) => {
+        (Mutant::CopyOverwrites, Reply::Pages(part) | Reply::Changes { part, .. }) => {
             let mut images = part.images.to_vec();
             for bytes in images.chunks_exact_mut(PAGE_SIZE) {
                 if let Ok(image) = <&mut [u8; PAGE_SIZE]>::try_from(bytes) {

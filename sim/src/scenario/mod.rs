@@ -31,6 +31,7 @@ mod lost_keeper;
 mod lost_zone;
 mod merged_ranges;
 mod missed_log;
+mod moving_copies;
 mod other_region;
 mod past_window;
 mod restored_volume;
@@ -124,6 +125,9 @@ pub const ALL: &[&Scenario] = &[
     &lost_zone::WITH_WRITER,
     &lost_zone::WITHOUT_WRITER,
     &merged_ranges::SCENARIO,
+    &moving_copies::NEW_NODES,
+    &moving_copies::OUTRUN,
+    &moving_copies::SHARED_REBUILD,
     &other_region::SCENARIO,
     &past_window::SCENARIO,
     &restored_volume::SCENARIO,

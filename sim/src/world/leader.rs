@@ -55,6 +55,7 @@ impl World {
         let beats =
             self.meta.nodes.iter().enumerate().map(|(node, id)| (*id, self.heartbeats.get(&node).copied()));
         let heard = NodeLiveness::from_heartbeats(beats, Duration::ZERO, now, FRESH);
+        self.rebalance(&heard.alive, now)?;
         for step in plan_replacements(self.meta.state(), &heard, REPLACE_AFTER) {
             self.note(|_| format!("LEADER {step:?}"));
             if self.meta.apply(step).is_ok() {

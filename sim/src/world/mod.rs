@@ -33,6 +33,7 @@ mod past;
 mod phases;
 mod replace;
 mod replicas;
+mod spread;
 mod stage;
 mod truth;
 mod volume_record;
@@ -197,6 +198,8 @@ pub(crate) struct World {
     health: HealthWatch,
     /// The time of each node's last heartbeat.
     heartbeats: BTreeMap<usize, Duration>,
+    /// The leader's rebalancer, once it has started.
+    rebalancer: Option<sextant_meta::rebalance::Rebalancer>,
     /// Running writers by number; numbers are not reused.
     writers: BTreeMap<usize, Process>,
     next_writer: usize,
@@ -332,6 +335,7 @@ impl World {
             disasters: Disasters::new(Rng::new(!seed ^ DISASTERS)),
             health: HealthWatch::default(),
             heartbeats: BTreeMap::new(),
+            rebalancer: None,
             writers: BTreeMap::new(),
             next_writer: 0,
             current: 0,

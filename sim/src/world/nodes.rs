@@ -25,6 +25,7 @@ impl World {
             return Ok(());
         }
         self.note(|_| format!("node {node} <- {asker:?} #{id:x} {}", brief_request(&request)));
+        self.count_copy(node, &request);
         let mut out = std::mem::take(&mut self.node_outs);
         let ticket = ReplyAddress { connection: asker.connection(), request: id };
         self.nodes[node].on_request(self.schedule.now(), ticket, request, &mut out);
@@ -45,6 +46,10 @@ impl World {
                 i06_no_lie::check_corruption_was_injected(node, what, self.may_be_damaged(node))?;
             }
             Reply::Pages(part) => self.stats.pages_given += (part.images.len() / PAGE_SIZE) as u64,
+            Reply::Changes { part, deallocated } => {
+                self.stats.pages_given += (part.images.len() / PAGE_SIZE) as u64;
+                self.stats.record_faults("deallocated page copied", deallocated.len() as u64);
+            }
             Reply::Log { batches, .. } => self.stats.log_given += batches.len() as u64,
             _ => {}
         }
@@ -149,7 +154,7 @@ pub(super) fn brief_reply(reply: &Reply) -> String {
             format!("{images} images of {} pages", results.len())
         }
         Reply::Log { batches, last } => format!("log of {} bytes to {last}", batches.len()),
-        Reply::Pages(part) => {
+        Reply::Pages(part) | Reply::Changes { part, .. } => {
             let count = part.images.len() / PAGE_SIZE;
             format!("{count} pages as of {}, PGMRPL {}, next {:?}", part.point, part.pgmrpl, part.next)
         }
