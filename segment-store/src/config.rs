@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use serde::{Deserialize, Serialize};
 use sextant_node::encryption::KeySource;
 use sextant_node::{disk_space, open_files};
-use sextant_redo::{AzId, PAGE_SIZE};
+use sextant_redo::AzId;
 
 use crate::NodeError;
 use crate::node::NodeOptions;
@@ -290,7 +290,7 @@ impl SegmentConfig {
             log_budget_bytes: self.log_budget_bytes,
             log_cache_bytes: self.memory_bytes / 4,
             queue_bytes: self.queue_bytes,
-            map_blocks_max: (self.memory_bytes / 4 / PAGE_SIZE as u64) as usize,
+            map_blocks_max: (self.memory_bytes / 4 / crate::core::CACHED_BLOCK_BYTES) as usize,
             pending_records_max: (self.memory_bytes / 2 / PENDING_RECORD_BYTES) as usize,
         }
     }

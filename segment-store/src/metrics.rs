@@ -40,6 +40,8 @@ pub(crate) struct Metrics {
     pub(crate) materialized: IntCounter,
     pub(crate) page_store_bytes: IntGauge,
     pub(crate) page_store_free: IntGauge,
+    pub(crate) page_store_backlog: IntGauge,
+    pub(crate) page_store_events: IntCounterVec,
     pub(crate) page_store_written: IntCounter,
     pub(crate) checkpoints: IntCounter,
     pub(crate) checkpoint_written: IntCounter,
@@ -217,7 +219,19 @@ impl Metrics {
                 "Page images materialized and written in the background",
             )?,
             page_store_bytes: gauge("page_store_bytes", "Bytes of the page store on disk")?,
-            page_store_free: gauge("page_store_free_bytes", "Bytes of the page store that are free for use")?,
+            page_store_free: gauge(
+                "page_store_free_bytes",
+                "Bytes of the page store that hold nothing needed",
+            )?,
+            page_store_backlog: gauge(
+                "page_store_backlog",
+                "Records to materialize plus MiB being compacted; 0 only when the page store is at rest",
+            )?,
+            page_store_events: counters(
+                "page_store_events_total",
+                "Pages and page map blocks stored, by method",
+                "kind",
+            )?,
             page_store_written: counter(
                 "page_store_written_bytes_total",
                 "Bytes written to the page store: page images and page map blocks",

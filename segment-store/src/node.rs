@@ -13,7 +13,7 @@ use std::rc::{Rc, Weak};
 
 use sextant_node::disk_watch::{HUNG_AFTER, WriteTimer};
 use sextant_redo::wire::{Reply, Request, SegmentError};
-use sextant_redo::{Lsn, Page, PageId, SegmentId};
+use sextant_redo::{FeatureLevel, Lsn, Page, PageId, SegmentId};
 use tokio::sync::Notify;
 
 use crate::NodeError;
@@ -27,6 +27,7 @@ use crate::host::Host;
 use crate::log::{LogCache, LogIdentity, NodeLog};
 use crate::log_preallocator::LogPreallocator;
 use crate::log_writer::LogWriter;
+use crate::pages::PageStoreEvent;
 use crate::pages::checkpointer::Checkpointer;
 use crate::pages::hot::HotPages;
 use crate::pages::materializer::Materializer;
@@ -53,7 +54,7 @@ pub struct NodeOptions {
     pub log_cache_bytes: u64,
     /// The maximum bytes of appends waiting to be written.
     pub queue_bytes: u64,
-    /// The maximum number of cached page map blocks. Each takes 8 KiB and covers 5 MiB of pages.
+    /// The maximum number of cached page map blocks. Each takes 16 KiB and covers 5 MiB of pages.
     pub map_blocks_max: usize,
     /// The capacity of the in-memory record index, which has one entry per record that is not yet in a page image.
     pub pending_records_max: usize,
@@ -252,6 +253,20 @@ impl Node {
             slot.pages.plan(page, at)
         };
         self.materializer.reader.build_page(segment, plan).await.0.map(|page| page.to_page())
+    }
+
+    /// Tells the node the feature level that its cluster has adopted. From [`FeatureLevel::LARGE_VOLUMES`] on,
+    /// it converts its page store to a format that earlier builds cannot open.
+    pub fn set_feature_level(&self, level: FeatureLevel) {
+        if level >= FeatureLevel::LARGE_VOLUMES {
+            self.pages.may_pack.set(true);
+        }
+    }
+
+    /// Returns how often the page store has done something since the node started.
+    #[must_use]
+    pub fn page_store_events(&self, event: PageStoreEvent) -> u64 {
+        self.pages.events.borrow().get(&event).copied().unwrap_or(0)
     }
 
     /// Returns the page store's allocated bytes, and how many of them are free.

@@ -127,6 +127,7 @@ async fn serve(config: &SegmentConfig, drives: usize) -> Result<std::convert::In
         }
     });
     spawn_local(witness::run(node.clone(), registration.clone()));
+    spawn_local(follow_feature_level(node.clone(), registration.meta.clone()));
     spawn_local(writer_reports::run(node.clone(), registration.meta.clone()));
     spawn_local(status_report::keep_fresh(node.clone(), health, config.listen));
     tracing::info!(node = %id, %cluster, listen = %config.listen, "storage node is accepting connections");
@@ -137,6 +138,18 @@ async fn serve(config: &SegmentConfig, drives: usize) -> Result<std::convert::In
     // The process may go on with its other drives, so it does not close these sockets.
     node.replies.close_all();
     Err(error)
+}
+
+/// Passes on the cluster's feature level, which the client learns whenever the peers are refreshed.
+async fn follow_feature_level(node: Rc<Node>, meta: MetaClient) {
+    loop {
+        let level = meta.cluster_level();
+        node.set_feature_level(level);
+        if level >= sextant_redo::FeatureLevel::CURRENT {
+            return;
+        }
+        tokio::time::sleep(Duration::from_millis(250)).await;
+    }
 }
 
 /// Starts the tasks that notice a full or a hung disk.

@@ -7,7 +7,8 @@
 //! | less room than two log files | creates no more of them, and delays appends until one is recycled |
 //! | no room | tells the writers, which stop adding pages; goes on with its reserve |
 //!
-//! *Room* is the space that remains for new pages after the reserve, and after the pages that the log will become.
+//! *Room* is the space that remains for new pages after the reserve, the pages that the log will become, and
+//! the slack that compaction needs.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -125,7 +126,8 @@ pub(crate) async fn watch(node: Rc<Node>, reserve: DiskReserve) {
         space.unmeasured.set(0);
         let reserve = reserve.clone();
         if let Ok(Ok(disk)) = tokio::task::spawn_blocking(move || reserve.adjust()).await {
-            space.record(disk, node.page_store_bytes().1, owed_bytes(&node, disk));
+            let slack = node.pages.store.borrow().slack_bytes();
+            space.record(disk, node.page_store_bytes().1, owed_bytes(&node, disk) + slack);
             if !space.is_full() {
                 space.no_room.end();
             } else if space.no_room.begin(node.context.host.now()) {

@@ -76,7 +76,8 @@ pub(crate) struct Options {
     /// rebuilds 10 GiB in three minutes and leaves half of a gigabit link free. Log sent by the writer is not counted
     #[arg(long, value_name = "BYTES")]
     copy_bytes_per_s: Option<u64>,
-    /// Rate limit for scrubbing in bytes per second. Default 16777216 (16 MiB), which barely affects other I/O
+    /// Rate limit for scrubbing in bytes per second, raised in proportion above 4 TiB of pages.
+    /// Default 16777216 (16 MiB), which barely affects other I/O
     #[arg(long, value_name = "BYTES")]
     scrub_bytes_per_s: Option<u64>,
     /// Hours in which scrubbing reads all data once, if --scrub-bytes-per-s allows. Default 168 (a week), so that damage is found

@@ -206,7 +206,10 @@ async fn nodes_heal_without_an_engine() {
     let (pages_of, log_of) = (&nodes[5], &nodes[1]);
     let found_before = damage_in_log(log_of).await;
     let repaired_before = metric(pages_of.http, REPAIRED).await;
-    rot(&pages_of.data.join("pages.sxp"), 3000, PAGE_SIZE as u64, 64);
+    // Any one part of the file may be a hole, so the damage is spread over all of it.
+    let store = pages_of.data.join("pages.sxp");
+    let slots = std::fs::metadata(&store).expect("a page store").len() / PAGE_SIZE as u64;
+    rot(&store, 3000, slots.div_ceil(128) * PAGE_SIZE as u64, 128);
     let mut rotten = BTreeSet::new();
     eventually_ok("the damage is repaired", async || {
         // A damaged file may be freed before scrubbing reaches it, so keep damaging files until damage is found.

@@ -7,23 +7,35 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sextant_redo::{Lsn, PageId};
+use sextant_redo::{Lsn, PageId, Record};
 
 use super::chains::Chains;
-use super::map::{BlockBytes, MapBlock, MapLookup, PAGES_PER_BLOCK, PageMap};
-use super::{BatchTruncation, LogAddress};
+use super::{BatchTruncation, BlockBytes, LogAddress, MapBlock, MapLookup, PAGES_PER_BLOCK, PageMap, Slot};
 
-/// A position in the page store file, in units of one page.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Slot(pub u32);
+/// A record that only deallocates its page is no longer than this, unless its links span petabytes of log.
+const DEALLOCATION_BYTES_MAX: u32 = 40;
 
 /// The newest materialized image of a page.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PageBase {
-    /// The image's page LSN, which is verified on each read from disk.
+    /// The page LSN of the image with its delta applied, which is verified on each read from disk.
     pub lsn: Lsn,
-    /// The slot that holds the image.
+    /// The slot that holds the image, or [`Slot::EMPTY`] for a deallocated page.
     pub slot: Slot,
+    /// The slot of the records that followed the image, or [`Slot::EMPTY`].
+    pub delta: Slot,
+}
+
+impl PageBase {
+    /// Describes an image without a delta.
+    #[must_use]
+    pub fn new(lsn: Lsn, slot: Slot) -> PageBase {
+        PageBase { lsn, slot, delta: Slot::EMPTY }
+    }
+
+    pub(crate) fn slots(self) -> [Slot; 2] {
+        [self.slot, self.delta]
+    }
 }
 
 /// A record that is not in a page image yet.
@@ -99,6 +111,8 @@ pub struct PageIndex {
     pending_record_count: usize,
     /// The number of pending records in each log file.
     per_file: BTreeMap<u32, usize>,
+    /// Records that probably deallocate their page. This only decides which pages are materialized early.
+    deallocations: BTreeSet<(Lsn, PageId)>,
 }
 
 impl PageIndex {
@@ -159,10 +173,39 @@ impl PageIndex {
         (before.is_none(), pending)
     }
 
+    /// Remembers the encoded record if it deallocates its page.
+    pub(super) fn note_deallocation(&mut self, record: &[u8], lsn: Lsn) {
+        // Such a record ends with the length of an empty image, so few others are decoded.
+        if record.len() <= DEALLOCATION_BYTES_MAX as usize
+            && record.last() == Some(&0)
+            && let Ok(record) = Record::decode_standalone(record, lsn)
+            && record.deallocates()
+        {
+            self.deallocations.insert((lsn, record.page));
+        }
+    }
+
+    pub(crate) fn has_deallocations(&self) -> bool {
+        !self.deallocations.is_empty()
+    }
+
+    /// Takes a page that a pending record at or below `limit` has probably left deallocated.
+    pub(crate) fn pop_deallocated(&mut self, limit: Lsn) -> Option<PageId> {
+        while self.deallocations.first()?.0 <= limit {
+            let (lsn, page) = self.deallocations.pop_first()?;
+            if self.pending_up_to(page, limit).last().is_some_and(|last| last.lsn == lsn) {
+                return Some(page);
+            }
+        }
+        None
+    }
+
     /// Restores a page's pending records from a checkpoint's list.
     pub fn restore_pending(&mut self, page: PageId, chain: Vec<PendingRecord>) {
-        if chain.is_empty() {
-            return;
+        let Some(last) = chain.last() else { return };
+        // The list has only the lengths of records.
+        if last.len <= DEALLOCATION_BYTES_MAX {
+            self.deallocations.insert((last.lsn, page));
         }
         self.pending_record_count += chain.len();
         for record in &chain {

@@ -1,123 +1,19 @@
 //! The page map of one segment: for each page, the page store slot of its newest image and that image's page LSN. The map is
-//! stored in 8 KiB blocks, each covering 680 consecutive pages. Memory holds the location of every block (16 bytes per 5 MiB of
+//! stored in blocks, each covering 680 consecutive pages. Memory holds the location of every block (40 bytes per 5 MiB of
 //! pages) and caches as many blocks as the node's budget allows.
 //!
 //! Invariants:
-//! - A block on disk is never overwritten. A modified block goes to a new slot, and the checkpoint records its checksum, so a
+//! - A block on disk is never overwritten. A modified block, or its delta, goes to a new slot, and the checkpoint records its checksum, so a
 //!   lost, misdirected or torn write is detected when the block is read.
 //! - A modified block (`dirty`) is not evicted until it has been written.
 //! - This module does no I/O. When a block is not cached, [`MapLookup::InBlock`] names the block that the caller must read.
-//!
-//! ```text
-//! 0..4    magic "SXM1"
-//! 4..8    CRC32C of bytes 8..8192, u32
-//! 8..16   number of the block, u64: page number / 680
-//! 16..32  reserved, zero
-//! 32..    680 entries: page LSN u64 (0: the page has no image), slot u32
-//! ```
 
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 
-use sextant_redo::{Lsn, PAGE_SIZE, PageId};
+use sextant_redo::PageId;
 
-use super::{PageBase, Slot};
-
-const MAGIC: [u8; 4] = *b"SXM1";
-const CRC_AT: usize = 4;
-const CHECKED_FROM: usize = 8;
-const HEADER: usize = 32;
-const ENTRY: usize = 12;
-/// The number of pages that one map block covers.
-pub const PAGES_PER_BLOCK: u64 = 680;
-
-const _: () = assert!(HEADER + ENTRY * PAGES_PER_BLOCK as usize == PAGE_SIZE);
-
-/// The location and checksum of a page map block on disk.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct MapBlock {
-    /// The block number: a page number divided by [`PAGES_PER_BLOCK`].
-    pub number: u64,
-    /// The page store slot that holds the block.
-    pub slot: Slot,
-    /// The block's CRC32C.
-    pub crc: u32,
-}
-
-/// The error for a map block with an unexpected checksum, magic or block number.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error(
-    "block {} of the page map has checksum {computed:#010x}, not {:#010x}, or is the wrong block",
-    wanted.number,
-    wanted.crc
-)]
-pub struct BlockMismatchError {
-    wanted: MapBlock,
-    computed: u32,
-}
-
-/// The contents of a page map block.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct BlockBytes(Box<[u8; PAGE_SIZE]>);
-
-impl BlockBytes {
-    fn new(number: u64) -> BlockBytes {
-        let mut bytes = Box::new([0; PAGE_SIZE]);
-        bytes[..4].copy_from_slice(&MAGIC);
-        bytes[8..16].copy_from_slice(&number.to_le_bytes());
-        BlockBytes(bytes)
-    }
-
-    /// Verifies that `bytes` are the block `wanted`.
-    pub fn from_bytes_checked(bytes: &[u8], wanted: MapBlock) -> Result<BlockBytes, BlockMismatchError> {
-        let wrong = |computed| BlockMismatchError { wanted, computed };
-        let bytes: &[u8; PAGE_SIZE] = bytes.try_into().map_err(|_| wrong(0))?;
-        let computed = crc32c::crc32c(&bytes[CHECKED_FROM..]);
-        let is_it = bytes[..4] == MAGIC && bytes[8..16] == wanted.number.to_le_bytes();
-        if computed != wanted.crc || !is_it {
-            return Err(wrong(computed));
-        }
-        Ok(BlockBytes(Box::new(*bytes)))
-    }
-
-    fn seal(&mut self) -> u32 {
-        let crc = crc32c::crc32c(&self.0[CHECKED_FROM..]);
-        self.0[CRC_AT..CHECKED_FROM].copy_from_slice(&crc.to_le_bytes());
-        crc
-    }
-
-    /// Returns the newest image of `page`, which must belong to this block.
-    #[must_use]
-    pub fn get(&self, page: PageId) -> Option<PageBase> {
-        self.entry((page.0 % PAGES_PER_BLOCK) as usize)
-    }
-
-    fn entry(&self, at: usize) -> Option<PageBase> {
-        let entry = &self.0[HEADER + at * ENTRY..][..ENTRY];
-        let (lsn, slot) = entry.split_at(8);
-        let lsn = Lsn(u64::from_le_bytes(lsn.try_into().ok()?));
-        let slot = Slot(u32::from_le_bytes(slot.try_into().ok()?));
-        (lsn != Lsn::ZERO).then_some(PageBase { lsn, slot })
-    }
-
-    fn set(&mut self, page: PageId, base: PageBase) {
-        let entry = &mut self.0[HEADER + (page.0 % PAGES_PER_BLOCK) as usize * ENTRY..][..ENTRY];
-        entry[..8].copy_from_slice(&base.lsn.0.to_le_bytes());
-        entry[8..].copy_from_slice(&base.slot.0.to_le_bytes());
-    }
-
-    /// Iterates over the images that this block lists, in page order. `number` is the block's number.
-    pub fn images(&self, number: u64) -> impl Iterator<Item = (PageId, PageBase)> + '_ {
-        let page = move |at: usize| PageId(number.saturating_mul(PAGES_PER_BLOCK).saturating_add(at as u64));
-        (0..PAGES_PER_BLOCK as usize).filter_map(move |at| Some((page(at), self.entry(at)?)))
-    }
-
-    /// Returns the block's on-disk representation.
-    #[must_use]
-    pub fn bytes(&self) -> &[u8; PAGE_SIZE] {
-        &self.0
-    }
-}
+use super::{BlockBytes, BlockMismatchError, MapBlock, PAGES_PER_BLOCK, PageBase, Slot};
 
 /// The result of a page map lookup.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -135,6 +31,14 @@ struct CachedBlock {
     changes: u64,
     /// The reference bit for clock eviction.
     used: Cell<bool>,
+    /// Whether the version on disk is damaged or must move, so that a delta cannot build on it.
+    needs_rewrite: bool,
+}
+
+impl CachedBlock {
+    fn new(bytes: BlockBytes) -> CachedBlock {
+        CachedBlock { bytes, changes: 0, used: Cell::new(true), needs_rewrite: false }
+    }
 }
 
 /// A copy of a dirty map block that is being written to disk.
@@ -142,8 +46,13 @@ struct CachedBlock {
 pub struct BlockWrite {
     /// The block number.
     pub number: u64,
-    /// The block's contents, with the checksum set.
+    /// The block's contents.
     pub bytes: BlockBytes,
+    /// The bytes to write: the block, or its delta.
+    pub(crate) encoded: Vec<u8>,
+    pub(crate) is_delta: bool,
+    /// The version on disk when the copy was made.
+    before: Option<MapBlock>,
     crc: u32,
     changes: u64,
 }
@@ -193,7 +102,7 @@ impl PageMap {
                 return Err(*place);
             }
             let bytes = BlockBytes::new(number);
-            self.cached.insert(number, CachedBlock { bytes, changes: 0, used: Cell::new(true) });
+            self.cached.insert(number, CachedBlock::new(bytes));
         }
         let Some(cached) = self.cached.get_mut(&number) else {
             return Ok(None);
@@ -211,7 +120,7 @@ impl PageMap {
         if self.places.get(&block.number) != Some(&block) || self.cached.contains_key(&block.number) {
             return false;
         }
-        self.cached.insert(block.number, CachedBlock { bytes, changes: 0, used: Cell::new(true) });
+        self.cached.insert(block.number, CachedBlock::new(bytes));
         true
     }
 
@@ -228,29 +137,55 @@ impl PageMap {
         cached.into_iter().flat_map(move |cached| cached.bytes.images(number))
     }
 
-    /// Returns copies of up to `limit` dirty blocks, ready to be written.
+    /// Returns copies of up to `limit` dirty blocks, ready to be written to whole slots.
     pub fn copy_dirty_blocks(&mut self, limit: usize) -> Vec<BlockWrite> {
-        let mut out = Vec::new();
-        for number in self.dirty.iter().take(limit) {
-            if let Some(cached) = self.cached.get_mut(number) {
-                let crc = cached.bytes.seal();
-                let bytes = cached.bytes.clone();
-                out.push(BlockWrite { number: *number, bytes, crc, changes: cached.changes });
-            }
-        }
-        out
+        self.encode_dirty_blocks(limit, false)
     }
 
-    /// Records that a dirty block was written to `slot`. Returns the slot to free: that of the previous version, or `slot` itself
-    /// if the block was modified again during the write.
+    /// Returns copies of up to `limit` dirty blocks, ready to be written to packed or to whole slots.
+    pub(crate) fn encode_dirty_blocks(&self, limit: usize, is_packed: bool) -> Vec<BlockWrite> {
+        let encode = |&number: &u64| {
+            let (cached, before) = (self.cached.get(&number)?, self.block_location(number));
+            let bytes = cached.bytes.clone();
+            let delta = before
+                .filter(|before| is_packed && !before.slot.is_whole() && !cached.needs_rewrite)
+                .and_then(|before| {
+                    let delta = bytes.encode_delta();
+                    before.slot.prefers_delta(before.delta, delta.0.len()).then_some(delta)
+                });
+            let is_delta = delta.is_some();
+            let (encoded, crc) =
+                delta.unwrap_or_else(|| if is_packed { bytes.encode_packed() } else { bytes.encode_whole() });
+            Some(BlockWrite { number, bytes, encoded, is_delta, before, crc, changes: cached.changes })
+        };
+        self.dirty.iter().take(limit).filter_map(encode).collect()
+    }
+
+    /// Records that a dirty block was written to the whole slot `slot`. Returns the slot to free: that of the
+    /// previous version, or `slot` itself if the block was modified again during the write.
     pub fn mark_written(&mut self, out: &BlockWrite, slot: Slot) -> Option<Slot> {
-        let unchanged = self.cached.get(&out.number).is_some_and(|cached| cached.changes == out.changes);
-        if !unchanged {
-            return Some(slot);
+        let unused = self.record_write(out, slot).map_or(slot, |[before, _]| before);
+        (!unused.is_empty()).then_some(unused)
+    }
+
+    /// Records that `out` was written to `slot`, and returns the slots that it replaces. Returns `None` and
+    /// changes nothing if the block was modified again during the write.
+    pub(crate) fn record_write(&mut self, out: &BlockWrite, slot: Slot) -> Option<[Slot; 2]> {
+        let (number, before) = (out.number, self.block_location(out.number));
+        let cached = self
+            .cached
+            .get_mut(&number)
+            .filter(|cached| cached.changes == out.changes && before == out.before)?;
+        let [base, delta] = before.map_or([Slot::EMPTY; 2], MapBlock::slots);
+        self.dirty.remove(&number);
+        if out.is_delta {
+            self.places.insert(number, MapBlock { number, slot: base, delta: slot, crc: out.crc });
+            return Some([Slot::EMPTY, delta]);
         }
-        self.dirty.remove(&out.number);
-        let place = MapBlock { number: out.number, slot, crc: out.crc };
-        self.places.insert(out.number, place).map(|before| before.slot)
+        cached.bytes.mark_rewritten(out.crc);
+        cached.needs_rewrite = false;
+        self.places.insert(number, MapBlock { number, slot, delta: Slot::EMPTY, crc: out.crc });
+        Some([base, delta])
     }
 
     /// Evicts one clean block that was not used recently. Returns false if all cached blocks are dirty.
@@ -315,9 +250,8 @@ impl PageMap {
         }
         let mut bytes = BlockBytes::new(lost.number);
         images.iter().for_each(|(page, base)| bytes.set(*page, *base));
-        self.cached.insert(lost.number, CachedBlock { bytes, changes: 1, used: Cell::new(true) });
-        self.dirty.insert(lost.number);
-        true
+        self.cached.insert(lost.number, CachedBlock::new(bytes));
+        self.mark_for_rewrite(lost.number)
     }
 
     /// Invalidates the expected checksum of an unreadable block, so that later reads of it keep failing. The slots that it refers
@@ -326,13 +260,13 @@ impl PageMap {
         self.places.insert(lost.number, MapBlock { crc: !error.computed, ..lost });
     }
 
-    /// Marks a block dirty because its on-disk copy is corrupt. Returns false if the block is not cached, and is therefore lost.
+    /// Marks a block dirty because its on-disk copy is corrupt or must move. Returns false if the block is not cached.
     pub fn mark_for_rewrite(&mut self, number: u64) -> bool {
-        let loaded = self.is_loaded(number);
-        if loaded {
-            self.dirty.insert(number);
-        }
-        loaded
+        let Some(cached) = self.cached.get_mut(&number) else { return false };
+        cached.needs_rewrite = true;
+        cached.changes += 1;
+        self.dirty.insert(number);
+        true
     }
 
     /// Returns the number of cached blocks.
@@ -366,11 +300,12 @@ impl PageMap {
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
+    use sextant_redo::{Lsn, PAGE_SIZE};
 
     use super::*;
 
-    fn base(lsn: u64, slot: u32) -> PageBase {
-        PageBase { lsn: Lsn(lsn), slot: Slot(slot) }
+    fn base(lsn: u64, slot: u64) -> PageBase {
+        PageBase::new(Lsn(lsn), Slot(slot))
     }
 
     #[test]
@@ -380,7 +315,7 @@ mod tests {
         let out = map.copy_dirty_blocks(9).remove(0);
         assert_eq!(map.mark_written(&out, Slot(3)), None);
         let place = map.blocks().next().expect("written");
-        let good = out.bytes.bytes().to_vec();
+        let good = out.bytes.bytes();
         assert_eq!(
             BlockBytes::from_bytes_checked(&good, place).expect("it is").get(PageId(681)),
             Some(base(5, 9))
@@ -425,7 +360,7 @@ mod tests {
             for (page, lsn, what) in steps {
                 let page = PageId(page);
                 if let MapLookup::InBlock(block) = map.get(page) {
-                    map.load(block, BlockBytes::from_bytes_checked(device[&block.slot].bytes(), block).expect("whole"));
+                    map.load(block, BlockBytes::from_bytes_checked(&device[&block.slot].bytes(), block).expect("whole"));
                 }
                 prop_assert_eq!(map.get(page), MapLookup::Known(model.get(&page).copied()));
                 match what {

@@ -19,7 +19,9 @@ pub mod gossip;
 mod image;
 mod index;
 mod map;
+mod map_block;
 mod segment;
+mod slot;
 mod store;
 pub mod tail;
 mod totals;
@@ -31,9 +33,12 @@ pub use copying::{CopyPlan, CopyProgress, CopyRequest, PageCopyState};
 pub use coverage::Coverage;
 pub use entry::{Entry, EntryError, LogAddress};
 pub use image::{PendingListError, PendingListReader, PendingListWriter};
-pub use index::{PageBase, PageIndex, PagePlan, PendingRecord, Slot, records_up_to};
-pub use map::{BlockBytes, BlockMismatchError, BlockWrite, MapBlock, MapLookup, PAGES_PER_BLOCK, PageMap};
+pub use index::{PageBase, PageIndex, PagePlan, PendingRecord, records_up_to};
+pub use map::{BlockWrite, MapLookup, PageMap};
+pub(crate) use map_block::CACHED_BLOCK_BYTES;
+pub use map_block::{BlockBytes, BlockMismatchError, MapBlock, PAGES_PER_BLOCK};
 pub use segment::{Admission, Segment, SegmentCheckpoint};
+pub use slot::Slot;
 pub use store::{
     Action, DeferredReply, LogPlan, LogReadLimit, MultiPageReadRequest, PageReadRequest, ReplyAddress,
     SegmentSlot, Store,

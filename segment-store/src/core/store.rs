@@ -493,6 +493,10 @@ impl Store {
                 };
                 let grew = |page, pending| on_chain(id, page, pending);
                 slot.pages.insert(live.iter().map(pending), at.file(), counts, grew);
+                for record in live.iter() {
+                    let bytes = &batch.bytes()[record.start as usize..][..record.len as usize];
+                    slot.pages.note_deallocation(bytes, record.lsn);
+                }
             }
             Entry::Epochs(_, epochs) => slot.segment.apply_epochs(*epochs),
             Entry::Truncations(_, ranges) => {

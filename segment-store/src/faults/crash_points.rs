@@ -6,7 +6,7 @@ use std::rc::Rc;
 
 use sextant_testkit::Tier;
 
-use super::load::Load;
+use super::load::{Load, converting};
 use crate::disk::memory::trace::{CrashModel, DiskState, Operation};
 use crate::disk::memory::{Image, MemoryDisk};
 use crate::testing::{block_on, encrypted};
@@ -97,6 +97,12 @@ fn points(trace: &[Operation]) -> BTreeSet<usize> {
 #[ignore = "ci tier"]
 fn an_encrypted_disk_loses_as_little_by_a_crash() {
     encrypted(a_crash_at_any_point_loses_nothing_that_was_acknowledged);
+}
+
+#[test]
+#[ignore = "ci tier"]
+fn a_crash_during_conversion_loses_as_little() {
+    converting(a_crash_at_any_point_loses_nothing_that_was_acknowledged);
 }
 
 #[test]

@@ -7,7 +7,7 @@ use std::rc::Rc;
 
 use sextant_testkit::by_tier;
 
-use super::load::{Load, open};
+use super::load::{Load, converting, open};
 use crate::NodeError;
 use crate::disk::memory::trace::{DiskState, LoseUnflushed};
 use crate::disk::memory::{Image, MemoryDisk};
@@ -43,6 +43,13 @@ async fn run_failing(n: u64) -> (Rc<MemoryDisk>, Load, Result<(), NodeError>) {
 #[ignore = "long tier"]
 fn a_run_on_an_encrypted_disk_survives_as_much() {
     encrypted(a_run_survives_the_failure_of_any_operation);
+}
+
+#[test]
+#[ignore = "ci tier"]
+fn a_conversion_survives_as_much() {
+    converting(a_run_survives_the_failure_of_any_operation);
+    converting(a_start_survives_the_failure_of_any_operation);
 }
 
 #[test]

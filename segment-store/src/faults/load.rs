@@ -2,12 +2,13 @@
 //! recycling of log files, a volume opening with truncation, page materialization, page store growth,
 //! checkpoints and relocated batches.
 
+use std::cell::Cell;
 use std::ops::Range;
 use std::rc::Rc;
 use std::time::Duration;
 
 use sextant_redo::wire::{Request, SegmentError};
-use sextant_redo::{Lsn, PageId, page};
+use sextant_redo::{FeatureLevel, Lsn, PageId, page};
 
 use crate::NodeError;
 use crate::disk::memory::MemoryDisk;
@@ -27,6 +28,18 @@ const HELD_BACK: Range<u64> = 12..22;
 const LEFT_ALONE: Range<u64> = 29..41;
 /// The time between two rounds of background work, long enough for failed work to be retried.
 const PAUSE: Duration = Duration::from_secs(10);
+
+thread_local! {
+    /// The batch before which the cluster's feature level is raised.
+    static UPGRADE_AT: Cell<Option<u64>> = const { Cell::new(None) };
+}
+
+/// Runs a test with a workload that converts its page store to packed slots halfway.
+pub(super) fn converting(test: fn()) {
+    UPGRADE_AT.set(Some(HELD_BACK.end));
+    test();
+    UPGRADE_AT.set(None);
+}
 
 /// Returns tiny limits: log files of three write groups, a budget of two files, and one cached page map block.
 fn options() -> NodeOptions {
@@ -144,6 +157,9 @@ impl Load {
         let node = open(&self.disk, &clock).await?;
         self.ask(&node, create(1), self.then(Lsn::ZERO)).await?;
         for n in 0..48 {
+            if UPGRADE_AT.get() == Some(n) {
+                node.set_feature_level(FeatureLevel::LARGE_VOLUMES);
+            }
             self.append(&node, n).await?;
             if n == 25 {
                 self.truncate(&node).await?;

@@ -90,7 +90,7 @@ async fn fetch_images(
         copy::learn_points(health, segment, &came);
         for (number, image) in pages.into_iter().filter(|(number, _)| number.0 < end) {
             match health.pages.write_peer_image(&image).await {
-                Ok(Some(slot)) => images.push((number, PageBase { lsn: image.lsn(), slot })),
+                Ok(Some(slot)) => images.push((number, PageBase::new(image.lsn(), slot))),
                 Ok(None) => return Err(PeerSyncError::NoSpace),
                 Err(error) => {
                     health.context.fail(error);

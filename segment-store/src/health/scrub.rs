@@ -25,6 +25,9 @@ const GROUP_MAX: usize = 16 << 20;
 const IDLE: Duration = Duration::from_secs(1);
 /// The longest pause used to spread a pass over the period. A node with little data therefore finishes early.
 const PAUSE_MAX: Duration = Duration::from_secs(60);
+/// A node with more bytes than this, before compression, raises its rate limit in proportion. The default
+/// limit covers them in half a week.
+const RATE_APPLIES_TO: f64 = (4u64 << 40) as f64;
 
 /// Scrubs until the node fails.
 pub(super) async fn run(health: Rc<Health>) {
@@ -41,9 +44,9 @@ pub(super) async fn run(health: Rc<Health>) {
 /// Sleeps after reading `bytes`, so that a pass takes the whole scrub period and stays within the rate limit. The pause is doubled
 /// while appends are arriving.
 async fn pause_after(health: &Health, bytes: usize, group_before: u64) {
-    let all = health.log.hot.borrow().bytes_used() + health.pages.store.borrow().bytes().0;
+    let all = health.log.hot.borrow().bytes_used() + health.pages.store.borrow().uncompressed_bytes();
     let (rate, period) = (health.options.scrub_rate(), health.options.scrub_period.as_secs_f64());
-    let at_rate = Health::pace(bytes, rate);
+    let at_rate = Health::pace(bytes, rate).div_f64((all as f64 / RATE_APPLIES_TO).max(1.0));
     let over_period = Duration::from_secs_f64(period * bytes as f64 / (all as f64).max(bytes as f64));
     let busy = health.log.hot.borrow().position().sequence > group_before;
     let pause = at_rate.max(over_period.min(PAUSE_MAX));
@@ -66,9 +69,10 @@ async fn scrub_pages(health: &Rc<Health>) {
             let Some(number) = next else { break };
             let mut images = images_of_block(health, segment, number, start).await;
             images.truncate(PAGES_AT_ONCE);
-            for (page, base) in &images {
-                verify_page(health, segment, *page, *base).await;
+            for (page, error) in health.pages.find_damage(&images).await {
+                repair_page(health, segment, page, &error).await;
             }
+            METRICS.scrub_pages.inc_by(images.len() as u64);
             drop(pin);
             from = match images.last() {
                 Some((page, _)) if images.len() == PAGES_AT_ONCE => page.0.checked_add(1).map(PageId),
@@ -102,7 +106,7 @@ async fn images_of_block(
             Err(error) => repair_block(health, segment, block, &error).await,
         }
     }
-    images.retain(|(page, _)| *page >= from);
+    images.retain(|(page, base)| *page >= from && !base.slot.is_empty());
     images
 }
 
@@ -126,10 +130,7 @@ async fn repair_block(health: &Rc<Health>, segment: SegmentId, block: MapBlock, 
     }
 }
 
-async fn verify_page(health: &Rc<Health>, segment: SegmentId, page: PageId, base: PageBase) {
-    let read = health.pages.read_image_in_background(page, base).await;
-    METRICS.scrub_pages.inc();
-    let Err(error) = read else { return };
+async fn repair_page(health: &Rc<Health>, segment: SegmentId, page: PageId, error: &SegmentError) {
     METRICS.scrub_bad.with_label_values(&["page"]).inc();
     tracing::error!(?segment, %error, "scrubbing found a damaged page; fetching it from a peer");
     if let Some(told) = repair::start(health, (segment, page)) {

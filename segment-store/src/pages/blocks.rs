@@ -4,6 +4,8 @@
 //! block is made under a pin, so the block's slot is not reused before it has been read. The plan describes the page as of
 //! planning time, even if the map has changed since.
 
+use std::cell::RefCell;
+
 use sextant_redo::wire::SegmentError;
 use sextant_redo::{PAGE_SIZE, PageId, SegmentId};
 
@@ -11,17 +13,18 @@ use crate::NodeError;
 use crate::core::{
     BlockBytes, BlockMismatchError, BlockWrite, MapBlock, MapLookup, PageBase, PagePlan, Slot, Store,
 };
-use crate::disk::{AlignedBuf, Disk, FileId, LocalFuture, join_all};
+use crate::disk::{Disk, LocalFuture, join_all};
 use crate::metrics::METRICS;
 use crate::recovery::RecoveryError;
 
+use super::PageStoreEvent;
 use super::node_pages::NodePages;
-use super::store::{self, PageStore};
+use super::store::{self, PageStore, Priority};
 
 /// The maximum number of blocks or list pieces transferred concurrently.
 const AT_ONCE: usize = 128;
 
-/// One slot-sized piece of the checkpoint's list of pending records.
+/// One piece, of up to 8 KiB, of the checkpoint's list of pending records.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct PendingListPiece {
     pub(crate) slot: Slot,
@@ -32,11 +35,11 @@ impl NodePages {
     /// Reads a block of the page map and verifies it.
     pub(crate) async fn read_block(&self, block: MapBlock) -> Result<BlockBytes, SegmentError> {
         let damaged = |what: String| SegmentError::Damaged {
-            what: format!("slot {} of the page store: {what}", block.slot.0),
+            what: format!("offset {} of the page store: {what}", block.slot.offset()),
         };
-        let read = store::read_slot(&*self.context.disk, self.file(), block.slot).await;
-        let bytes = read.map_err(|error| damaged(error.to_string()))?;
-        BlockBytes::from_bytes_checked(&bytes, block).map_err(|error| damaged(error.to_string()))
+        let [base, delta] =
+            self.read_pair(block.slots()).await.map_err(|error| damaged(error.to_string()))?;
+        BlockBytes::decode(&base, &delta, block).map_err(|error| damaged(error.to_string()))
     }
 
     /// Completes a page's build plan by reading its page map block, which is not in memory. The caller must hold a pin taken
@@ -91,37 +94,63 @@ impl NodePages {
         Ok(())
     }
 
-    /// Points the page map at a newly written image, unless a newer image was installed meanwhile. Fails without changing anything
-    /// if the page map cannot be read.
+    /// Points the page map at a newly stored version, unless a newer one was installed meanwhile. A version that
+    /// is derived from the entry `origin` may share a slot with it, so it replaces only that entry, and the caller
+    /// must have held a pin since looking it up. New slots that end up unused are freed, also if the map cannot be
+    /// read.
     pub(super) async fn switch_to_image(
         &self,
         segment: SegmentId,
         page: PageId,
         base: PageBase,
+        origin: Option<PageBase>,
     ) -> Result<(), SegmentError> {
-        loop {
+        let only_in = |one: PageBase, other: Option<PageBase>| {
+            one.slots()
+                .into_iter()
+                .filter(move |slot| other.is_none_or(|other| !other.slots().contains(slot)))
+        };
+        let unused = loop {
             let switched = {
                 let mut segments = self.segments.borrow_mut();
-                let Some(slot) = segments.segment_mut(segment) else {
-                    self.release([base.slot]);
-                    return Ok(());
-                };
-                if let MapLookup::Known(Some(known)) = slot.pages.map().get(page)
-                    && known.lsn > base.lsn
+                let Some(slot) = segments.segment_mut(segment) else { break Ok(()) };
+                if let MapLookup::Known(known) = slot.pages.map().get(page)
+                    && (known.is_some_and(|known| known.lsn > base.lsn)
+                        || origin.is_some() && known != origin)
                 {
-                    self.release([base.slot]);
-                    return Ok(());
+                    break Ok(());
                 }
                 slot.pages.mark_materialized(page, base)
             };
-            match switched {
-                Ok(before) => {
-                    self.store.borrow_mut().supersede(before.map(|before| before.slot));
-                    return Ok(());
+            if let Ok(before) = switched {
+                let replaced = before.into_iter().flat_map(|before| only_in(before, Some(base)));
+                let space = &mut self.store.borrow_mut().space;
+                if base.slot.is_empty() {
+                    space.delete(replaced);
+                } else {
+                    space.supersede(replaced);
                 }
-                Err(_) => self.load_block_of(segment, page).await?,
+                return Ok(());
             }
+            if let Err(error) = self.load_block_of(segment, page).await {
+                break Err(error);
+            }
+        };
+        self.release(only_in(base, origin));
+        unused
+    }
+
+    /// Whether dirty blocks, which cannot be evicted, fill half of the page map's cache.
+    pub(super) fn has_many_dirty_blocks(&self) -> bool {
+        self.segments.borrow().map_block_counts().1 > self.context.options.map_blocks_max / 2
+    }
+
+    /// Writes the dirty blocks if there are many. Only the materializer's task may write blocks.
+    pub(super) async fn limit_dirty_blocks(&self) -> Result<(), NodeError> {
+        if self.has_many_dirty_blocks() {
+            self.write_changed_blocks().await?;
         }
+        Ok(())
     }
 
     /// Returns up to [`AT_ONCE`] dirty page map blocks.
@@ -132,13 +161,15 @@ impl NodePages {
         let mut changed = Vec::new();
         for id in ids {
             let map = segments.segment_mut(id).map(|slot| slot.pages.map_mut());
-            let blocks = map.map_or_else(Vec::new, |map| map.copy_dirty_blocks(AT_ONCE - changed.len()));
+            let blocks = map.map_or_else(Vec::new, |map| {
+                map.encode_dirty_blocks(AT_ONCE - changed.len(), self.is_packed())
+            });
             changed.extend(blocks.into_iter().map(|block| (id, block)));
         }
         changed
     }
 
-    /// Writes every dirty page map block to a new slot. Returns false if the device is full.
+    /// Writes every dirty page map block, or its delta, to a new slot. Returns false if the device is full.
     pub(super) async fn write_changed_blocks(&self) -> Result<bool, NodeError> {
         loop {
             let changed = self.changed_blocks();
@@ -146,21 +177,21 @@ impl NodePages {
                 self.segments.borrow_mut().evict_map_blocks(self.context.options.map_blocks_max);
                 return Ok(true);
             }
-            let bytes: Vec<&[u8]> = changed.iter().map(|(_, block)| &block.bytes.bytes()[..]).collect();
+            let bytes: Vec<&[u8]> = changed.iter().map(|(_, block)| &block.encoded[..]).collect();
             let Some(slots) = self.write_slots(&bytes).await? else {
                 return Ok(false);
             };
             let mut segments = self.segments.borrow_mut();
             let mut store = self.store.borrow_mut();
             for ((segment, block), slot) in changed.iter().zip(slots) {
-                match segments
-                    .segment_mut(*segment)
-                    .map(|found| found.pages.map_mut().mark_written(block, slot))
-                {
-                    // The segment was dropped, so nothing refers to the new slot.
-                    None => store.release([slot]),
-                    Some(Some(unused)) if unused == slot => store.release([slot]),
-                    Some(before) => store.supersede(before),
+                let map = segments.segment_mut(*segment).map(|found| found.pages.map_mut());
+                match map.and_then(|map| map.record_write(block, slot)) {
+                    Some(replaced) => store.space.supersede(replaced),
+                    // The block changed or its segment was dropped, so nothing refers to the new slot.
+                    None => store.space.release([slot]),
+                }
+                if block.is_delta {
+                    self.count(PageStoreEvent::MapDelta);
                 }
             }
         }
@@ -174,17 +205,17 @@ impl NodePages {
             let map = pages.map();
             for number in map.block_numbers_from(0) {
                 let place = map.block_location(number);
-                let mut slots: Vec<Slot> = map.images(number).map(|(_, base)| base.slot).collect();
+                let mut slots: Vec<Slot> = map.images(number).flat_map(|(_, base)| base.slots()).collect();
                 if let Some(block) = place.filter(|_| !map.is_loaded(number)) {
                     match self.read_block(block).await {
-                        Ok(bytes) => slots.extend(bytes.images(number).map(|(_, base)| base.slot)),
+                        Ok(bytes) => slots.extend(bytes.images(number).flat_map(|(_, base)| base.slots())),
                         Err(error) => {
                             tracing::warn!(%error, "cannot free some pages of a dropped segment; their space is reclaimed at the next restart")
                         }
                     }
                 }
-                slots.extend(place.map(|block| block.slot));
-                self.store.borrow_mut().supersede(slots);
+                slots.extend(place.into_iter().flat_map(MapBlock::slots));
+                self.store.borrow_mut().space.delete(slots);
             }
         }
     }
@@ -206,21 +237,14 @@ impl NodePages {
 
     /// Writes each of `parts` to a free slot, concurrently. Returns `None` if the device is full.
     async fn write_slots(&self, parts: &[&[u8]]) -> Result<Option<Vec<Slot>>, NodeError> {
-        let (mut slots, mut writes) = (Vec::new(), Vec::new());
-        for part in parts {
-            let Some((file, slot)) = self.allocate_slot().await? else {
-                self.release(slots);
-                return Ok(None);
-            };
-            slots.push(slot);
-            let mut buffer = AlignedBuf::zeroed(PAGE_SIZE);
-            buffer[..part.len()].copy_from_slice(part);
-            let write: LocalFuture<'_, _> =
-                Box::pin(store::write_slot(&*self.context.disk, file, slot, buffer));
-            writes.push(write);
+        let writes = parts.iter().map(|part| -> LocalFuture<'_, _> { Box::pin(self.write_part(part)) });
+        let mut slots: Vec<Slot> = Vec::new();
+        for written in join_all(writes.collect()).await {
+            slots.extend(written?);
         }
-        for written in join_all(writes).await {
-            written?;
+        if slots.len() < parts.len() {
+            self.release(slots);
+            return Ok(None);
         }
         Ok(Some(slots))
     }
@@ -229,21 +253,21 @@ impl NodePages {
 /// Reads back a list of pending records of `len` bytes.
 pub(crate) async fn read_list(
     disk: &dyn Disk,
-    file: Option<FileId>,
+    pages: &RefCell<PageStore>,
     pieces: &[PendingListPiece],
     len: u64,
 ) -> Result<Vec<u8>, RecoveryError> {
     let mut list = Vec::with_capacity(pieces.len() * PAGE_SIZE);
     for some in pieces.chunks(AT_ONCE) {
-        let reads = some.iter().map(|piece| -> LocalFuture<'_, _> {
-            Box::pin(async move { (piece, store::read_slot(disk, file, piece.slot).await) })
-        });
-        for (piece, bytes) in join_all(reads.collect()).await {
-            let bytes = bytes.map_err(|source| store::unreadable_slot(piece.slot, source))?;
-            let left = len.saturating_sub(list.len() as u64).min(PAGE_SIZE as u64) as usize;
+        let slots: Vec<[Slot; 2]> = some.iter().map(|piece| [piece.slot, Slot::EMPTY]).collect();
+        for (piece, read) in
+            some.iter().zip(store::read_slots(disk, pages, &slots, Priority::Foreground).await)
+        {
+            let [bytes, _] = read.map_err(|source| pages.borrow().unreadable_slot(piece.slot, source))?;
+            let left = len.saturating_sub(list.len() as u64).min(bytes.len() as u64) as usize;
             if crc32c::crc32c(&bytes[..left]) != piece.crc {
                 let what = "a piece of the list of pending records has a wrong checksum".into();
-                return Err(store::damaged_slot(piece.slot, what));
+                return Err(pages.borrow().damaged_slot(piece.slot, what));
             }
             list.extend_from_slice(&bytes[..left]);
         }
@@ -266,22 +290,21 @@ fn report_lost_block(store: &mut Store, segment: SegmentId, block: MapBlock, err
 /// stay cached up to the budget. A damaged block is skipped, together with the images that it lists.
 pub(crate) async fn load_page_maps(
     disk: &dyn Disk,
-    pages: &mut PageStore,
+    pages: &RefCell<PageStore>,
     store: &mut Store,
     blocks_max: usize,
 ) -> Result<(), RecoveryError> {
     let ids: Vec<SegmentId> = store.segments().keys().copied().collect();
-    let file = pages.file();
     for id in ids {
         let blocks: Vec<MapBlock> = store.segments()[&id].pages.map().blocks().collect();
         for some in blocks.chunks(AT_ONCE) {
-            let reads = some.iter().map(|block| -> LocalFuture<'_, _> {
-                Box::pin(async move { (*block, store::read_slot(disk, file, block.slot).await) })
-            });
-            for (block, bytes) in join_all(reads.collect()).await {
-                let bytes = bytes.map_err(|source| store::unreadable_slot(block.slot, source))?;
-                pages.mark_used(block.slot)?;
-                let bytes = match BlockBytes::from_bytes_checked(&bytes, block) {
+            let slots: Vec<[Slot; 2]> = some.iter().map(|block| block.slots()).collect();
+            let reads = store::read_slots(disk, pages, &slots, Priority::Foreground).await;
+            let mut pages = pages.borrow_mut();
+            for (&block, read) in some.iter().zip(reads) {
+                let [base, delta] = read.map_err(|source| pages.unreadable_slot(block.slot, source))?;
+                pages.mark_used(block.slots())?;
+                let bytes = match BlockBytes::decode(&base, &delta, block) {
                     Ok(bytes) => bytes,
                     Err(error) => {
                         report_lost_block(store, id, block, &error);
@@ -289,7 +312,7 @@ pub(crate) async fn load_page_maps(
                     }
                 };
                 for (_, base) in bytes.images(block.number) {
-                    pages.mark_used(base.slot)?;
+                    pages.mark_used(base.slots())?;
                 }
                 let keep = store.map_block_counts().0 < blocks_max;
                 if let Some(slot) = store.segment_mut(id) {

@@ -3,7 +3,7 @@
 //!
 //! ```text
 //! 0..4    magic "SXC1"
-//! 4..8    version, u32: 5 if any segment is a tail, else 4
+//! 4..8    version, u32: 6 if the page store is packed, else 5 if any segment is a tail, else 4
 //! 8..24   cluster id, u128
 //! 24..32  node id, u64
 //! 32..36  number of the oldest log file kept, u32
@@ -19,7 +19,7 @@
 //! 92..    sequence of the first group of each log file, from the oldest on, u64 each;
 //!         pieces of the list: slot u32, CRC32C u32 of each;
 //!         segments, each:
-//!           volume u64, pg u32, in version 5: 1 for a tail, else 0, u32; log address of its creation u64, volume epoch at creation u64, volume epoch u64, membership epoch u64,
+//!           volume u64, pg u32, from version 5: 1 for a tail, else 0, u32; log address of its creation u64, volume epoch at creation u64, volume epoch u64, membership epoch u64,
 //!           VDL u64, PGMRPL u64, log start u64,
 //!           page copy in progress: 1 or 0 u32, its point u64, the first page that is missing u64,
 //!           truncation ranges: count u32, then epoch u64, from u64, to u64 of each,
@@ -27,6 +27,8 @@
 //!           blocks of the page map: count u32, then number u64, slot u32, CRC32C u32 of each
 //! last 4  CRC32C of everything before
 //! ```
+//!
+//! In version 6 a slot is a u64, and the slot of a block is followed by that of its delta.
 
 use sextant_redo::codec::{DecodeError, Reader};
 use sextant_redo::wire::Epochs;
@@ -49,13 +51,15 @@ const MAGIC: [u8; 4] = *b"SXC1";
 const VERSION: u32 = 4;
 /// The format version written when the node has a log-only (tail) segment.
 const VERSION_TAILS: u32 = 5;
+/// The format version written when the page store has packed slots.
+const VERSION_PACKED: u32 = 6;
 
 /// The location of a checkpoint's list of pending records.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct PendingList {
     /// The list covers the log before this position. Later log must be replayed.
     pub(crate) from: LogPosition,
-    /// The list's pieces in order. The last is padded with zeros.
+    /// The list's pieces in order. In a whole slot, the last is padded with zeros.
     pub(crate) pieces: Vec<PendingListPiece>,
     /// The list's length in bytes. Zero means that nothing was pending.
     pub(crate) bytes: u64,
@@ -69,13 +73,15 @@ pub(crate) struct CheckpointHead {
     /// The sequence number of the first write group in each non-empty log file, starting with the oldest retained file.
     pub(crate) sequences: Vec<u64>,
     pub(crate) list: PendingList,
+    /// Whether the page store may have packed slots.
+    pub(crate) is_packed: bool,
 }
 
 impl CheckpointHead {
     /// Creates a checkpoint head without a list, so that recovery replays all retained log.
     pub(crate) fn without_list(identity: LogIdentity, start: LogStart) -> CheckpointHead {
         let list = PendingList { from: start.scan, pieces: Vec::new(), bytes: 0 };
-        CheckpointHead { identity, start, sequences: Vec::new(), list }
+        CheckpointHead { identity, start, sequences: Vec::new(), list, is_packed: false }
     }
 }
 
@@ -87,12 +93,27 @@ fn put_count(out: &mut Vec<u8>, count: usize) {
     out.extend_from_slice(&(count as u32).to_le_bytes());
 }
 
+fn put_slot(out: &mut Vec<u8>, slot: Slot, is_packed: bool) {
+    if is_packed { put_u64s(out, &[slot.0]) } else { put_count(out, slot.0 as usize) }
+}
+
+fn read_slot(r: &mut Reader<'_>, is_packed: bool) -> Result<Slot, DecodeError> {
+    Ok(Slot(if is_packed { r.u64()? } else { r.u32()?.into() }))
+}
+
 /// Encodes the checkpoint file. The log below the head's first file is treated as already freed.
 pub(crate) fn encode(head: &CheckpointHead, store: &Store) -> Vec<u8> {
     let mut out = Vec::new();
     out.extend_from_slice(&MAGIC);
     let tails = store.segments().values().any(|slot| !slot.segment.kind().is_full());
-    let version = if tails { VERSION_TAILS } else { VERSION };
+    let mut blocks = store.segments().values().flat_map(|slot| slot.pages.map().blocks());
+    let is_packed =
+        head.is_packed || blocks.any(|block| block.slot.0 > u64::from(u32::MAX) || !block.delta.is_empty());
+    let version = match (is_packed, tails) {
+        (true, _) => VERSION_PACKED,
+        (false, true) => VERSION_TAILS,
+        (false, false) => VERSION,
+    };
     put_count(&mut out, version as usize);
     out.extend_from_slice(&head.identity.cluster.0.to_le_bytes());
     put_u64s(&mut out, &[head.identity.node.0]);
@@ -105,16 +126,19 @@ pub(crate) fn encode(head: &CheckpointHead, store: &Store) -> Vec<u8> {
     put_count(&mut out, head.list.pieces.len());
     put_u64s(&mut out, &head.sequences);
     for piece in &head.list.pieces {
-        put_count(&mut out, piece.slot.0 as usize);
+        put_slot(&mut out, piece.slot, is_packed);
         put_count(&mut out, piece.crc as usize);
     }
     let floor = LogAddress::new(head.start.file, 0);
     for (id, slot) in store.segments() {
-        put_segment(&mut out, (*id, slot.born), &slot.segment.to_checkpoint(floor), tails);
+        put_segment(&mut out, (*id, slot.born), &slot.segment.to_checkpoint(floor), version >= VERSION_TAILS);
         put_count(&mut out, slot.pages.map().blocks().count());
         for block in slot.pages.map().blocks() {
             put_u64s(&mut out, &[block.number]);
-            put_count(&mut out, block.slot.0 as usize);
+            put_slot(&mut out, block.slot, is_packed);
+            if is_packed {
+                put_slot(&mut out, block.delta, is_packed);
+            }
             put_count(&mut out, block.crc as usize);
         }
     }
@@ -166,7 +190,7 @@ pub(crate) fn decode(
     }
     let head = match decode_body(body, store) {
         Err(DecodeError::UnknownTag { what: "checkpoint version", tag }) => {
-            return Err(RecoveryError::Version { file: file(), found: tag, known: VERSION_TAILS });
+            return Err(RecoveryError::Version { file: file(), found: tag, known: VERSION_PACKED });
         }
         decoded => decoded.map_err(|error| damaged(error.to_string()))?,
     };
@@ -184,9 +208,10 @@ fn decode_body(body: &[u8], store: &mut Store) -> Result<CheckpointHead, DecodeE
         return unknown("checkpoint magic", 0);
     }
     let version = r.u32()?;
-    if ![VERSION, VERSION_TAILS].contains(&version) {
+    if ![VERSION, VERSION_TAILS, VERSION_PACKED].contains(&version) {
         return unknown("checkpoint version", u64::from(version));
     }
+    let is_packed = version == VERSION_PACKED;
     let identity = LogIdentity { cluster: ClusterId(r.u128()?), node: NodeId(r.u64()?) };
     let (file, segments) = (r.u32()?, r.u32()?);
     let (reached, applied) = (r.u64()?, LogAddress(r.u64()?));
@@ -194,14 +219,14 @@ fn decode_body(body: &[u8], store: &mut Store) -> Result<CheckpointHead, DecodeE
     let scan = LogPosition { file: scan_file, offset: r.u64()?, sequence: r.u64()? };
     let (bytes, pieces) = (r.u64()?, r.u32()?);
     let sequences = (0..files).map(|_| r.u64()).collect::<Result<_, _>>()?;
-    let piece = |_| Ok(PendingListPiece { slot: Slot(r.u32()?), crc: r.u32()? });
+    let piece = |_| Ok(PendingListPiece { slot: read_slot(&mut r, is_packed)?, crc: r.u32()? });
     let pieces = (0..pieces).map(piece).collect::<Result<_, DecodeError>>()?;
     for _ in 0..segments {
         let id = SegmentId { volume: VolumeId(r.u64()?), pg: PgId(r.u32()?) };
-        let kind = if version == VERSION_TAILS { kind(&mut r)? } else { SegmentKind::Full };
+        let kind = if version >= VERSION_TAILS { kind(&mut r)? } else { SegmentKind::Full };
         let born = LogAddress(r.u64()?);
         let parts = SegmentCheckpoint { kind, ..segment(&mut r)? };
-        let pages = PageIndex::restore(blocks(&mut r)?);
+        let pages = PageIndex::restore(blocks(&mut r, is_packed)?);
         store.restore(id, parts, pages, born);
         if scan.address() > LogAddress::new(file, 0)
             && let Some(slot) = store.segment_mut(id)
@@ -214,7 +239,13 @@ fn decode_body(body: &[u8], store: &mut Store) -> Result<CheckpointHead, DecodeE
         return Err(DecodeError::OutOfRange { what: "log position" });
     }
     let list = PendingList { from: scan, pieces, bytes };
-    Ok(CheckpointHead { identity, start: LogStart { file, reached, applied, scan }, sequences, list })
+    Ok(CheckpointHead {
+        identity,
+        start: LogStart { file, reached, applied, scan },
+        sequences,
+        list,
+        is_packed,
+    })
 }
 
 fn kind(r: &mut Reader<'_>) -> Result<SegmentKind, DecodeError> {
@@ -244,7 +275,12 @@ fn segment(r: &mut Reader<'_>) -> Result<SegmentCheckpoint, DecodeError> {
     Ok(SegmentCheckpoint { kind, created, epochs, truncations, vdl, pgmrpl, log_start, coverage, copying })
 }
 
-fn blocks(r: &mut Reader<'_>) -> Result<Vec<MapBlock>, DecodeError> {
-    let count = r.u32()?;
-    (0..count).map(|_| Ok(MapBlock { number: r.u64()?, slot: Slot(r.u32()?), crc: r.u32()? })).collect()
+fn blocks(r: &mut Reader<'_>, is_packed: bool) -> Result<Vec<MapBlock>, DecodeError> {
+    let mut blocks = Vec::new();
+    for _ in 0..r.u32()? {
+        let (number, slot) = (r.u64()?, read_slot(r, is_packed)?);
+        let delta = if is_packed { read_slot(r, is_packed)? } else { Slot::EMPTY };
+        blocks.push(MapBlock { number, slot, delta, crc: r.u32()? });
+    }
+    Ok(blocks)
 }

@@ -12,7 +12,7 @@ use tokio::sync::Notify;
 
 use crate::NodeError;
 use crate::context::Context;
-use crate::core::{LogAddress, PendingListWriter};
+use crate::core::{LogAddress, PendingListWriter, Slot};
 use crate::host;
 use crate::log::{LogPosition, NodeLog};
 use crate::metrics::METRICS;
@@ -26,9 +26,13 @@ use super::node_pages::{NodePages, RetiredSpace};
 /// A checkpoint's list of pending records may omit the newest 1/`SCAN_SHARE` of the log budget. Startup
 /// replays that log.
 const SCAN_SHARE: u64 = 16;
+/// The limit of that share, so that startup takes no longer on a large disk.
+const SCAN_BYTES_MAX: u64 = 64 << 20;
 /// The list of pending records is rewritten only when the log to replay exceeds this multiple of the list's
 /// size. This avoids rewriting a long list for a little new log.
 const SCAN_PER_LISTED: u64 = 4;
+/// A generous bound on the bytes that the list takes for a record, a batch or a segment.
+const LISTED_ENTRY_BYTES_MAX: u64 = 48;
 /// The number of records to list before yielding to other tasks.
 const RECORDS_A_STEP: usize = 8192;
 /// The timeout for waiting for a requested checkpoint.
@@ -114,16 +118,15 @@ impl Checkpointer {
 
     /// Whether a checkpoint would free much page store space or page map memory.
     pub(super) fn is_wanted(&self) -> bool {
-        let (_, dirty) = self.segments.borrow().map_block_counts();
-        self.pages.store.borrow().wants_checkpoint(self.context.space.is_tight())
-            || dirty > self.context.options.map_blocks_max / 2
+        self.pages.store.borrow().space.wants_checkpoint(self.context.space.is_tight())
+            || !self.pages.is_packed() && self.pages.has_many_dirty_blocks()
     }
 
     /// Returns the bytes of log after `from`.
-    fn log_bytes_since(&self, from: LogPosition) -> u64 {
+    pub(super) fn log_bytes_since(&self, from: LogPosition) -> u64 {
         let now = self.log.hot.borrow().position();
         let files = u64::from(now.file - from.file);
-        files * self.context.options.log_file_bytes + now.offset - from.offset.min(now.offset)
+        (files * self.context.options.log_file_bytes + now.offset).saturating_sub(from.offset)
     }
 
     /// Returns how many bytes of the newest log are left out of the list and always replayed at startup.
@@ -131,7 +134,7 @@ impl Checkpointer {
     /// images.
     fn unlisted_log_bytes(&self) -> u64 {
         let options = &self.context.options;
-        (options.log_budget_bytes / SCAN_SHARE).max(options.log_cache_bytes)
+        (options.log_budget_bytes / SCAN_SHARE).min(SCAN_BYTES_MAX).max(options.log_cache_bytes)
     }
 
     /// Whether a new list of pending records is due, because startup would have to replay too much log.
@@ -184,11 +187,45 @@ impl Checkpointer {
                 return Ok(false);
             };
             let list = PendingList { from, pieces, bytes: bytes.len() as u64 };
-            let before = self.list.replace(Some(SavedList { list, cuts }));
-            let pieces = before.into_iter().flat_map(|saved| saved.list.pieces);
-            self.pages.store.borrow_mut().supersede(pieces.map(|piece: PendingListPiece| piece.slot));
+            self.replace_list(Some(SavedList { list, cuts }));
             return Ok(true);
         }
+    }
+
+    /// Supersedes the saved list. Without a list, the next checkpoint writes one.
+    fn replace_list(&self, list: Option<SavedList>) {
+        let pieces = self.list.replace(list).into_iter().flat_map(|saved| saved.list.pieces);
+        self.pages.store.borrow_mut().space.supersede(pieces.map(|piece: PendingListPiece| piece.slot));
+    }
+
+    /// Has the next checkpoint write a new list, if most of what the saved one describes has been materialized.
+    pub(super) fn expire_long_list(&self) {
+        let entries = self.segments.borrow().pending_record_count() + self.segments.borrow().batch_count();
+        let listed = self.list.borrow().as_ref().map_or(0, |saved| saved.list.bytes);
+        if listed > (entries + self.segments.borrow().segments().len()) as u64 * LISTED_ENTRY_BYTES_MAX {
+            self.replace_list(None);
+        }
+    }
+
+    /// Moves the pieces of the list out of the runs that are being compacted. A damaged list is written anew.
+    pub(super) async fn move_list(&self) -> Result<(), NodeError> {
+        let pieces = self.list.borrow().as_ref().map_or_else(Vec::new, |saved| saved.list.pieces.clone());
+        for (n, piece) in
+            pieces.into_iter().enumerate().filter(|(_, piece)| self.pages.is_in_victim(piece.slot))
+        {
+            let read = self.pages.read_pair([piece.slot, Slot::EMPTY]).await;
+            // The padding of a last piece in a whole slot also fails this check.
+            let Some([bytes, _]) = read.ok().filter(|[bytes, _]| crc32c::crc32c(bytes) == piece.crc) else {
+                self.replace_list(None);
+                break;
+            };
+            let Some(slot) = self.pages.write_part(&bytes).await? else { break };
+            if let Some(saved) = &mut *self.list.borrow_mut() {
+                saved.list.pieces[n].slot = slot;
+                self.pages.store.borrow_mut().space.supersede([piece.slot]);
+            }
+        }
+        Ok(())
     }
 
     /// Writes a checkpoint, after which the log files below `first` and the superseded slots are free.
@@ -224,18 +261,16 @@ impl Checkpointer {
             let Some(head) = self.head(first) else {
                 return Ok(false);
             };
-            let superseded = self.pages.store.borrow_mut().take_superseded();
+            let superseded = self.pages.store.borrow_mut().space.take_superseded();
             break (checkpoint::encode(&head, &self.segments.borrow()), superseded);
         };
         let disk = &self.context.disk;
-        if let Some(file) = self.pages.file() {
-            disk.sync(file).await.map_err(NodeError::disk("flushing the page store"))?;
-        }
+        self.pages.flush().await?;
         let len = bytes.len() as u64;
         match disk.replace(CHECKPOINT_FILE, bytes).await {
             Ok(()) => METRICS.checkpoint_written.inc_by(len),
             Err(error) if crate::disk::is_out_of_space(&error) => {
-                self.pages.store.borrow_mut().supersede(superseded);
+                self.pages.store.borrow_mut().space.await_checkpoint(superseded);
                 return self.postpone();
             }
             Err(error) => return Err(NodeError::disk("writing the checkpoint")(error)),
@@ -262,6 +297,12 @@ impl Checkpointer {
         let list = self.list.borrow().as_ref()?.list.clone();
         let start = LogStart { file: first, reached: position.sequence - 1, applied, scan: list.from };
         let sequences = (first..=position.file).map_while(|number| log.first_sequence(number)).collect();
-        Some(CheckpointHead { identity: self.context.identity, start, sequences, list })
+        Some(CheckpointHead {
+            identity: self.context.identity,
+            start,
+            sequences,
+            list,
+            is_packed: self.pages.is_packed(),
+        })
     }
 }

@@ -98,7 +98,7 @@ struct Chain {
     page: PageKey,
 }
 
-fn is_long(records: &[PendingRecord]) -> bool {
+pub(super) fn is_long(records: &[PendingRecord]) -> bool {
     records.len() >= CHAIN_LONG / 2
 }
 

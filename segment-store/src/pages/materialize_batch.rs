@@ -112,17 +112,17 @@ fn scan_pages<'a>(
 }
 
 impl Materializer {
-    /// Whether any page has records that can be materialized.
+    /// Whether a volume whose appends are delayed has a page with records that can be materialized.
     pub(super) fn has_ready_page(&self) -> bool {
+        let volumes = self.admission.congested_volumes();
         let (segments, failed) = (self.segments.borrow(), self.failed_pages.pages());
-        let (mut found, mut from) = (false, Some(FIRST));
-        while let Some(at) = from.filter(|_| !found) {
-            from = scan_pages(segments.segments(), at, &failed, |_, _| {
-                found = true;
-                false
-            });
-        }
-        found
+        segments.segments().iter().filter(|(id, _)| volumes.contains(&id.volume)).any(|(id, slot)| {
+            let limit = slot.segment.materialize_limit();
+            let mut pages = slot.pages.pending_from(PageId(0));
+            pages.any(|(page, chain)| {
+                !records_up_to(chain, limit).is_empty() && !failed.contains(&(*id, page))
+            })
+        })
     }
 
     /// Selects a batch of pages that `filter` accepts, starting at `from`. Also returns the page to continue at, or `None` at the

@@ -12,7 +12,7 @@
 //!   records evicted from the cache cost ten times as much. Hot pages are therefore processed without pauses, and near the limits
 //!   the log writer is throttled instead ([`super::write_throttle`]).
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -34,6 +34,7 @@ use super::images::{PAGES_AT_ONCE, PAGES_AT_ONCE_URGENT};
 use super::materialize_batch::{BatchLimits, PageBatch, PageFilter};
 use super::node_pages::NodePages;
 use super::read::PageReader;
+use super::upkeep::Upkeep;
 use super::write_throttle::WritePressure;
 
 /// The number of pages processed between checks of the write pressure.
@@ -70,6 +71,7 @@ pub(crate) struct Materializer {
     measure_tails_at: Cell<Duration>,
     /// Log files below this number are freed even if the log is within its budget.
     pub(super) discard_below: Cell<u32>,
+    pub(super) upkeep: RefCell<Upkeep>,
 }
 
 /// The limits that are currently exceeded.
@@ -118,6 +120,7 @@ impl Materializer {
             survey_at: Cell::new(Duration::ZERO),
             measure_tails_at: Cell::default(),
             discard_below: Cell::new(0),
+            upkeep: RefCell::default(),
         })
     }
 
@@ -152,6 +155,8 @@ impl Materializer {
 
     /// Performs one round of all due work. If `idle` is set, also does non-urgent work that is expensive to find.
     pub(crate) async fn run_once(self: &Rc<Self>, idle: bool) -> Result<(), NodeError> {
+        let started = self.context.host.now();
+        self.pages.start_packing();
         self.pages.reclaim_freed_space().await?;
         if !self.pages.is_device_full() {
             self.free_released_log().await?;
@@ -186,7 +191,9 @@ impl Materializer {
             self.checkpointer.write_requested().await?;
         }
         self.pages.reclaim_freed_space().await?;
-        self.pages.return_free_space().await?;
+        if self.keep_up(started).await? {
+            self.wake.notify_one();
+        }
         self.publish_metrics();
         if surveys && now >= self.measure_tails_at.get() {
             self.measure_tails_at.set(now + 4 * IDLE);
@@ -251,6 +258,7 @@ impl Materializer {
             let made = self.images_made.get();
             let batch = self.select_longest_chains(self.batch_limits(records)).await;
             self.materialize_batch(batch, false).await?;
+            self.admit_held_appends();
             let log_is_due = self.exceeded_bounds().log && !self.is_log_pinned();
             if made == self.images_made.get() || log_is_due || self.checkpointer.is_requested() {
                 return Ok(());

@@ -1,11 +1,15 @@
 //! Builds pages from the log: on demand for reads, and in the background when a page has many pending records or the log is too
 //! large. Materialization is never needed for correctness, because a page always equals its base image plus its pending records.
 
+mod allocator;
 pub(crate) mod blocks;
 pub(crate) mod checkpoint;
 pub(crate) mod checkpointer;
+mod codec;
+mod columns;
+mod compaction;
+mod events;
 pub(crate) mod failed_pages;
-mod free_slots;
 #[cfg(test)]
 mod hold_tests;
 pub(crate) mod hot;
@@ -14,6 +18,9 @@ mod log_reclaim;
 mod materialize_batch;
 pub(crate) mod materializer;
 pub(crate) mod node_pages;
+#[cfg(test)]
+mod packed_tests;
+mod packing;
 pub(crate) mod page_buf;
 pub(crate) mod page_cache;
 mod pins;
@@ -29,4 +36,7 @@ mod room_tests;
 pub(crate) mod store;
 #[cfg(test)]
 mod tests;
+mod upkeep;
 pub(crate) mod write_throttle;
+
+pub use events::PageStoreEvent;

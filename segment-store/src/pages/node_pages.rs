@@ -2,27 +2,36 @@
 //! them and no reader uses them.
 
 use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
+use std::io;
 use std::rc::Rc;
 use std::time::Duration;
 
-use sextant_redo::PAGE_SIZE;
+use sextant_redo::wire::SegmentError;
+use sextant_redo::{PAGE_SIZE, PageId};
 use tokio::sync::Mutex;
 
 use crate::NodeError;
 use crate::context::Context;
-use crate::core::Slot;
+use crate::core::{PageBase, Slot};
 use crate::disk::FileId;
 use crate::log::{self, NodeLog};
 use crate::metrics::METRICS;
 use crate::node::Segments;
 use crate::outage::Outage;
 
-use super::free_slots::RUN;
+use super::PageStoreEvent;
+use super::allocator::{RUN_BYTES, RUNS_PER_GROUP};
+use super::codec::{self, StoredBytes};
+use super::packing::HEADROOM_RUNS;
+use super::page_buf::PageBuf;
 use super::pins::Pins;
-use super::store::{self, PageStore};
+use super::store::{self, PageFile, PageStore, Priority};
 
-/// The maximum number of 1 MiB ranges of free slots that one call returns to the file system.
-const RETURNED_AT_ONCE: usize = 64;
+/// The maximum number of holes that one call punches.
+const RETURNED_AT_ONCE: usize = 16;
+/// A store that is being written keeps at least this many free runs.
+const KEPT_RUNS_MIN: u64 = HEADROOM_RUNS + 1;
 /// The delay before retrying an allocation on a full disk.
 const FULL_RETRY: Duration = Duration::from_secs(5);
 
@@ -41,8 +50,15 @@ pub(crate) struct NodePages {
     pub(crate) store: RefCell<PageStore>,
     /// Readers take a pin before they look up slots or log addresses.
     pub(crate) pins: Pins<RetiredSpace>,
-    /// Ensures that only one task at a time grows the file.
-    growing: Mutex<()>,
+    /// Ensures that only one task at a time grows the files, punches holes or appends to a run.
+    pub(super) allocating: Mutex<()>,
+    /// Whether the cluster's feature level allows packed slots. The materializer then switches to them.
+    pub(crate) may_pack: Cell<bool>,
+    /// Whether clients write, so that images are staged.
+    pub(super) stages: Cell<bool>,
+    pub(crate) events: RefCell<BTreeMap<PageStoreEvent, u64>>,
+    /// The error of a failed write, after which nothing more is written.
+    pub(super) write_error: RefCell<Option<String>>,
     full_until: Cell<Option<Duration>>,
     no_space_for_images: Outage,
     pub(super) no_space_for_checkpoint: Outage,
@@ -61,16 +77,63 @@ impl NodePages {
             log,
             store: RefCell::new(store),
             pins: Pins::new(),
-            growing: Mutex::new(()),
+            allocating: Mutex::new(()),
+            may_pack: Cell::new(false),
+            stages: Cell::new(true),
+            events: RefCell::default(),
+            write_error: RefCell::default(),
             full_until: Cell::new(None),
             no_space_for_images: Outage::default(),
             no_space_for_checkpoint: Outage::default(),
         })
     }
 
-    /// Returns the page store's file, if it has been created.
-    pub(super) fn file(&self) -> Option<FileId> {
-        self.store.borrow().file()
+    pub(super) fn is_packed(&self) -> bool {
+        self.store.borrow().is_packed
+    }
+
+    /// Switches to packed slots if that is allowed. It must not happen during a checkpoint.
+    pub(super) fn start_packing(&self) {
+        if self.may_pack.get() && !self.is_packed() {
+            let mut store = self.store.borrow_mut();
+            store.is_packed = true;
+            tracing::info!(
+                bytes_to_convert = store.space.live_bytes(),
+                "the page store now compresses pages"
+            );
+        }
+    }
+
+    /// See [`store::read_slots`].
+    pub(super) async fn read_slots(&self, pairs: &[[Slot; 2]], priority: Priority) -> Vec<StoredBytes> {
+        store::read_slots(&*self.context.disk, &self.store, pairs, priority).await
+    }
+
+    /// Reads a slot and its delta without verifying them.
+    pub(super) async fn read_pair(&self, pair: [Slot; 2]) -> StoredBytes {
+        self.read_slots(&[pair], Priority::Foreground).await.swap_remove(0)
+    }
+
+    /// Reads an image and verifies it against the page index.
+    pub(crate) async fn read_image(&self, number: PageId, base: PageBase) -> Result<PageBuf, SegmentError> {
+        codec::decode(self.read_pair(base.slots()).await, number, base)
+    }
+
+    /// Verifies images with background reads, and returns the damaged ones.
+    pub(crate) async fn find_damage(&self, images: &[(PageId, PageBase)]) -> Vec<(PageId, SegmentError)> {
+        let slots: Vec<[Slot; 2]> = images.iter().map(|(_, base)| base.slots()).collect();
+        let mut damaged = Vec::new();
+        for (&(page, base), mut read) in
+            images.iter().zip(self.read_slots(&slots, Priority::Background).await)
+        {
+            if read.is_err() {
+                // The failed transfer may have covered other pages too.
+                read = self.read_pair(base.slots()).await;
+            }
+            damaged.extend(codec::decode(read, page, base).err().map(|error| (page, error)));
+            tokio::task::yield_now().await;
+        }
+        damaged
     }
 
     /// Whether the device was recently found to have no space for page images.
@@ -93,87 +156,145 @@ impl NodePages {
         self.full_until.set(Some(self.context.host.now() + FULL_RETRY));
     }
 
-    /// Allocates a free slot. Returns `None` if the device is full.
-    pub(super) async fn allocate_slot(&self) -> Result<Option<(FileId, Slot)>, NodeError> {
-        let _turn = self.growing.lock().await;
+    /// Allocates a whole slot. Returns `None` if the device is full.
+    pub(super) async fn allocate_slot(&self) -> Result<Option<Slot>, NodeError> {
+        let _turn = self.allocating.lock().await;
         loop {
-            let free = self.store.borrow_mut().take_free();
-            if let Some(found) = self.file().zip(free) {
+            let free = self.store.borrow_mut().space.take_whole_slot();
+            if free.is_some() {
                 self.no_space_for_images.end();
-                return Ok(Some(found));
+                return Ok(free);
             }
-            if !self.grow(self.context.space.is_tight().then_some(1)).await? {
-                self.on_device_full(&self.no_space_for_images, "page images");
+            if !self.provide_runs(1).await? {
                 return Ok(None);
             }
         }
     }
 
-    /// Grows the store until about `slots` are free, but by no more than `bytes_max`.
+    /// Grows the store until `count` runs are free. Returns false if the device is full. The caller holds
+    /// `allocating`.
+    pub(super) async fn provide_runs(&self, count: u64) -> Result<bool, NodeError> {
+        while self.store.borrow().space.free_runs() < count {
+            let step = if self.context.space.is_tight() { 1 } else { self.growth_runs() };
+            if !self.grow(step).await? {
+                self.on_device_full(&self.no_space_for_images, "page images");
+                return Ok(false);
+            }
+        }
+        self.no_space_for_images.end();
+        Ok(true)
+    }
+
+    /// Returns the number of runs by which the store grows while the disk has ample space.
+    fn growth_runs(&self) -> u64 {
+        (self.store.borrow().space.held_bytes() / RUN_BYTES / 16).clamp(1, RUNS_PER_GROUP)
+    }
+
+    /// Grows the store until about `slots` uncompressed pages would fit, but by no more than `bytes_max`.
     pub(crate) async fn allocate_ahead(&self, slots: usize, bytes_max: u64) -> Result<(), NodeError> {
-        let _turn = self.growing.lock().await;
-        let free = || self.store.borrow().bytes().1 / PAGE_SIZE as u64;
-        let goal = (slots as u64).min(free() + bytes_max / PAGE_SIZE as u64);
-        while free() + u64::from(RUN) <= goal && self.grow(u32::try_from(goal - free()).ok()).await? {}
+        let _turn = self.allocating.lock().await;
+        let free = || self.store.borrow().bytes().1;
+        let goal = (slots as u64 * PAGE_SIZE as u64).min(free().saturating_add(bytes_max));
+        let missing = || (goal.saturating_sub(free()) / RUN_BYTES).min(RUNS_PER_GROUP);
+        while missing() > 0 && self.grow(missing()).await? {}
         Ok(())
     }
 
-    /// Adds free slots; see [`PageStore::grown`]. Returns false if the device is full. The caller holds `growing`.
-    async fn grow(&self, wanted: Option<u32>) -> Result<bool, NodeError> {
-        let disk = &*self.context.disk;
-        let (file, run, slots, before) = {
-            let store = self.store.borrow();
-            (store.file(), store.run_to_reserve(), store.grown(wanted), store.bytes().0)
+    /// Fills a hole, or else adds up to `runs` to the files. Returns false if the device is full. The caller
+    /// holds `allocating`.
+    async fn grow(&self, runs: u64) -> Result<bool, NodeError> {
+        let held = || self.store.borrow().space.held_bytes();
+        let (before, hole) = (held(), self.store.borrow().space.first_hole());
+        let grown = match hole {
+            Some(run) => self.fill_hole(run).await,
+            None => self.extend(runs).await,
         };
-        if let Some((file, run)) = file.zip(run) {
-            if store::reserve(disk, file, run).await? {
-                self.store.borrow_mut().reserved(run);
-            }
-        } else if let Some(file) = store::grow(disk, file, slots).await? {
-            self.store.borrow_mut().set_slots(file, slots);
+        self.context.space.count_written(held() - before);
+        match grown {
+            Ok(()) => Ok(true),
+            Err(error) if crate::disk::is_out_of_space(&error) => Ok(false),
+            Err(error) => Err(NodeError::disk("extending the page store")(error)),
         }
-        let gained = self.store.borrow().bytes().0 - before;
-        self.context.space.count_written(gained);
-        Ok(gained > 0)
+    }
+
+    async fn fill_hole(&self, run: u64) -> io::Result<()> {
+        let (file, at) = self.store.borrow().locate(run * RUN_BYTES)?;
+        self.context.disk.reserve(file, at, RUN_BYTES).await?;
+        self.store.borrow_mut().space.fill_hole(run);
+        Ok(())
+    }
+
+    async fn extend(&self, runs: u64) -> io::Result<()> {
+        let (file, range) = self.store.borrow().plan_growth(runs).ok_or(io::ErrorKind::StorageFull)?;
+        let (disk, start, len) = (&self.context.disk, range.start, range.end - range.start);
+        let id = match file {
+            Some(id) => disk.extend(id, len).await.map(|()| id)?,
+            None => disk.create(&store::file_name(start), len).await?,
+        };
+        self.store.borrow_mut().record_growth(PageFile { id, start, len });
+        Ok(())
     }
 
     /// Probes for free space, so that a disk-full outage ends even if no image needs to be written.
     pub(super) async fn look_for_space(&self) -> Result<(), NodeError> {
-        if self.no_space_for_images.is_on()
-            && !self.is_device_full()
-            && let Some((_, slot)) = self.allocate_slot().await?
-        {
-            self.release([slot]);
+        if !self.no_space_for_images.is_on() || self.is_device_full() {
+            return Ok(());
+        }
+        if self.is_packed() {
+            let _turn = self.allocating.lock().await;
+            self.provide_runs(if self.context.space.is_tight() { KEPT_RUNS_MIN } else { 1 }).await?;
+        } else {
+            self.release(self.allocate_slot().await?);
         }
         Ok(())
     }
 
-    /// Frees slots immediately. Neither the page map nor a checkpoint may still refer to them.
+    /// Frees new slots immediately. The page map must never have referred to them.
     pub(crate) fn release(&self, slots: impl IntoIterator<Item = Slot>) {
-        self.store.borrow_mut().release(slots);
+        self.store.borrow_mut().space.release(slots);
     }
 
-    /// Returns surplus free space of the page store to the file system.
-    pub(super) async fn return_free_space(&self) -> Result<(), NodeError> {
-        // Hold this lock so that the file does not grow meanwhile. The work below is bounded, so an
-        // allocation does not wait long for the lock.
-        let _turn = self.growing.lock().await;
-        let space = &self.context.space;
-        for _ in 0..RETURNED_AT_ONCE {
-            let (file, run) = {
-                let mut store = self.store.borrow_mut();
-                (store.file(), store.run_to_give_back(space.is_tight().then(|| space.owed_slots())))
-            };
-            let Some((file, run)) = file.zip(run) else { break };
-            store::give_back(&*self.context.disk, file, run).await?;
+    /// Returns the number of free runs that will not be needed soon.
+    fn surplus_runs(&self, is_at_rest: bool) -> u64 {
+        let (store, disk) = (self.store.borrow(), &self.context.space);
+        let (held, unused) = store.bytes();
+        let beyond = |kept: u64| unused.saturating_sub(kept).div_ceil(RUN_BYTES);
+        let free = store.space.free_runs();
+        if disk.is_tight() {
+            let owed = (disk.owed_slots() * PAGE_SIZE) as u64;
+            beyond(owed + KEPT_RUNS_MIN * RUN_BYTES).min(free.saturating_sub(KEPT_RUNS_MIN))
+        } else if !store.is_packed {
+            beyond((held - unused).max(KEPT_RUNS_MIN * RUN_BYTES))
+        } else if is_at_rest {
+            free
+        } else {
+            free.saturating_sub(self.growth_runs().max(KEPT_RUNS_MIN))
         }
-        Ok(())
+    }
+
+    /// Returns surplus free space to the file system. `is_at_rest` says that no writes are expected. Returns
+    /// true if there may be more.
+    pub(super) async fn return_free_space(&self, is_at_rest: bool) -> Result<bool, NodeError> {
+        for _ in 0..RETURNED_AT_ONCE {
+            // The lock keeps a hole from being filled before it is punched.
+            let _turn = self.allocating.lock().await;
+            let surplus = self.surplus_runs(is_at_rest);
+            let runs = {
+                let space = &mut self.store.borrow_mut().space;
+                space.make_holes(surplus).or_else(|| space.next_unswept())
+            };
+            let Some(runs) = runs else { return Ok(false) };
+            let failed = |error| NodeError::disk("releasing page store space")(error);
+            let (file, at) = self.store.borrow().locate(runs.start * RUN_BYTES).map_err(failed)?;
+            self.context.disk.release(file, at, (runs.end - runs.start) * RUN_BYTES).await.map_err(failed)?;
+        }
+        Ok(true)
     }
 
     /// Makes freed slots and log files reusable once no reader has them pinned.
     pub(super) async fn reclaim_freed_space(&self) -> Result<(), NodeError> {
         for freed in self.pins.collect() {
-            self.release(freed.slots);
+            self.store.borrow_mut().space.reclaim(freed.slots);
             for (number, file) in freed.log_files {
                 self.log.hot.borrow_mut().remove_file(number);
                 self.log.empty_files.borrow_mut().push((number, file));

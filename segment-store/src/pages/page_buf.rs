@@ -18,9 +18,9 @@ impl PageBuf {
         PageBuf(AlignedBuf::zeroed(PAGE_SIZE))
     }
 
-    /// Wraps a buffer as a page. Returns `None` if it is not exactly one page long.
-    pub(super) fn of(buffer: AlignedBuf) -> Option<PageBuf> {
-        (buffer.len() == PAGE_SIZE).then_some(PageBuf(buffer))
+    /// Returns a page with arbitrary contents, for the caller to overwrite.
+    pub(super) fn for_overwrite() -> PageBuf {
+        PageBuf(AlignedBuf::for_overwrite(PAGE_SIZE))
     }
 
     /// Copies a page into an I/O buffer.

@@ -84,7 +84,7 @@ mod tests {
     fn applied(cache: &mut PageCache, id: u64, base: u64, records: &[u64]) -> Option<usize> {
         let records =
             records.iter().map(|lsn| PendingRecord { lsn: Lsn(*lsn), ..record_at(1, 4096, 1) }).collect();
-        let base = Some(PageBase { lsn: Lsn(base), slot: Slot(0) });
+        let base = Some(PageBase::new(Lsn(base), Slot(0)));
         Some(cache.get(SEGMENT, &PagePlan { page: PageId(id), base, block: None, records })?.1)
     }
 

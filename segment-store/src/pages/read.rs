@@ -6,23 +6,23 @@ use std::ops::Range;
 use std::rc::Rc;
 
 use sextant_redo::wire::SegmentError;
-use sextant_redo::{PageId, SegmentId};
+use sextant_redo::{Lsn, Page, PageId, Record, SegmentId};
 
 use crate::context::Context;
-use crate::core::{PagePlan, PendingRecord};
+use crate::core::{PageBase, PagePlan, PendingRecord, Slot};
 use crate::disk::{LocalFuture, join_all};
 use crate::health::RepairRequests;
 use crate::host;
 use crate::log::NodeLog;
 use crate::log::runs::runs;
 
+use super::codec;
 use super::node_pages::NodePages;
 use super::page_buf::PageBuf;
 use super::page_cache::PageCache;
 use super::record_readback::PageRecords;
 use super::records::Records;
 use super::replay::{self, Base, ReplayError};
-use super::store;
 
 /// A client read with at least this many records is built on the worker thread. Fewer records are applied sooner inline, because
 /// the worker may have a backlog.
@@ -46,6 +46,17 @@ pub(crate) struct PageReader {
 
 /// The inputs for building a page: its plan, its base image and its records.
 type Parts = (PagePlan, Base, Records);
+
+/// What materialization stores for a page.
+pub(super) enum NextVersion {
+    Image(PageBuf),
+    /// A delta that replaces the one of `base` and brings the page to `lsn`.
+    Delta {
+        base: PageBase,
+        lsn: Lsn,
+        bytes: Vec<u8>,
+    },
+}
 
 impl PageReader {
     pub(crate) fn new(pages: Rc<NodePages>, repairs: Rc<RepairRequests>) -> Rc<PageReader> {
@@ -93,32 +104,13 @@ impl PageReader {
     pub(crate) async fn build_page(
         &self,
         segment: SegmentId,
-        plan: PagePlan,
-    ) -> (Result<PageBuf, SegmentError>, &'static str) {
-        self.build(segment, plan, WORKER_MIN_RECORDS).await
-    }
-
-    /// Builds the page for background materialization.
-    pub(super) async fn build_image(
-        &self,
-        segment: SegmentId,
-        plan: PagePlan,
-    ) -> Result<PageBuf, SegmentError> {
-        self.build(segment, plan, WORKER_MIN_RECORDS_BACKGROUND).await.0
-    }
-
-    /// Builds the page. If it has at least `aside` records, they are applied on the worker thread.
-    async fn build(
-        &self,
-        segment: SegmentId,
         mut plan: PagePlan,
-        aside: usize,
     ) -> (Result<PageBuf, SegmentError>, &'static str) {
         let page = plan.page;
         let built = match self.pages.resolve_plan(segment, &mut plan).await {
             Ok(()) => {
                 let records = self.records_in_memory(segment, &plan);
-                self.build_with_records(plan, (records, "memory"), aside).await
+                self.build_with_records(plan, (records, "memory"), WORKER_MIN_RECORDS).await
             }
             Err(error) => (Err(error), "page_store"),
         };
@@ -128,7 +120,55 @@ impl PageReader {
         built
     }
 
+    /// Builds what materialization stores for the planned page. The caller must hold a pin.
+    pub(super) async fn next_version(
+        &self,
+        segment: SegmentId,
+        mut plan: PagePlan,
+    ) -> Result<NextVersion, SegmentError> {
+        self.pages.resolve_plan(segment, &mut plan).await?;
+        let mut records = self.records_in_memory(segment, &plan);
+        if self.pages.is_packed() {
+            self.read_missing(&plan.records, &records.missing(), &mut records).await;
+            if let Some(version) = self.try_without_image(&plan, &records).await {
+                return Ok(version);
+            }
+        }
+        let built = self.build_with_records(plan, (records, "memory"), WORKER_MIN_RECORDS_BACKGROUND).await;
+        built.0.map(NextVersion::Image)
+    }
+
+    /// Builds the next version without reading the image, if the page is deallocated or has changed little.
+    /// Damage also gives `None`, so that building the whole page finds and reports it.
+    async fn try_without_image(&self, plan: &PagePlan, records: &Records) -> Option<NextVersion> {
+        let decode = |n: usize| {
+            Record::decode_standalone(records.checked(n, &plan.records)?, plan.records[n].lsn).ok()
+        };
+        let last = decode(plan.records.len().checked_sub(1)?).filter(|last| last.page == plan.page)?;
+        let lsn = last.links.lsn;
+        if last.deallocates() {
+            return Some(NextVersion::Image(PageBuf::copy_of(&Page::deallocated(plan.page, lsn))));
+        }
+        let base = plan.base?;
+        let len = base.delta.len() + plan.records.iter().map(|record| record.len as usize).sum::<usize>();
+        // A delta adds to the space that its page takes, while an image replaces it.
+        if !base.slot.prefers_delta(base.delta, len) || self.context.space.is_tight() {
+            return None;
+        }
+        let later: Vec<Record<'_>> = (0..plan.records.len()).map(decode).collect::<Option<_>>()?;
+        if later.iter().any(Record::deallocates) {
+            return None;
+        }
+        let [_, before] = self.pages.read_pair([Slot::EMPTY, base.delta]).await.ok()?;
+        Some(NextVersion::Delta {
+            base,
+            lsn,
+            bytes: codec::extend_delta(plan.page, base.lsn, &before, &later)?,
+        })
+    }
+
     /// Builds a page from a resolved plan, given the records that are already in memory and the name of their source.
+    /// If it has at least `aside` records, they are applied on the worker thread.
     pub(super) async fn build_with_records(
         &self,
         plan: PagePlan,
@@ -144,8 +184,7 @@ impl PageReader {
             None => Base::Verified(PageBuf::zero()),
             Some(image) => {
                 source = "page_store";
-                let file = self.pages.file();
-                Base::Image(store::read_slot(&*self.context.disk, file, image.slot).await, image)
+                Base::Image(self.pages.read_pair(image.slots()).await, image)
             }
         };
         let aside = plan.records.len() >= aside;

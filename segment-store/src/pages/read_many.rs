@@ -1,38 +1,28 @@
 //! Builds the pages of a multi-page read.
 //!
-//! In a table scan, most pages have no pending records. Their images are fetched with one read per run of adjacent slots, and
-//! served directly from the read buffer. The pages of a recently loaded table exist only in the log, where they are also adjacent.
+//! In a table scan, most pages have no pending records. Their images are fetched with one read for adjacent slots.
+//! The pages of a recently loaded table exist only in the log, where they are also adjacent.
 //! Their records are fetched with a few reads, and each page is then built as for a single read.
 
-use bytes::Bytes;
+use sextant_redo::SegmentId;
 use sextant_redo::wire::{PageResult, SegmentError};
-use sextant_redo::{PAGE_SIZE, SegmentId};
 
-use crate::core::{PageBase, PagePlan, PendingRecord};
+use crate::core::{PageBase, PagePlan, PendingRecord, Slot};
 use crate::disk::{LocalFuture, join_all};
 use crate::log;
 
+use super::codec;
 use super::read::{PageReader, READS_AT_ONCE, WORKER_MIN_RECORDS};
 use super::records::Records;
-use super::store;
+use super::store::Priority;
 
-/// The maximum number of images per disk read, small enough not to delay a write for long. The task also yields after verifying
-/// this many.
-const RUN_PAGES: usize = 16;
+/// The number of images to decode before yielding to appends. The worker thread is not used for this, because
+/// the read would wait for its backlog of compression.
+const DECODED_AT_ONCE: usize = 8;
 
 /// The result for one page, and the metric label of the slowest place that its data came from, such as
 /// "page_store".
 pub(crate) type PageOutcome = (Result<PageResult, SegmentError>, &'static str);
-
-/// An image in the page store, and the index of its plan.
-type Stored = (PageBase, usize);
-
-/// Sorts the images by slot and splits them into runs of adjacent slots, each of which takes one read.
-fn runs(stored: &mut [Stored]) -> Vec<&[Stored]> {
-    stored.sort_unstable_by_key(|(base, _)| base.slot);
-    let side_by_side = stored.chunk_by(|(base, _), (next, _)| base.slot.0 + 1 == next.slot.0);
-    side_by_side.flat_map(|run| run.chunks(RUN_PAGES)).collect()
-}
 
 impl PageReader {
     /// Builds the pages in plan order, with their checksums set. The caller must hold a pin taken before the plans were made.
@@ -89,52 +79,23 @@ impl PageReader {
     /// as `None`, since the failure does not identify a bad page.
     async fn read_images(&self, plans: &[PagePlan]) -> Vec<Option<PageOutcome>> {
         let mut built: Vec<Option<PageOutcome>> = Vec::with_capacity(plans.len());
-        let mut stored = Vec::with_capacity(plans.len());
+        let mut stored: Vec<(PageBase, usize)> = Vec::with_capacity(plans.len());
         for (n, plan) in plans.iter().enumerate() {
             let is_whole = plan.block.is_none() && plan.records.is_empty();
             stored.extend(plan.base.filter(|_| is_whole).map(|base| (base, n)));
             built.push((is_whole && plan.base.is_none()).then_some((Ok(PageResult::Zero), "zero")));
         }
-        let (disk, file) = (&*self.pages.context.disk, self.pages.file());
-        let runs = runs(&mut stored);
-        let reads = runs.iter().map(|run| -> LocalFuture<'_, _> {
-            Box::pin(store::read_slots(disk, file, run[0].0.slot, run.len()))
-        });
-        for (run, read) in runs.iter().zip(join_all(reads.collect()).await) {
-            let Ok(images) = read.map(Bytes::from_owner) else { continue };
-            for ((base, n), image) in run.iter().zip(0..) {
-                let image = images.slice(image * PAGE_SIZE..(image + 1) * PAGE_SIZE);
-                let checked = match image.first_chunk() {
-                    Some(page) => store::check_image(page, plans[*n].page, *base),
-                    None => continue,
-                };
-                built[*n] = Some((checked.map(|()| PageResult::Image(image)), "page_store"));
+        let slots: Vec<[Slot; 2]> = stored.iter().map(|(base, _)| base.slots()).collect();
+        let reads = self.pages.read_slots(&slots, Priority::Foreground).await;
+        for (done, ((base, n), read)) in (1usize..).zip(stored.into_iter().zip(reads)) {
+            if read.is_ok() {
+                let image = codec::decode(read, plans[n].page, base);
+                built[n] = Some((image.map(|image| PageResult::Image(image.into_bytes())), "page_store"));
             }
-            tokio::task::yield_now().await;
+            if done.is_multiple_of(DECODED_AT_ONCE) {
+                tokio::task::yield_now().await;
+            }
         }
         built
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use sextant_redo::Lsn;
-
-    use super::*;
-    use crate::core::Slot;
-
-    #[test]
-    fn images_side_by_side_come_by_one_transfer_of_bounded_size() {
-        let stored = |slots: &[u32]| -> Vec<Stored> {
-            let base = |slot| PageBase { lsn: Lsn(1), slot: Slot(slot) };
-            slots.iter().enumerate().map(|(n, slot)| (base(*slot), n)).collect()
-        };
-        let mut apart = stored(&[7, 5, 90, 6, 9, 9]);
-        let places: Vec<Vec<usize>> =
-            runs(&mut apart).iter().map(|run| run.iter().map(|(_, n)| *n).collect()).collect();
-        assert_eq!(places, [vec![1, 3, 0], vec![4], vec![5], vec![2]]);
-        let mut long = stored(&(0..RUN_PAGES as u32 + 1).collect::<Vec<_>>());
-        assert_eq!(runs(&mut long).iter().map(|run| run.len()).collect::<Vec<_>>(), [RUN_PAGES, 1]);
-        assert!(runs(&mut []).is_empty());
     }
 }

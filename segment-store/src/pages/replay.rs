@@ -4,11 +4,10 @@ use sextant_redo::wire::SegmentError;
 use sextant_redo::{Record, apply, page};
 
 use crate::core::{PageBase, PagePlan, PendingRecord};
-use crate::disk::AlignedBuf;
 
+use super::codec::{self, StoredBytes};
 use super::page_buf::PageBuf;
 use super::records::Records;
-use super::store;
 
 /// The initial contents of a page, to which its records are applied.
 #[derive(Debug)]
@@ -16,7 +15,7 @@ pub(super) enum Base {
     /// The zero page, or an image that is already verified.
     Verified(PageBuf),
     /// The unverified result of reading the image from the page store, and the expected image.
-    Image(std::io::Result<AlignedBuf>, PageBase),
+    Image(StoredBytes, PageBase),
 }
 
 /// Why a page could not be built.
@@ -40,9 +39,7 @@ pub(super) fn replay_page(plan: &PagePlan, base: Base, records: &Records) -> Res
     }
     let target = match base {
         Base::Verified(page) => page,
-        Base::Image(read, base) => {
-            store::verify_image(read, plan.page, base).map_err(ReplayError::Damaged)?
-        }
+        Base::Image(read, base) => codec::decode(read, plan.page, base).map_err(ReplayError::Damaged)?,
     };
     apply_records(target, plan, &bytes).map_err(ReplayError::Damaged)
 }

@@ -1,310 +1,276 @@
-//! The page store: one file of 8 KiB slots. A new image is always written to a free slot before the page index is pointed at it,
-//! so a torn write never damages an image in use and no double write is needed.
+//! The page store's files, and reads of its slots. New data is always written to unused space before the page
+//! map is pointed at it, so a torn write never damages data in use and no double write is needed.
 //!
-//! When many slots are free, whole runs of them are returned to the file system by punching holes. The file keeps its length.
-//!
-//! Invariants: a slot is not free while the last durable checkpoint refers to it or a reader may still read it. A free slot has
-//! its disk space allocated, so writing to it never fails for lack of space.
+//! The files form one address space. Each but the first has its offset in its name.
 
-use std::collections::BTreeSet;
-use std::io::ErrorKind;
+use std::cell::RefCell;
+use std::io::{self, ErrorKind};
+use std::ops::Range;
 
-use sextant_redo::wire::SegmentError;
-use sextant_redo::{PAGE_SIZE, Page, PageId, page};
+use bytes::Bytes;
+use sextant_redo::PAGE_SIZE;
 
-use crate::NodeError;
-use crate::core::{PageBase, Slot};
-use crate::disk::{AlignedBuf, Disk, FileId};
-use crate::metrics::METRICS;
+use crate::core::Slot;
+use crate::disk::{AlignedBuf, Disk, FileId, LocalFuture, align_down, join_all};
 use crate::recovery::RecoveryError;
 
-use super::free_slots::{FreeSlots, RUN, Run};
-use super::node_pages::NodePages;
-use super::page_buf::PageBuf;
+use super::allocator::{Allocator, RUN_BYTES, RUNS_PER_GROUP, SLACK_SHARE, run_of};
+use super::codec::StoredBytes;
+use super::packing::OpenRun;
 
-/// The page store's file name.
+/// The name of the page store's first file.
 pub(crate) const PAGE_FILE: &str = "pages.sxp";
-/// The minimum number of slots by which the file grows.
-const GROW_MIN: u32 = RUN;
-/// The maximum number of superseded slots that wait for a checkpoint: 512 MiB of pages, and 256 KiB of memory to list them.
-const SUPERSEDED_MAX: usize = 1 << 16;
-/// The maximum number of slots by which the file grows: 64 MiB.
-const GROW_MAX: u32 = 8192;
-/// The size of a run of slots in bytes.
-const RUN_BYTES: u64 = RUN as u64 * PAGE_SIZE as u64;
-/// The page store keeps at least this many free slots instead of returning their space to the file system.
-const KEEP_MIN: usize = 2 * GROW_MIN as usize;
+/// The size at which a packed store begins another file, well below the 16 TiB that ext4 allows.
+const FILE_BYTES_MAX: u64 = 1 << 40;
+/// The size of a store whose slot numbers have 32 bits.
+const UNPACKED_BYTES_MAX: u64 = (PAGE_SIZE as u64) << 32;
+/// The most that one read transfers, which is small enough not to delay a log write for long.
+const TRANSFER_BYTES_MAX: u64 = 128 << 10;
+/// Slots share a read if fewer bytes than this lie between them.
+const GAP_BYTES: u64 = PAGE_SIZE as u64;
 
-/// The allocation state of the page store's slots.
+/// One file of the page store.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct PageFile {
+    pub(super) id: FileId,
+    /// The offset of the file's first byte in the store.
+    pub(super) start: u64,
+    pub(super) len: u64,
+}
+
+pub(super) fn file_name(start: u64) -> String {
+    if start == 0 { PAGE_FILE.into() } else { format!("pages-{:09}.sxp", start / RUN_BYTES) }
+}
+
+fn file_start(name: &str) -> Option<u64> {
+    if name == PAGE_FILE {
+        return Some(0);
+    }
+    let run: u64 = name.strip_prefix("pages-")?.strip_suffix(".sxp")?.parse().ok()?;
+    let start = run.checked_mul(RUN_BYTES)?;
+    (start < Slot::OFFSET_END && run.is_multiple_of(RUNS_PER_GROUP) && file_name(start) == name)
+        .then_some(start)
+}
+
+/// The files of the page store, the use of their space, and the slots that are not written yet.
 #[derive(Debug, Default)]
 pub(crate) struct PageStore {
-    file: Option<FileId>,
-    slots: u32,
-    free: FreeSlots,
-    /// The slot ranges whose disk space was returned to the file system and must be reserved again before
-    /// use.
-    given_back: BTreeSet<Run>,
-    /// Slots that were superseded since the last checkpoint, which still refers to them.
-    superseded: Vec<Slot>,
+    pub(super) files: Vec<PageFile>,
+    pub(super) file_bytes_max: u64,
+    pub(super) space: Allocator,
+    /// Whether new data goes to packed slots, which builds below feature level 34 cannot read.
+    pub(crate) is_packed: bool,
+    /// The run that is being filled for each [`super::packing::Lifetime`].
+    pub(super) open_runs: [Option<OpenRun>; 2],
 }
 
 impl PageStore {
-    /// Opens the store with every slot free. The caller then marks the used ones with [`PageStore::mark_used`].
+    /// Opens the store with all space free. The caller then reports the slots in use to
+    /// [`PageStore::mark_used`], and calls [`PageStore::finish_recovery`].
     pub(crate) fn open(disk: &dyn Disk) -> Result<PageStore, RecoveryError> {
-        let io = |source| RecoveryError::Io { file: PAGE_FILE.into(), source };
-        let mut store = PageStore::default();
-        if disk.list().map_err(io)?.iter().any(|name| name == PAGE_FILE) {
-            let file = disk.open(PAGE_FILE).map_err(io)?;
-            let len = disk.len(file).map_err(io)?;
-            store.set_slots(file, u32::try_from(len / PAGE_SIZE as u64).unwrap_or(u32::MAX));
+        let names = disk.list().map_err(|source| RecoveryError::Io { file: PAGE_FILE.into(), source })?;
+        let mut starts: Vec<u64> = names.iter().filter_map(|name| file_start(name)).collect();
+        starts.sort_unstable();
+        let mut store = PageStore { file_bytes_max: FILE_BYTES_MAX, ..PageStore::default() };
+        for (n, start) in starts.iter().copied().enumerate() {
+            let io = |source| RecoveryError::Io { file: file_name(start), source };
+            let id = disk.open(&file_name(start)).map_err(io)?;
+            let end = starts.get(n + 1).copied().unwrap_or(Slot::OFFSET_END);
+            store.record_growth(PageFile { id, start, len: disk.len(id).map_err(io)?.min(end - start) });
+            store.is_packed |= start > 0;
         }
         Ok(store)
     }
 
-    /// Marks a slot that the checkpoint refers to as used.
-    pub(crate) fn mark_used(&mut self, slot: Slot) -> Result<(), RecoveryError> {
-        if self.free.remove(slot) {
-            return Ok(());
+    /// Marks slots that the checkpoint refers to as used.
+    pub(crate) fn mark_used(&mut self, slots: impl IntoIterator<Item = Slot>) -> Result<(), RecoveryError> {
+        for slot in slots {
+            self.space.recover(slot).map_err(|what| self.damaged_slot(slot, what.into()))?;
         }
-        let what = if slot.0 < self.slots {
-            format!("slot {} is in use twice", slot.0)
-        } else {
-            format!("slot {} is in use, but the file has {} slots", slot.0, self.slots)
-        };
-        Err(damaged_slot(slot, what))
+        Ok(())
     }
 
-    pub(crate) fn file(&self) -> Option<FileId> {
-        self.file
-    }
-
-    /// Returns the file's allocated bytes, and the bytes in its free slots.
-    pub(crate) fn bytes(&self) -> (u64, u64) {
-        let of = |slots: usize| slots as u64 * PAGE_SIZE as u64;
-        (of(self.held()), of(self.free.count()))
-    }
-
-    fn held(&self) -> usize {
-        self.slots as usize - self.given_back.len() * RUN as usize
-    }
-
-    /// Finishes recovery after all used slots are marked. Completely free runs may have been hole-punched before the restart, so
-    /// they must be reserved before use.
     pub(crate) fn finish_recovery(&mut self) {
-        while let Some(run) = self.free.take_run() {
-            self.given_back.insert(run);
-        }
+        self.space.finish_recovery();
     }
 
-    /// Removes a range of free slots so that its space can be returned to the file system. Returns `None` if
-    /// the free slots will soon be needed. `needed` is the number of those, if it is known.
-    pub(super) fn run_to_give_back(&mut self, needed: Option<usize>) -> Option<Run> {
-        let (free, held) = (self.free.count(), self.held());
-        if free <= 2 * KEEP_MIN || free <= needed.map_or(held / 2, |needed| needed + 2 * KEEP_MIN) {
+    /// Returns the allocated bytes, and how many of them hold nothing that is needed.
+    pub(crate) fn bytes(&self) -> (u64, u64) {
+        let held = self.space.held_bytes();
+        (held, held - self.space.live_bytes())
+    }
+
+    /// Returns the unused bytes that compaction may leave behind, which are no room for new pages.
+    pub(crate) fn slack_bytes(&self) -> u64 {
+        if self.is_packed { self.space.live_bytes() / (SLACK_SHARE - 1) } else { 0 }
+    }
+
+    /// Returns an upper bound on the size of the stored pages without compression.
+    pub(crate) fn uncompressed_bytes(&self) -> u64 {
+        self.space.live_slots() * PAGE_SIZE as u64
+    }
+
+    /// Returns the file to extend, or `None` to create one, and the range of the store that it should then
+    /// cover in order to gain up to `runs`. Returns `None` at the end of the address space.
+    pub(super) fn plan_growth(&self, runs: u64) -> Option<(Option<FileId>, Range<u64>)> {
+        let Some(last) = self.files.last() else { return Some((None, 0..RUN_BYTES)) };
+        let len_max = if self.is_packed { self.file_bytes_max } else { UNPACKED_BYTES_MAX };
+        let (file, start, len) = if last.len < len_max {
+            (Some(last.id), last.start, ((last.len / RUN_BYTES + runs) * RUN_BYTES).min(len_max))
+        } else if self.is_packed {
+            (None, (last.start + last.len).next_multiple_of(RUNS_PER_GROUP * RUN_BYTES), RUN_BYTES)
+        } else {
             return None;
+        };
+        (start + len <= Slot::OFFSET_END).then_some((file, start..start + len))
+    }
+
+    /// Records a new last file, or the new length of the last file.
+    pub(super) fn record_growth(&mut self, file: PageFile) {
+        let before = self.files.pop_if(|last| last.start == file.start).map_or(0, |last| last.len);
+        self.space.add_space(file.start + before..file.start + file.len);
+        self.files.push(file);
+    }
+
+    fn file_at(&self, offset: u64) -> Option<&PageFile> {
+        self.files.iter().rfind(|file| file.start <= offset)
+    }
+
+    /// Translates an offset in the store to a file and an offset in it.
+    pub(super) fn locate(&self, offset: u64) -> io::Result<(FileId, u64)> {
+        let found = self.file_at(offset).map(|file| (file.id, offset - file.start));
+        found.ok_or_else(|| io::Error::new(ErrorKind::NotFound, "there is no page store"))
+    }
+
+    fn name_and_offset(&self, slot: Slot) -> (String, u64) {
+        let start = self.file_at(slot.offset()).map_or(0, |file| file.start);
+        (file_name(start), slot.offset() - start)
+    }
+
+    /// Builds the recovery error for a corrupt slot.
+    pub(crate) fn damaged_slot(&self, slot: Slot, what: String) -> RecoveryError {
+        let (file, offset) = self.name_and_offset(slot);
+        RecoveryError::Damaged { file, offset, what }
+    }
+
+    /// Builds the recovery error for a failed slot read. A slot missing from the file is corruption, while other
+    /// I/O errors imply nothing about the data.
+    pub(super) fn unreadable_slot(&self, slot: Slot, source: io::Error) -> RecoveryError {
+        if matches!(source.kind(), ErrorKind::NotFound | ErrorKind::UnexpectedEof) {
+            return self.damaged_slot(slot, source.to_string());
         }
-        let run = self.free.take_run()?;
-        self.given_back.insert(run);
-        Some(run)
+        let (file, offset) = self.name_and_offset(slot);
+        RecoveryError::Io { file: format!("{file} at offset {offset}"), source }
     }
+}
 
-    /// Returns a hole-punched run to reserve again. Call [`PageStore::reserved`] on success.
-    pub(super) fn run_to_reserve(&self) -> Option<Run> {
-        self.given_back.first().copied()
-    }
+/// Whether a read may compete with those of clients.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Priority {
+    Foreground,
+    Background,
+}
 
-    /// Frees the slots of a run whose disk space was reserved again.
-    pub(super) fn reserved(&mut self, run: Run) {
-        if self.given_back.remove(&run) {
-            self.release(run.slots());
+/// One disk read: its range of the store, and the slots in it with their positions in the request.
+type Transfer = (Range<u64>, Vec<(Slot, usize)>);
+
+/// Groups slots that lie close together in one run, and therefore in one file.
+fn transfers(mut slots: Vec<(Slot, usize)>) -> Vec<Transfer> {
+    slots.sort_unstable_by_key(|(slot, n)| (slot.offset(), *n));
+    let mut all: Vec<Transfer> = Vec::new();
+    for (slot, n) in slots {
+        match all.last_mut() {
+            Some((range, members))
+                if slot.offset() < range.end + GAP_BYTES
+                    && slot.end() - range.start <= TRANSFER_BYTES_MAX
+                    && run_of(slot) == range.start / RUN_BYTES =>
+            {
+                range.end = range.end.max(slot.end());
+                members.push((slot, n));
+            }
+            _ => all.push((align_down(slot.offset())..slot.end(), vec![(slot, n)])),
         }
     }
-
-    /// Whether enough superseded slots are waiting for a checkpoint to free them: more than a quarter of the file, within fixed
-    /// lower and upper bounds. While disk space is tight, the lower bound applies.
-    pub(crate) fn wants_checkpoint(&self, is_tight: bool) -> bool {
-        let share = if is_tight { 0 } else { self.slots as usize / 4 };
-        self.superseded.len() > share.clamp(2 * GROW_MIN as usize, SUPERSEDED_MAX)
-    }
-
-    pub(crate) fn take_free(&mut self) -> Option<Slot> {
-        self.free.pop()
-    }
-
-    /// Marks slots as superseded. They become free after the next checkpoint.
-    pub(crate) fn supersede(&mut self, slots: impl IntoIterator<Item = Slot>) {
-        self.superseded.extend(slots);
-    }
-
-    /// Takes the superseded slots, which the checkpoint being written no longer refers to.
-    pub(crate) fn take_superseded(&mut self) -> Vec<Slot> {
-        std::mem::take(&mut self.superseded)
-    }
-
-    /// Makes slots available for allocation.
-    pub(crate) fn release(&mut self, slots: impl IntoIterator<Item = Slot>) {
-        slots.into_iter().for_each(|slot| self.free.insert(slot));
-    }
-
-    /// Returns the number of slots that the file should grow to, in order to gain about `wanted`, or else an eighth.
-    pub(crate) fn grown(&self, wanted: Option<u32>) -> u32 {
-        self.slots.saturating_add(wanted.unwrap_or(self.slots / 8).clamp(GROW_MIN, GROW_MAX))
-    }
-
-    /// Records that the file now has `slots` slots, and frees the new ones.
-    pub(crate) fn set_slots(&mut self, file: FileId, slots: u32) {
-        self.file = Some(file);
-        self.release((self.slots..slots).map(Slot));
-        self.slots = slots;
-    }
+    all
 }
 
-/// Extends or creates the file. Returns `Ok(None)` if the disk is full.
-pub(crate) async fn grow(
-    disk: &dyn Disk,
-    file: Option<FileId>,
-    slots: u32,
-) -> Result<Option<FileId>, NodeError> {
-    let bytes = u64::from(slots) * PAGE_SIZE as u64;
-    let result = match file {
-        Some(file) => disk.extend(file, bytes).await.map(|()| file),
-        None => disk.create(PAGE_FILE, bytes).await,
-    };
-    match result {
-        Ok(file) => Ok(Some(file)),
-        Err(error) if crate::disk::is_out_of_space(&error) => Ok(None),
-        Err(error) => Err(NodeError::disk("extending the page store")(error)),
-    }
-}
-
-/// Reserves the disk space of a run again. Returns false if the disk is full.
-pub(super) async fn reserve(disk: &dyn Disk, file: FileId, run: Run) -> Result<bool, NodeError> {
-    match disk.reserve(file, offset_of(run.first()), RUN_BYTES).await {
-        Ok(()) => Ok(true),
-        Err(error) if crate::disk::is_out_of_space(&error) => Ok(false),
-        Err(error) => Err(NodeError::disk("allocating space for the page store")(error)),
-    }
-}
-
-/// Returns the disk space of a run to the file system.
-pub(super) async fn give_back(disk: &dyn Disk, file: FileId, run: Run) -> Result<(), NodeError> {
-    let released = disk.release(file, offset_of(run.first()), RUN_BYTES).await;
-    released.map_err(NodeError::disk("releasing page store space"))
-}
-
-/// Builds the recovery error for a corrupt slot.
-pub(crate) fn damaged_slot(slot: Slot, what: String) -> RecoveryError {
-    RecoveryError::Damaged { file: PAGE_FILE.into(), offset: offset_of(slot), what }
-}
-
-/// Builds the recovery error for a failed slot read. A slot missing from the file is corruption, while other I/O errors imply
-/// nothing about the data.
-pub(super) fn unreadable_slot(slot: Slot, source: std::io::Error) -> RecoveryError {
-    match source.kind() {
-        ErrorKind::NotFound | ErrorKind::UnexpectedEof => damaged_slot(slot, source.to_string()),
-        _ => RecoveryError::Io { file: format!("{PAGE_FILE} at offset {}", offset_of(slot)), source },
-    }
-}
-
-fn offset_of(slot: Slot) -> u64 {
-    u64::from(slot.0) * PAGE_SIZE as u64
-}
-
-/// Writes a copy of an image whose checksum is set. It is durable only after the file is flushed.
-pub(super) async fn write(disk: &dyn Disk, file: FileId, slot: Slot, image: &Page) -> Result<(), NodeError> {
-    write_slot(disk, file, slot, PageBuf::copy_of(image).into_buffer()).await
-}
-
-/// Writes a buffer to a slot. It is durable only after the file is flushed.
-pub(super) async fn write_slot(
-    disk: &dyn Disk,
-    file: FileId,
-    slot: Slot,
-    buffer: AlignedBuf,
-) -> Result<(), NodeError> {
-    METRICS.page_store_written.inc_by(PAGE_SIZE as u64);
-    let (result, _) = disk.write(file, offset_of(slot), buffer).await;
-    result.map_err(NodeError::disk(format!("writing slot {} of the page store", slot.0)))
-}
-
-fn no_store() -> std::io::Error {
-    std::io::Error::new(ErrorKind::NotFound, "there is no page store")
-}
-
-/// Reads a slot without verifying it.
-pub(super) async fn read_slot(
-    disk: &dyn Disk,
-    file: Option<FileId>,
-    slot: Slot,
-) -> std::io::Result<AlignedBuf> {
-    read_slots(disk, file, slot, 1).await
-}
-
-/// Reads `count` consecutive slots starting at `first`, in one transfer.
+/// Reads pairs of a slot and its delta concurrently, without verifying them. Neighbours share a transfer, so
+/// an error need not be the fault of each slot that it is reported for.
 pub(super) async fn read_slots(
     disk: &dyn Disk,
-    file: Option<FileId>,
-    first: Slot,
-    count: usize,
-) -> std::io::Result<AlignedBuf> {
-    let file = file.ok_or_else(no_store)?;
-    let buffer = AlignedBuf::for_overwrite(count * PAGE_SIZE);
-    let (result, buffer) = disk.read(file, offset_of(first), buffer).await;
-    result.map(|()| buffer)
-}
-
-impl NodePages {
-    /// Reads an image and verifies it against the page index.
-    pub(crate) async fn read_image(&self, number: PageId, base: PageBase) -> Result<PageBuf, SegmentError> {
-        verify_image(read_slot(&*self.context.disk, self.file(), base.slot).await, number, base)
-    }
-
-    /// Like `read_image`, but as a background read that does not delay client reads.
-    pub(crate) async fn read_image_in_background(
-        &self,
-        number: PageId,
-        base: PageBase,
-    ) -> Result<PageBuf, SegmentError> {
-        let read = match self.file() {
-            Some(file) => {
-                let buffer = AlignedBuf::for_overwrite(PAGE_SIZE);
-                let at = offset_of(base.slot);
-                let (result, buffer) = self.context.disk.read_background(file, at, buffer).await;
-                result.map(|()| buffer)
+    store: &RefCell<PageStore>,
+    pairs: &[[Slot; 2]],
+    priority: Priority,
+) -> Vec<StoredBytes> {
+    let mut found: Vec<StoredBytes> = pairs.iter().map(|_| Ok(Default::default())).collect();
+    let mut deliver = |n: usize, read: io::Result<Bytes>| match read {
+        Ok(bytes) => {
+            if let Ok(pair) = &mut found[n / 2] {
+                pair[n % 2] = bytes;
             }
-            None => Err(no_store()),
-        };
-        verify_image(read, number, base)
+        }
+        Err(error) => found[n / 2] = Err(error),
+    };
+    let mut on_disk = Vec::new();
+    for (n, slot) in pairs.iter().flatten().copied().enumerate().filter(|(_, slot)| !slot.is_empty()) {
+        match store.borrow().open_runs.iter().flatten().find_map(|run| run.unwritten(slot)) {
+            Some(bytes) => deliver(n, Ok(bytes)),
+            None => on_disk.push((slot, n)),
+        }
     }
-}
-
-/// Returns the image that was read, after verifying it against the page index.
-pub(super) fn verify_image(
-    read: std::io::Result<AlignedBuf>,
-    number: PageId,
-    base: PageBase,
-) -> Result<PageBuf, SegmentError> {
-    let buffer = read.map_err(|error| damaged_image(number, base, &error.to_string()))?;
-    let image =
-        PageBuf::of(buffer).ok_or_else(|| damaged_image(number, base, "the data is not a page image"))?;
-    check_image(&image, number, base)?;
-    Ok(image)
-}
-
-/// Verifies an image's checksum, page ID and page LSN against the page index.
-pub(super) fn check_image(
-    image: &[u8; PAGE_SIZE],
-    number: PageId,
-    base: PageBase,
-) -> Result<(), SegmentError> {
-    page::verify(image, number).map_err(|error| damaged_image(number, base, &error.to_string()))?;
-    let lsn = page::lsn(image);
-    if lsn != base.lsn {
-        return Err(damaged_image(number, base, &format!("the image has LSN {lsn}, expected {}", base.lsn)));
+    let transfers = transfers(on_disk);
+    let reads = transfers.iter().map(|(range, _)| -> LocalFuture<'_, io::Result<Bytes>> {
+        Box::pin(read_range(disk, store, range.clone(), priority))
+    });
+    for ((range, members), read) in transfers.iter().zip(join_all(reads.collect()).await) {
+        for (slot, n) in members {
+            let from = (slot.offset() - range.start) as usize;
+            let part = read.as_ref().map(|bytes| bytes.slice(from..from + slot.len()));
+            deliver(*n, part.map_err(|error| io::Error::new(error.kind(), error.to_string())));
+        }
     }
-    Ok(())
+    found
 }
 
-fn damaged_image(number: PageId, base: PageBase, what: &str) -> SegmentError {
-    SegmentError::Damaged { what: format!("page {number} in slot {} of the page store: {what}", base.slot.0) }
+async fn read_range(
+    disk: &dyn Disk,
+    store: &RefCell<PageStore>,
+    range: Range<u64>,
+    priority: Priority,
+) -> io::Result<Bytes> {
+    let (file, at) = store.borrow().locate(range.start)?;
+    let buffer = AlignedBuf::for_overwrite((range.end - range.start) as usize);
+    let (result, buffer) = match priority {
+        Priority::Foreground => disk.read(file, at, buffer).await,
+        Priority::Background => disk.read_background(file, at, buffer).await,
+    };
+    result.map(|()| Bytes::from_owner(buffer))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn grouped(slots: impl IntoIterator<Item = Slot>) -> Vec<Vec<usize>> {
+        let all = transfers(slots.into_iter().zip(0..).collect());
+        all.iter().map(|(_, members)| members.iter().map(|(_, n)| *n).collect()).collect()
+    }
+
+    #[test]
+    fn slots_side_by_side_come_by_one_transfer_of_bounded_size() {
+        assert_eq!(grouped([7, 5, 90, 6, 9, 9].map(Slot)), [vec![1, 3, 0], vec![4, 5], vec![2]]);
+        assert_eq!(grouped((0..17).map(Slot)).iter().map(Vec::len).collect::<Vec<_>>(), [16, 1]);
+        assert_eq!(grouped([127, 128].map(Slot)).len(), 2, "the next run may be in another file");
+        assert_eq!(grouped((0..100).flat_map(|n| Slot::packed(n * 1000, 300))).len(), 1);
+    }
+
+    #[test]
+    fn a_packed_store_grows_beyond_32_tib_in_further_files() {
+        let files = vec![PageFile { id: FileId(1), start: 0, len: 32 << 40 }];
+        let mut store = PageStore { files, file_bytes_max: FILE_BYTES_MAX, ..PageStore::default() };
+        assert_eq!(store.plan_growth(8), None);
+        store.is_packed = true;
+        assert_eq!(store.plan_growth(8), Some((None, 32 << 40..(32 << 40) + RUN_BYTES)));
+        assert_eq!(file_start(&file_name(32 << 40)), Some(32 << 40));
+    }
 }

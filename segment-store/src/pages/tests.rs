@@ -650,13 +650,13 @@ fn space_that_is_free_in_plenty_goes_to_the_device_and_comes_back() {
         let held = |node: &Node| node.pages.store.borrow().bytes();
         let mut taken = Vec::new();
         for _ in 0..2000 {
-            taken.push(node.pages.allocate_slot().await.expect("works").expect("space").1);
+            taken.push(node.pages.allocate_slot().await.expect("works").expect("space"));
         }
         let (most, _) = held(&node);
         let kept = taken.split_off(1500);
-        node.pages.store.borrow_mut().release(taken);
+        node.pages.release(taken);
         for _ in 0..10 {
-            node.pages.return_free_space().await.expect("given back");
+            node.pages.return_free_space(false).await.expect("given back");
         }
         let (bytes, free) = held(&node);
         assert!(bytes < most / 2 && free <= bytes / 2, "{bytes} of {most}, {free} of them free");
@@ -665,13 +665,13 @@ fn space_that_is_free_in_plenty_goes_to_the_device_and_comes_back() {
         // The returned space can be used for images again, but not while the disk is full.
         disk.set_full(true);
         let mut again = BTreeSet::new();
-        while let Some((_, slot)) = node.pages.allocate_slot().await.expect("works") {
+        while let Some(slot) = node.pages.allocate_slot().await.expect("works") {
             assert!(!kept.contains(&slot) && again.insert(slot), "{slot:?} is in use");
         }
         assert_eq!(again.len() as u64 * PAGE_SIZE as u64, free);
         disk.set_full(false);
         while held(&node).0 < most {
-            let slot = node.pages.allocate_slot().await.expect("works").expect("space").1;
+            let slot = node.pages.allocate_slot().await.expect("works").expect("space");
             assert!(!kept.contains(&slot) && again.insert(slot), "{slot:?} is in use");
         }
         // After a restart it is unknown whether free runs still have disk space, so they are reserved again before use.

@@ -1,6 +1,7 @@
 //! Opens a node's data folder: loads the checkpoint, replays the log after it, loads the page maps, and determines which files and
 //! slots are free.
 
+use std::cell::RefCell;
 use std::collections::btree_map::Entry;
 
 use super::{LogStart, RecoveryError, RecoveryOutcome, drop_unfinished, recover};
@@ -13,7 +14,7 @@ use crate::node::NodeOptions;
 use crate::pages::blocks;
 use crate::pages::checkpoint::{self, CHECKPOINT_FILE, CheckpointHead};
 use crate::pages::checkpointer::SavedList;
-use crate::pages::store::{PageStore, damaged_slot};
+use crate::pages::store::PageStore;
 
 /// The state recovered from a data folder.
 pub(crate) struct DataFolder {
@@ -37,19 +38,18 @@ impl DataFolder {
         options: &NodeOptions,
     ) -> Result<DataFolder, NodeError> {
         let mut segments = Store::default();
-        let mut pages = PageStore::open(disk)?;
-        let saved = load_checkpoint(disk, pages.file(), identity, &mut segments).await?;
+        let pages = RefCell::new(PageStore::open(disk)?);
+        let saved = load_checkpoint(disk, &pages, identity, &mut segments).await?;
         let start = saved.as_ref().map_or(LogStart::BEGINNING, |head| head.start);
         let mut recovered = recover(disk, identity, start, &mut segments).await?;
         drop_unfinished(disk, &mut recovered, options.log_file_bytes).await?;
         // The slots of dropped segments were never marked as used, so there is nothing to free.
         segments.take_dropped();
-        blocks::load_page_maps(disk, &mut pages, &mut segments, options.map_blocks_max).await?;
-        let mut list = None;
+        blocks::load_page_maps(disk, &pages, &mut segments, options.map_blocks_max).await?;
+        let (mut pages, mut list) = (pages.into_inner(), None);
         if let Some(head) = saved {
-            for piece in &head.list.pieces {
-                pages.mark_used(piece.slot)?;
-            }
+            pages.is_packed |= head.is_packed;
+            pages.mark_used(head.list.pieces.iter().map(|piece| piece.slot))?;
             for (number, sequence) in (start.file..).zip(head.sequences) {
                 recovered.first_sequences.entry(number).or_insert(sequence);
             }
@@ -75,7 +75,7 @@ impl DataFolder {
 /// Loads the checkpoint, if there is one, and its list of pending records. It does not load the page map blocks.
 async fn load_checkpoint(
     disk: &dyn Disk,
-    page_file: Option<FileId>,
+    pages: &RefCell<PageStore>,
     identity: LogIdentity,
     segments: &mut Store,
 ) -> Result<Option<CheckpointHead>, RecoveryError> {
@@ -85,10 +85,10 @@ async fn load_checkpoint(
     };
     let head = checkpoint::decode(&bytes, identity, segments)?;
     if let Some(first) = head.list.pieces.first() {
-        let list = blocks::read_list(disk, page_file, &head.list.pieces, head.list.bytes).await?;
+        let list = blocks::read_list(disk, pages, &head.list.pieces, head.list.bytes).await?;
         let floor = LogAddress::new(head.start.file, 0);
         let read = PendingListReader::new(&list, floor).read(segments);
-        read.map_err(|error| damaged_slot(first.slot, error.to_string()))?;
+        read.map_err(|error| pages.borrow().damaged_slot(first.slot, error.to_string()))?;
     }
     Ok(Some(head))
 }
