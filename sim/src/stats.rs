@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use sextant_segment_store::pages::PageStoreEvent;
+
 use crate::schedule::Time;
 
 /// How often the writers' drivers took their rarer paths.
@@ -42,8 +44,10 @@ pub struct Stats {
     pub driver: DriverStats,
     /// Storage processes that recovered their log.
     pub restarts: u64,
-    /// Page images written by storage nodes.
+    /// Writes to page stores. A packed store puts many images in one.
     pub images: u64,
+    /// What packed page stores did after their last restart.
+    pub page_store: BTreeMap<PageStoreEvent, u64>,
     /// Checkpoints written by storage nodes.
     pub checkpoints: u64,
     /// Log files recycled or deleted.
@@ -101,6 +105,10 @@ impl Stats {
         self.writers += other.writers;
         self.restarts += other.restarts;
         self.images += other.images;
+        other
+            .page_store
+            .iter()
+            .for_each(|(event, count)| *self.page_store.entry(*event).or_default() += count);
         self.checkpoints += other.checkpoints;
         self.log_files_freed += other.log_files_freed;
         self.pages_given += other.pages_given;
@@ -142,8 +150,8 @@ impl fmt::Display for Stats {
         )?;
         writeln!(
             f,
-            "page images {}, checkpoints {}, log files freed {}",
-            self.images, self.checkpoints, self.log_files_freed
+            "page store writes {} {:?}, checkpoints {}, log files freed {}",
+            self.images, self.page_store, self.checkpoints, self.log_files_freed
         )?;
         writeln!(
             f,

@@ -12,7 +12,7 @@ use std::rc::Rc;
 
 use sextant_node::conditions::Conditions;
 use sextant_redo::wire::{Reply, Request, SegmentError, SegmentState};
-use sextant_redo::{Lsn, NodeId, PAGE_SIZE, Page, PageId, SegmentId};
+use sextant_redo::{FeatureLevel, Lsn, NodeId, PAGE_SIZE, Page, PageId, SegmentId};
 use sextant_segment_store::NodeError;
 use sextant_segment_store::core::{Entry, ReplyAddress, Store};
 use sextant_segment_store::disk::{Disk, FlushMethod};
@@ -21,6 +21,7 @@ use sextant_segment_store::history::{self, ArchiverSetup};
 use sextant_segment_store::host::Host;
 use sextant_segment_store::log::LogIdentity;
 use sextant_segment_store::node::{Node, NodeOptions};
+use sextant_segment_store::pages::PageStoreEvent;
 use sextant_segment_store::server::ReplySink;
 
 use crate::archive::{NodeClock, ProcessArchive, SimArchive, WallClock};
@@ -244,6 +245,7 @@ impl StorageNode {
             Ok(node) => {
                 let lost = lost_since(&self.last, &node.store(), &self.unheard);
                 node.store().check_invariants();
+                node.set_feature_level(self.page_store_level());
                 node.start();
                 match self.witness.clone() {
                     Some(witness) => {
@@ -268,6 +270,20 @@ impl StorageNode {
                 out.push(NodeOut::Refused);
             }
         }
+    }
+
+    /// Mixes the formats of page stores: of every four nodes, the first keeps whole slots, the second converts
+    /// them at its first restart, and the others are packed from the start.
+    fn page_store_level(&self) -> FeatureLevel {
+        match (self.identity.node.0 % 4, self.life) {
+            (1, _) | (2, 1) => FeatureLevel::DISASTER_RECOVERY,
+            _ => FeatureLevel::CURRENT,
+        }
+    }
+
+    /// Returns how often the page store has done something since the last restart.
+    pub(crate) fn page_store_events(&self, event: PageStoreEvent) -> u64 {
+        self.node.as_ref().map_or(0, |node| node.page_store_events(event))
     }
 
     /// Starts archiving the node's protection groups, if the run has an archive.

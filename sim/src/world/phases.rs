@@ -324,6 +324,10 @@ impl World {
             self.stats.record_faults("no space", counts.refused_full);
             self.stats.record_faults("file operation interrupted", counts.interrupted);
             self.stats.images += counts.images;
+            for event in sextant_segment_store::pages::PageStoreEvent::ALL {
+                *self.stats.page_store.entry(*event).or_default() +=
+                    self.nodes[node].page_store_events(*event);
+            }
             self.stats.checkpoints += counts.checkpoints;
             self.stats.log_files_freed += counts.log_files_freed;
         }
