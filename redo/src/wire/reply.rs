@@ -51,7 +51,8 @@ pub enum Reply {
     /// The result for each page of a read with a selection: its filtered form ([`crate::excerpt`]), or `None` if the page must be
     /// read whole.
     Excerpts(Vec<Option<Bytes>>),
-    /// The LSN of each requested page, which is zero if the segment has no record of it.
+    /// The LSN of each requested page, which is zero if the segment has no record of it. The list is empty
+    /// while the cluster is below [`crate::FeatureLevel::LARGE_VOLUMES`].
     PageLsns(Vec<Lsn>),
     /// The state of the requested segment.
     State(SegmentState),

@@ -33,6 +33,10 @@ impl ReadServer {
         segment: SegmentId,
         mut plans: Vec<PagePlan>,
     ) -> Result<Vec<Lsn>, SegmentError> {
+        // Until the upgrade is finished, a deallocated page would keep its space, but count as new when reused.
+        if !self.pages.may_pack.get() {
+            return Ok(Vec::new());
+        }
         self.pages.resolve_plans(segment, &mut plans).await;
         let mut lsns = Vec::with_capacity(plans.len());
         for mut plan in plans {

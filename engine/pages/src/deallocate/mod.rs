@@ -100,10 +100,13 @@ impl Deallocation {
         if batch.entries.end == end {
             self.trunks.pop();
         }
-        let uncached: Vec<PageId> = batch.uncached.iter().map(|hold| hold.page).collect();
+        let mut asked: Vec<PageId> = batch.uncached.iter().map(|hold| hold.page).collect();
+        // Always ask for a page, because storage answers only if it can return space.
+        if asked.is_empty() {
+            asked.push(batch.pages[0]);
+        }
         let store = pool.store();
-        let lsns = if uncached.is_empty() { Some(Vec::new()) } else { store.read_page_lsns(&uncached).await };
-        let Some(lsns) = lsns.filter(|lsns| lsns.len() == uncached.len()) else {
+        let Some(lsns) = store.read_page_lsns(&asked).await.filter(|lsns| lsns.len() == asked.len()) else {
             return Ok(Progress::Postponed);
         };
         let bytes = (2 * MAX_RECORD_OVERHEAD * batch.pages.len()) as u64;

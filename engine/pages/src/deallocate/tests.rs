@@ -11,6 +11,7 @@ use sextant_volume_interface::memory::MemoryStore;
 
 use super::*;
 use crate::space;
+use crate::testing::TestStore;
 
 /// Enough free pages for three trunks.
 const PAGES: usize = 2 * TRUNK_CAPACITY + 500;
@@ -139,4 +140,13 @@ async fn a_branch_deallocates_only_the_pages_that_it_stores() {
     let second = branch.branch();
     assert_eq!(allocate(&*open(&second).await, 10).await.len(), 10);
     assert_eq!(count_deallocated(&second, &pages).await, 0);
+}
+
+#[tokio::test]
+async fn not_even_cached_pages_are_deallocated_on_storage_that_reports_no_lsns() {
+    let pool = BufferPool::new(TestStore::new(), 4 << 20).unwrap();
+    space::format_if_new(&pool).await.unwrap();
+    free(&pool, &allocate(&pool, 10).await).await;
+    let mut pass = Deallocation::plan(&pool, u64::MAX).await.unwrap();
+    assert_eq!(pass.step(&pool).await.unwrap(), Progress::Postponed);
 }
