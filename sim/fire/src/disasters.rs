@@ -11,6 +11,7 @@ use sextant_sim::rng::Rng;
 use sextant_testkit::faults::{SmallDisk, copy_folder};
 
 use crate::cluster::{META_MEMBER_COUNT, STORAGE_NODE_COUNT};
+use crate::compaction::kill_during_compaction;
 use crate::moving_copies::{long_absence, new_node};
 use crate::plan::zone_and_one_more;
 use crate::report::Report;
@@ -30,6 +31,7 @@ const CLOCK_JUMPS_S: [i64; 4] = [-3700, 60, 3700, 30 * 86_400];
 enum Disaster {
     LongAbsence,
     NewNode,
+    Compaction,
     NodeLost,
     ZoneAndNodeLost,
     /// The empty nodes come only after health has been asked about the outage.
@@ -46,7 +48,7 @@ enum Disaster {
 }
 
 /// A run takes the disasters in turn and starts where its seed says, so consecutive seeds cover them evenly.
-const DISASTERS: [(Disaster, &str); 11] = [
+const DISASTERS: [(Disaster, &str); 12] = [
     (Disaster::NodeLost, "node lost for good"),
     (Disaster::StaleQuorum, "two stale folders beside two lagging copies"),
     (Disaster::ClockJump, "clock jumped"),
@@ -58,6 +60,7 @@ const DISASTERS: [(Disaster, &str); 11] = [
     (Disaster::Flood, "nodes flooded by another volume"),
     (Disaster::LongAbsence, "node away for longer than its peers retain log"),
     (Disaster::NewNode, "new node killed while it receives copies"),
+    (Disaster::Compaction, "node killed while it compacts its pages"),
 ];
 
 fn survived(name: &str) -> String {
@@ -120,6 +123,7 @@ impl Disasters {
                 lose(storm, &zone_and_one_more(node, &mut self.rng), is_long).await?;
             }
             Disaster::LongAbsence => long_absence(storm).await?,
+            Disaster::Compaction => kill_during_compaction(storm).await?,
             Disaster::NewNode => new_node(storm).await?,
             Disaster::StaleFolder => stale_folder(storm, node).await?,
             Disaster::StaleQuorum => stale_quorum(storm, node).await?,

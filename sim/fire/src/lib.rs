@@ -14,6 +14,7 @@
 //! | [`full_disk`], [`replace`] | the two multi-step faults |
 //! | `disasters` | permanent losses, stale folders, wrong clocks and hung disks, and the recovery from them |
 //! | `moving_copies` | two of those disasters: a long absence of a node, and a new node |
+//! | `compaction` | another: kills of a node that compresses and compacts its pages |
 //! | `truth` | checking that `sextant health` reports outages, and nothing in a healed cluster |
 //! | [`backups`] | concurrent clones, restores and rewinds |
 //! | `limits` | checking that the volume's limits outlast the faults |
@@ -31,6 +32,7 @@ pub mod bank;
 pub mod burst;
 mod catch_up;
 pub mod cluster;
+mod compaction;
 mod deprecated;
 mod disasters;
 pub mod disk;

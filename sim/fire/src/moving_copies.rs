@@ -15,7 +15,7 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Polls until `look` returns a value. The run gives up if that takes too long.
-async fn wait_for<T>(
+pub(crate) async fn wait_for<T>(
     storm: &mut FaultInjector<'_>,
     what: &str,
     look: impl AsyncFn() -> Option<T>,
@@ -34,7 +34,11 @@ async fn wait_for<T>(
 }
 
 /// Restarts the nodes, two at a time, with another log budget.
-async fn set_log_budget(storm: &mut FaultInjector<'_>, nodes: &[usize], bytes: u64) -> io::Result<()> {
+pub(crate) async fn set_log_budget(
+    storm: &mut FaultInjector<'_>,
+    nodes: &[usize],
+    bytes: u64,
+) -> io::Result<()> {
     for some in nodes.chunks(2) {
         for node in some {
             storm.cluster.nodes[*node].set_argument("--log-budget-bytes", bytes.to_string());
