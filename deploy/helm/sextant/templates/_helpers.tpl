@@ -113,6 +113,9 @@ containers:
     env:
       - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
       - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+      {{- if eq $role "segment" }}
+      - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+      {{- end }}
       {{- /* These two variables are for commands that are run with `kubectl exec`. */}}
       - {name: SEXTANT_TLS_DIR, value: /etc/sextant/tls}
       {{- if and $archives $v.archive.keySecret }}

@@ -9,7 +9,7 @@ metadata:
 spec:
   replicas: {{ $.Values.segment.perZone }}
   {{- $pod := dict "root" $ "component" "segment" "values" $.Values.segment "zone" $zone "labels" (dict "sextant/zone" (toString $number)) }}
-  {{- $_ := set $pod "args" (list (printf "--az=%d" $number) (printf "--advertise=$(POD_IP):%d" (int $.Values.ports.segment))) }}
+  {{- $_ := set $pod "args" (list (printf "--az=%d" $number) "--host=$(NODE_NAME)" (printf "--advertise=$(POD_IP):%d" (int $.Values.ports.segment))) }}
   {{- include "sextant.stateful" $ | nindent 2 }}
   {{- include "sextant.workload" $pod | nindent 2 }}
   {{- include "sextant.claim" $.Values.segment | nindent 2 }}
