@@ -49,7 +49,9 @@ impl Table {
         txn: &mut Transaction,
         mut rows: &[(RowId, Option<Vec<u8>>)],
     ) -> Result<(), TxnError> {
-        self.system.check_size_limit(self.oid).await?;
+        if rows.iter().any(|(_, new)| new.is_some()) {
+            self.system.check_size_limit(self.oid).await?;
+        }
         let (by, own, command) = (txn.id_for_write().await?, txn.own_ids().clone(), txn.command_id());
         while let Some((first, bytes)) = rows.first() {
             yielding::yield_if_due_amortized().await;
