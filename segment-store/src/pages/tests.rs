@@ -12,7 +12,6 @@ use sextant_redo::{Lsn, PAGE_SIZE, PageId, PgId, SegmentId, SegmentKind, VolumeI
 
 use super::checkpoint::{self, CHECKPOINT_FILE};
 use super::store::PAGE_FILE;
-use super::write_throttle::WriteThrottle;
 use crate::NodeError;
 use crate::core::{PAGES_PER_BLOCK, PageBase, Store};
 use crate::disk::memory::trace::Operation;
@@ -282,6 +281,19 @@ fn where_memory_is_short_the_pages_with_the_most_records_get_an_image() {
     });
 }
 
+/// Returns how long a volume would rest in all, after `writes` log writes of `bytes` each.
+fn pause_after(node: &Node, writes: usize, bytes: usize) -> Duration {
+    let batch = Writer::new(1).batch(&[(1, 1); 50]);
+    let entry = crate::core::Entry::Batch(sextant_redo::Batch::decode(&batch).expect("valid"));
+    let item = crate::log::QueuedWrite { entry: Some(entry), answer: None };
+    let mut queue = crate::fair_queue::FairQueue::default();
+    let charge = |_| {
+        let written = std::iter::repeat_n(&item, bytes / batch.len());
+        queue.charge(written, Default::default(), |volume| node.log_writer.pressure.pause_per_mib(volume))
+    };
+    (0..writes).map(charge).sum()
+}
+
 #[test]
 fn the_foreground_waits_where_the_background_would_never_catch_up() {
     block_on(async {
@@ -293,34 +305,22 @@ fn the_foreground_waits_where_the_background_would_never_catch_up() {
         let over = |node: &Rc<Node>| {
             node.log.hot.borrow().bytes_used() as f64 / node.context.options.log_budget_bytes as f64
         };
-        assert_eq!(WriteThrottle::default().pause_after(1 << 20, &node.log_writer.pressure), Duration::ZERO);
+        assert_eq!(pause_after(&node, 1, 1 << 20), Duration::ZERO);
         while over(&node) < 2.0 {
             fill(&node, &mut writer, 50).await.expect("filled");
         }
-        let pause = WriteThrottle::default().pause_after(64 << 10, &node.log_writer.pressure);
+        let pause = pause_after(&node, 1, 64 << 10);
         assert!(pause > Duration::ZERO);
-        assert!(
-            WriteThrottle::default().pause_after(128 << 10, &node.log_writer.pressure) > pause,
-            "more log waits longer"
-        );
-        assert!(
-            WriteThrottle::default().pause_after(64 << 20, &node.log_writer.pressure)
-                < Duration::from_secs(1),
-            "and not for ever"
-        );
+        assert!(pause_after(&node, 1, 128 << 10) > pause, "more log waits longer");
+        assert!(pause_after(&node, 1, 64 << 20) < Duration::from_secs(1), "and not for ever");
         // Throttling cannot help while old log cannot be freed, so there is no pause.
         node.log.pinned_until.set(Some(node.context.host.now()));
-        assert_eq!(WriteThrottle::default().pause_after(64 << 10, &node.log_writer.pressure), Duration::ZERO);
+        assert_eq!(pause_after(&node, 1, 64 << 10), Duration::ZERO);
         node.log.pinned_until.set(None);
         for _ in 0..8 {
             round(&node).await.expect("works");
         }
-        assert_eq!(
-            WriteThrottle::default().pause_after(64 << 10, &node.log_writer.pressure),
-            Duration::ZERO,
-            "{} budgets of log",
-            over(&node)
-        );
+        assert_eq!(pause_after(&node, 1, 64 << 10), Duration::ZERO, "{} budgets of log", over(&node));
         check_all(&node, &writer, &[writer.last]).await;
     });
 }
@@ -331,8 +331,7 @@ fn the_foreground_slows_down_before_memory_has_no_room() {
         let (node, _, mut writer) = filled(1).await;
         let max = node.context.options.pending_records_max;
         let pending = |node: &Rc<Node>| node.segments.borrow().pending_record_count();
-        let of_a_mebibyte =
-            |node: &Rc<Node>| WriteThrottle::default().pause_after(1 << 20, &node.log_writer.pressure);
+        let of_a_mebibyte = |node: &Rc<Node>| pause_after(node, 1, 1 << 20);
         let mut waits = Vec::new();
         // Use so many pages that none accumulates many pending records.
         for first in (0..500).step_by(50).cycle() {
@@ -349,12 +348,7 @@ fn the_foreground_slows_down_before_memory_has_no_room() {
         assert!(waits.len() > 3 && waits.is_sorted() && waits[0] < waits[3], "longer and longer: {waits:?}");
         // Many small writes must be throttled as much as one large write of the same total size, although
         // each of their pauses is below the timer resolution.
-        let (mut small, mut slept) = (WriteThrottle::default(), Duration::ZERO);
-        for _ in 0..1 << 8 {
-            let pause = small.pause_after(1 << 12, &node.log_writer.pressure);
-            small.paused(pause);
-            slept += pause;
-        }
+        let slept = pause_after(&node, 1 << 8, 1 << 12);
         let whole = of_a_mebibyte(&node);
         assert!(slept <= whole && whole - slept < Duration::from_millis(2), "{slept:?} for {whole:?}");
         round(&node).await.expect("works");
