@@ -1,4 +1,4 @@
-//! Gives back space in the archive: deletes the backups of a dropped volume, and compacts those of a live one.
+//! Gives back archive space: deletes the backups of a dropped volume, and compacts those of a live one.
 //!
 //! Invariant: an archive is deleted only if its own cluster says that the volume is gone, no storage node can
 //! write to it, and no branch or restore point needs it.
@@ -42,13 +42,13 @@ pub enum SpaceError {
     #[error("nothing was deleted: volume \"{0}\" reads pages from that archive. Drop it first")]
     ReadBy(String),
     #[error(
-        "nothing was deleted: the backups of the branch with ID {0} need that archive. Delete them first with \
-         `sextant history delete id:{0}`"
+        "nothing was deleted: the backups of the branch with ID {0} need that archive. Delete them first \
+         with `sextant history delete id:{0}`"
     )]
     BranchBackups(VolumeId),
     #[error(
-        "nothing was deleted: the restore point \"{0}\" needs that archive. If nothing uses the point, release \
-         it with `sextant history release`"
+        "nothing was deleted: the restore point \"{0}\" needs that archive. If nothing uses the point, \
+         release it with `sextant history release`"
     )]
     Kept(String),
     #[error(

@@ -74,8 +74,8 @@ impl Display for Requested {
         let Requested { volume, window_hours, is_done } = self;
         write!(
             f,
-            "storage nodes {} archive the changed protection groups of volume \"{volume}\" anew. Older backups \
-             expire {window_hours} hours after that, unless a restore point or branch needs them",
+            "storage nodes {} archive the changed protection groups of volume \"{volume}\" anew. Older \
+             backups expire {window_hours} hours after that, unless a restore point or branch needs them",
             if *is_done { "will" } else { "would" }
         )
     }

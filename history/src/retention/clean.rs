@@ -98,9 +98,10 @@ pub async fn collect_garbage(
         }
     }
     let mut garbage = find_garbage(&folder, &lists, keeper, unfinished);
-    garbage.retain(|name| {
-!matches!(ObjectName::parse(name), Some(ObjectName::Run { number, .. }) if unread.contains(&number))
-});
+    garbage.retain(|name| match ObjectName::parse(name) {
+        Some(ObjectName::Run { number, .. }) => !unread.contains(&number),
+        _ => true,
+    });
     let deletes = stream::iter(&garbage).map(|name| async move { archive.delete(&group.object(name)).await });
     deletes.buffered(DELETES_AT_ONCE).try_collect::<()>().await?;
     let uploads = archive.discard_uploads(&group.folder(), now.saturating_sub(UPLOAD_STAYS_S)).await?;

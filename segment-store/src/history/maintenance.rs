@@ -2,7 +2,7 @@
 //! when that pays. This follows each run, and happens hourly for an idle group, which costs no request once
 //! nothing is left to expire.
 //!
-//! Invariant: the state here only paces the work. After a restart, the run list and the pages show what is due.
+//! Invariant: this state only paces the work. After a restart, the run list and the pages show what is due.
 
 use std::cell::{Cell, RefCell, RefMut};
 use std::collections::{BTreeMap, BTreeSet};
@@ -121,7 +121,7 @@ impl ArchiveWriter {
         Ok(())
     }
 
-    /// Merges some runs if that is due, and returns whether it was. The group archives nothing meanwhile, so a
+    /// Merges runs if that is due, and returns whether it was. The group archives nothing meanwhile, so a
     /// large merge is postponed if the group `is_behind`, or as soon as `is_hurried` is set.
     async fn merge(
         &self,

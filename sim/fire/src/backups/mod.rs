@@ -264,7 +264,7 @@ impl Operator {
         Ok(())
     }
 
-    /// Starts a sweep of the ledger and deletes the backups of its dropped branches. Neither may change its past.
+    /// Sweeps the ledger and deletes the backups of its dropped branches. Neither may change its past.
     async fn free_space(&mut self) -> Result<(), String> {
         for name in std::mem::take(&mut self.dropped) {
             // The branch may never have been archived, or a storage node may still have it.
