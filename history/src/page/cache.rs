@@ -90,7 +90,7 @@ impl ChunkCache {
             run.aligned_chunk_range(chunk, self.span.min(PACKED_BYTES / 4 / runs.max(1) as u64).max(1));
         let (place, own) = (run.byte_range(chunks.clone()), run.byte_range(chunk..chunk + 1));
         let slot = self.packed.borrow_mut().slot(key(run, chunks), place.end - place.start, PACKED_BYTES);
-        let packed = get_or_load(&slot, async { archive.read(run.object(), place.clone()).await }).await?;
+        let packed = get_or_load(&slot, run.read_bytes(archive, place.clone())).await?;
         Ok(packed.slice((own.start - place.start) as usize..(own.end - place.start) as usize))
     }
 

@@ -297,6 +297,8 @@ fn a_page_with_records_in_every_run_takes_few_round_trips() {
     let (mut volume, mut random, archive) = (Volume::new(), Random(5), MemoryArchive::new());
     let (mut list, mut point) = (RunList::empty(NodeId(1), Lsn::ZERO), Lsn::ZERO);
     for _ in 0..30 {
+        // A small run would need no request after it is opened.
+        volume.fill(&mut random, 2..5);
         let to = volume.write(&mut random, &[1]);
         block_on(archive_run(&archive, &mut list, &volume, (point, to), &[]));
         point = to;

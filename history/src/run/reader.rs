@@ -12,6 +12,8 @@ use crate::archive::{Archive, ArchiveError};
 
 /// The number of bytes that the first read fetches from the end of a run. This covers the tables of any run that was not merged.
 const END: u64 = 64 * 1024;
+/// A run of at most this size stays in memory once it is open, so that reading it takes one request.
+const RETAINED_MAX: u64 = 16 * 1024;
 
 /// An error while reading a run.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -43,6 +45,8 @@ pub struct Run {
     object_name: String,
     id: RunId,
     tables: Tables,
+    /// All bytes of a small run, or none.
+    retained: Bytes,
 }
 
 impl Run {
@@ -54,6 +58,7 @@ impl Run {
         }
         let start = size.saturating_sub(END);
         let mut end = archive.read(object, start..size).await?;
+        let retained = if size <= RETAINED_MAX { end.clone() } else { Bytes::new() };
         let tables_at = match tables::tables_at(&end, size) {
             Ok(at) => at,
             Err(why) => return Err(fault(why).into()),
@@ -66,7 +71,7 @@ impl Run {
             end = end.slice((tables_at - start) as usize..);
         }
         match Tables::decode(&id, &end, size) {
-            Ok(tables) => Ok(Run { object_name: object.to_owned(), id, tables }),
+            Ok(tables) => Ok(Run { object_name: object.to_owned(), id, tables, retained }),
             Err(why) => Err(fault(Run::another(archive, object, &id).await.unwrap_or(why)).into()),
         }
     }
@@ -105,7 +110,7 @@ impl Run {
     /// Returns the approximate memory use in bytes.
     #[must_use]
     pub fn memory_bytes(&self) -> u64 {
-        self.tables.len() + self.object_name.len() as u64
+        self.tables.len() + (self.object_name.len() + self.retained.len()) as u64
     }
 
     /// Returns the number of chunks.
@@ -166,6 +171,17 @@ impl Run {
         Ok(entries)
     }
 
+    pub(crate) async fn read_bytes(
+        &self,
+        archive: &dyn Archive,
+        range: Range<u64>,
+    ) -> Result<Bytes, ArchiveError> {
+        if range.end <= self.retained.len() as u64 {
+            return Ok(self.retained.slice(range.start as usize..range.end as usize));
+        }
+        archive.read(&self.object_name, range).await
+    }
+
     /// Reads and decodes the entries of these chunks.
     pub async fn read_entries(
         &self,
@@ -176,14 +192,14 @@ impl Run {
         if place.is_empty() {
             return Ok(Vec::new());
         }
-        Ok(self.decode(chunks, &archive.read(&self.object_name, place).await?)?)
+        Ok(self.decode(chunks, &self.read_bytes(archive, place).await?)?)
     }
 
     /// Reads these chunks and verifies their checksums, without decompressing them.
     pub async fn verify_chunks(&self, archive: &dyn Archive, chunks: Range<usize>) -> Result<(), ReadError> {
         let place = self.byte_range(chunks.clone());
         let start = if chunks.start == 0 { 0 } else { place.start };
-        let bytes = archive.read(&self.object_name, start..place.end.max(RUN_HEADER_SIZE as u64)).await?;
+        let bytes = self.read_bytes(archive, start..place.end.max(RUN_HEADER_SIZE as u64)).await?;
         if start == 0 {
             RunHeader::decode(&bytes).map_err(|fault| fault.of(&self.object_name))?;
         }

@@ -157,9 +157,9 @@ fn five_hundred_active_groups_keep_up_with_slow_requests() {
                 before = volume.requests.get();
             }
         }
-        // A run writes two objects. It takes five requests, and group 0 takes a few to follow its records.
+        // A run writes two objects. It takes five requests; the audit and following its records take the rest.
         let (requests, runs) = (volume.requests.get().0 - before.0, (volume.requests.get().1 - before.1) / 2);
-        assert!(runs >= 2 * GROUPS as u64 && requests <= 12 * runs, "{requests} requests for {runs} runs");
+        assert!(runs >= 2 * GROUPS as u64 && requests <= 13 * runs, "{requests} requests for {runs} runs");
         assert!(volume.list(0).await.whole >= Some(written[7]));
         assert!(volume.list(GROUPS - 1).await.archived >= written[10]);
     });
