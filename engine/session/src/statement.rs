@@ -326,6 +326,10 @@ pub struct VacuumSpec {
     pub vacuum: bool,
     /// False for a VACUUM without ANALYZE.
     pub analyze: bool,
+    /// Whether the tables are rewritten, so that partly empty pages are freed too.
+    pub full: bool,
+    /// Whether VACUUM FULL skips a table that is in use, instead of waiting for it.
+    pub skip_locked: bool,
     /// The tables as (schema, name) pairs. An empty list means all tables.
     pub tables: Vec<(Option<String>, String)>,
 }

@@ -75,7 +75,7 @@ pub use sextant_session::{
     TransactionModes, TransactionTimer, VacuumSpec, audited_failure, check_connect_privilege, checkpoint,
     lookup_login, parse, parse_with_backslashes, resolve_identity,
 };
-pub use vacuum::vacuum;
+pub use vacuum::{vacuum, vacuum_with_lock_timeout};
 
 // Names that release 0.2.0 exported.
 #[deprecated(since = "0.3.0", note = "renamed to `CopyErrorLocation`")]

@@ -13,6 +13,8 @@ use sextant_tables::txn::{Isolation, LockWait, TableLock, Transaction, TxnError}
 use sextant_values::{SqlError, SqlResult, sqlstate};
 use sextant_volume_interface::BoxFuture;
 
+use crate::ddl::vacuum_full;
+
 /// How long ANALYZE waits for a table lock held by concurrent DDL.
 const ANALYZE_LOCK_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -24,8 +26,19 @@ pub fn vacuum<'a>(
     txn: Option<&'a mut Transaction>,
     spec: &'a VacuumSpec,
 ) -> BoxFuture<'a, SqlResult<&'static str>> {
+    vacuum_with_lock_timeout(db, ctx, txn, spec, None)
+}
+
+/// Like [`vacuum`], but VACUUM FULL waits at most `lock_timeout` for each table.
+pub fn vacuum_with_lock_timeout<'a>(
+    db: &'a Arc<OpenDatabase>,
+    ctx: &'a SessionContext,
+    txn: Option<&'a mut Transaction>,
+    spec: &'a VacuumSpec,
+    lock_timeout: Option<Duration>,
+) -> BoxFuture<'a, SqlResult<&'static str>> {
     let txn = txn.filter(|txn| !spec.vacuum && txn.id().is_some());
-    Box::pin(run(db, ctx, txn, spec))
+    Box::pin(run(db, ctx, txn, spec, lock_timeout))
 }
 
 async fn run(
@@ -33,6 +46,7 @@ async fn run(
     ctx: &SessionContext,
     mut txn: Option<&mut Transaction>,
     spec: &VacuumSpec,
+    lock_timeout: Option<Duration>,
 ) -> SqlResult<&'static str> {
     let view = db.catalog.view(txn.as_deref_mut());
     let mut tables: Vec<Arc<TableInfo>> = Vec::new();
@@ -88,7 +102,18 @@ async fn run(
             }
             continue;
         }
-        if spec.vacuum {
+        if spec.full && !ctx.is_others_temporary_schema(&view, table.namespace) && can_rewrite(ctx, &table) {
+            let max_wait = if spec.skip_locked { Some(Duration::from_millis(1)) } else { lock_timeout };
+            match vacuum_full(db, ctx, table.oid, max_wait).await {
+                Err(error) if spec.skip_locked && error.sqlstate == sqlstate::LOCK_NOT_AVAILABLE => {
+                    let message = format!("skipping vacuum of \"{}\" --- lock not available", table.name);
+                    let fields = SqlError::new(sqlstate::LOCK_NOT_AVAILABLE, message);
+                    ctx.queue_notice(Notice { severity: "WARNING", fields });
+                    continue;
+                }
+                done => done?,
+            }
+        } else if spec.vacuum {
             vacuum_table(db, &table, all).await?;
         }
         if !spec.analyze || !is_analyzable(&table) {
@@ -103,6 +128,18 @@ async fn run(
         }
     }
     Ok(tag)
+}
+
+/// Whether VACUUM FULL rewrites the table. Warns if that is prevented by an index whose build could fail again.
+fn can_rewrite(ctx: &SessionContext, table: &TableInfo) -> bool {
+    if let Some(index) = table.indexes.iter().find(|index| !index.valid) {
+        let message =
+            format!("skipping rewrite of \"{}\" --- index \"{}\" is invalid", table.name, index.name);
+        let fields = SqlError::new(sqlstate::WARNING, message).hint("Drop or reindex it, and try again.");
+        ctx.queue_notice(Notice { severity: "WARNING", fields });
+        return false;
+    }
+    !table.is_system() && table.materialized.as_ref().is_none_or(|view| view.populated)
 }
 
 /// Collects and stores statistics for a table. Returns false if the table lock was not available.

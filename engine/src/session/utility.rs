@@ -576,7 +576,9 @@ impl Session {
         }
         let txn = self.block.txn.as_mut();
         let tag = {
-            let work = pin!(beyond_size_limit(sextant_sql::vacuum(&self.db, &self.context, txn, spec)));
+            let limit = self.derived.lock_timeout;
+            let work = sextant_sql::vacuum_with_lock_timeout(&self.db, &self.context, txn, spec, limit);
+            let work = pin!(beyond_size_limit(work));
             self.guard.run(wire, work).await
         };
         self.send_pending_notices(wire);

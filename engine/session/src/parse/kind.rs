@@ -364,7 +364,7 @@ fn zone_of_interval(interval: &ast::Expr) -> SqlResult<String> {
     Ok(format!("<{east}{offset}>{posix}{offset}"))
 }
 
-/// Parses VACUUM or ANALYZE. Options other than ANALYZE are ignored, because they do not affect correctness.
+/// Parses VACUUM or ANALYZE. Options that [`VacuumSpec`] lacks are ignored, because they do not affect correctness.
 fn vacuumed(given: &ast::Vacuum, vacuum: bool) -> SqlResult<VacuumSpec> {
     const OF_ANALYZE: [&str; 2] = ["verbose", "skip_locked"];
     const OF_VACUUM: [&str; 8] = [
@@ -382,14 +382,14 @@ fn vacuumed(given: &ast::Vacuum, vacuum: bool) -> SqlResult<VacuumSpec> {
         let what = if vacuum { "VACUUM" } else { "ANALYZE" };
         return Err(SqlError::syntax(format!("unrecognized {what} option \"{}\"", option.name)));
     }
-    let asked = given.options.iter().find(|option| option.name == "analyze");
-    let analyze = match asked {
+    let is_on = |name: &str| match given.options.iter().find(|option| option.name == name) {
         Some(option) => boolean_option(option.value.as_ref())
-            .ok_or_else(|| SqlError::syntax("analyze requires a Boolean value"))?,
-        None => !vacuum,
+            .ok_or_else(|| SqlError::syntax(format!("{name} requires a Boolean value"))),
+        None => Ok(false),
     };
+    let (analyze, full) = (is_on("analyze")? || !vacuum, is_on("full")?);
     let tables = given.tables.iter().map(|(name, _)| to_qualified_name(name)).collect();
-    Ok(VacuumSpec { vacuum, analyze, tables })
+    Ok(VacuumSpec { vacuum, analyze, full, skip_locked: is_on("skip_locked")?, tables })
 }
 
 fn reindexed(given: &ast::Reindex) -> SqlResult<ReindexSpec> {

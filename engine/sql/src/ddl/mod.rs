@@ -81,6 +81,7 @@ use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 use sextant_volume_interface::BoxFuture;
 pub(crate) use subscription::subscription_named;
 pub use subscription::{connect_to_publisher, subscription_target};
+pub(crate) use table::cluster::vacuum_full;
 pub(crate) use table::temporary::{before_commit, drop_orphaned_temp_schemas};
 pub use table::temporary::{drop_temporary_tables, has_temporary_objects, has_temporary_relations};
 

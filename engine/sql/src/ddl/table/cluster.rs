@@ -1,7 +1,9 @@
 //! CLUSTER: rewrites a table in the order of one of its indexes, and records that index for the next CLUSTER. Rows are copied with
-//! their older versions, so existing snapshots see the same data as before.
+//! their older versions, so existing snapshots see the same data as before. VACUUM FULL does the same in the
+//! present order of the rows.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use sextant_catalog::{AccessMethod, IndexInfo, KeySource, ObjectAddress, Relation, TableInfo};
 use sextant_executor::{ExecCx, Node, SubplanCache};
@@ -9,12 +11,35 @@ use sextant_expr::immutable::index_expr_tree;
 use sextant_expr::rel::Rel;
 use sextant_expr::{Expr, SortKey};
 use sextant_parser::ast::{Cluster, ObjectName, SourcePosition};
+use sextant_session::{OpenDatabase, SessionContext};
 use sextant_tables::table::RowId;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
+use sextant_volume_interface::BoxFuture;
 
 use crate::ddl::Ddl;
+use crate::ddl::index::concurrent::begin;
 use crate::routines::plain_cx;
+
+/// Rewrites a table and its indexes in a transaction of its own, unless it has been dropped.
+pub(crate) fn vacuum_full<'a>(
+    db: &'a Arc<OpenDatabase>,
+    ctx: &'a SessionContext,
+    oid: u32,
+    lock_timeout: Option<Duration>,
+) -> BoxFuture<'a, SqlResult<()>> {
+    Box::pin(async move {
+        let (mut txn, mut notices) = (begin(db), Vec::new());
+        txn.set_lock_timeout(lock_timeout);
+        let first_change = db.catalog.change_count(&txn);
+        let mut ddl = Ddl::new(db, ctx, &mut txn, &mut notices);
+        ddl.lock_oid(oid, TableLock::AccessExclusive).await?;
+        let Some(table) = ddl.view().table(oid).cloned() else { return Ok(()) };
+        ddl.replace_by_copy(&table, TableInfo::clone(&table), None).await?;
+        Box::pin(db.catalog.reload_changed_objects(&mut txn, first_change)).await?;
+        txn.commit().await.map(|_| ()).map_err(SqlError::from)
+    })
+}
 
 impl Ddl<'_> {
     /// Executes CLUSTER. Without a table name, reclusters all previously clustered tables that the current role owns.
@@ -49,30 +74,43 @@ impl Ddl<'_> {
                 SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
             })?,
         };
-        let changed = with_mark(&table, Some(index.oid));
-        let changed = self.db.catalog.create_empty_copy(self.txn, &table, changed).await?;
-        self.copy_in_order(&table, &index, &changed).await?;
+        self.replace_by_copy(&table, with_mark(&table, Some(index.oid)), Some(&*index)).await
+    }
+
+    /// Copies a locked table into new trees with the definition `changed`, in the order of `index` if given.
+    async fn replace_by_copy(
+        &mut self,
+        table: &Arc<TableInfo>,
+        changed: TableInfo,
+        index: Option<&IndexInfo>,
+    ) -> SqlResult<()> {
+        let changed = self.db.catalog.create_empty_copy(self.txn, table, changed).await?;
+        self.copy_in_order(table, index, &changed).await?;
         self.txn.begin_statement();
         self.db.catalog.fill_indexes(self.txn, &changed, self.ctx.maintenance_memory()).await?;
-        self.db.catalog.alter_table(self.txn, &table, changed).await.map(|_| ())
+        self.db.catalog.alter_table(self.txn, table, changed).await.map(|_| ())
     }
 
     async fn copy_in_order(
         &mut self,
         table: &Arc<TableInfo>,
-        index: &IndexInfo,
+        index: Option<&IndexInfo>,
         copy: &TableInfo,
     ) -> SqlResult<()> {
         let (alias, locking, with_id) = (table.name.clone(), None, true);
         let rows = Rel::Table { table: table.clone(), alias, locking, with_id };
-        let keys = index.columns.iter().map(|part| {
-            let expr = match &part.source {
-                KeySource::Column(n) => Expr::Column(*n),
-                KeySource::Expr(formula) => index_expr_tree(formula).clone(),
-            };
-            SortKey { expr, ty: part.ty, order: part.order }
-        });
-        let sorted = Rel::Sort(Box::new(rows), keys.collect());
+        let keys = index
+            .iter()
+            .flat_map(|index| &index.columns)
+            .map(|part| {
+                let expr = match &part.source {
+                    KeySource::Column(n) => Expr::Column(*n),
+                    KeySource::Expr(formula) => index_expr_tree(formula).clone(),
+                };
+                SortKey { expr, ty: part.ty, order: part.order }
+            })
+            .collect();
+        let sorted = if index.is_some() { Rel::Sort(Box::new(rows), keys) } else { rows };
         let plan = sextant_planner::plan(
             Rel::Project(Box::new(sorted), vec![Expr::Column(table.columns.len())]),
             self.ctx.execution_paths().rewrites,
