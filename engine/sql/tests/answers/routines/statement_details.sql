@@ -19,6 +19,10 @@ do $$ declare a int[]; h holder := row('{}'); begin a[1][2] := 5; h.a[1][2] := 5
 do $$ declare a int[] := '{}'; begin a[1][2] := 5; end $$;
 --! 2202E array subscript out of range
 
+create domain short_list as int[] check (cardinality(value) < 3);
+
+do $$ declare a short_list := '{}'; begin a[1][2] := 5; end $$;
+
 -- EXECUTE does not make a STABLE trigger see its statement's changes.
 -- Also run with partitions.
 create table counted (n int);
