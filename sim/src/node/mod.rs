@@ -272,8 +272,8 @@ impl StorageNode {
         }
     }
 
-    /// Mixes the formats of page stores: of every four nodes, the first keeps whole slots, the second converts
-    /// them at its first restart, and the others are packed from the start.
+    /// Mixes the formats of page stores: of every four node IDs, one keeps whole slots, one converts
+    /// them at its first restart, and the others are packed from the start. Node 0 has ID 2.
     fn page_store_level(&self) -> FeatureLevel {
         match (self.identity.node.0 % 4, self.life) {
             (1, _) | (2, 1) => FeatureLevel::DISASTER_RECOVERY,

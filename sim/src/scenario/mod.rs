@@ -11,6 +11,7 @@ mod archive_gap;
 mod archived_openings;
 mod bounded_memory;
 mod clones;
+mod compaction;
 mod dropped_volume;
 mod dying_openings;
 mod failing_peer;
@@ -97,6 +98,7 @@ pub const ALL: &[&Scenario] = &[
     &bounded_memory::SCENARIO,
     &flooded_nodes::SCENARIO,
     &clones::SCENARIO,
+    &compaction::SCENARIO,
     &dropped_volume::SCENARIO,
     &dying_openings::SCENARIO,
     &failing_peer::SCENARIO,

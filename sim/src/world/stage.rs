@@ -6,6 +6,7 @@ use sextant_redo::{
     BranchCopyMode, Lsn, MembershipEpoch, PAGE_SIZE, PageId, PgId, SegmentId, VolumeEpoch, page,
 };
 use sextant_segment_store::disk::Disk;
+use sextant_segment_store::pages::PageStoreEvent;
 
 use super::network::{Filter, MetaCut};
 use super::{Event, World};
@@ -204,6 +205,11 @@ impl World {
     pub(crate) fn page_images(&self, node: usize) -> usize {
         let bytes = self.nodes[node].disk.load(PAGES).ok().flatten().unwrap_or_default();
         bytes.chunks_exact(PAGE_SIZE).filter(|slot| is_image(slot)).count()
+    }
+
+    /// Whether the node's page store has done this since its last restart.
+    pub(crate) fn has_stored(&self, node: usize, event: PageStoreEvent) -> bool {
+        self.nodes[node].page_store_events(event) > 0
     }
 
     /// Flips a bit in every page image on the node's disk.
