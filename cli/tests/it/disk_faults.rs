@@ -15,8 +15,10 @@ use tokio_postgres::error::SqlState;
 
 use crate::health::{health, until_healthy, until_problem, until_problem_count};
 
-/// Adds about 2 MiB to the table `big`.
-const LOAD: &str = "INSERT INTO big SELECT repeat(md5(n::text), 31) FROM generate_series(1, 2000) n";
+/// Adds about 2 MiB, which cannot be compressed, to the table `big`.
+const LOAD: &str = "INSERT INTO big SELECT substr(noise, n % 16 * 992 + 1, 992)
+    FROM (SELECT string_agg(sha256(i::text::bytea), '') AS noise FROM generate_series(1, 496) i) once,
+        generate_series(1, 2000) n";
 
 fn mount(path: &Path, mib: u64) -> Option<SmallDisk> {
     SmallDisk::mount(path, mib << 20).inspect_err(|why| skip_unsupported(&why.to_string())).ok()
@@ -73,7 +75,7 @@ async fn a_full_volume_is_opened_and_read_and_takes_writes_after_a_drop() {
     let each: Vec<&[&str]> = NODES.chunks(1).collect();
     let Some(_disks) = start_on_disks(&mut cluster, &each, 56, &[]) else { return };
     let client = cluster.connect().await;
-    client.batch_execute("CREATE TABLE big (t text)").await.expect("a table");
+    client.batch_execute("CREATE TABLE big (t bytea)").await.expect("a table");
     let rows = load_until_full(&client).await;
     assert!(rows >= 10_000, "{rows}");
     cluster.kill_all();
@@ -81,7 +83,7 @@ async fn a_full_volume_is_opened_and_read_and_takes_writes_after_a_drop() {
     let client = cluster.connect().await;
     assert_eq!(count(&client).await, rows);
     Procedure::of("Disks are full").set("URL", cluster.file().postgres_url).set("TABLE", "big").run_next();
-    eventually_ok("a new table", async || client.batch_execute("CREATE TABLE big (t text)").await).await;
+    eventually_ok("a new table", async || client.batch_execute("CREATE TABLE big (t bytea)").await).await;
     while count(&client).await < rows * 3 / 4 {
         eventually_ok("the freed pages", async || client.batch_execute(LOAD).await).await;
     }
@@ -95,7 +97,7 @@ async fn a_cluster_outlives_another_program_that_fills_its_disk() {
     let all = [&NODES[..], &["meta-1", "meta-2", "meta-3"]].concat();
     let Some(disks) = start_on_disks(&mut cluster, &[&all], 560, &["--no-restart"]) else { return };
     let client = cluster.connect().await;
-    client.batch_execute(&format!("CREATE TABLE big (t text); {LOAD}; {LOAD}")).await.expect("a table");
+    client.batch_execute(&format!("CREATE TABLE big (t bytea); {LOAD}; {LOAD}")).await.expect("a table");
     disks[0].fill().expect("full");
     let rows = load_until_full(&client).await;
     client.batch_execute("TRUNCATE big").await.expect("the reserve");
@@ -113,7 +115,7 @@ async fn a_cluster_outlives_another_program_that_fills_its_disk() {
 async fn nodes_that_start_with_a_full_archive_say_which_times_it_has() {
     let mut cluster = Cluster::new();
     let Some(disks) = start_on_disks(&mut cluster, &[&["archive"]], 56, &[]) else { return };
-    cluster.connect().await.batch_execute("CREATE TABLE big (t text)").await.expect("a table");
+    cluster.connect().await.batch_execute("CREATE TABLE big (t bytea)").await.expect("a table");
     cluster.sextant(&["history", "keep", "main", "--name", "last"]).expect("archived");
     disks[0].fill().expect("full");
     cluster.connect().await.batch_execute(LOAD).await.expect("commits go on");
@@ -135,7 +137,7 @@ async fn processes_whose_open_files_are_deleted_count_as_failed() {
         std::fs::remove_file(cluster.data().join(file)).expect(file);
     }
     until_problem_count(&cluster, "disk_hung", 2);
-    client.batch_execute("CREATE TABLE big (t text)").await.expect("a commit");
+    client.batch_execute("CREATE TABLE big (t bytea)").await.expect("a commit");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -162,7 +164,7 @@ async fn idle_processes_whose_disk_hangs_count_as_failed_until_it_returns() {
     disks[leader as usize].resume().expect("thawed");
     let mut procedure = Procedure::of("A disk hangs").on(&cluster).set("NODE", node.0.to_string());
     wait_for_ok("the node's copies are replaced", || procedure.try_next());
-    client.batch_execute("CREATE TABLE big (t text)").await.expect("a commit");
+    client.batch_execute("CREATE TABLE big (t bytea)").await.expect("a commit");
     disks.iter().for_each(|disk| disk.resume().expect("thawed"));
     until_healthy(&cluster);
 }
@@ -177,7 +179,7 @@ async fn damage_that_a_read_finds_in_the_active_log_file_is_repaired() {
     node.kill();
     let small = ["--memory-bytes=4194304", "--page-cache-bytes=0"];
     let process = cluster.start_node(&node, &small);
-    client.batch_execute(&format!("CREATE TABLE big (t text); {LOAD}; {LOAD}")).await.expect("a table");
+    client.batch_execute(&format!("CREATE TABLE big (t bytea); {LOAD}; {LOAD}")).await.expect("a table");
     let path = node.data.join("log-000001.sxl");
     let file = File::options().read(true).write(true).open(&path).expect("the log");
     wait_until("the node has the log", || {
