@@ -8,11 +8,6 @@ use sextant_values::{Array, Datum, Dimension, SqlError, SqlResult, SqlType, func
 pub static ASSIGN_ELEMENT: Function =
     function!("array_set_element", variadic [ANYARRAY, ANY] -> ANYARRAY, FunctionImpl::Values(set_element));
 
-/// Like [`ASSIGN_ELEMENT`], for several subscripts of a PL/pgSQL variable, which must not be an empty array.
-pub static ASSIGN_VARIABLE_ELEMENT: Function = function!(
-    "array_set_element", variadic [ANYARRAY, ANY] -> ANYARRAY, FunctionImpl::Values(set_variable_element)
-);
-
 /// Assigns an array slice. The arguments are the array, the new values and two bounds per dimension. An omitted bound has the type
 /// `void`.
 pub static ASSIGN_SLICE: Function =
@@ -51,12 +46,6 @@ fn set_element(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let at = a[2..].iter().map(number).collect::<SqlResult<Vec<i32>>>()?;
     array.set(&at, a[1].clone())?;
     Ok(Datum::array(array))
-}
-
-fn set_variable_element(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
-    let new = set_element(cx, a)?;
-    let was_empty = a[0].as_array().is_some_and(|array| array.dims.is_empty());
-    if was_empty { Err(wrong("array subscript out of range")) } else { Ok(new) }
 }
 
 fn set_slice(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {

@@ -38,7 +38,7 @@ mod uuids;
 
 use std::collections::HashMap;
 
-pub use assign::{ASSIGN_ELEMENT, ASSIGN_MEMBER, ASSIGN_SLICE, ASSIGN_VARIABLE_ELEMENT};
+pub use assign::{ASSIGN_ELEMENT, ASSIGN_MEMBER, ASSIGN_SLICE};
 pub use binder::{DefinitionBinder, DeparseScope, Style, UpdatableColumns, binder_of};
 pub use common_type::{common_type, privileges_as_text};
 pub use counters::live_tuples;

@@ -330,16 +330,6 @@ impl Frame {
                 store(value_at(slots, place)?, value);
             }
             Action::SetElement(place, element) => {
-                // As in PostgreSQL, a variable gets several dimensions this way only if it is NULL.
-                if self.subscripts.len() > 1
-                    && place.field.is_none()
-                    && slots[place.slot].as_array().is_some_and(|array| array.dims.is_empty())
-                {
-                    return Err(SqlError::new(
-                        sqlstate::ARRAY_SUBSCRIPT_ERROR,
-                        "array subscript out of range",
-                    ));
-                }
                 change_array(value_at(slots, place)?, *element, |array| {
                     set_element(array, &self.subscripts, value)
                 })?;

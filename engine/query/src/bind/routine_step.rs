@@ -5,7 +5,6 @@ use std::sync::Arc;
 
 use sextant_catalog::{Language, Relation};
 use sextant_expr::{DomainConstraints, Expr, InputCollation, any_evaluated};
-use sextant_functions::{ASSIGN_ELEMENT, ASSIGN_VARIABLE_ELEMENT};
 use sextant_parser::ast::{self, IndirectionStep};
 use sextant_plpgsql::code::{Code, Destination, Evaluation, Slot, Source, Target, Variable, VariableKind};
 use sextant_plpgsql::{Action, Place, Step};
@@ -333,9 +332,8 @@ impl Binder<'_> {
             _ => {
                 let old = self.whole_variable(*slot);
                 let rules = self.constraints_of(variable, old.ty, false)?;
-                let mut new =
+                let new =
                     self.assign_at_path(old, path, value, name, None).map_err(|error| error.position(1))?;
-                refuse_empty_array(&mut new);
                 return Ok(Step::assignment(whole, self.over_slots(checked(new, rules))));
             }
         };
@@ -357,17 +355,6 @@ impl Binder<'_> {
             (0..shape.fields.len()).map(|n| Expr::Field(Box::new(whole.expr()), n)).collect();
         fields[n] = new;
         Ok(Step::new(checked(Expr::Row(shape, fields), Some(rules)), Action::Set(*slot)))
-    }
-}
-
-/// Makes an assignment with several subscripts fail if the variable is an empty array, as in PostgreSQL.
-fn refuse_empty_array(new: &mut Expr) {
-    match new {
-        Expr::Cast(cast) => refuse_empty_array(&mut cast.expr),
-        Expr::Call(call) if std::ptr::eq(call.function, &ASSIGN_ELEMENT) && call.args.len() > 3 => {
-            call.function = &ASSIGN_VARIABLE_ELEMENT;
-        }
-        _ => {}
     }
 }
 

@@ -1690,17 +1690,14 @@ begin
         <<l6>> foreach y.qty in array coalesce((b)[:3], '{}') loop
           null;
         end loop;
-        b[line.a % 2][1] := (least(a, line.a) * y.id % 50);
-      exception when data_exception then
+        b[line.a % 2][1] := 1 / (coalesce(a, 1) * 0);
+      exception when division_by_zero then
         null;
-        if (((y.qty <= (b[coalesce(abs(least(6, 0)) % 4, 1)] / nullif(a, 0))) or (y.label::text <= line.b collate "C")) and (not (b is null))) then
+        if (not (l5.y.id > (line.a - (cardinality(l2.b) + coalesce(l5.y.id, 4))))) then
           null;
         end if;
-        <<l7>> for x in 1 .. 3 loop
-          null;
-          null;
-        end loop;
       when others or assert_failure then
+        null;
         null;
       end;
     end if;
@@ -1708,7 +1705,7 @@ begin
     null;
   end;
   null;
-  return a;
+  return (7.86 + trunc(5.5 * 98765432109876543210.123456789 / 1234567890123456789012, 12));
 end $$;
 --> CREATE FUNCTION
 
@@ -1719,242 +1716,227 @@ create table f1_keys (id int, label text, key int generated always as (f1(id, la
 create index on f1_keys (f1(id + 1, label));
 --> CREATE INDEX
 
-insert into f1_keys values (2, ''), (40, null) returning *;
---> 2||2
---> 40|-|10
+insert into f1_keys values (3, '12'), (8, null) returning *;
+--> 3|12|8
+--> 8|-|8
 
-create function f8() returns trigger language plpgsql as $$
-<<l9>>
+create function f7(a int, b text default 'd') returns numeric language plpgsql as $$
+<<l8>>
 declare
-  b text default upper(note(10, (tg_level)::text)::text);
-  found bounded := new.id;
-  y record := row((case when (new.id = 3) then new.price::int else ((5 / nullif((select note(11, (5)::int)), 0)) / nullif(note(12, (note(13, (6)::int))::int), 0)) end), current_setting('app.mode'))::pair;
+  total int = length(f7.b);
+  x items%rowtype := (select s from items s where s.id = 5);
+  y items%rowtype := x;
 begin
-  if nextval('calls') > 25 then return coalesce(new, old); end if;
+  if nextval('calls') > 25 then return (select note(9, (27)::int)); end if;
   begin
-    declare c14 cursor (low int) for select id, label || old.qty as label from items where id > low order by id limit 3; begin
-      <<l14>> for r in c14((y.a * (case when (found = (2 + 2)) then (8 - 23) else 28 end) % 50) % 4) loop
-        raise notice '15: % % %', new, tg_table_name, r;
-        new.label := note(16, (new.price)::numeric);
-      end loop;
-    end;
+    if total % 5 = 0 then return (3.35 / 1); end if;
+    raise notice '10: % %', x.price, l8.y;
   exception when others then
-    raise notice '17: % %', sqlstate, sqlerrm;
+    raise notice '11: % %', sqlstate, sqlerrm;
   end;
-  raise warning '18: % 100%%', new.label using detail = concat('d', row(9, 7, '12', 14.62)::items), hint = 'h';
-  return coalesce(new, old);
+  raise notice '12: % %', note(13, (row(3, 'x y ')::pair)::pair), f7.a;
+  return x.price;
 end $$;
 --> CREATE FUNCTION
 
-create trigger f8 before insert or update or delete on watched for each row execute function f8('one', 2);
---> CREATE TRIGGER
+select f7(note(14, (1)::int), note(15, (note(16, ((select note(17, ('')::text)))::text))::text));
+--> 3.3500000000000000
+--. NOTICE: note 14: 1
+--. NOTICE: note 17:
+--. NOTICE: note 16:
+--. NOTICE: note 15:
 
-insert into watched (id, qty) values (6, 19) on conflict (id) do update set qty = excluded.qty + 1 returning *;
---> 6|19|-|-
---. NOTICE: note 10: ROW
---. NOTICE: note 11: 5
---. NOTICE: note 13: 6
---. NOTICE: note 12: 6
---. NOTICE: 15: (6,19,,) watched (1,)
---. NOTICE: note 16: <NULL>
---. NOTICE: 15: (6,19,,) watched (2,)
---. NOTICE: note 16: <NULL>
---. NOTICE: 15: (6,19,,) watched (3,)
---. NOTICE: note 16: <NULL>
---. WARNING: 18: <NULL> 100%
---. DETAIL: d(9,7,12,14.62)
---. HINT: h
+select f7((case when note(18, ((note(19, (0)::int) in (8, 34, 1)))::boolean) then note(20, (lastval()::int)::int) else greatest(nextval('counter')::int, 21) end), note(0, null::text));
+--> -
+--. NOTICE: note 19: 0
+--. NOTICE: note 18: f
+--. NOTICE: note 0: <NULL>
+--. NOTICE: 10: <NULL> <NULL>
+--. NOTICE: note 13: (3,"x y ")
+--. NOTICE: 12: (3,"x y ") 21
 
-update watched set qty = note(19, (((note(20, (9.5)::numeric) + trunc(20.50 * 98765432109876543210.123456789 / 1234567890123456789012, 12)) / 3))::numeric)::int, price = price + 1 where id = 3 returning *;
---> 3|4|4.75|4.75
---. NOTICE: note 20: 9.5
---. NOTICE: note 19: 3.7133333383146667
---. NOTICE: note 10: ROW
---. NOTICE: 15: (3,4,"item 3",4.75) watched (1,)
---. NOTICE: note 16: 4.75
---. NOTICE: 15: (3,4,4.75,4.75) watched (2,)
---. NOTICE: note 16: 4.75
---. NOTICE: 15: (3,4,4.75,4.75) watched (3,)
---. NOTICE: note 16: 4.75
---. WARNING: 18: 4.75 100%
---. DETAIL: d(9,7,12,14.62)
---. HINT: h
-
-delete from watched where id = 1 returning *;
---> 1|2|item 1|1.25
---. NOTICE: note 10: ROW
---. NOTICE: note 11: 5
---. NOTICE: note 13: 6
---. NOTICE: note 12: 6
---. NOTICE: 15: <NULL> watched (1,"item 12")
---. NOTICE: note 16: <NULL>
---. NOTICE: 15: (,,,) watched (2,"item 22")
---. NOTICE: note 16: <NULL>
---. NOTICE: 15: (,,,) watched (3,"item 32")
---. NOTICE: note 16: <NULL>
---. WARNING: 18: <NULL> 100%
---. DETAIL: d(9,7,12,14.62)
---. HINT: h
-
-update watched set label = left('' || (select note(21, (('né' || (note(22, (0)::int) - 7)))::text)), 20) where id = 3 returning *;
---> 3|4|4.75|4.75
---. NOTICE: note 22: 0
---. NOTICE: note 21: né-7
---. NOTICE: note 10: ROW
---. NOTICE: 15: (3,4,né-7,4.75) watched (1,"item 14")
---. NOTICE: note 16: 4.75
---. NOTICE: 15: (3,4,4.75,4.75) watched (2,"item 24")
---. NOTICE: note 16: 4.75
---. NOTICE: 15: (3,4,4.75,4.75) watched (3,"item 34")
---. NOTICE: note 16: 4.75
---. WARNING: 18: 4.75 100%
---. DETAIL: d(9,7,12,14.62)
---. HINT: h
-
-create function f23(x anyelement, y anyelement) returns anyelement language plpgsql as $$
-<<l24>>
-declare
-  line record := row(28, left(format('%s/%L', (select note(25, (row(note(26, (2)::int), note(27, (left(format('%s/%L', note(28, (row(7, 'né')::pair)::pair), 'a'), 20))::text))::pair)::pair)), note(29, (note(30, ('it''s')::text))::text)), 20))::pair;
-  r pair := row(line.a, line.b)::pair;
+create function f21(x int, depth int default 2) returns int language plpgsql as $$
 begin
-  if nextval('calls') > 25 then return x; end if;
-  line.b := line.b || left('né', 3) || 12;
-  begin
-    r.b := note(31, (note(32, (1.5)::numeric))::numeric);
-    x := $1;
-  exception when others then
-    raise notice '33: % %', sqlstate, sqlerrm;
-  end;
-  begin
-    perform line.b;
-    <<l34>> declare
-      total int := (l24.line.a - coalesce(note(35, (line.a)::int), r.a));
-      n boolean = found;
+  raise notice '22: % %', note(23, ((x::int || note(24, ('[0:1]={4,5}'::int[])::int[])))::int[]), f21.x;
+  declare c25 refcursor; begin
+    open c25 for select n.qty as id, n.label::text from items n where n.id = 3;
+    <<l26>> declare
+      b bounded := x;
+      x short_list default array[coalesce(note(27, (((select note(28, (6)::int)) - restock(2)))::int), b), f21.x]::int[];
     begin
-      perform 31;
-      total := line.b::text;
-    exception when data_exception then
-      raise notice '36: % %', sqlstate, sqlerrm;
-      r.b := null;
-      declare rec record; begin
-        <<l37>> for rec in select n.qty as id, n.label::text from items n where n.id = 1 loop
-          rec.label := 'né';
-        end loop;
-        raise notice '38: % % %', x, found, total;
+      x := x || (array[0, null])[1:2];
+      b := (select sum(note(29, h))::int from generate_series(1, 2) h) / (b * 0);
+    exception when raise_exception or no_data_found then
+      declare code text; more text; begin
+        get stacked diagnostics code = returned_sqlstate, more = pg_exception_hint;
+        raise notice '30: % %', code, more;
       end;
+      declare line record; begin
+        <<l31>> for line in select id, label::text from items where id >= b order by id limit 3 loop
+          raise notice '32: % % %', line, b, x;
+          raise notice '33: % % %', line, found, line;
+        end loop;
+        raise info '34: % % %', pg_typeof(b), b is null, to_json(b);
+      end;
+      <<l35>> for found in coalesce(abs(l26.b) % 4, 1) .. 3 loop
+        raise info '36: % % %', pg_typeof(x), x is null, to_json(x);
+        raise notice '37: % %', note(38, (left('12' || current_setting('app.mode'), 20))::text), l26.x;
+      end loop;
     when others or assert_failure then
       declare code text; more text; begin
         get stacked diagnostics code = returned_sqlstate, more = table_name;
         raise notice '39: % %', code, more;
       end;
     end;
-  exception when others then
-    raise notice '40: % %', sqlstate, sqlerrm;
+    if (x >= least(30, (length((select note(40, ((select note(41, ('x y ')::text)))::text))) * 6 % 50))) then
+      f21.found := (x = x);
+    end if;
+    move relative 2 from c25;
+    <<l42>> for found in 0 .. 3 by 1 loop
+      found := (1.18 - round(20.34 * 1.5 % 1000, 2));
+      found := found + 5;
+    end loop;
+    close c25;
   end;
-  raise notice '41: % % %', x, found, line;
-  return note(42, y);
+  if depth > 0 then x := x + f21(x, depth - 1) - x % 3; end if;
+  declare c43 refcursor; begin
+    open c43 for execute 'select id, label || $2 from items where id > $1 order by id limit 3' using 8, current_setting('app.mode')::text;
+    if (x >= x) then
+      declare c44 scroll cursor (low int) for select id, label || 8 as label from items where id > low order by id limit 3; begin
+        c44 := null;
+        open c44(low := x - 2);
+        raise notice '45: % % %', found, found, found;
+        raise notice '46: % % %', found, x, x;
+        move prior from c44;
+        close c44;
+      end;
+    elsif (found is not null) then
+      x := null;
+    else
+      perform note(47, ((select s from items s where s.id = 2))::items);
+    end if;
+    move next from c43;
+    move next from c43;
+    close c43;
+  end;
+  raise notice '48: % %', f7(0)::int, f21.x;
+  return x;
 end $$;
 --> CREATE FUNCTION
 
-select f23((note(43, (array[note(44, (0.5)::numeric)::int, 31]::int[])::int[]))::int[], (note(45, (array(select s.qty from items s order by s.id limit 3))::int[]))::int[]);
---> {2,4,NULL}
---. NOTICE: note 44: 0.5
---. NOTICE: note 43: {1,31}
---. NOTICE: note 45: {2,4,NULL}
---. NOTICE: note 26: 2
---. NOTICE: note 28: (7,né)
---. NOTICE: note 27: (7,né)/'a'
---. NOTICE: note 25: (2,"(7,né)/'a'")
---. NOTICE: note 30: it's
---. NOTICE: note 29: it's
---. NOTICE: note 32: 1.5
---. NOTICE: note 31: 1.5
---. NOTICE: note 35: 28
---. NOTICE: 36: 22P02 invalid input syntax for type integer: "(2,"(7,né)/'a'")/'itné12"
---. NOTICE: 38: {1,31} t 0
---. NOTICE: 41: {1,31} t (28,"(2,""(7,né)/'a'"")/'itné12")
---. NOTICE: note 42: {2,4,NULL}
+select f21(9);
+--> 27
+--. NOTICE: note 24: [0:1]={4,5}
+--. NOTICE: note 23: [0:2]={9,4,5}
+--. NOTICE: 22: [0:2]={9,4,5} 9
+--. NOTICE: note 28: 6
+--. NOTICE: note 27: 1
+--. NOTICE: note 29: 1
+--. NOTICE: note 29: 2
+--. NOTICE: 39: 22012
+--. NOTICE: note 41: x y
+--. NOTICE: note 40: x y
+--. NOTICE: note 24: [0:1]={4,5}
+--. NOTICE: note 23: [0:2]={9,4,5}
+--. NOTICE: 22: [0:2]={9,4,5} 9
+--. NOTICE: note 28: 6
+--. NOTICE: note 27: 0
+--. NOTICE: note 29: 1
+--. NOTICE: note 29: 2
+--. NOTICE: 39: 22012
+--. NOTICE: note 41: x y
+--. NOTICE: note 40: x y
+--. NOTICE: note 24: [0:1]={4,5}
+--. NOTICE: note 23: [0:2]={9,4,5}
+--. NOTICE: 22: [0:2]={9,4,5} 9
+--. NOTICE: note 28: 6
+--. NOTICE: note 27: -1
+--. NOTICE: note 29: 1
+--. NOTICE: note 29: 2
+--. NOTICE: 39: 22012
+--. NOTICE: note 41: x y
+--. NOTICE: note 40: x y
+--. NOTICE: 45: t t t
+--. NOTICE: 46: t 9 9
+--. NOTICE: 10: <NULL> <NULL>
+--. NOTICE: note 13: (3,"x y ")
+--. NOTICE: 12: (3,"x y ") 0
+--. NOTICE: 48: <NULL> 9
+--. NOTICE: 45: t t t
+--. NOTICE: 46: t 18 18
+--. NOTICE: 10: <NULL> <NULL>
+--. NOTICE: note 13: (3,"x y ")
+--. NOTICE: 12: (3,"x y ") 0
+--. NOTICE: 48: <NULL> 18
+--. NOTICE: 45: t t t
+--. NOTICE: 46: t 27 27
+--. NOTICE: 10: <NULL> <NULL>
+--. NOTICE: note 13: (3,"x y ")
+--. NOTICE: 12: (3,"x y ") 0
+--. NOTICE: 48: <NULL> 27
 
-select f23(((((restock(1) * note(46, (note(47, (8.5)::numeric))::numeric)::int % 50) + (case when ((select note(48, (21)::int)) = any (('[0:1]={4,5}'::int[])::int[])) then note(49, ((coalesce(note(50, (7.5)::numeric), 14.80) / 9))::numeric)::int else note(51, (0)::int) end)) * 1.19))::numeric, (note(52, (note(53, (0.5)::numeric))::numeric))::numeric);
---> 0.5
---. NOTICE: note 47: 8.5
---. NOTICE: note 46: 8.5
---. NOTICE: note 48: 21
---. NOTICE: note 51: 0
---. NOTICE: note 53: 0.5
---. NOTICE: note 52: 0.5
---. NOTICE: note 26: 2
---. NOTICE: note 28: (7,né)
---. NOTICE: note 27: (7,né)/'a'
---. NOTICE: note 25: (2,"(7,né)/'a'")
---. NOTICE: note 30: it's
---. NOTICE: note 29: it's
---. NOTICE: note 32: 1.5
---. NOTICE: note 31: 1.5
---. NOTICE: note 35: 28
---. NOTICE: 36: 22P02 invalid input syntax for type integer: "(2,"(7,né)/'a'")/'itné12"
---. NOTICE: 38: 32.13 t 0
---. NOTICE: 41: 32.13 t (28,"(2,""(7,né)/'a'"")/'itné12")
---. NOTICE: note 42: 0.5
-
-begin;
---> BEGIN
-
-select f23((5)::int, (note(54, (4)::int))::int);
---> 4
---. NOTICE: note 54: 4
---. NOTICE: note 26: 2
---. NOTICE: note 28: (7,né)
---. NOTICE: note 27: (7,né)/'a'
---. NOTICE: note 25: (2,"(7,né)/'a'")
---. NOTICE: note 30: it's
---. NOTICE: note 29: it's
---. NOTICE: note 32: 1.5
---. NOTICE: note 31: 1.5
---. NOTICE: note 35: 28
---. NOTICE: 36: 22P02 invalid input syntax for type integer: "(2,"(7,né)/'a'")/'itné12"
---. NOTICE: 38: 5 t 0
---. NOTICE: 41: 5 t (28,"(2,""(7,né)/'a'"")/'itné12")
---. NOTICE: note 42: 4
-
-rollback;
---> ROLLBACK
-
-create procedure f55(a int, inout x boolean, out b text) language plpgsql as $$
-<<l56>>
+create function f49() returns trigger language plpgsql as $$
+<<l50>>
 declare
-  x pair := f23((note(57, (row(0, 'it''s')::pair)::pair))::pair, row(8, 'né')::pair::pair);
-  line pair[];
+  b amount;
+  y constant text := 'x y ';
+  x smallint := old.qty;
 begin
-  if nextval('calls') > 25 then return ; end if;
-  if l56.x.a % 5 = 0 then return ; end if;
-  l56.x := row(9, '12')::pair;
-  raise notice '58: % % %', found, x, a;
-  return ;
+  if nextval('calls') > 25 then return coalesce(new, old); end if;
+  begin
+    if (((select note(51, (new.id)::int)) = new.price::int) and ((x >= 3) or (old is not null))) then
+      select count(*), sum(price) into x, b from items;
+    elsif (new.id > 4) then
+      old.price := (((x + (8 + 1)) - (case when (old.qty <> old.id) then old.id else nextval('counter')::int end)) * 1.19);
+    else
+      insert into items (id, qty) select nextval('counter'), note(52, g) from generate_series(2, 3) g;
+    end if;
+    old.price := (4 * 1.19);
+  exception when others then
+    declare code text; more text; begin
+      get stacked diagnostics code = returned_sqlstate, more = constraint_name;
+      raise notice '53: % %', code, more;
+    end;
+  end;
+  raise notice '54: % % %', new, found, tg_table_name;
+  return null;
 end $$;
---> CREATE PROCEDURE
+--> CREATE FUNCTION
 
-call f55(38, true, null);
---> t|-
---. NOTICE: note 57: (0,it's)
---. NOTICE: note 26: 2
---. NOTICE: note 28: (7,né)
---. NOTICE: note 27: (7,né)/'a'
---. NOTICE: note 25: (2,"(7,né)/'a'")
---. NOTICE: note 30: it's
---. NOTICE: note 29: it's
---. NOTICE: note 32: 1.5
---. NOTICE: note 31: 1.5
---. NOTICE: note 35: 28
---. NOTICE: 36: 22P02 invalid input syntax for type integer: "(2,"(7,né)/'a'")/'itné12"
---. NOTICE: 38: (0,it's) t 0
---. NOTICE: 41: (0,it's) t (28,"(2,""(7,né)/'a'"")/'itné12")
---. NOTICE: note 42: (8,né)
---. NOTICE: 58: f (9,12) 38
+create trigger f49 before insert or update or delete on watched for each row execute function f49('one', 2);
+--> CREATE TRIGGER
+
+update watched set qty = 0, price = price + 1 where id = 3 returning *;
+--. NOTICE: note 51: 3
+--. NOTICE: note 52: 2
+--. NOTICE: note 52: 3
+--. NOTICE: 54: (3,0,"item 3",4.75) t watched
+
+update watched set qty = 35, price = price + 1 where id = 1 returning *;
+--. NOTICE: note 51: 1
+--. NOTICE: note 52: 2
+--. NOTICE: note 52: 3
+--. NOTICE: 54: (1,35,"item 1",2.25) t watched
+
+insert into watched (id, label) values (2, 'a') on conflict do nothing returning *;
+--. NOTICE: note 51: 2
+--. NOTICE: note 52: 2
+--. NOTICE: note 52: 3
+--. NOTICE: 54: (2,,a,) t watched
+
+insert into watched values (nextval('counter'), cardinality(note(55, ((select note(56, (note(57, ((case when ((exists (select from items s where s.id = 6) or exists (select from items s where s.id = 3)) or (exists (select from items s where s.id = 1) and exists (select from items s where s.id = 5))) then '{}'::int[] else array[2, null] end))::int[]))::int[])))::int[])), note(58, (note(59, ('Bc')::text))::text), (((select note(60, (6.5)::numeric)) / 1) / 4)) returning *;
+--. NOTICE: note 57: {}
+--. NOTICE: note 56: {}
+--. NOTICE: note 55: {}
+--. NOTICE: note 59: Bc
+--. NOTICE: note 58: Bc
+--. NOTICE: note 60: 6.5
+--. NOTICE: note 51: 19
+--. NOTICE: 54: (19,0,Bc,1.63) f watched
 
 select currval('counter'), current_setting('app.mode'), array(select i from items i order by id),
   array(select w from watched w order by id);
---> 11|start|{"(1,3,\"item 1\",1.25)","(2,4,\"item 2\",2.50)","(3,,\"item 3\",3.75)","(4,8,\"item 4\",5.00)"}|{"(2,4,\"item 2\",2.50)","(3,4,4.75,4.75)","(4,8,\"item 4\",5.00)","(6,19,,)"}
+--> 20|start|{"(1,2,\"item 1\",1.25)","(2,7,\"item 2\",2.50)","(3,,\"item 3\",3.75)","(4,8,\"item 4\",5.00)","(13,2,,)","(14,3,,)","(15,2,,)","(16,3,,)","(17,2,,)","(18,3,,)"}|{"(1,2,\"item 1\",1.25)","(2,4,\"item 2\",2.50)","(3,,\"item 3\",3.75)","(4,8,\"item 4\",5.00)"}
 
 call start_over();
 --> CALL

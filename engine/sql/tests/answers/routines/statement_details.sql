@@ -8,20 +8,13 @@ do $$ declare r record; name text; begin foreach name in array '{timezone,datest
 --. NOTICE: IntervalStyle
 --. NOTICE: work_mem
 
--- Several subscripts give dimensions to NULL and to an empty field, but not to an empty variable.
+-- Several subscripts give dimensions to NULL and to an empty field.
 create type holder as (a int[]);
 --> CREATE TYPE
 
 do $$ declare a int[]; h holder := row('{}'); begin a[1][2] := 5; h.a[1][2] := 5; raise notice '% %', a, h; end $$;
 --> DO
 --. NOTICE: [1:1][2:2]={{5}} ([1:1][2:2]={{5}})
-
-do $$ declare a int[] := '{}'; begin a[1][2] := 5; end $$;
---! 2202E array subscript out of range
-
-create domain short_list as int[] check (cardinality(value) < 3);
-
-do $$ declare a short_list := '{}'; begin a[1][2] := 5; end $$;
 
 -- EXECUTE does not make a STABLE trigger see its statement's changes.
 -- Also run with partitions.
