@@ -171,9 +171,14 @@ impl Driver {
             core.nodes[node].last_error = Some(error.to_string());
             core.mark_not_live(at);
             core.member(at).refused = true;
+            // If a page read has overtaken the batch with an epoch that is known here, nothing needs time.
+            let known = core.groups[group].membership.epoch();
+            let is_overtaken =
+                matches!(error, SegmentError::StaleMembership { current } if *current <= known);
+            let pause = if is_overtaken { Duration::ZERO } else { REFUSED_PAUSE };
             let driver = Rc::clone(self);
             self.host.spawn(Box::pin(async move {
-                driver.host.sleep(REFUSED_PAUSE).await;
+                driver.host.sleep(pause).await;
                 driver.spawn_join(at);
             }));
         }
