@@ -172,7 +172,10 @@ impl Archiver {
             next = skips_to.map(|block| PageId(block * PAGES_PER_BLOCK)).or(after);
         }
         let count = listed.len().min(SAMPLE_PAGES);
-        let chosen: Vec<PageId> = (0..count).map(|n| listed[n * listed.len() / count]).collect();
+        // A fixed step could see only one of two tables whose pages alternate.
+        let jitter = |n: usize| crc32c::crc32c(&n.to_le_bytes()) as usize % listed.len();
+        let chosen: Vec<PageId> =
+            (0..count).map(|n| listed[(n * listed.len() + jitter(n)) / count]).collect();
         let mut pages = Vec::with_capacity(count);
         for some in chosen.chunks(IMAGES_AT_ONCE) {
             pages.extend(self.images(id, some).await.into_iter().map(|(page, _)| page));
