@@ -4,13 +4,12 @@ use std::rc::Rc;
 
 use sextant_parser::ast::{self, ColumnTarget, ExprKind, FetchDirection, IndirectionStep};
 use sextant_parser::plpgsql::{self, CursorSource, DataType, Declaration, Direction, SqlFragment};
-use sextant_parser::{TokenClass, tokens};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::{Compiler, expression, unknown_variable};
 use crate::code::{
-    Command, Destination, DynamicQuery, Instruction, IntoRow, Location, Op, Query, Slot, Source, Target,
-    Variable, VariableKind, WritableArgument,
+    Command, Destination, DynamicQuery, IntoRow, Location, Op, Query, Slot, Source, Target, Variable,
+    VariableKind, WritableArgument,
 };
 
 /// A cursor that is declared with its query.
@@ -22,44 +21,10 @@ pub(super) struct BoundCursor {
     names: Option<usize>,
 }
 
-/// Whether a command is known to change rows. EXECUTE is, if the `earlier` instructions build such a command.
-pub(super) fn writes(command: &Command, earlier: &[Instruction]) -> bool {
+/// Whether a command has a static statement that changes rows.
+pub(super) fn writes(command: &Command) -> bool {
     let parsed = command.static_text().and_then(|text| sextant_parser::parse(text).ok());
-    matches!(command, Command::Execute { query, .. } if builds_writing_command(query.text, earlier))
-        || parsed.iter().flatten().any(|one| changes_rows(&one.statement))
-}
-
-/// Whether a value's first string begins a statement that changes rows.
-fn begins_writing_command(value: &str) -> bool {
-    let string = tokens(value, false).find(|token| token.class == TokenClass::String);
-    let keyword =
-        string.as_ref().and_then(|string| string.value.split_whitespace().next()).unwrap_or_default();
-    ["insert", "update", "delete", "merge", "truncate"].iter().any(|own| keyword.eq_ignore_ascii_case(own))
-}
-
-/// Whether the command in `slot` is built as one that changes rows, directly or in the variables that
-/// precede the first string of its expression.
-fn builds_writing_command(slot: Slot, earlier: &[Instruction]) -> bool {
-    let mut variables: Vec<String> = Vec::new();
-    for instruction in earlier.iter().rev() {
-        let Op::Evaluate(evaluation) = &instruction.op else { continue };
-        let Source::Expression(value) = &evaluation.source else { continue };
-        match &evaluation.destination {
-            Destination::Temporary(own) if *own == slot && variables.is_empty() => {}
-            Destination::Variable(target)
-                if variables.iter().any(|name| name.eq_ignore_ascii_case(&target.name)) => {}
-            _ => continue,
-        }
-        if begins_writing_command(&value.text) {
-            return true;
-        }
-        let leading = tokens(&value.text, false).take_while(|token| token.class != TokenClass::String);
-        variables.extend(leading.map(|token| token.value.into_owned()));
-        if variables.is_empty() {
-            break;
-        }
-    }
-    false
+    parsed.iter().flatten().any(|one| changes_rows(&one.statement))
 }
 
 fn changes_rows(statement: &ast::Statement) -> bool {

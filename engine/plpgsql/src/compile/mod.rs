@@ -217,7 +217,7 @@ impl<'a> Compiler<'a> {
             && routine.volatility != Volatility::Volatile
             && (routine.is_trigger_function() || routine.is_event_trigger_function())
         {
-            self.code.is_writing_trigger |= commands::writes(&command, &self.code.instructions);
+            self.code.is_writing_trigger |= commands::writes(&command);
         }
         self.emit(Op::Command(Box::new(command)))
     }

@@ -146,17 +146,18 @@ async fn copy_in() {
 }
 
 #[tokio::test]
-async fn a_stable_trigger_that_builds_a_write_reads_current_rows() {
+async fn a_stable_trigger_reads_current_rows_from_its_first_dynamic_write() {
     let mut c = fresh().await;
     c.run(&[
         "create table t (a int)",
         "create table totals (n bigint)",
         "create function total() returns trigger stable language plpgsql as $$
-         declare n bigint := (select count(*) from t); command text := 'insert into totals values ($1)';
-         begin execute command using n; return null; end $$",
+         declare n bigint := (select count(*) from t);
+         begin execute 'insert into totals select 10 * $1 + count(*) from t' using n;
+         execute 'update totals set n = n + 100 * $1' using (select count(*) from t); return null; end $$",
         "create trigger total after insert on t execute function total()",
         "insert into t values (1), (2)",
     ])
     .await;
-    assert_eq!(c.sql("select n from totals").await, "2");
+    assert_eq!(c.sql("select n from totals").await, "202");
 }
