@@ -99,12 +99,14 @@ fn event<'a>(
 
 fn of_object(object: &EventObject) -> [(&'static str, Datum); 6] {
     let (class, oid, part) = object.object_key;
+    // A change of privileges names only a type of object.
+    let known = |value: Datum| if class == 0 { Datum::Null } else { value };
     [
-        ("classid", Datum::Oid(class)),
-        ("objid", Datum::Oid(oid)),
-        ("objsubid", Datum::Int4(part)),
+        ("classid", known(Datum::Oid(class))),
+        ("objid", known(Datum::Oid(oid))),
+        ("objsubid", known(Datum::Int4(part))),
         ("object_type", Datum::text(object.object_type)),
         ("schema_name", object.schema().map_or(Datum::Null, Datum::text)),
-        ("object_identity", Datum::text(object.identity.as_str())),
+        ("object_identity", known(Datum::text(object.identity.as_str()))),
     ]
 }

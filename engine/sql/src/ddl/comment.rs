@@ -20,7 +20,22 @@ impl Ddl<'_> {
         if let (ObjectReference::Name(name), ObjectKind::Extension) = (&comment.object, comment.kind) {
             return self.comment_on_extension(name.name(), comment.text.as_deref().unwrap_or_default()).await;
         }
-        let on = match (&comment.object, comment.kind) {
+        let on = self.commented_object(comment).await?;
+        // Roles have no owner, and the ownership of a large object or statistics object was checked above.
+        if !matches!(
+            on,
+            ObjectAddress::Role(_) | ObjectAddress::LargeObject(_) | ObjectAddress::Statistics(_)
+        ) {
+            self.must_own(on)?;
+        }
+        // An empty string removes the comment.
+        let text = comment.text.as_deref().filter(|text| !text.is_empty());
+        self.db.catalog.set_comment(self.txn, on, text).await
+    }
+
+    /// Resolves the object that a COMMENT names.
+    pub(super) async fn commented_object(&mut self, comment: &Comment) -> SqlResult<ObjectAddress> {
+        Ok(match (&comment.object, comment.kind) {
             (ObjectReference::On { name, relation }, ObjectKind::Constraint) => {
                 self.constraint_commented(name, relation)?
             }
@@ -65,17 +80,7 @@ impl Ddl<'_> {
                 None => self.named_commented(name, kind)?,
             },
             (_, kind) => return Err(SqlError::unsupported(format!("COMMENT ON {}", kind.sql_keywords()))),
-        };
-        // Roles have no owner, and the ownership of a large object or statistics object was checked above.
-        if !matches!(
-            on,
-            ObjectAddress::Role(_) | ObjectAddress::LargeObject(_) | ObjectAddress::Statistics(_)
-        ) {
-            self.must_own(on)?;
-        }
-        // An empty string removes the comment.
-        let text = comment.text.as_deref().filter(|text| !text.is_empty());
-        self.db.catalog.set_comment(self.txn, on, text).await
+        })
     }
 
     fn named_commented(&mut self, name: &ObjectName, kind: ObjectKind) -> SqlResult<ObjectAddress> {
@@ -91,6 +96,9 @@ impl Ddl<'_> {
             ObjectKind::Collation => {
                 let found = find_collation(&self.view(), self.ctx, name)?;
                 Ok(ObjectAddress::Collation(found.oid))
+            }
+            ObjectKind::Extension => {
+                Ok(ObjectAddress::Extension(self.installed_extension(name.name())?.0.oid))
             }
             ObjectKind::Statistics => self.statistics_commented(name),
             ObjectKind::Publication => Ok(ObjectAddress::Publication(self.own_publication(name.name())?.oid)),

@@ -12,6 +12,7 @@ use sextant_tables::txn::Transaction;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::Ddl;
+use super::event_subject::is_about_shared_object;
 use crate::routines::{fire_event, plain_cx};
 
 const START: &str = "ddl_command_start";
@@ -161,6 +162,8 @@ pub(super) struct EventTriggerState {
     before: Arc<CatalogSnapshot>,
     /// The number of catalog changes that the transaction had made before the statement.
     earlier_changes: usize,
+    /// What the statement is about, if a comparison of the catalogs does not show that.
+    pub(super) subject: Option<EventObject>,
 }
 
 /// Fires the `ddl_command_start` triggers. Returns `None` if event triggers do not apply to the statement.
@@ -175,7 +178,13 @@ pub(super) async fn begin(
     triggers
         .retain(|one| sextant_catalog::should_fire(&one.enabled_state, ctx.has_replica_replication_role()));
     let Some(tag) = watched_tag(statement).filter(|_| !triggers.is_empty()) else { return Ok(None) };
-    let watched = EventTriggerState { triggers, tag, before, earlier_changes: db.catalog.change_count(txn) };
+    let watched = EventTriggerState {
+        triggers,
+        tag,
+        before,
+        earlier_changes: db.catalog.change_count(txn),
+        subject: None,
+    };
     let event = CatalogEvent { name: START.to_owned(), tag: watched.tag.clone(), ..CatalogEvent::default() };
     watched.fire(event, db, ctx, txn).await?;
     Ok(Some(watched))
@@ -216,7 +225,10 @@ impl EventTriggerState {
             }
         }
         if is_wanted(END) {
-            let changed = self.changed(&now, &oids);
+            let changed = match &self.subject {
+                Some(subject) => vec![(self.tag.clone(), subject.clone())],
+                None => self.changed(&now, &oids),
+            };
             self.fire(CatalogEvent { changed_objects: changed, ..event(END) }, db, ctx, txn).await?;
         }
         Ok(())
@@ -309,6 +321,9 @@ fn with_implied_commands(
 
 /// Returns the command tag of a statement that can fire event triggers.
 fn watched_tag(statement: &Statement) -> Option<String> {
+    if is_about_shared_object(statement) {
+        return None;
+    }
     let is_watched =
         |tag: &String| is_known(tag) && !UNSUPPORTED_TAG_SUFFIXES.iter().any(|kind| tag.ends_with(kind));
     sextant_session::parse::tag::ddl_command_tag(statement).filter(is_watched)

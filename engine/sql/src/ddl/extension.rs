@@ -217,7 +217,7 @@ impl Ddl<'_> {
     }
 
     /// Returns an installed extension and the OID of its schema.
-    fn installed_extension(&mut self, name: &str) -> SqlResult<(&'static Extension, u32)> {
+    pub(super) fn installed_extension(&mut self, name: &str) -> SqlResult<(&'static Extension, u32)> {
         let extension = Extension::by_name(name).ok_or_else(|| missing(name))?;
         Ok((extension, self.view().extension_schema(extension).ok_or_else(|| missing(name))?))
     }

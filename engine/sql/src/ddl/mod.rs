@@ -8,7 +8,7 @@
 //! | `sequence`, `schema`, `database` | sequences, schemas, databases |
 //! | `types` | enums, composite types, domains |
 //! | `routine` | functions, procedures, aggregates, operators, casts |
-//! | `trigger`, `trigger_state`, `event_trigger`, `rule` | triggers, ENABLE and DISABLE TRIGGER, event triggers, rules |
+//! | `trigger`, `trigger_state`, `event_trigger`, `event_subject`, `rule` | triggers, ENABLE and DISABLE TRIGGER, event triggers, rules |
 //! | `privileges` | roles, ownership, GRANT and REVOKE, privilege checks for other DDL |
 //! | `policy` | row-level security |
 //! | `publication`, `subscription` | logical replication |
@@ -28,6 +28,7 @@ mod collation;
 mod comment;
 mod database;
 mod drop;
+mod event_subject;
 mod event_trigger;
 mod extension;
 mod extension_script;
@@ -197,7 +198,8 @@ async fn run_with_event_triggers(
     }
     let watched = event_trigger::begin(db, ctx, txn, given.statement).await?;
     let tag = run_attempts(db, ctx, txn, given, notices).await?;
-    if let Some(watched) = watched {
+    if let Some(mut watched) = watched {
+        watched.subject = Ddl::new(db, ctx, txn, notices).event_subject(given.statement).await?;
         watched.end(db, ctx, txn).await?;
     }
     Ok(tag)
