@@ -579,6 +579,28 @@ async fn a_data_folder_of_format_23_has_its_nested_arrays_row_index_and_undated_
     cluster.stop();
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_data_folder_of_format_24_has_its_packed_and_deallocated_pages_and_its_limit() {
+    let mut cluster = unpacked("format-24.tar.gz", 23900);
+    cluster.start(&[]);
+    let answers = [
+        ("select count(*), sum(id), sum(day), sum(changes) from numbers", "4000|8002000|11997|8"),
+        ("select count(*) from hashes where hash = md5(n::text)", "500"),
+        ("create table reused as select repeat('y', 1500) as filler from generate_series(1, 2000)", ""),
+    ];
+    check(&cluster.connect().await, &answers).await;
+    cluster.stop();
+
+    cluster.start(&[]);
+    check(&cluster.connect().await, &[("select sum(length(filler)) from reused", "3000000")]).await;
+    let limits = cluster.sextant(&["volume", "limit", "main"]).expect("the limits are shown");
+    assert!(limits.contains("size limit of 1024 MiB"), "{limits}");
+    let restore = ["restore", "main", "--restore-point", "before", "--to", "old", "--no-endpoint"];
+    cluster.sextant(&restore).expect("the point before the drop is restored");
+    let (_engine, port) = cluster.engine_for("old", "old", 1, &[]);
+    check(&connect_to(port).await, &[("select sum(length(filler)) from dropped", "2250000")]).await;
+}
+
 pub(crate) async fn database(cluster: &Cluster, name: &str) -> Client {
     let url = format!("postgresql://postgres@127.0.0.1:{}/{name}", cluster.port());
     let (client, connection) = tokio_postgres::connect(&url, NoTls).await.expect(name);
