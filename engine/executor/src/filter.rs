@@ -84,9 +84,7 @@ pub(super) async fn singly(
             {
                 continue;
             }
-            let mut one = RowBatch::new(row.len());
-            one.push(row);
-            return Ok(Some(one));
+            return Ok(Some(RowBatch::from_row(row)));
         }
         let Some(batch) = input.next_boxed(cx).await? else { return Ok(None) };
         rows.extend(batch.into_rows());

@@ -7,15 +7,21 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use sextant_catalog::RowBatch;
 use sextant_expr::{ColumnMapping, Expr, FunctionScanItem, RowsSource};
+use sextant_resources::Lazy;
 use sextant_session::routine_body::{BodyKind, parsed_body};
 use sextant_tables::yielding;
 use sextant_tables::yielding::YieldCheck;
-use sextant_values::functions::{Rows, Volatility};
-use sextant_values::{Datum, SqlResult};
+use sextant_values::functions::{Rows, SetReturningFunction, Volatility};
+use sextant_values::{Array, Datum, SqlResult, SqlType};
 
 use super::ExecCx;
 use super::node::{BATCH, BATCH_BYTES, Node};
 use crate::routines::PartialSet;
+
+/// The function `unnest(anyarray)`, which also scans the small transition tables of triggers.
+static UNNEST: Lazy<Option<&'static SetReturningFunction>> = Lazy::new(|| {
+    Some(sextant_functions::find_set_returning("unnest", &[SqlType::INT4_ARRAY]).ok()?.function.run)
+});
 
 /// Set-returning functions that run in lockstep. An entry is `None` once its function has ended.
 struct Running(Vec<Option<Source>>);
@@ -28,6 +34,8 @@ enum Source {
     UserDefined(Option<Vec<Datum>>, PartialSet),
     /// The remaining values of `generate_series` over `integer` with a step of one, which need no allocation.
     Integers(RangeInclusive<i32>),
+    /// An array that is read in place, and the position of its next element.
+    Elements(Arc<Array>, usize),
 }
 
 impl Running {
@@ -48,6 +56,13 @@ impl Running {
                 && call.function.is_integer_series()
             {
                 sources.push(Some(Source::Integers(*first..=*last)));
+                continue;
+            }
+            if let (RowsSource::Call(call), [Datum::Array(array)]) = (&item.source, &args[..])
+                && matches!(item.form, ColumnMapping::Values(1) | ColumnMapping::Fields(_))
+                && UNNEST.is_some_and(|unnest| std::ptr::eq(unnest, call.function))
+            {
+                sources.push(Some(Source::Elements(array.clone(), 0)));
                 continue;
             }
             let RowsSource::Routine(call, declared) = &item.source else {
@@ -110,6 +125,14 @@ impl Running {
                     }
                     None
                 }
+                Some(Source::Elements(array, position)) => {
+                    if let Some(element) = array.items.get(*position) {
+                        (has_row, *position) = (true, *position + 1);
+                        append_element(element, &item.form, out);
+                        continue;
+                    }
+                    None
+                }
                 None => None,
             };
             match next {
@@ -128,6 +151,16 @@ impl Running {
         }
         Ok(has_row)
     }
+}
+
+/// Appends an element of an array, or its fields.
+fn append_element(element: &Datum, form: &ColumnMapping, out: &mut Vec<Datum>) {
+    let ColumnMapping::Fields(width) = form else { return out.push(element.clone()) };
+    let end = out.len() + width;
+    if let Some(record) = element.as_record() {
+        out.extend_from_slice(&record.values);
+    }
+    out.resize_with(end, Datum::default);
 }
 
 /// Tracks the row, byte and time limits of an output batch.
@@ -217,6 +250,9 @@ impl FunctionScanNode {
             None => self.running.insert(Running::begin(items, &[], self.is_on_demand, used, cx).await?),
         };
         let (mut out, mut room) = (RowBatch::new(self.width), BatchLimits::new());
+        if let Some(Some(Source::Elements(array, position))) = running.0.first() {
+            out.reserve((array.items.len() - position + 1).min(BATCH));
+        }
         // The rows of a single function need no lockstep.
         if !self.ordinality && matches!(items[..], [FunctionScanItem { form: ColumnMapping::Values(_), .. }])
         {

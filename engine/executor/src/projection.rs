@@ -11,7 +11,7 @@ use sextant_values::{Datum, SqlError, SqlResult};
 use sextant_volume_interface::BoxFuture;
 
 use super::ExecCx;
-use super::node::{BATCH_BYTES, Node};
+use super::node::{BATCH, BATCH_BYTES, Node};
 use crate::postponed_error::BatchStart;
 
 /// The executor node that evaluates expressions for each input row.
@@ -125,6 +125,7 @@ async fn project_into(
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
     let (eval, mut pace, mut bytes) = (cx.eval_context(), YieldCheck::default(), 0);
+    out.reserve((end - *done).min(BATCH));
     while *done < end && bytes < BATCH_BYTES && !pace.should_yield() {
         let row = batch.row(*done);
         if let Err(partial) = start_row(exprs, row, &eval, out, &mut bytes) {

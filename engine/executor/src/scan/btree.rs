@@ -95,7 +95,13 @@ impl IndexState {
         let index_only = scan.entry_decoder.as_ref().filter(|_| access.is_index_only);
         let mut large_bytes = 0;
         loop {
-            out.reserve((self.entries.len() - self.at).min(self.rows.saturating_sub(out.len())));
+            // A short range is returned whole, because each batch has a cost in every node above.
+            if !self.stops_early && self.is_at_end() && self.entries.len() <= 4 * FIRST_ROWS {
+                self.rows = self.rows.max(self.entries.len() + 1);
+            }
+            let expected = (self.entries.len() - self.at).min(self.rows.saturating_sub(out.len()));
+            out.reserve(expected);
+            ids.reserve(expected);
             while self.at < self.entries.len() {
                 let is_decoded = match index_only {
                     Some(decoder) => self.decode_entries(scan, decoder, cx, (ids, out)).await?,
