@@ -46,7 +46,7 @@ pub struct RoutineCursor {
     /// The table rows that the current row came from, for WHERE CURRENT OF.
     pub places: Option<Vec<RowLocation>>,
     /// The variable through which the cursor was opened or last updated. WHERE CURRENT OF may use this name.
-    variable: Box<str>,
+    pub(crate) variable: Box<str>,
     /// The number of cursors that the transaction had opened before this one.
     serial: usize,
 }
@@ -114,10 +114,6 @@ impl RoutineCursor {
             variable: Box::default(),
             serial: 0,
         }
-    }
-
-    pub(crate) fn opened_through(self, variable: &str) -> RoutineCursor {
-        RoutineCursor { variable: variable.into(), ..self }
     }
 
     pub(crate) fn row_shape(&mut self) -> &Arc<RowShape> {
@@ -248,11 +244,11 @@ fn attached(txn: &mut Transaction) -> Option<&mut OpenCursors> {
 }
 
 /// Registers a new cursor with the transaction.
-pub(crate) fn open(txn: &mut Transaction, name: &str, cursor: RoutineCursor) {
+pub(crate) fn open(txn: &mut Transaction, name: &str, mut cursor: Box<RoutineCursor>) {
     if let Some(open) = attached(txn) {
-        let serial = open.opened;
+        cursor.serial = open.opened;
         open.opened += 1;
-        open.all.get_mut().insert(name.into(), Box::new(RoutineCursor { serial, ..cursor }));
+        open.all.get_mut().insert(name.into(), cursor);
     }
 }
 
@@ -313,7 +309,7 @@ pub(crate) fn carry_over(
     to: &mut Transaction,
     survives: impl Fn(&RoutineCursor) -> bool,
 ) {
-    take_all(from, survives).into_iter().for_each(|(name, cursor)| open(to, &name, cursor));
+    take_all(from, survives).into_iter().for_each(|(name, cursor)| open(to, &name, Box::new(cursor)));
 }
 
 /// Records that the transaction from which the cursors were carried over has ended.

@@ -9,6 +9,8 @@ use sextant_executor::{
     ExecCx, ModifyTable, Node, PendingCteEvents, ReturnedRows, ReturnedRowsBuilder, SubplanCache,
 };
 use sextant_expr::SubquerySlot;
+use sextant_planner::Plan;
+use sextant_redo::Lsn;
 use sextant_session::{Notice, OpenDatabase, SessionContext, StatementKind};
 use sextant_tables::txn::{LockWait, Snapshot, SuspendedStatement, Transaction, TxnError};
 use sextant_values::{Datum, FormatContext, SqlError, SqlResult, sqlstate};
@@ -96,7 +98,23 @@ impl Execution {
         &'a mut self,
         txn: &'a mut Transaction,
     ) -> BoxFuture<'a, SqlResult<Option<RowBatch>>> {
-        Box::pin(self.counted(txn))
+        // The future that starts a statement is large, and a running query does not need it.
+        if matches!(self.state, State::Start) {
+            return Box::pin(async move {
+                let began = Instant::now();
+                self.state = State::Done;
+                let mut batch = self.begin(txn).await;
+                if matches!(batch, Ok(None)) && !self.is_exhausted() {
+                    batch = self.advance(txn).await;
+                }
+                self.finish_batch(batch, (began, None), txn)
+            });
+        }
+        Box::pin(async move {
+            let start = (Instant::now(), self.snapshot.as_ref().map(|snapshot| snapshot.lsn));
+            let batch = self.advance(txn).await;
+            self.finish_batch(batch, start, txn)
+        })
     }
 
     /// Announces that the caller will probably read only `count` rows of a query. Later rows then have no side
@@ -123,19 +141,14 @@ impl Execution {
         matches!(self.state, State::Done)
     }
 
-    /// Fetches the next batch and records the time for `pg_stat_statements`.
-    async fn counted(&mut self, txn: &mut Transaction) -> SqlResult<Option<RowBatch>> {
-        let began = Instant::now();
-        let snapshot = self.snapshot.as_ref().map(|snapshot| snapshot.lsn);
-        let (is_replica, mut batch) = (self.db.is_replica(), Ok(None));
-        if matches!(self.state, State::Start) {
-            self.state = State::Done;
-            batch = self.begin(txn).await;
-        }
-        if matches!(batch, Ok(None)) && !self.is_exhausted() {
-            batch = self.advance(txn).await;
-        }
-        if is_replica
+    /// Checks that a batch is still valid, and records its time for `pg_stat_statements`.
+    fn finish_batch(
+        &mut self,
+        mut batch: SqlResult<Option<RowBatch>>,
+        (began, snapshot): (Instant, Option<Lsn>),
+        txn: &mut Transaction,
+    ) -> SqlResult<Option<RowBatch>> {
+        if self.db.is_replica()
             && snapshot
                 .or(txn.current_snapshot_lsn())
                 .is_some_and(|at| self.db.txns.is_snapshot_invalidated(at))
@@ -215,6 +228,29 @@ impl Execution {
         })
     }
 
+    /// Like [`Execution::open`], in a routine. Its query usually has its locks and a current catalog already.
+    pub(crate) async fn open_nested(&mut self, txn: &mut Transaction) -> SqlResult<()> {
+        if !matches!(self.prepared.task, Task::Query(_))
+            || !self.prepared.can_run_nested(&self.db, &self.ctx, txn)
+        {
+            return self.open(txn).await;
+        }
+        if self.seen.is_none() && !self.ctx.computes_key() {
+            self.db.txns.ensure_current_writer().await?;
+        }
+        self.db.catalog.wait_until_durable_for(txn).await?;
+        if self.seen.is_none() {
+            txn.begin_statement();
+        }
+        let prepared = self.choose_plan(txn).await?;
+        let Task::Query(plan) = &prepared.task else { return Err(SqlError::internal("a query has no plan")) };
+        self.opened_in = prepared.locks_rows().then(|| txn.suspend());
+        let mut node = self.start_query(plan, txn);
+        node.hint_early_stop(false);
+        self.state = State::Query(node);
+        Ok(())
+    }
+
     /// Like [`Execution::open`], for a query whose rows will all be read.
     pub fn begin_query<'a>(&'a mut self, txn: &'a mut Transaction) -> BoxFuture<'a, SqlResult<()>> {
         Box::pin(async move {
@@ -239,16 +275,7 @@ impl Execution {
             true => Box::pin(self.begin_on_replica(txn)).await?,
             false => self.begin_on_writer(txn).await?,
         }
-        if self.prepared.wants_custom_plan(&self.ctx)?
-            && let Some(custom) =
-                Box::pin(self.prepared.custom_plan(&self.db, &self.ctx, txn, &self.params)).await?
-        {
-            self.prepared = custom;
-        }
-        let prepared = self.prepared.clone();
-        if let Some(denied) = &prepared.denied {
-            return Err(denied.clone());
-        }
+        let prepared = self.choose_plan(txn).await?;
         // DDL uses the current catalog. It is never replanned, so the catalog snapshot in its plan may be
         // stale.
         let is_ddl = matches!(prepared.task, Task::Ddl);
@@ -265,9 +292,7 @@ impl Execution {
         }
         match &prepared.task {
             Task::Query(plan) if !prepared.has_modifying_cte() && self.plan_log.is_none() => {
-                self.subqueries = prepared.before.register_subqueries(&self.remembered);
-                self.snapshot = Some(self.seen.take().unwrap_or_else(|| txn.snapshot()));
-                self.state = State::Query(Node::new(plan));
+                self.state = State::Query(self.start_query(plan, txn));
                 Ok(None)
             }
             task => {
@@ -281,6 +306,27 @@ impl Execution {
                 Ok(batch)
             }
         }
+    }
+
+    /// Switches to a custom plan if one is wanted. Returns the plan, unless the role may not run it.
+    async fn choose_plan(&mut self, txn: &mut Transaction) -> SqlResult<Arc<PreparedPlan>> {
+        if self.prepared.wants_custom_plan(&self.ctx)?
+            && let Some(custom) =
+                Box::pin(self.prepared.custom_plan(&self.db, &self.ctx, txn, &self.params)).await?
+        {
+            self.prepared = custom;
+        }
+        match &self.prepared.denied {
+            Some(denied) => Err(denied.clone()),
+            None => Ok(self.prepared.clone()),
+        }
+    }
+
+    /// Takes the snapshot of a query, and builds its nodes.
+    fn start_query(&mut self, plan: &Plan, txn: &mut Transaction) -> Node {
+        self.subqueries = self.prepared.before.register_subqueries(&self.remembered);
+        self.snapshot = Some(self.seen.take().unwrap_or_else(|| txn.snapshot()));
+        Node::new(plan)
     }
 
     /// Moves a cursor, and keeps the rows that a FETCH passes. As in the session, a cursor that fails is closed.
@@ -489,8 +535,8 @@ impl Execution {
     }
 
     /// Makes the statement use its caller's snapshot, as statements in non-volatile functions do.
-    pub(crate) fn with_snapshot(self, seen: Option<Snapshot>) -> Execution {
-        Execution { seen, ..self }
+    pub(crate) fn set_snapshot(&mut self, seen: Option<Snapshot>) {
+        self.seen = seen;
     }
 
     /// Returns the number of rows processed.

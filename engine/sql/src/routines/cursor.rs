@@ -54,17 +54,17 @@ impl Runner<'_> {
         let (prepared, text) = (query.prepared.clone(), query.prepared.text());
         let mut execution =
             self.execution(&prepared, values).map_err(|error| within_statement(error, text))?;
-        execution.open(self.txn).await.map_err(|error| within_statement(error, text))?;
+        execution.open_nested(self.txn).await.map_err(|error| within_statement(error, text))?;
         if variable.is_some_and(|cursor| self.fetches_once(cursor)) {
             execution.expect_rows(1);
         }
         let options = CursorOptions { scroll, ..CursorOptions::default() };
         let mut cursor =
-            RoutineCursor::new((self.db, &self.ctx), (prepared, execution), options, text.clone());
+            Box::new(RoutineCursor::new((self.db, &self.ctx), (prepared, execution), options, text.clone()));
         (cursor.is_pinned, cursor.shape) = (row_loop.is_some(), Some(query.shape.clone()));
         let (was_unnamed, name) = (given.is_none(), given.unwrap_or_else(|| self.generated_cursor_name()));
         if let Some(slot) = variable {
-            cursor = cursor.opened_through(&code.variables[slot].name);
+            cursor.variable = code.variables[slot].name.as_str().into();
             self.frame().slots[slot] = Datum::text(name.as_str());
         }
         cursors::open(self.txn, &name, cursor);

@@ -78,7 +78,7 @@ impl Runner<'_> {
     ) -> SqlResult<()> {
         self.conversion(query)?;
         let mut execution = self.execution(&query.prepared, values)?;
-        execution.open(self.txn).await?;
+        execution.open_nested(self.txn).await?;
         self.read_batch(Box::new(OpenQuery { query: query.clone(), execution })).await
     }
 

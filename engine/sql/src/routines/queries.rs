@@ -90,9 +90,10 @@ impl Runner<'_> {
         self.check_statement(prepared, &mut params)?;
         let (may_end, is_atomic) = (self.ctx.may_end_transaction(), self.is_atomic());
         self.ctx.set_may_end_transaction(may_end && !is_atomic);
-        let execution = execute(self.db, &self.ctx, self.txn, prepared, params);
+        let mut execution = execute(self.db, &self.ctx, self.txn, prepared, params);
         self.ctx.set_may_end_transaction(may_end);
-        Ok(execution.with_snapshot(self.caller_snapshot.clone()))
+        execution.set_snapshot(self.caller_snapshot.clone());
+        Ok(execution)
     }
 
     /// Runs a statement. A query stops after `limit` rows, and any other statement runs to its end.

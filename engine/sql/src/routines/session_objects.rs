@@ -184,7 +184,7 @@ impl Runner<'_> {
         cursors::open(
             self.txn,
             name,
-            RoutineCursor::new((self.db, &self.ctx), (plan, execution), options, text),
+            Box::new(RoutineCursor::new((self.db, &self.ctx), (plan, execution), options, text)),
         );
         Ok(())
     }
