@@ -41,7 +41,7 @@ const ARRIVALS_MAX: usize = 64;
 /// How often the archive's run list is reread while this node retains a lot of log that may already be
 /// archived.
 const PRESSED: Duration = Duration::from_secs(10);
-/// How often it is reread while this node needs the space of that log.
+/// How often it is reread, or a run is written, while this node needs the space of that log.
 const URGENT: Duration = Duration::from_millis(500);
 /// A list that was read within this time is assumed to be the newest.
 const FRESH: Duration = Duration::from_secs(15);
@@ -257,7 +257,9 @@ impl ArchiveSchedule {
             let ends =
                 copy.bytes >= RUN_BYTES || self.lag(now) >= RUN_TIME || known.needs_sweep || is_awaited;
             let sweeps = known.sweeps_from.is_some() && copy.can_sweep && now >= self.listed_at + SWEEP_PAUSE;
-            return if ends || sweeps { ArchiveStep::Run } else { ArchiveStep::Idle };
+            // A full disk frees unarchived log, which would leave a gap.
+            let is_at_risk = copy.needs_space && copy.bytes > 0 && now >= self.listed_at + URGENT;
+            return if ends || sweeps || is_at_risk { ArchiveStep::Run } else { ArchiveStep::Idle };
         }
         let is_awaited = copy.bytes < SMALL_BACKLOG_BYTES && elapsed(self.awaited_since, now) >= AWAITED;
         // There is no need to reread the run list before taking over: publishing the next list fails if ours
@@ -479,6 +481,12 @@ mod tests {
     fn a_node_that_needs_the_space_rereads_the_list_within_a_second() {
         let log = Backlog { needs_space: true, ..copy(40, 1) };
         assert_eq!(first_step(&mut new_schedule(list(OTHER, 50)), 1, &log), (2, ArchiveStep::ReadList));
+    }
+
+    #[test]
+    fn a_keeper_that_needs_the_space_archives_within_a_second() {
+        let log = Backlog { needs_space: true, ..copy(40, 1) };
+        assert_eq!(first_step(&mut new_schedule(list(ME, 50)), 0, &log), (1, ArchiveStep::Run));
     }
 
     #[test]

@@ -550,7 +550,8 @@ impl Archiver {
             end: archivable_lsn(segment),
             is_keeper_gone,
             holds_much_log: is_pressed || is_held && self.node.log.damage.has_file_below(released),
-            needs_space: is_held && self.node.context.space.is_tight(),
+            needs_space: (is_held || schedule.is_keeper() && bytes >= SMALL_BACKLOG_BYTES)
+                && self.node.context.space.is_tight(),
             is_wanted,
             can_sweep: self.limits.sweeps.available_permits() > 0,
         })
