@@ -21,11 +21,16 @@ use super::page_buf::PageBuf;
 const ZSTD_LEVEL: i32 = 1;
 /// An image that compresses to more than this is stored as it is, which makes its reads cheaper.
 const COMPRESSED_MAX: usize = PAGE_SIZE / 8 * 7;
+/// For a page that zstd brings down to this size, setting up zstd's tables would dominate each read. LZ4 is
+/// used instead if it needs at most [`LZ4_EXTRA_MAX`] more bytes.
+const SMALL_MAX: usize = 1024;
+const LZ4_EXTRA_MAX: usize = 128;
 
 const PLAIN: u8 = 1;
 const ZSTD: u8 = 2;
 const ZSTD_COLUMNS: u8 = 3;
 const DELTA: u8 = 4;
+const LZ4_COLUMNS: u8 = 5;
 
 thread_local! {
     static COMPRESSOR: RefCell<Option<Compressor<'static>>> = RefCell::new(Compressor::new(ZSTD_LEVEL).ok());
@@ -61,6 +66,13 @@ pub(super) fn compress(image: &[u8; PAGE_SIZE]) -> Vec<u8> {
         columns::split(image).filter(|bytes| columns::join(bytes, &mut joined).is_some() && joined == *image);
     let (kind, input) = split.as_deref().map_or((ZSTD, &image[..]), |bytes| (ZSTD_COLUMNS, bytes));
     match COMPRESSOR.with_borrow_mut(|zstd| zstd.as_mut()?.compress(input).ok()) {
+        Some(payload) if kind == ZSTD_COLUMNS && payload.len() <= SMALL_MAX => {
+            let fast = lz4_flex::block::compress(input);
+            match fast.len() <= payload.len() + LZ4_EXTRA_MAX {
+                true => seal(page::id(image), LZ4_COLUMNS, fast),
+                false => seal(page::id(image), kind, payload),
+            }
+        }
         Some(payload) if payload.len() <= COMPRESSED_MAX => seal(page::id(image), kind, payload),
         _ => seal(page::id(image), PLAIN, image.to_vec()),
     }
@@ -75,6 +87,11 @@ fn decompress(kind: u8, payload: &[u8]) -> Option<PageBuf> {
             let mut split: Vec<u8> = Vec::with_capacity(columns::BYTES_MAX);
             zstd.decompress_to_buffer(payload, &mut split).ok()?;
             columns::join(&split, &mut image)
+        }
+        LZ4_COLUMNS => {
+            let mut split = [0u8; columns::BYTES_MAX];
+            let len = lz4_flex::block::decompress_into(payload, &mut split[..]).ok()?;
+            columns::join(&split[..len], &mut image)
         }
         _ => None,
     })?;
@@ -182,6 +199,19 @@ mod tests {
             damaged[at] ^= 4;
             assert_eq!(decoded(&damaged, &[], 10), None, "byte {at}");
         }
+    }
+
+    #[test]
+    fn only_very_small_images_use_lz4() {
+        let kind = |stored: &[u8]| unseal(NUMBER, stored).map(|(kind, _)| kind);
+        assert_eq!(kind(&compress(&image())), Some(LZ4_COLUMNS));
+        let row = |n: u64| n.wrapping_mul(0x9e37_79b9_7f4a_7c15).wrapping_pow(3).to_string().into_bytes();
+        let mut varied = columns::tests::leaf(&Vec::from_iter((1..250).map(row)));
+        page::set_lsn_and_id(&mut varied, NUMBER, Lsn(10));
+        page::set_checksum(&mut varied);
+        let stored = compress(&varied);
+        assert_eq!(kind(&stored), Some(ZSTD_COLUMNS));
+        assert_eq!(decoded(&stored, &[], 10), Some(Page::from_bytes(&varied)));
     }
 
     #[test]
