@@ -95,6 +95,8 @@ pub(crate) struct Backlog {
     pub(crate) is_keeper_gone: bool,
     /// Whether this node retains much log only for the archive.
     pub(crate) holds_much_log: bool,
+    /// Whether the backlog begins in a log file that is retained only for the archive.
+    pub(crate) is_released: bool,
     /// Whether appends may soon have to wait for a log file that is retained only for the archive.
     pub(crate) needs_space: bool,
     /// Whether a client is waiting for the backlog to be archived.
@@ -257,8 +259,9 @@ impl ArchiveSchedule {
             let ends =
                 copy.bytes >= RUN_BYTES || self.lag(now) >= RUN_TIME || known.needs_sweep || is_awaited;
             let sweeps = known.sweeps_from.is_some() && copy.can_sweep && now >= self.listed_at + SWEEP_PAUSE;
-            // A full disk frees unarchived log, which would leave a gap.
-            let is_at_risk = copy.needs_space && copy.bytes > 0 && now >= self.listed_at + URGENT;
+            // A node that is full, or retains too much, frees unarchived log and so leaves a gap.
+            let is_pressed = copy.needs_space || copy.holds_much_log && copy.is_released;
+            let is_at_risk = is_pressed && copy.bytes > 0 && now >= self.listed_at + URGENT;
             return if ends || sweeps || is_at_risk { ArchiveStep::Run } else { ArchiveStep::Idle };
         }
         let is_awaited = copy.bytes < SMALL_BACKLOG_BYTES && elapsed(self.awaited_since, now) >= AWAITED;
@@ -487,6 +490,10 @@ mod tests {
     fn a_keeper_that_needs_the_space_archives_within_a_second() {
         let log = Backlog { needs_space: true, ..copy(40, 1) };
         assert_eq!(first_step(&mut new_schedule(list(ME, 50)), 0, &log), (1, ArchiveStep::Run));
+        for (is_released, second) in [(true, 1), (false, 45)] {
+            let log = Backlog { holds_much_log: true, is_released, ..copy(40, 1) };
+            assert_eq!(first_step(&mut new_schedule(list(ME, 50)), 0, &log), (second, ArchiveStep::Run));
+        }
     }
 
     #[test]

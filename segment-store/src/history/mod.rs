@@ -550,6 +550,7 @@ impl Archiver {
             end: archivable_lsn(segment),
             is_keeper_gone,
             holds_much_log: is_pressed || is_held && self.node.log.damage.has_file_below(released),
+            is_released: archivable(segment, after).next().is_some_and(|batch| batch.at.file() < released),
             needs_space: (is_held || schedule.is_keeper() && bytes >= SMALL_BACKLOG_BYTES)
                 && self.node.context.space.is_tight(),
             is_wanted,
