@@ -75,16 +75,7 @@ impl StorageNodes<'_> {
 
     /// Returns the metric `sextant_segment_NAME` of each node.
     pub(crate) fn each(&self, name: &str) -> Result<Vec<f64>, BenchError> {
-        let name = format!("sextant_segment_{name}");
-        let read = |node: Member| {
-            let what = format!("cannot read the metrics of {}", node.name);
-            let metrics = get(node.http, "/metrics").map_err(BenchError::io(what))?;
-            if !metrics.contains(&name) {
-                return Err(BenchError::Peer(format!("{} has no metric {name}", node.name)));
-            }
-            Ok(total(&metrics, &name))
-        };
-        self.with_role(STORAGE_ROLE)?.into_iter().map(read).collect()
+        self.with_role(STORAGE_ROLE)?.iter().map(|node| metric_of(node, name)).collect()
     }
 
     /// Returns the sum of the metric `sextant_segment_NAME` over all nodes.
@@ -132,6 +123,14 @@ impl StorageNodes<'_> {
         signal("-STOP", first.as_slice()).map(|_| ())
     }
 
+    /// Waits until the other nodes have freed the log beyond their budget. A node that did not archive it
+    /// can take minutes to learn that another one has.
+    pub(crate) fn wait_until_others_free_log(&self, limit: Duration) -> Result<(), BenchError> {
+        self.with_role(STORAGE_ROLE)?.iter().skip(1).try_for_each(|node| {
+            wait_for("a node still holds log", limit, || Ok(metric_of(node, "archive_held_bytes")? == 0.0))
+        })
+    }
+
     /// Destroys the nodes of a zone with their data. The supervisor starts empty ones, and the metadata
     /// group begins to replace the lost copies after ten seconds.
     pub(crate) fn lose_zone(&self, zone: u8) -> Result<(), BenchError> {
@@ -144,6 +143,16 @@ impl StorageNodes<'_> {
         }
         Ok(())
     }
+}
+
+fn metric_of(node: &Member, name: &str) -> Result<f64, BenchError> {
+    let name = format!("sextant_segment_{name}");
+    let what = format!("cannot read the metrics of {}", node.name);
+    let metrics = get(node.http, "/metrics").map_err(BenchError::io(what))?;
+    if !metrics.contains(&name) {
+        return Err(BenchError::Peer(format!("{} has no metric {name}", node.name)));
+    }
+    Ok(total(&metrics, &name))
 }
 
 /// Polls `condition`. An error counts as "not yet", because a restarting process does not answer.

@@ -13,16 +13,17 @@ use crate::{BenchArgs, BenchError, cpu, process, sql};
 
 /// Groups are small, so that their number grows with the volume. Caches and the hot log are small, so
 /// that both volumes fill them.
-const OPTIONS: [&str; 5] = [
+const OPTIONS: [&str; 6] = [
     "--pages-per-pg=16384",
     "--replicas=1",
     "--cache-bytes=33554432",
     "--storage-memory-bytes=134217728",
     "--log-budget-bytes=134217728",
+    "--log-file-bytes=8388608",
 ];
 const SCATTERED_UPDATES: usize = 4000;
 /// The rewrites of a small table that produce more than twice the log that a node retains.
-const REWRITES: usize = 200;
+const REWRITES: usize = 300;
 const IDLE_TIME: Duration = Duration::from_secs(10);
 const LIMIT: Duration = Duration::from_secs(900);
 
@@ -38,10 +39,13 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, Bench
     let (at_small, at_large) = (measure(args, sextant, small)?, measure(args, sextant, large)?);
     table.row(format!("{:<34} {small:>8} MiB {large:>8} MiB   growth", ""));
     for (small, large) in at_small.iter().zip(at_large) {
-        let (label, growth) = (format!("{} ({})", small.name, small.unit), large.value / small.value);
+        let label = format!("{} ({})", small.name, small.unit);
+        let growth = large.value / small.value;
         table.row(format!("{label:<34} {:>12.2} {:>12.2} {growth:>8.2}", small.value, large.value));
         table.figure(format!("scale_{}", large.name), large.value, large.unit);
-        table.figure(format!("scale_{}_growth", large.name), growth, "ratio");
+        if growth.is_finite() {
+            table.figure(format!("scale_{}_growth", large.name), growth, "ratio");
+        }
     }
     Ok(table)
 }
@@ -55,7 +59,7 @@ fn measure(args: &BenchArgs, sextant: &Path, mib: u32) -> Result<Vec<Metric>, Be
     settle(&nodes, "loaded")?;
     let mut costs = Vec::from(scattered_updates(&nodes, &mut ledger)?);
     costs.extend(idle(&cluster)?);
-    costs.push(absence(&nodes, &mut ledger)?);
+    costs.extend(absence(&nodes, &mut ledger)?);
     costs.extend(restarts(&cluster, args.rounds().0)?);
     ledger.check(&cluster.router())?;
     Ok(costs)
@@ -107,7 +111,7 @@ fn idle(cluster: &SextantCluster) -> Result<[Metric; 2], BenchError> {
 
 /// Keeps a node away until its peers have discarded log that it lacks, and returns the bytes of pages and
 /// log that it then copies.
-fn absence(nodes: &StorageNodes<'_>, ledger: &mut Ledger) -> Result<Metric, BenchError> {
+fn absence(nodes: &StorageNodes<'_>, ledger: &mut Ledger) -> Result<[Metric; 3], BenchError> {
     let target = nodes.cluster.router();
     sql::execute(&target, "CREATE TABLE hot AS SELECT g, '' AS body FROM generate_series(1, 500) g")?;
     nodes.pause_first()?;
@@ -116,16 +120,21 @@ fn absence(nodes: &StorageNodes<'_>, ledger: &mut Ledger) -> Result<Metric, Benc
             |n| sql::execute(&target, &format!("UPDATE hot SET body = repeat(md5(g || '{n}'), 45)"));
         (0..REWRITES).try_for_each(rewrite)?;
         nodes.archive_now("absent", LIMIT)?;
-        // The peers free the archived log at their next checkpoint.
-        std::thread::sleep(IDLE_TIME);
-        Ok(())
+        nodes.wait_until_others_free_log(LIMIT)
     });
     let killed = nodes.cluster.kill(STORAGE_ROLE)?;
     changed?;
     nodes.cluster.wait_until_healthy(&killed, LIMIT)?;
     nodes.wait_until_repaired(LIMIT)?;
-    let copied = nodes.each("copied_bytes_total")?[0] + nodes.each("gossip_fetched_bytes_total")?[0];
-    Ok(Metric::new("copied_after_absence", copied / MIB, "MiB"))
+    if nodes.each("copies_begun_total")?[0] == 0.0 {
+        return Err(BenchError::Peer("the absence did not outlast the peers' log".to_owned()));
+    }
+    let (pages, log) = (nodes.each("copied_bytes_total")?[0], nodes.each("gossip_fetched_bytes_total")?[0]);
+    Ok([
+        Metric::new("copied_after_absence", (pages + log) / MIB, "MiB"),
+        Metric::new("pages_after_absence", pages / MIB, "MiB"),
+        Metric::new("log_after_absence", log / MIB, "MiB"),
+    ])
 }
 
 /// Returns the median times from the start of a node until it serves, and from the kill of the writer to
