@@ -24,7 +24,7 @@ use crate::state::{Command, MetaState, PgRecord};
 /// Loads that differ by less are equal, because some file systems report a size that varies.
 const TOLERANCE_PERCENT: u128 = 5;
 /// A node with less free space takes copies only from nodes that are as full.
-const FREE_PERCENT_MIN: u64 = 15;
+pub const FREE_PERCENT_MIN: u64 = 15;
 /// The calm period doubles at most this many times.
 const DOUBLINGS_MAX: u32 = 6;
 /// The interval between searches while no move begins or ends.

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::Serialize;
+use sextant_meta::rebalance::FREE_PERCENT_MIN;
 use sextant_node::units::Since;
 use sextant_redo::NodeId;
 
@@ -25,6 +26,13 @@ pub(super) fn copies(report: &Report) -> BTreeMap<NodeId, usize> {
         *copies.entry(segment.node).or_insert(0) += 1;
     }
     copies
+}
+
+/// Explains why the rebalancer may pass over an empty node.
+fn why_unused(node: &Node, copies: usize) -> Option<String> {
+    let disk = node.disk.filter(|_| copies == 0 && !node.draining)?;
+    (disk.free_bytes < disk.total_bytes / 100 * FREE_PERCENT_MIN)
+        .then(|| format!("less than {FREE_PERCENT_MIN}% free: no copies move here from emptier disks"))
 }
 
 pub(super) fn table(nodes: &[Listed]) -> Table {
@@ -52,7 +60,9 @@ pub(super) fn table(nodes: &[Listed]) -> Table {
             or_dash(
                 node.disk.map(|disk| format!("{} of {}", bytes(disk.free_bytes), bytes(disk.total_bytes))),
             ),
-            or_dash(node.problem.as_ref().or(node.error.as_ref())),
+            or_dash(
+                node.problem.as_ref().or(node.error.as_ref()).cloned().or_else(|| why_unused(node, *copies)),
+            ),
         ]);
     }
     table
@@ -61,7 +71,17 @@ pub(super) fn table(nodes: &[Listed]) -> Table {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::status::report::Disk;
     use crate::status::samples;
+
+    #[test]
+    fn an_empty_node_with_a_crowded_disk_says_why_it_gets_no_copies() {
+        for (free_bytes, copies, is_explained) in [(140, 0, true), (150, 0, false), (140, 1, false)] {
+            let node = Node { disk: Some(Disk { total_bytes: 1000, free_bytes }), ..samples::node() };
+            let text = table(&[Listed { node, copies }]).to_string();
+            assert_eq!(text.contains("less than 15% free"), is_explained, "{text}");
+        }
+    }
 
     #[test]
     fn a_silent_node_is_listed_with_since_when() {
