@@ -50,9 +50,9 @@ async fn a_returning_node_copies_what_changed_and_finishes_under_load() {
         copies.all(|copy| copy["takes_log"] == true).then_some(())
     })
     .await;
+    cluster.wait_for_equal_copies();
     let copied = metric(&nodes[5], "copied_bytes_total").await.expect("a counter");
     assert!(copied < COLD_BYTES * 3 / 4, "{copied} bytes were copied");
-    cluster.wait_for_equal_copies();
     wait_for_ok("the copies are equal", || cluster.sextant(&["verify"]));
 }
 
