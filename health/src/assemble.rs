@@ -165,6 +165,7 @@ fn node(info: &NodeInfo, facts: &Facts) -> Node {
         takes_log: told.map(takes_log),
         is_full: told.is_some_and(|told| told.is_full),
         is_hung: told.is_some_and(is_hung),
+        drives_down: told.iter().flat_map(|facts| facts.drives_down.clone()).collect(),
         problem: told.and_then(|told| told.problem.clone()),
         problem_s: told.and_then(|told| told.problem_s),
         silent_s: info.silent_ms.map(seconds),

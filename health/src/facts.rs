@@ -125,6 +125,8 @@ pub struct NodeFacts {
     pub problem_s: Option<u64>,
     /// The seconds since each segment's SCL last changed.
     pub unchanged_s: BTreeMap<SegmentId, u64>,
+    /// Why other drives of the node's process are out of service, by their HTTP address.
+    pub drives_down: BTreeMap<String, String>,
 }
 
 /// What a storage node knows about the archive.
@@ -183,6 +185,7 @@ impl NodeFacts {
             is_full,
             problem,
             problem_s: detail["device_full_s"].as_u64().or(detail["append_held_s"].as_u64()),
+            drives_down: parse(&detail["drives_down"]).unwrap_or_default(),
             unchanged_s: elements(&detail["segments"]).filter_map(unchanged).collect(),
         }
     }

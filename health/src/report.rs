@@ -164,6 +164,9 @@ pub struct Node {
     pub is_full: bool,
     #[serde(skip)]
     pub is_hung: bool,
+    /// Why other drives of the node's process are out of service, by their HTTP address.
+    #[serde(skip)]
+    pub drives_down: Vec<(String, String)>,
     /// A problem that the node reports about itself.
     pub problem: Option<String>,
     /// Duration of `problem` in seconds; null if not reported.

@@ -82,6 +82,7 @@ pub fn node() -> Node {
         takes_log: Some(true),
         is_full: false,
         is_hung: false,
+        drives_down: Vec::new(),
         has_archive: Some(true),
         problem: None,
         problem_s: None,

@@ -263,3 +263,12 @@ fn every_kind_has_a_runbook() {
         assert!(sections.iter().any(|section| section == kind.runbook), "{kind:?}");
     }
 }
+
+#[test]
+fn a_drive_that_never_registered_is_reported_once_for_its_process() {
+    let mut facts = cluster();
+    let told =
+        NodeFacts::read(&json!({ "detail": { "drives_down": { "10.0.0.1:2": "it is missing" } } }), "");
+    (1..=2).for_each(|id| node(&mut facts, id).drives_down.clone_from(&told.drives_down));
+    assert_eq!(problems(&facts), ["disk_hung"]);
+}

@@ -13,6 +13,7 @@ use std::path::PathBuf;
 use std::pin::{Pin, pin};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use serde_json::json;
 use sextant_node::conditions::{self, Kind};
 use sextant_node::drive_scope::{self, DriveScope};
@@ -26,6 +27,10 @@ use crate::{NodeError, SegmentConfig};
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The stack of a drive's thread is as large as that of a main thread.
 const STACK_BYTES: usize = 8 << 20;
+
+/// Why drives of this process are out of service, by their HTTP address. The other drives report it too,
+/// because nobody asks a drive that has never registered at its address.
+pub(crate) static DRIVES_DOWN: Mutex<BTreeMap<String, String>> = Mutex::new(BTreeMap::new());
 
 /// The drives of a process beyond [`SegmentConfig::data`].
 #[derive(Debug, Clone, Default)]
@@ -186,6 +191,8 @@ impl Drive {
         tracing::error!("{what}");
         let _ = self.reports.send((self.index, Some(error)));
         let Ok(runtime) = runtime() else { return };
+        let address = self.config.advertised_http().to_string();
+        DRIVES_DOWN.lock().insert(address.clone(), what.clone());
         conditions::raise(Kind::DiskHung, "", what.as_str());
         let health =
             Health { ok: false, detail: json!({ "state": "failed", "takes_log": false, "problem": what }) };
@@ -195,6 +202,7 @@ impl Drive {
             }
             while lasts() && tokio::time::timeout(POLL_INTERVAL, self.stopped()).await.is_err() {}
         });
+        DRIVES_DOWN.lock().remove(&address);
         conditions::clear(Kind::DiskHung, "");
     }
 }

@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 use sextant_node::http::Health;
 use sextant_redo::{Lsn, SegmentId, VolumeEpoch};
 
+use crate::drives::DRIVES_DOWN;
 use crate::metrics::METRICS;
 use crate::node::Node;
 
@@ -35,6 +36,10 @@ impl Status {
     /// Builds the response. It is not kept, because a segment's JSON is many times as large as its values.
     pub(crate) fn describe(&self) -> Health {
         let mut health = self.node.clone();
+        let down = DRIVES_DOWN.lock().clone();
+        if !down.is_empty() {
+            health.detail["drives_down"] = json!(down);
+        }
         if let Some(segments) = &self.segments {
             health.detail["segments"] = segments.iter().map(|(id, shown)| shown.describe(*id)).collect();
         }

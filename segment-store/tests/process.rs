@@ -277,6 +277,7 @@ fn drives_are_added_reordered_and_lost_independently() {
 
     let process = start(&["a", "b"]);
     assert!(detail(1, "problem").contains("does not exist"));
+    assert!(detail(0, "drives_down").contains(&http(1)));
     let is_failed = |drive| health(drive, "takes_log")["process"].to_string().contains("out of service");
     assert_eq!([0, 1].map(is_failed), [false, true]);
     std::fs::create_dir(root.path().join("b")).expect("mounted");

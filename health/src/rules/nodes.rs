@@ -31,7 +31,30 @@ pub(super) fn find(report: &Report, limits: Limits) -> Vec<Problem> {
         let copies = held.get(&node.id).map_or(&[][..], Vec::as_slice);
         [out_of_service(node, copies), low_space(node, limits), damage(node)]
     };
-    report.nodes.iter().flat_map(of_node).flatten().chain(without_room(report)).collect()
+    report
+        .nodes
+        .iter()
+        .flat_map(of_node)
+        .flatten()
+        .chain(without_room(report))
+        .chain(unlisted_drives(&report.nodes))
+        .collect()
+}
+
+/// Reports the drives that are out of service, unless a listed node already says so itself.
+fn unlisted_drives(nodes: &[Node]) -> Vec<Problem> {
+    let mut down: BTreeMap<String, String> = nodes.iter().flat_map(|node| node.drives_down.clone()).collect();
+    for node in nodes.iter().filter(|node| node.is_hung) {
+        down.remove(&node.http.to_string());
+    }
+    let texts = [
+        "The other drives of its process continue",
+        "Nothing is lost",
+        "Mount, repair or replace the drive, or remove it from the configuration",
+    ];
+    down.into_iter()
+        .map(|(http, what)| Kind::DISK_HUNG.warning(format!("drive at {http}"), what, texts))
+        .collect()
 }
 
 /// Reports the volumes that still commit, but lack a write quorum of disks with room for new pages.
