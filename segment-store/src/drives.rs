@@ -29,7 +29,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 const STACK_BYTES: usize = 8 << 20;
 
 /// Why drives of this process are out of service, by their HTTP address. The other drives report it too,
-/// because nobody asks a drive that has never registered at its address.
+/// because health checks query only the addresses of registered nodes.
 pub(crate) static DRIVES_DOWN: Mutex<BTreeMap<String, String>> = Mutex::new(BTreeMap::new());
 
 /// The drives of a process beyond [`SegmentConfig::data`].

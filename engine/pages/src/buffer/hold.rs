@@ -1,6 +1,6 @@
 //! Keeps a page where it is, in the cache or out of it, so that it can be replaced without being read.
 //!
-//! The holder of an uncached page is registered as its fetcher. Nobody else can then load or change the page,
+//! The holder of an uncached page is registered as its fetcher. No other task can load or change the page,
 //! and storage has its newest version (see `fetch`). A holder that logs a change must keep the hold until the
 //! change is durable, or the next fetch would miss it.
 
