@@ -20,6 +20,11 @@ use super::materializer::Materializer;
 const CHAIN_LONG: usize = 64;
 /// A page with this many pending records is materialized immediately, because every read of it must apply them all.
 const CHAIN_TOO_LONG: usize = 512;
+/// A page with this many pending records is materialized even if they must be read from disk while other work
+/// is due. A bulk load would otherwise leave the page that it allocates from with a chain as long as the log.
+pub(super) const CHAIN_OVERDUE: usize = 2048;
+/// The number of such pages for each scan.
+const OVERDUE_PAGES_PER_SCAN: usize = 2;
 /// How many times the hot pages are scanned in the time that new log takes to replace the whole log cache.
 const SCANS_PER_TURNOVER: usize = 16;
 /// Every hot page is materialized within this many scans, even if its records are not about to be evicted.
@@ -127,16 +132,27 @@ impl Materializer {
         chains
     }
 
-    /// Selects the hot pages that need an image now. The scan costs as much as building several images.
-    fn scan_hot_pages(&self, scans: usize) -> Vec<PageKey> {
+    /// Selects the hot pages that need an image now: those whose records are cached, and the overdue ones.
+    /// The scan costs as much as building several images.
+    fn scan_hot_pages(&self, scans: usize) -> (Vec<PageKey>, Vec<PageKey>) {
         let (oldest, leaving) = {
             let cache = self.log.cache.borrow();
             (cache.oldest_address().unwrap_or_default(), cache.eviction_horizon())
         };
         let mut chains = self.hot_chains();
         let hot = chains.split_off(chains.partition_point(|chain| chain.first < oldest));
+        let overdue = chains.iter().filter(|chain| self.is_overdue(chain)).map(|chain| chain.page);
+        let overdue = overdue.take(OVERDUE_PAGES_PER_SCAN).collect();
         self.hot_pages.cold.replace(chains.into_iter().map(|chain| chain.page).collect());
-        select_due(&hot, scans, leaving)
+        (select_due(&hot, scans, leaving), overdue)
+    }
+
+    /// Records that an old read point keeps out of the image do not count.
+    fn is_overdue(&self, &Chain { pending, page: (segment, page), .. }: &Chain) -> bool {
+        pending >= CHAIN_OVERDUE
+            && self.segments.borrow().segments().get(&segment).is_some_and(|slot| {
+                slot.pages.pending_up_to(page, slot.segment.materialize_limit()).len() >= CHAIN_OVERDUE
+            })
     }
 
     /// Materializes the pages that have too many pending records. If a scan is due or `idle` is set, also materializes the pages
@@ -144,7 +160,11 @@ impl Materializer {
     async fn materialize_hot_pages(self: &Rc<Self>, idle: bool) -> Result<(), NodeError> {
         let scans = self.hot_pages.scans_due.take();
         let too_long = self.hot_pages.too_long.take();
-        let due = if scans > 0 || idle { self.scan_hot_pages(scans) } else { too_long.into_iter().collect() };
+        let (due, overdue) = if scans > 0 || idle {
+            self.scan_hot_pages(scans)
+        } else {
+            (too_long.into_iter().collect(), Vec::new())
+        };
         for some in due.chunks(HOT_PAGES_AT_ONCE) {
             // Records may have been evicted while earlier pages were materialized. Skip those pages instead of reading their
             // records individually.
@@ -152,7 +172,7 @@ impl Materializer {
             self.hot_pages.forget(&pages);
             self.materialize(&pages, HOT_PAGES_AT_ONCE, &is_long).await?;
         }
-        Ok(())
+        self.materialize(&overdue, OVERDUE_PAGES_PER_SCAN, &is_long).await
     }
 
     /// Whether all of the page's pending records are in memory.

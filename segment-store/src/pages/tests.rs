@@ -11,6 +11,7 @@ use sextant_redo::wire::{Append, Request, SegmentError};
 use sextant_redo::{Lsn, PAGE_SIZE, PageId, PgId, SegmentId, SegmentKind, VolumeId};
 
 use super::checkpoint::{self, CHECKPOINT_FILE};
+use super::hot::CHAIN_OVERDUE;
 use super::store::PAGE_FILE;
 use crate::NodeError;
 use crate::core::{PAGES_PER_BLOCK, PageBase, Store};
@@ -101,6 +102,22 @@ fn long_chains_become_images_and_pages_stay_the_same() {
         assert!(pending(&node) < before / 2, "{} of {before} records still pending", pending(&node));
         assert!(disk.image().contains_key(PAGE_FILE));
         check_all(&node, &writer, &[writer.last, writer.pgmrpl]).await;
+    });
+}
+
+#[test]
+fn a_very_long_chain_outside_the_log_cache_is_shortened_during_other_work() {
+    block_on(async {
+        let (node, _, mut writer) = filled(0).await;
+        let chain = || node.segments.borrow().segments()[&SEGMENT].pages.pending_summary(PageId(0));
+        let oldest_cached = || node.log.cache.borrow().oldest_address();
+        while chain().is_none_or(|(first, len)| len < CHAIN_OVERDUE + 100 || Some(first) >= oldest_cached()) {
+            (writer.vdl, writer.pgmrpl) = (writer.last, writer.last);
+            submit(&node, vec![append(1, writer.batch(&[(0, 7); 30]))]).await.expect("appended");
+        }
+        node.materializer.materialize_hot_if_due().await.expect("works");
+        assert_eq!(chain().map(|(_, len)| len), Some(30));
+        assert_eq!(read(&node, 0, writer.last).await, writer.page(0, writer.last));
     });
 }
 
