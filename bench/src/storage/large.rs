@@ -12,6 +12,8 @@ use crate::{BenchArgs, BenchError, sql};
 
 /// The default limit would decide the time of the repair.
 const COPY_RATE: &str = "copy_bytes_per_s=1073741824";
+/// Six nodes share one disk, so their logs must leave room for the pages.
+const LOG_BUDGET: &str = "--log-budget-bytes=268435456";
 const UPDATES: usize = 20_000;
 /// The time that each wait may take, for each GiB of the volume.
 const LIMIT_PER_GIB: Duration = Duration::from_secs(300);
@@ -26,8 +28,8 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, Bench
     };
     let limit = LIMIT_PER_GIB * (1 + (mib >> 10));
     let mut table = ResultTable::new("A large volume: load, a lost zone, repair, a branch and a restore");
-    let cluster = SextantCluster::with_archive(sextant, args.segments)?;
-    table.configuration.push(format!("{}; {COPY_RATE}", cluster.configuration()));
+    let cluster = SextantCluster::launch_with(sextant, args.segments, &[LOG_BUDGET])?;
+    table.configuration.push(format!("{}; {LOG_BUDGET}; {COPY_RATE}", cluster.configuration()));
     let (nodes, target) = (StorageNodes { cluster: &cluster, sextant }, cluster.target());
 
     let mut ledger = timed(&mut table, "load", || Ledger::load(&target, mib))?;

@@ -103,8 +103,10 @@ impl Archiver {
                 }
             }
         }
-        // Do not throttle while a client is waiting for the archive.
-        host.sleep(if self.node.log.hold.is_wanted(id) { Duration::ZERO } else { host.now() - began }).await;
+        // The task does not pause while a client waits for the archive, or while the archive is far behind.
+        let (hold, first) = (&self.node.log.hold, self.node.log.hot.borrow().first_file());
+        let is_urgent = hold.is_wanted(id) || hold.holds_much_log(first, &self.node.context.options);
+        host.sleep(if is_urgent { Duration::ZERO } else { host.now() - began }).await;
         images
     }
 

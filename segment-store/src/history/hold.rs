@@ -12,6 +12,7 @@ use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::time::Duration;
 
 use sextant_redo::{Lsn, SegmentId};
 use tokio::sync::Notify;
@@ -19,6 +20,10 @@ use tokio::sync::Notify;
 use super::report::Report;
 use crate::core::Store;
 use crate::node::NodeOptions;
+
+/// The archive counts as working for this long after it let a log file go. That covers several of the
+/// intervals at which a node reads the progress of the other nodes.
+const WORKING_FOR: Duration = Duration::from_secs(45);
 
 /// Tracks which log files are retained only for the archive.
 #[derive(Debug, Default)]
@@ -35,6 +40,8 @@ pub(crate) struct ArchiveHold {
     archived: RefCell<BTreeMap<SegmentId, Lsn>>,
     /// Whether the first log file that must be retained for the archive has to be recomputed.
     is_changed: Cell<bool>,
+    /// When the archive's progress last allowed a log file to be freed.
+    freed_at: Cell<Option<Duration>>,
     /// The groups for which a client is waiting until their log is archived.
     wanted: RefCell<BTreeSet<SegmentId>>,
     archiving_requested: Notify,
@@ -122,7 +129,17 @@ impl ArchiveHold {
     /// been archived. `first` is the oldest existing log file.
     pub(crate) fn holds_much_log(&self, first: u32, options: &NodeOptions) -> bool {
         self.files_held(first) > self.files_max(options) / 4
+            || u64::from(self.files_held(first)) * options.log_file_bytes > options.log_budget_bytes
             || self.batches.get() > options.pending_records_max / 4
+    }
+
+    /// Returns the share of its limit that the retained log takes while the archive works. It is zero during
+    /// an outage, which slower writes would not end.
+    pub(crate) fn backlog_share(&self, now: Duration, first: u32, options: &NodeOptions) -> f64 {
+        if self.freed_at.get().is_none_or(|at| now > at + WORKING_FOR) {
+            return 0.0;
+        }
+        f64::from(self.files_held(first)) / f64::from(self.files_max(options).max(1))
     }
 
     fn files_held(&self, first: u32) -> u32 {
@@ -134,7 +151,7 @@ impl ArchiveHold {
     }
 
     /// Returns the file number below which log may be freed. `first` is the oldest existing log file.
-    pub(crate) fn free_to(&self, first: u32, store: &Store, options: &NodeOptions) -> u32 {
+    pub(crate) fn free_to(&self, now: Duration, first: u32, store: &Store, options: &NodeOptions) -> u32 {
         let (released, held) = (self.released.get(), self.files_held(first));
         let may_hold = if self.no_space.get() {
             0
@@ -145,6 +162,9 @@ impl ArchiveHold {
         };
         let too_much = released.saturating_sub(may_hold.min(held));
         let archived = if held > 0 && self.is_changed.take() { self.first_held(first, store) } else { first };
+        if archived > first {
+            self.freed_at.set(Some(now));
+        }
         archived.min(released).max(too_much).max(first)
     }
 

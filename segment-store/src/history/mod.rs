@@ -29,7 +29,7 @@
 //! - Runs contain only log that can never be voided: live records at or below a VDL reported to this segment.
 //! - Log counts as archived only once the list that names its run has been published or read.
 //! - An encrypted volume is never archived in plaintext. A node without the archive key leaves it to other nodes.
-//! - No append or read waits for archiving.
+//! - No append or read waits for an archive request. Bulk writes are throttled if they outrun a working archive.
 //!
 //! Segments learn the archived LSN from the archive itself and do not store it locally. After a restart, all log is retained until
 //! the newest list has been read.

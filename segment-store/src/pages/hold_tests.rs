@@ -1,5 +1,7 @@
 //! Tests that log is retained until it is archived, even if no page needs it any more.
 
+use std::time::Duration;
+
 use super::tests::{fill, filled, round};
 use crate::testing::{SEGMENT, block_on, read};
 
@@ -21,6 +23,9 @@ fn log_is_kept_until_the_archive_has_it_or_too_much_is_kept() {
             assert_eq!(read(&node, page, writer.last).await, writer.page(page, writer.last), "page {page}");
         }
 
+        let share = |later| log.hold.backlog_share(node.context.host.now() + later, first(), &options);
+        assert!(share(Duration::ZERO) <= 0.0, "an archive that takes nothing slows no writer");
+
         let archived = writer.vdl;
         log.hold.archived(SEGMENT, archived);
         round(&node).await.expect("works");
@@ -35,6 +40,9 @@ fn log_is_kept_until_the_archive_has_it_or_too_much_is_kept() {
             assert!(log.hold.released() - first() <= 3, "{:?}", log.hold);
         }
         assert!(first() > before);
+        let pause = node.materializer.pressure.pause_per_mib(SEGMENT.volume);
+        assert!(share(Duration::ZERO) >= 1.0 && !pause.is_zero(), "the writer outruns a working archive");
+        assert!(share(Duration::from_secs(60)) <= 0.0, "the archive has stopped");
         log.hold.set_no_space(true);
         round(&node).await.expect("works");
         assert_eq!(first(), log.hold.released(), "the device has no space to spare");

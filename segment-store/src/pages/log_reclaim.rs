@@ -97,7 +97,8 @@ impl Materializer {
         if hold.released() <= first {
             return Ok(());
         }
-        let free_to = hold.free_to(first, &self.segments.borrow(), &self.context.options);
+        let free_to =
+            hold.free_to(self.context.host.now(), first, &self.segments.borrow(), &self.context.options);
         if free_to <= first {
             return Ok(());
         }

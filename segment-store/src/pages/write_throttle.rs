@@ -1,6 +1,7 @@
 //! Throttles appends so that materialization keeps up. The pause grows as the record index and the log approach their limits, and
 //! with the backlog of hot pages ([`super::hot`]). Short pauses replace the long stalls that occur at the limit
 //! ([`crate::append_backpressure`]).
+//! The same pause keeps a long bulk load from outrunning the archive, which would leave a gap in the backup.
 //!
 //! The materializer's speed is not measured. The pause settles by itself at the length where log arrives as fast as it is
 //! materialized. [`crate::fair_queue`] gives the pauses to the volumes that write most.
@@ -26,6 +27,8 @@ const RECORD_INDEX: (f64, f64) = (0.75, 1.0);
 /// It is measured as the fraction of the log cache overwritten since those pages were last scanned. Records
 /// evicted from that cache cost ten times as much to apply.
 const HOT_PAGES: (f64, f64) = (0.2, 0.6);
+/// The share of `archive_hold_bytes` at which throttling starts and at which it is strongest.
+const ARCHIVE: (f64, f64) = (0.5, 0.9);
 /// The pause per MiB of log written, at maximum pressure.
 const PAUSE_PER_MIB: Duration = Duration::from_millis(60);
 
@@ -59,6 +62,11 @@ impl WritePressure {
         pressure(self.hot_pages.scan_lag(), HOT_PAGES)
     }
 
+    fn of_archive(&self) -> f64 {
+        let (now, first) = (self.pages.context.host.now(), self.log.hot.borrow().first_file());
+        pressure(self.log.hold.backlog_share(now, first, &self.options), ARCHIVE)
+    }
+
     /// Whether appends are being throttled or delayed because materialization lags.
     pub(super) fn is_urgent(&self) -> bool {
         self.of_log() > 0.0 || self.of_record_index() > 0.0 || self.queue.backpressure.borrow().is_holding()
@@ -83,7 +91,7 @@ impl WritePressure {
         } else if self.log.pinned_until.get().is_some() {
             self.of_records_of(volume)
         } else {
-            self.of_log().max(self.of_records_of(volume)).max(self.of_hot_pages())
+            self.of_log().max(self.of_records_of(volume)).max(self.of_hot_pages()).max(self.of_archive())
         };
         PAUSE_PER_MIB.mul_f64(pressure.clamp(0.0, 1.0))
     }
