@@ -2,6 +2,7 @@
 
 use sextant_history::archive::LocalFuture;
 use sextant_history::list::{VolumeDescription, read_newest};
+use sextant_history::marker::ArchiveMarker;
 use sextant_history::metadata::list_backups;
 use sextant_history::survey::list_volumes;
 use sextant_history::timeline::{current, is_same_cluster};
@@ -25,7 +26,11 @@ pub fn consult_archive<'a>(
         evidence.archived_volumes =
             volumes.filter(|(of, _)| is_same_cluster(*of, cluster)).map(|(_, id)| id).collect();
         let backups = list_backups(archive, cluster).await?;
-        if backups.is_empty() && evidence.archived_volumes.is_empty() {
+        // The archive of a new cluster has only its marker.
+        if backups.is_empty()
+            && evidence.archived_volumes.is_empty()
+            && ArchiveMarker::read(archive, cluster).await?.is_none()
+        {
             let reason = format!(
                 "{} has nothing of cluster {cluster}; nothing was changed. Correct --archive, or omit it",
                 place.address

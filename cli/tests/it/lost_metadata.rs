@@ -20,6 +20,11 @@ impl Site {
         let mut cluster = Cluster::new();
         cluster.start(&[&["--no-restart", "--pages-per-pg", "256"], options].concat());
         cluster.connect().await.batch_execute("CREATE TABLE t (a int, b text)").await.unwrap();
+        wait_until("the archive has its marker", || {
+            let mut folders =
+                std::fs::read_dir(cluster.data().join("archive")).into_iter().flatten().flatten();
+            folders.any(|folder| folder.path().join("marker").exists())
+        });
         Site { running: Vec::new(), members: cluster.role("meta"), cluster }
     }
 
