@@ -84,12 +84,13 @@ pub(super) async fn copy_part(
         record_progress(health, copy, &came, Some(PageId(0))).await?;
     }
     advance(health, copy, PageCopyState { point, next: from }, 0)?;
-    install_images(health, segment, &came, images).await?;
+    // On a full disk, the deallocations make room for the images.
     for some in deallocated.chunks(INSTALLED_AT_ONCE) {
         let images = some.iter().map(|(page, lsn)| (*page, Page::deallocated(*page, *lsn))).collect();
         install_images(health, segment, &came, images).await?;
         tokio::task::yield_now().await;
     }
+    install_images(health, segment, &came, images).await?;
     let bytes = came.images.len() + deallocated.len() * DEALLOCATED_BYTES;
     METRICS.copied_bytes.inc_by(bytes as u64);
     let unrecorded = advance(health, copy, PageCopyState { point, next: came.next.unwrap_or(from) }, bytes)?;

@@ -19,6 +19,7 @@ use crate::metrics::METRICS;
 use crate::node::Segments;
 use crate::recovery::LogStart;
 
+use super::allocator::RUN_BYTES;
 use super::blocks::PendingListPiece;
 use super::checkpoint::{self, CHECKPOINT_FILE, CheckpointHead, PendingList};
 use super::node_pages::{NodePages, RetiredSpace};
@@ -264,10 +265,9 @@ impl Checkpointer {
             let superseded = self.pages.store.borrow_mut().space.take_superseded();
             break (checkpoint::encode(&head, &self.segments.borrow()), superseded);
         };
-        let disk = &self.context.disk;
         self.pages.flush().await?;
         let len = bytes.len() as u64;
-        match disk.replace(CHECKPOINT_FILE, bytes).await {
+        match self.replace_file(bytes).await {
             Ok(()) => METRICS.checkpoint_written.inc_by(len),
             Err(error) if crate::disk::is_out_of_space(&error) => {
                 self.pages.store.borrow_mut().space.await_checkpoint(superseded);
@@ -282,6 +282,23 @@ impl Checkpointer {
         let log_files = self.log.hot.borrow_mut().free_below(first);
         self.pages.pins.retire(RetiredSpace { slots: superseded, log_files });
         Ok(true)
+    }
+
+    /// Replaces the checkpoint file. On a full disk it takes the space from the page store's free runs,
+    /// because nothing can be freed without a checkpoint.
+    async fn replace_file(&self, bytes: Vec<u8>) -> std::io::Result<()> {
+        let disk = &self.context.disk;
+        match disk.replace(CHECKPOINT_FILE, bytes.clone()).await {
+            Err(error) if crate::disk::is_out_of_space(&error) => {}
+            written => return written,
+        }
+        // The lock keeps the store from taking the space back.
+        let _turn = self.pages.allocating.lock().await;
+        for _ in 0..=bytes.len() as u64 / RUN_BYTES {
+            let Some(run) = self.pages.store.borrow_mut().space.make_holes(1) else { break };
+            self.pages.punch(run).await?;
+        }
+        disk.replace(CHECKPOINT_FILE, bytes).await
     }
 
     fn postpone(&self) -> Result<bool, NodeError> {

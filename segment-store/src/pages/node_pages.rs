@@ -4,6 +4,7 @@
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::io;
+use std::ops::Range;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -284,11 +285,15 @@ impl NodePages {
                 space.make_holes(surplus).or_else(|| space.next_unswept())
             };
             let Some(runs) = runs else { return Ok(false) };
-            let failed = |error| NodeError::disk("releasing page store space")(error);
-            let (file, at) = self.store.borrow().locate(runs.start * RUN_BYTES).map_err(failed)?;
-            self.context.disk.release(file, at, (runs.end - runs.start) * RUN_BYTES).await.map_err(failed)?;
+            self.punch(runs).await.map_err(NodeError::disk("releasing page store space"))?;
         }
         Ok(true)
+    }
+
+    /// Gives the space of new holes to the file system. The caller holds `allocating`.
+    pub(super) async fn punch(&self, runs: Range<u64>) -> io::Result<()> {
+        let (file, at) = self.store.borrow().locate(runs.start * RUN_BYTES)?;
+        self.context.disk.release(file, at, (runs.end - runs.start) * RUN_BYTES).await
     }
 
     /// Makes freed slots and log files reusable once no reader has them pinned.

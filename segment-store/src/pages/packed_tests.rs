@@ -253,6 +253,20 @@ fn compaction_survives_a_full_disk_and_leaves_damage_for_repair() {
     });
 }
 
+#[test]
+fn a_checkpoint_is_written_after_the_store_has_taken_the_last_block() {
+    block_on(async {
+        let mut model = Model::new(5, FeatureLevel::LARGE_VOLUMES).await;
+        model.log(0..100, Change::Fill(6000)).await;
+        model.settle().await;
+        assert!(model.node.pages.provide_runs(super::packing::HEADROOM_RUNS).await.expect("grown"));
+        model.disk.set_full(true);
+        model.disk.has_no_block.set(true);
+        assert!(model.node.materializer.free_superseded().await.expect("the disk works"));
+        model.restart().await;
+    });
+}
+
 /// Alternates random changes with background work, and often continues from a crash inside that work.
 async fn run_with_crashes(seed: u64) {
     let mut model = Model::new(seed, FeatureLevel::DISASTER_RECOVERY).await;

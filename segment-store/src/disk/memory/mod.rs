@@ -23,6 +23,8 @@ pub(crate) struct MemoryDisk {
     fail_after: Cell<Option<u64>>,
     /// If set, operations that need space fail with this error.
     full: Cell<Option<io::ErrorKind>>,
+    /// Whether not even a small file can be replaced until space is released.
+    pub(crate) has_no_block: Cell<bool>,
     /// The file whose next read returns corrupt data.
     misread: RefCell<Option<String>>,
     /// The names of all operations so far, including reads.
@@ -202,6 +204,7 @@ impl Disk for MemoryDisk {
     }
 
     fn release(&self, file: FileId, offset: u64, len: u64) -> LocalFuture<'_, io::Result<()>> {
+        self.has_no_block.set(false);
         ready(self.step("release").and_then(|()| self.wipe(file, offset, len)))
     }
 
@@ -229,6 +232,9 @@ impl Disk for MemoryDisk {
     }
 
     fn replace<'a>(&'a self, name: &'a str, bytes: Vec<u8>) -> LocalFuture<'a, io::Result<()>> {
+        if self.has_no_block.get() {
+            return ready(Err(io::ErrorKind::StorageFull.into()));
+        }
         ready(self.step("replace").map(|()| {
             self.note(Operation::Replace { name: name.to_owned(), bytes: bytes.clone() });
             self.files.borrow_mut().insert(name.to_owned(), bytes);
