@@ -39,8 +39,9 @@ impl DiskReserve {
         DiskReserve { dir: dir.to_owned(), bytes_max }
     }
 
-    /// Measures the file system. Releases the reserve if little else is free, and restores it once twice its size
-    /// is free. Blocks.
+    /// Measures the file system. Releases the reserve if little else is free, and restores it once half its
+    /// size would remain free. A storage node has room from that point on, so it holds as much afterwards as
+    /// it did before. Blocks.
     ///
     /// # Errors
     /// The file system cannot be measured, or does not report its size.
@@ -52,7 +53,7 @@ impl DiskReserve {
         let reserve_bytes = self.bytes_max.min(space.total_bytes / DISK_SHARE);
         // A sparse copy of the folder has the file, but not its space.
         let is_held = std::fs::metadata(&path).is_ok_and(|file| file.blocks() > 0);
-        let is_in_use = space.free_bytes < if is_held { reserve_bytes / 4 } else { reserve_bytes * 2 };
+        let is_in_use = space.free_bytes < if is_held { reserve_bytes / 4 } else { reserve_bytes / 2 * 3 };
         let should_take = !is_held && !is_in_use && space.free_bytes < reserve_bytes * AMPLE_MULTIPLE;
         if is_held && is_in_use || should_take && allocate(&path, reserve_bytes).is_err() {
             // The next call tries again if this fails.

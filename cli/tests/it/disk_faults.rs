@@ -54,6 +54,11 @@ async fn count(client: &Client) -> i64 {
     client.query_one("SELECT count(*) FROM big", &[]).await.expect("read").get(0)
 }
 
+async fn load_when_there_is_room(client: &Client) {
+    let load = async || client.batch_execute(LOAD).await.map_err(|error| format!("{error:?}"));
+    eventually_ok("room for more rows", load).await;
+}
+
 /// Loads rows until the volume is full, and returns their number.
 async fn load_until_full(client: &Client) -> i64 {
     for _ in 0..200 {
@@ -85,7 +90,7 @@ async fn a_full_volume_is_opened_and_read_and_takes_writes_after_a_drop() {
     Procedure::of("Disks are full").set("URL", cluster.file().postgres_url).set("TABLE", "big").run_next();
     eventually_ok("a new table", async || client.batch_execute("CREATE TABLE big (t bytea)").await).await;
     while count(&client).await < rows * 3 / 4 {
-        eventually_ok("the freed pages", async || client.batch_execute(LOAD).await).await;
+        load_when_there_is_room(&client).await;
     }
     cluster.stop();
 }
@@ -101,10 +106,10 @@ async fn a_cluster_outlives_another_program_that_fills_its_disk() {
     disks[0].fill().expect("full");
     let rows = load_until_full(&client).await;
     client.batch_execute("TRUNCATE big").await.expect("the reserve");
-    eventually_ok("the freed pages", async || client.batch_execute(LOAD).await).await;
+    load_when_there_is_room(&client).await;
     disks[0].remove_ballast().expect("space");
     while count(&client).await <= rows + 2000 {
-        eventually_ok("growth", async || client.batch_execute(LOAD).await).await;
+        load_when_there_is_room(&client).await;
     }
     until_healthy(&cluster);
     cluster.stop();

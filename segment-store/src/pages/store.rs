@@ -16,7 +16,7 @@ use crate::recovery::RecoveryError;
 
 use super::allocator::{Allocator, RUN_BYTES, RUNS_PER_GROUP, SLACK_SHARE, run_of};
 use super::codec::StoredBytes;
-use super::packing::OpenRun;
+use super::packing::{HEADROOM_RUNS, OpenRun};
 
 /// The name of the page store's first file.
 pub(crate) const PAGE_FILE: &str = "pages.sxp";
@@ -100,9 +100,10 @@ impl PageStore {
         (held, held - self.space.live_bytes())
     }
 
-    /// Returns the unused bytes that compaction may leave behind, which are no room for new pages.
+    /// Returns the unused bytes that compaction needs or may leave behind, which are no room for new pages.
     pub(crate) fn slack_bytes(&self) -> u64 {
-        if self.is_packed { self.space.live_bytes() / (SLACK_SHARE - 1) } else { 0 }
+        let slack = (HEADROOM_RUNS + 1) * RUN_BYTES + self.space.live_bytes() / (SLACK_SHARE - 1);
+        if self.is_packed { slack } else { 0 }
     }
 
     /// Returns an upper bound on the size of the stored pages without compression.
