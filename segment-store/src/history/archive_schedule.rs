@@ -9,6 +9,7 @@
 //! - A segment archives only if it published the newest list, or read that the list names it.
 //! - A segment takes over when the keeper is down or has left the group. It takes over from a running keeper only if the archived
 //!   LSN has stalled despite pending log while the archive was reachable. During an archive outage no keeper could advance it.
+//!   The exception is a keeper that lacks the log ([`super::takeover`]).
 //! - A segment whose log does not reach back to the archived LSN would leave a gap in the archive, so it lets
 //!   the others take over first.
 
@@ -103,6 +104,13 @@ pub(crate) struct Backlog {
     pub(crate) is_wanted: bool,
     /// Whether the node has capacity for a sweep that can wait.
     pub(crate) can_sweep: bool,
+}
+
+impl Backlog {
+    /// Whether the node may soon free this log although it is not archived, which would leave a gap.
+    pub(crate) fn is_pressed(&self) -> bool {
+        self.needs_space || self.holds_much_log && self.is_released
+    }
 }
 
 /// The next archiving step for a segment.
@@ -259,9 +267,7 @@ impl ArchiveSchedule {
             let ends =
                 copy.bytes >= RUN_BYTES || self.lag(now) >= RUN_TIME || known.needs_sweep || is_awaited;
             let sweeps = known.sweeps_from.is_some() && copy.can_sweep && now >= self.listed_at + SWEEP_PAUSE;
-            // A node that is full, or retains too much, frees unarchived log and so leaves a gap.
-            let is_pressed = copy.needs_space || copy.holds_much_log && copy.is_released;
-            let is_at_risk = is_pressed && copy.bytes > 0 && now >= self.listed_at + URGENT;
+            let is_at_risk = copy.is_pressed() && copy.bytes > 0 && now >= self.listed_at + URGENT;
             return if ends || sweeps || is_at_risk { ArchiveStep::Run } else { ArchiveStep::Idle };
         }
         let is_awaited = copy.bytes < SMALL_BACKLOG_BYTES && elapsed(self.awaited_since, now) >= AWAITED;
@@ -276,7 +282,7 @@ impl ArchiveSchedule {
             return ArchiveStep::Claim { from: known.archived.max(copy.log_start) };
         }
         let usual = if copy.holds_much_log { PRESSED } else { STALL_TIMEOUT };
-        let ask_again = if copy.needs_space { URGENT } else { usual };
+        let ask_again = if copy.is_pressed() { URGENT } else { usual };
         if lag >= ask_again && since_asked >= ask_again { ArchiveStep::ReadList } else { ArchiveStep::Idle }
     }
 

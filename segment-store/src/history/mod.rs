@@ -17,6 +17,7 @@
 //! | `timelines` | starts a new timeline when storage has gone back in time |
 //! | `forks` | closes a timeline whose log differs from that of a segment |
 //! | `gaps` | reports restorable times, and resumes after log was lost |
+//! | `takeover` | hurries or replaces the keeper before this node frees unarchived log |
 //! | `clock` | the agreed time, by which backups expire |
 //! | `lost_pins` | restores the retention marks of clones |
 //! | `metadata_backup` | copies the backup of the metadata to the archive |
@@ -53,6 +54,7 @@ mod next_run;
 mod report;
 mod retention_policy;
 mod rollback;
+mod takeover;
 #[cfg(test)]
 mod tests;
 mod timed_archive;
@@ -394,6 +396,9 @@ impl Archiver {
             let Some((next, known)) = self.next(id).filter(|_| is_on_timeline) else { return false };
             let next = match (next, gap_end.zip(known)) {
                 (ArchiveStep::Idle, Some((from, _))) => ArchiveStep::Claim { from },
+                (ArchiveStep::Idle, None) => {
+                    self.urge_keeper(id).await.map_or(next, |from| ArchiveStep::Claim { from })
+                }
                 _ => next,
             };
             let seen = known.map_or(0, |known| known.number);
