@@ -8,6 +8,8 @@
 //! A writer whose clocks went back knows only a lower bound of the time, and seals *undated* rounds. No time
 //! between such a round and the next one has a certain position.
 
+mod before_gaps;
+
 use std::cmp::Reverse;
 
 use sextant_redo::Lsn;

@@ -282,7 +282,8 @@ impl Display for Status {
                 group.keeper.to_string(),
             ]);
         }
-        write!(f, "{}\n\n{}", table.to_string().trim_end(), volumes::table(&self.volumes))
+        write!(f, "{}\n\n{}", table.to_string().trim_end(), volumes::table(&self.volumes))?;
+        self.volumes.iter().flat_map(Summary::earlier_periods).try_for_each(|line| writeln!(f, "{line}"))
     }
 }
 

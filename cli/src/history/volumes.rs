@@ -23,10 +23,12 @@ pub(super) struct Summary {
     earlier_names: Vec<[String; 2]>,
     /// The volume that this one was created from, which holds the earlier history.
     origin: Option<VolumeId>,
-    /// The earliest restorable time (UTC) in the volume's own log.
+    /// The earliest restorable time (UTC) in the volume's own log, after its last gap.
     restorable_from: Option<String>,
     /// The latest restorable time (UTC).
     restorable_to: Option<String>,
+    /// The restorable periods (UTC) that a gap separates from those times, oldest first.
+    restorable_before_gaps: Vec<[String; 2]>,
 }
 
 impl Summary {
@@ -35,16 +37,19 @@ impl Summary {
         of: (ClusterId, VolumeId),
     ) -> Result<Summary, DocumentError> {
         let Some(entry) = read_entry(archive, of).await? else { return Ok(Summary::default()) };
-        let times = match async { VolumeHistory::open(archive, of).await?.restorable_time_range().await }
-            .await
-        {
-            Ok(times) => times,
-            Err(VolumeHistoryError::Unknown { .. }) => None,
+        let (mut times, mut earlier) = (None, Vec::new());
+        let read = async {
+            let history = VolumeHistory::open(archive, of).await?;
+            times = history.restorable_time_range().await?;
+            earlier = history.restorable_times_before_gaps().await?;
+            Ok::<(), VolumeHistoryError>(())
+        };
+        match read.await {
+            Ok(()) | Err(VolumeHistoryError::Unknown { .. }) => {}
             Err(error) => {
                 eprintln!("sextant: cannot determine the restorable time range of volume {}: {error}", of.1);
-                None
             }
-        };
+        }
         Ok(Summary {
             of: Some(of),
             timeline: Timeline::read(archive, of).await?.number,
@@ -56,6 +61,15 @@ impl Summary {
             origin: entry.description.origin.as_ref().map(|origin| origin.volume),
             restorable_from: times.map(|[first, _]| text(first)),
             restorable_to: times.map(|[_, last]| text(last)),
+            restorable_before_gaps: earlier.into_iter().map(|period| period.map(text)).collect(),
+        })
+    }
+
+    /// Returns a sentence for each restorable period that the table does not show.
+    pub(super) fn earlier_periods(&self) -> impl Iterator<Item = String> {
+        let id = or_dash(self.of.map(|(_, id)| id));
+        self.restorable_before_gaps.iter().map(move |[from, to]| {
+            format!("volume {id}, timeline {}: also restorable from {from} to {to} (UTC)", self.timeline)
         })
     }
 }

@@ -329,9 +329,11 @@ mod tests {
         assert_eq!((gap.contiguous_from(), gap.restorable_from_lsn()), (Lsn(20), None));
         gap.sweeps.push(Sweep { from: Lsn(20), to: Lsn(30), highest: Lsn(34) });
         assert_eq!(gap.restorable_from_lsn(), Some(Lsn(34)));
+        assert_eq!(gap.restorable_lsns(Lsn::ZERO), [Lsn(0)..Lsn(10), Lsn(34)..Lsn::MAX]);
         // The log after the last run was lost, and no later run has been archived yet.
         gap.archived = Lsn(60);
         assert_eq!((gap.contiguous_from(), gap.restorable_from_lsn()), (Lsn(60), None));
+        assert_eq!(gap.restorable_lsns(Lsn::ZERO), [Lsn(0)..Lsn(10), Lsn(34)..Lsn(50)]);
     }
 
     #[test]

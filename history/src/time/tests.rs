@@ -102,6 +102,7 @@ fn a_time_has_every_earlier_commit_and_no_later_one() {
             }
             assert_eq!(history.position_at_time(99_000_000).await, Ok(TimePosition::AfterLast(Lsn(600))));
             assert_eq!(history.restorable_time_range().await, Ok(Some([10_000_101, 20_250_001])));
+            assert_eq!(history.restorable_times_before_gaps().await, Ok(Vec::new()));
         });
     }
 }
@@ -141,6 +142,7 @@ fn a_time_in_a_gap_is_refused() {
         lists[1].runs.remove(1);
         lists[0].whole = Some(Lsn(600));
         let history = history(&archive, lists).await;
+        assert_eq!(history.restorable_times_before_gaps().await, Ok(vec![[10_000_101, 10_000_900]]));
         assert_eq!(history.position_at_time(10_000_500).await, Ok(TimePosition::At(Lsn(100))));
         assert!(matches!(
             history.position_at_time(14_600_000).await,

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use sextant_history::list::{RunList, read_newest};
+use sextant_history::marker::ArchiveMarker;
 use sextant_history::name::Group;
 use sextant_history::run::MICROS_PER_SECOND;
 use sextant_history::timeline;
@@ -73,6 +74,26 @@ impl ArchiveWriter {
         Ok(list.map(|list| RestorableSpan::of(segment.pg, &list.document)).unwrap_or_default())
     }
 
+    /// Whether the log before a group's first run was lost. It may instead have expired, or be older than
+    /// the archive or the timeline.
+    async fn is_start_lost(&self, id: SegmentId, list: &RunList) -> Result<bool, HistoryError> {
+        let Some([Lsn::ZERO, start]) = list.gaps().next() else { return Ok(false) };
+        // Expiry keeps the run inside which a sweep began.
+        if list.sweeps.first().is_none_or(|sweep| sweep.from != start) {
+            return Ok(false);
+        }
+        let (archive, first) = (self.opened_archive().await?, self.group(SegmentId { pg: PgId(0), ..id }));
+        if id.pg != PgId(0) {
+            let first = read_newest::<RunList>(&*archive, &first).await?;
+            let ranges = first.map(|it| it.document.restorable_lsns(Lsn::ZERO)).unwrap_or_default();
+            return Ok(ranges.first().is_some_and(|range| range.start < start));
+        }
+        let marker = ArchiveMarker::read(&*archive, self.cluster).await?;
+        let times = marker.zip(list.runs.first().and_then(|run| run.seconds));
+        Ok(first.cluster == self.cluster
+            && times.is_some_and(|(marker, [second, _])| marker.created_at_secs < u64::from(second)))
+    }
+
     /// Returns a group's restorable span, and describes the gaps inside the retention window.
     async fn coverage(
         &self,
@@ -80,7 +101,8 @@ impl ArchiveWriter {
     ) -> Result<Option<(RestorableSpan, Option<String>)>, HistoryError> {
         let Some(list) = self.own_list(id).map(|list| list.document) else { return Ok(None) };
         let span = RestorableSpan::of(id.pg, &list);
-        let gaps = || list.gaps().filter(|[from, _]| *from > Lsn::ZERO);
+        let is_start_lost = self.is_start_lost(id, &list).await?;
+        let gaps = || list.gaps().filter(|[from, _]| *from > Lsn::ZERO || is_start_lost);
         let (Some(resumed), Some(last)) = (list.restorable_from_lsn(), gaps().last()) else {
             return Ok(Some((span, None)));
         };
@@ -91,8 +113,12 @@ impl ArchiveWriter {
         let before = list.runs.iter().rev().filter(|run| run.to <= from).find_map(|run| run.seconds);
         // Expiry leaves gaps too, after each restore point, but those end before the window begins.
         let what = (resumed > floor).then(|| {
-            let (from, to) = (time_text(before.map(|[_, last]| last)), time_text(span.from_s));
-            format!("the archive lacks log of {} for times between {from} and {to}", name_of(id))
+            let (since, until) = (time_text(before.map(|[_, last]| last)), time_text(span.from_s));
+            let times = match from {
+                Lsn::ZERO => format!("before {until}"),
+                _ => format!("between {since} and {until}"),
+            };
+            format!("the archive lacks log of {} for times {times}", name_of(id))
         });
         Ok(Some((span, what)))
     }
@@ -151,5 +177,52 @@ impl Archiver {
         let replies = join_all(calls.collect()).await;
         let is_freed = |reply| matches!(reply, Ok(Reply::State(state)) if state.log_start > known.archived);
         replies.into_iter().all(is_freed).then_some(log_start)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::rc::Rc;
+
+    use sextant_history::archive::{Archive, MemoryArchive};
+    use sextant_history::list::{RunInfo, Sweep, publish};
+    use sextant_history::name::ObjectName;
+
+    use super::*;
+    use crate::testing::{IDENTITY, SEGMENT, block_on};
+
+    /// Returns a list with one run of 100 LSNs, and a sweep that began `inside` it.
+    fn list(from: u64, inside: u64, second: u32) -> RunList {
+        let (from, to) = (Lsn(from), Lsn(from + 100));
+        let mut list = RunList::empty(IDENTITY.node, from);
+        let object = ObjectName::Run { number: 1, from, to, random: 0 }.to_string();
+        list.push(RunInfo { object, from, to, seconds: Some([second; 2]), bytes: 999, folds: 0 });
+        list.sweeps.push(Sweep { from: from.advance(inside), to, highest: to });
+        list
+    }
+
+    #[test]
+    fn log_before_the_first_run_is_lost_unless_it_expired_or_predates_the_archive() {
+        block_on(async {
+            let archive: Rc<dyn Archive> = Rc::new(MemoryArchive::new());
+            let (opened, of) = (archive.clone(), (IDENTITY.cluster, IDENTITY.node));
+            let writer = ArchiveWriter::new(of, Box::new(move || Ok(opened.clone())), Box::new(|| 0), 1);
+            let marker = ArchiveMarker { created_at_secs: 50, nonce: 1, is_operator_created: false };
+            marker.replace(&*archive, IDENTITY.cluster).await.expect("written");
+            let segment = |pg| SegmentId { pg: PgId(pg), ..SEGMENT };
+            assert_eq!(publish(&*archive, &writer.group(segment(0)), 1, &list(300, 0, 40)).await, Ok(true));
+            for (pg, list, is_lost) in [
+                (0, list(0, 0, 60), false),
+                (0, list(300, 0, 40), false),
+                (0, list(300, 0, 60), true),
+                (0, list(300, 99, 60), false),
+                (1, list(350, 0, 40), false),
+                (1, list(500, 0, 60), true),
+                (1, list(500, 99, 60), false),
+            ] {
+                let found = writer.is_start_lost(segment(pg), &list).await.expect("readable");
+                assert_eq!(found, is_lost, "group {pg}: {list:?}");
+            }
+        });
     }
 }
