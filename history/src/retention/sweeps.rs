@@ -1,8 +1,11 @@
 //! Decides when a protection group is swept: when new images of all its pages let enough old runs expire.
 //!
 //! A sweep costs the size of the group, so changes pay for it and time never does. It follows twice its size
-//! in log, the deallocation of a ninth of the pages, or an operator's request. The decision uses only the
-//! run list and a sample of the pages, so it survives restarts and takeovers.
+//! in log, the deallocation of a ninth of the pages, or an operator's request. Smaller deallocations get
+//! at most one sweep in 30 days. The decision uses only the run list and the pages, so it survives restarts
+//! and takeovers.
+
+use std::ops::RangeInclusive;
 
 use bytes::Bytes;
 use sextant_redo::{ClusterId, Lsn, Page, PageId, VolumeId};
@@ -18,6 +21,8 @@ const GROWTH_MAX: u64 = 3;
 const USED_PER_FREED: usize = 8;
 /// The images in one chunk of a run, and the bytes that the run's tables and entry headers add to it.
 const CHUNK: (usize, usize) = (7, 64);
+/// The longest time for which a deallocated page waits for a sweep.
+const FREED_WAIT_S: u64 = 30 * 24 * 3600;
 const REQUEST: &str = "sweep-";
 
 /// Evenly spaced pages of a protection group, as they are now.
@@ -74,6 +79,15 @@ impl RunList {
         let later = needed().filter(|run| last.is_none_or(|last| run.to > last.to));
         needed().map(|run| run.bytes).sum::<u64>() / GROWTH_MAX >= cost
             && later.map(|run| run.bytes).sum::<u64>() >= cost
+    }
+
+    /// Returns the LSNs at which a single deallocated page justifies a sweep, if the oldest of them has
+    /// waited long enough at Unix time `now`.
+    #[must_use]
+    pub fn overdue_lsns(&self, now: u64) -> Option<RangeInclusive<Lsn>> {
+        let is_overdue =
+            self.next_sweep().is_some() && self.has_unswept_log_by(now.checked_sub(FREED_WAIT_S)?);
+        is_overdue.then(|| self.swept_lsn().advance(1)..=self.archived)
     }
 
     /// Whether the group has changes from Unix time `second` or earlier that no sweep has followed.

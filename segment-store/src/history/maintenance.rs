@@ -21,6 +21,7 @@ use tokio::sync::Semaphore;
 
 use super::archive_schedule::ListSummary;
 use super::archive_writer::{ArchiveWriter, CLEAN_AGAIN_S, HistoryError};
+use super::small_drops::DropSearch;
 use super::{AUDIT, Archiver, retention_policy};
 use crate::metrics::METRICS;
 
@@ -37,7 +38,7 @@ const REQUEST_AGAIN_S: u64 = 30;
 
 /// The pace of one group's maintenance. Times are by the node's wall clock.
 #[derive(Debug, Default)]
-struct Pace {
+pub(super) struct Pace {
     /// When the group was last maintained, and the seconds after which it is again even if it stays idle.
     visited: (u64, u64),
     cleaned: Option<u64>,
@@ -47,6 +48,7 @@ struct Pace {
     considered: Option<(u64, Lsn)>,
     /// The pages that need an image. If they are forgotten, later merges find those that keep changing.
     owed_images: BTreeSet<PageId>,
+    pub(super) drops: DropSearch,
 }
 
 /// The archive thread's part of the state.
@@ -83,7 +85,7 @@ pub(super) struct IdleGroups {
 }
 
 impl ArchiveWriter {
-    fn pace(&self, id: SegmentId) -> RefMut<'_, Pace> {
+    pub(super) fn pace(&self, id: SegmentId) -> RefMut<'_, Pace> {
         let new = || {
             let considered = Some((self.now().saturating_sub(CLEAN_AGAIN_S - SETTLING_S), Lsn::ZERO));
             Pace { visited: (self.now(), SETTLING_S), considered, ..Pace::default() }
@@ -199,11 +201,17 @@ impl ArchiveWriter {
             })
     }
 
-    /// Starts a sweep if it pays or was requested, and returns whether it did.
-    async fn consider_sweep(&self, id: SegmentId, sample: Option<PageSample>) -> Result<bool, HistoryError> {
+    /// Starts a sweep if it pays, was requested or is overdue, and returns whether it did.
+    async fn consider_sweep(
+        &self,
+        id: SegmentId,
+        sample: Option<PageSample>,
+        is_overdue: bool,
+    ) -> Result<bool, HistoryError> {
         let Some(NewestVersion { number, document: mut list }) = self.own_list(id) else { return Ok(false) };
         let request = self.maintenance.requests.borrow().get(&id.volume).and_then(|(_, request)| *request);
-        let is_due = request.is_some_and(|second| list.has_unswept_log_by(second))
+        let is_due = is_overdue
+            || request.is_some_and(|second| list.has_unswept_log_by(second))
             || sample.as_ref().is_some_and(|sample| list.is_sweep_worthwhile(sample));
         // An unreadable page or a failed write leads to another attempt, even without new log.
         let settled = if sample.is_some() && !is_due { list.archived } else { Lsn::ZERO };
@@ -233,16 +241,22 @@ impl Archiver {
                 writer.clean(id).await?;
                 writer.pace(id).visited =
                     (writer.now(), if has_more { MERGE_AGAIN_S } else { CLEAN_AGAIN_S });
-                Ok((writer.own_summary(id), writer.needs_sample(id)))
+                Ok((writer.own_summary(id), writer.needs_sample(id), writer.start_drop_search(id)))
             })
         });
-        let (known, needs_sample) = job.await?;
-        if !needs_sample {
+        let (known, needs_sample, search) = job.await?;
+        let is_overdue = match search {
+            Some(lsns) => self.search_drops(id, lsns).await?,
+            None => false,
+        };
+        if !needs_sample && !is_overdue {
             return Ok(known);
         }
         let sample = self.sample_pages(id).await;
         let job = self.worker.run_job(move |writer| {
-            Box::pin(async move { Ok((writer.consider_sweep(id, sample).await?, writer.own_summary(id))) })
+            Box::pin(async move {
+                Ok((writer.consider_sweep(id, sample, is_overdue).await?, writer.own_summary(id)))
+            })
         });
         let (has_begun, known) = job.await?;
         METRICS.archive_sweeps.inc_by(u64::from(has_begun));

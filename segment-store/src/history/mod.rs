@@ -8,6 +8,7 @@
 //! | `turns`, `dispatch` | which groups are worked on concurrently, and the loop that runs them |
 //! | `next_run` | archives one run, within the memory that all runs share |
 //! | `maintenance` | merges and expires runs, and starts sweeps |
+//! | `small_drops` | finds the few freed pages that have waited too long for a sweep |
 //! | `gather` | reads log and page images for a run in the background |
 //! | `archive_writer`, `archive_worker` | build and store runs and lists on a separate thread |
 //! | `retention_policy` | volume descriptions and the retention window |
@@ -54,6 +55,7 @@ mod next_run;
 mod report;
 mod retention_policy;
 mod rollback;
+mod small_drops;
 mod takeover;
 #[cfg(test)]
 mod tests;

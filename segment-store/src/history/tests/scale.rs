@@ -81,6 +81,12 @@ fn segment(pg: usize) -> SegmentId {
     SegmentId { pg: PgId(pg as u32), ..SEGMENT }
 }
 
+/// Returns a page body that cannot be compressed.
+fn noise(page: u64) -> Vec<u8> {
+    let words = (0..500).map(|n: u64| crc32c::crc32c(&(page * 500 + n).pow(3).to_le_bytes()));
+    words.flat_map(u32::to_le_bytes).collect()
+}
+
 impl Volume {
     /// Starts a node whose wall clock runs `calendar` times as fast as its timers.
     async fn start(groups: usize, calendar: u64) -> Volume {
@@ -170,10 +176,6 @@ fn only_freed_pages_and_requests_make_a_quiet_group_write_images() {
     block_on(async {
         // An hour takes a minute. The log has no times, so it is outside the retention window at once.
         let mut volume = Volume::start(1, 60).await;
-        let noise = |page: u64| {
-            let words = (0..500).map(|n: u64| crc32c::crc32c(&(page * 500 + n).pow(3).to_le_bytes()));
-            words.flat_map(u32::to_le_bytes).collect::<Vec<u8>>()
-        };
         let stored = async |volume: &Volume| {
             let folder = Group { segment: segment(0), ..GROUP }.folder();
             volume.archive.list(&folder).await.expect("listed").objects.iter().map(|it| it.bytes).sum::<u64>()
@@ -203,5 +205,24 @@ fn only_freed_pages_and_requests_make_a_quiet_group_write_images() {
         let writes = volume.requests.get().1;
         volume.pass(600).await;
         assert_eq!(volume.requests.get().1, writes);
+    });
+}
+
+#[test]
+fn a_single_freed_page_gets_a_sweep_after_thirty_days() {
+    block_on(async {
+        // A day takes 24 seconds.
+        let mut volume = Volume::start(2, 3600).await;
+        volume.node.set_feature_level(sextant_redo::FeatureLevel::LARGE_VOLUMES);
+        volume.write((0..200).map(|n| (n as usize % 2, n, noise(n)))).await;
+        volume.write([(0, 0, vec![1; 50]), (1, 1, Vec::new())].into_iter()).await;
+        let (vdl, pgmrpl) = (volume.last, volume.last);
+        let advance = Request::Advance { segment: segment(1), epochs: epochs(1), vdl, pgmrpl };
+        submit(&volume.node, vec![advance]).await.expect("durable");
+        volume.node.materializer.run_once(true).await.expect("works");
+        for (days, sweeps) in [(29, 0), (5, 1), (35, 1)] {
+            volume.pass(days * 24).await;
+            assert_eq!((volume.list(0).await.sweeps.len(), volume.list(1).await.sweeps.len()), (0, sweeps));
+        }
     });
 }
