@@ -15,14 +15,14 @@ use bytes::BytesMut;
 use sextant_redo::frame::{self, Frame};
 use sextant_redo::wire::{PeerKind, Reply, Request, SegmentError};
 use sextant_redo::{ClusterId, DecodeError, Lsn, NodeId};
-use tokio::sync::oneshot;
+use tokio::sync::{Notify, oneshot};
 
 use crate::host::{Connection, Host, timeout};
 
 /// The initial and maximum pause before reconnecting.
-pub(crate) const RECONNECT_PAUSE: (Duration, Duration) = (Duration::from_millis(20), Duration::from_secs(1));
+const RECONNECT_PAUSE: (Duration, Duration) = (Duration::from_millis(20), Duration::from_secs(1));
 /// A connection that delivered this many replies before it broke resets the reconnect backoff.
-pub(crate) const USEFUL_FRAMES: u64 = 8;
+const USEFUL_FRAMES: u64 = 8;
 const READ_BYTES: usize = 64 * 1024;
 
 pub(crate) type InFlightRequest = (usize, oneshot::Receiver<Reply>);
@@ -45,11 +45,43 @@ pub(crate) enum CallError {
     Unexpected(String),
 }
 
-pub(crate) async fn connect(
+/// The owner of connections to storage nodes, which it knows by their indexes.
+pub(crate) trait LinkOwner {
+    /// Returns the node's address, or `None` if no connection is wanted any more.
+    fn wanted_address(&self, node: usize) -> Option<SocketAddr>;
+
+    /// Uses a connection until it ends.
+    async fn serve_link(self: &Rc<Self>, node: usize, connection: Rc<dyn Connection>) -> String;
+
+    /// Handles a lost connection or a failed attempt, and returns how many replies it had delivered.
+    fn link_down(&self, node: usize, why: String) -> u64;
+}
+
+/// Keeps a node connected while it is wanted. An attempt may take `limit`, and `retry` ends a pause early.
+pub(crate) async fn stay_connected(
+    owner: &Rc<impl LinkOwner>,
+    node: usize,
     host: &dyn Host,
-    addr: SocketAddr,
     limit: Duration,
-) -> Result<Rc<dyn Connection>, String> {
+    retry: &Notify,
+) {
+    let mut pause = RECONNECT_PAUSE.0;
+    while let Some(addr) = owner.wanted_address(node) {
+        let retry = retry.notified();
+        let why = match connect(host, addr, limit).await {
+            Ok(_) if owner.wanted_address(node) != Some(addr) => continue,
+            Ok(connection) => owner.serve_link(node, connection).await,
+            Err(why) => why,
+        };
+        if owner.link_down(node, why) >= USEFUL_FRAMES {
+            pause = RECONNECT_PAUSE.0;
+        }
+        timeout(host, pause, retry).await;
+        pause = (pause * 2).min(RECONNECT_PAUSE.1);
+    }
+}
+
+async fn connect(host: &dyn Host, addr: SocketAddr, limit: Duration) -> Result<Rc<dyn Connection>, String> {
     match timeout(host, limit, host.connect(addr)).await {
         Some(connected) => connected.map_err(|error| format!("connection failed: {error}")),
         None => Err(format!("no answer within {limit:?}")),

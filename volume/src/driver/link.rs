@@ -2,6 +2,7 @@
 //! reconnects after a failure. All requests but page reads share the connection, and are distinguished by ID.
 
 use std::future::poll_fn;
+use std::net::SocketAddr;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -15,7 +16,7 @@ use tokio::sync::{Notify, oneshot};
 use super::Driver;
 use super::state::Link;
 use crate::VolumeError;
-use crate::calls::{self, CallError, RECONNECT_PAUSE, USEFUL_FRAMES};
+use crate::calls::{self, CallError, LinkOwner};
 use crate::host::Connection;
 use crate::recovery::SegmentIndex;
 
@@ -24,38 +25,16 @@ const REFUSED_PAUSE: Duration = Duration::from_millis(200);
 /// When a node has more outstanding requests than this, further requests are coalesced into one write.
 const CALLS_FEW: usize = 16;
 
-impl Driver {
-    /// Keeps a node connected while the driver runs and the node hosts a member.
-    pub(crate) async fn run_link(self: Rc<Self>, node: usize) {
-        let mut pause = RECONNECT_PAUSE.0;
-        loop {
-            {
-                let mut core = self.core.borrow_mut();
-                if core.stopped || !core.nodes[node].is_used {
-                    core.nodes[node].linked = false;
-                    return;
-                }
-            }
-            let addr = self.core.borrow().nodes[node].addr;
-            let limit = self.setup.tuning.call_timeout;
-            let ended = match calls::connect(&*self.host, addr, limit).await {
-                Ok(connection) => {
-                    if self.core.borrow().nodes[node].generation > 0 {
-                        self.core.borrow().nodes[node].counters.reconnects.inc();
-                    }
-                    self.serve_link(node, connection).await
-                }
-                Err(why) => why,
-            };
-            if self.link_down(node, ended) >= USEFUL_FRAMES {
-                pause = RECONNECT_PAUSE.0;
-            }
-            self.host.sleep(pause).await;
-            pause = (pause * 2).min(RECONNECT_PAUSE.1);
-        }
+impl LinkOwner for Driver {
+    fn wanted_address(&self, node: usize) -> Option<SocketAddr> {
+        let core = self.core.borrow();
+        (!core.stopped && core.nodes[node].is_used).then_some(core.nodes[node].addr)
     }
 
     async fn serve_link(self: &Rc<Self>, node: usize, connection: Rc<dyn Connection>) -> String {
+        if self.core.borrow().nodes[node].generation > 0 {
+            self.core.borrow().nodes[node].counters.reconnects.inc();
+        }
         let want_write = Rc::new(Notify::new());
         let link = Link::new(Rc::clone(&connection), Rc::clone(&want_write));
         self.core.borrow_mut().nodes[node].connect(link);
@@ -65,6 +44,33 @@ impl Driver {
             ended = self.write_more(node, &*connection, &want_write) => ended,
             ended = self.introduce(node) => ended,
         }
+    }
+
+    fn link_down(&self, node: usize, why: String) -> u64 {
+        let mut core = self.core.borrow_mut();
+        let state = &mut core.nodes[node];
+        let (was_ready, frames) = state.link.take().map_or((false, 0), |l| (l.ready, l.frames_received));
+        state.dirty.clear();
+        if was_ready && self.lost.reason().is_none() {
+            tracing::warn!(node = %state.id, addr = %state.addr, why, "lost the connection to a storage node");
+        }
+        state.last_error = Some(why);
+        for at in core.places_on(node) {
+            core.mark_not_live(at);
+            core.member(at).queued = false;
+        }
+        drop(core);
+        self.publish_routes();
+        self.changed.notify_waiters();
+        frames
+    }
+}
+
+impl Driver {
+    /// Keeps a node connected while the driver runs and the node hosts a member.
+    pub(crate) async fn run_link(self: Rc<Self>, node: usize) {
+        calls::stay_connected(&self, node, &*self.host, self.setup.tuning.call_timeout, &Notify::new()).await;
+        self.core.borrow_mut().nodes[node].linked = false;
     }
 
     async fn introduce(self: &Rc<Self>, node: usize) -> String {
@@ -182,26 +188,6 @@ impl Driver {
                 driver.spawn_join(at);
             }));
         }
-    }
-
-    /// Handles a lost connection and returns how many replies it had delivered.
-    fn link_down(&self, node: usize, why: String) -> u64 {
-        let mut core = self.core.borrow_mut();
-        let state = &mut core.nodes[node];
-        let (was_ready, frames) = state.link.take().map_or((false, 0), |l| (l.ready, l.frames_received));
-        state.dirty.clear();
-        if was_ready && self.lost.reason().is_none() {
-            tracing::warn!(node = %state.id, addr = %state.addr, why, "lost the connection to a storage node");
-        }
-        state.last_error = Some(why);
-        for at in core.places_on(node) {
-            core.mark_not_live(at);
-            core.member(at).queued = false;
-        }
-        drop(core);
-        self.publish_routes();
-        self.changed.notify_waiters();
-        frames
     }
 
     /// Sends a request and returns the receiver for its reply.

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::future::poll_fn;
 use std::io::{ErrorKind, IoSlice};
+use std::net::SocketAddr;
 use std::rc::Rc;
 
 use bytes::BytesMut;
@@ -15,8 +16,8 @@ use tokio::sync::{Notify, oneshot};
 
 use super::copies::pages_read;
 use super::lane::Lane;
-use crate::calls::{self, CallError, RECONNECT_PAUSE, USEFUL_FRAMES};
-use crate::host::{Connection, Moment, timeout};
+use crate::calls::{self, CallError, LinkOwner};
+use crate::host::{Connection, Moment};
 
 /// A request that waits for its reply.
 struct Call {
@@ -54,43 +55,42 @@ impl Drop for ReadLink {
     }
 }
 
-impl Lane {
-    /// Keeps a node connected while it is wanted.
-    pub(super) async fn run_link(self: Rc<Self>, node: usize) {
-        let is_wanted = || self.core.borrow().nodes[node].is_wanted;
-        let mut pause = RECONNECT_PAUSE.0;
-        while is_wanted() {
-            let (addr, nodes_set) = (self.core.borrow().nodes[node].route.addr, self.nodes_set.notified());
-            let why = match calls::connect(&*self.host, addr, self.setup.tuning.call_timeout).await {
-                Ok(connection) if is_wanted() => self.serve_link(node, &*connection).await,
-                Ok(_) => break,
-                Err(why) => why,
-            };
-            let link = self.core.borrow_mut().nodes[node].link.take();
-            if link.as_ref().is_some_and(|link| link.is_ready) && self.setup.lost.reason().is_none() {
-                let node = self.core.borrow().nodes[node].route.id;
-                tracing::warn!(%node, %addr, why, "lost the connection for page reads to a storage node");
-            }
-            if link.is_some_and(|link| link.frames >= USEFUL_FRAMES) {
-                pause = RECONNECT_PAUSE.0;
-            }
-            timeout(&*self.host, pause, nodes_set).await;
-            pause = (pause * 2).min(RECONNECT_PAUSE.1);
-        }
-        self.core.borrow_mut().nodes[node].has_task = false;
+impl LinkOwner for Lane {
+    fn wanted_address(&self, node: usize) -> Option<SocketAddr> {
+        let core = self.core.borrow();
+        core.nodes[node].is_wanted.then_some(core.nodes[node].route.addr)
     }
 
-    async fn serve_link(&self, node: usize, connection: &dyn Connection) -> String {
+    async fn serve_link(self: &Rc<Self>, node: usize, connection: Rc<dyn Connection>) -> String {
         let link = ReadLink::default();
         let (want_write, closed) = (Rc::clone(&link.want_write), Rc::clone(&link.closed));
         self.core.borrow_mut().nodes[node].link = Some(link);
         tokio::select! {
             biased;
             () = closed.notified() => "the connection was closed".to_owned(),
-            ended = self.write_requests(node, connection, &want_write) => ended,
-            ended = self.read_replies(node, connection) => ended,
+            ended = self.write_requests(node, &*connection, &want_write) => ended,
+            ended = self.read_replies(node, &*connection) => ended,
             ended = self.introduce(node) => ended,
         }
+    }
+
+    fn link_down(&self, node: usize, why: String) -> u64 {
+        let mut core = self.core.borrow_mut();
+        let Some(link) = core.nodes[node].link.take() else { return 0 };
+        if link.is_ready && self.setup.lost.reason().is_none() {
+            let (node, addr) = (core.nodes[node].route.id, core.nodes[node].route.addr);
+            tracing::warn!(%node, %addr, why, "lost the connection for page reads to a storage node");
+        }
+        link.frames
+    }
+}
+
+impl Lane {
+    /// Keeps a node connected while it is wanted.
+    pub(super) async fn run_link(self: Rc<Self>, node: usize) {
+        calls::stay_connected(&self, node, &*self.host, self.setup.tuning.call_timeout, &self.nodes_set)
+            .await;
+        self.core.borrow_mut().nodes[node].has_task = false;
     }
 
     async fn introduce(&self, node: usize) -> String {
