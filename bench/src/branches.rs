@@ -1,11 +1,11 @@
 //! Benchmarks branches: the time from `sextant branch create` to the first row through the router, the same for an endpoint without a
 //! process, and the memory and disk of many idle branches.
 
-use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
+use crate::disk_usage::allocated_bytes;
 use crate::peer::{SextantCluster, SystemUnderTest};
 use crate::rounds::{Series, ms};
 use crate::table::ResultTable;
@@ -83,16 +83,6 @@ fn measure_idle_cost(
     Ok(())
 }
 
-fn disk_bytes(path: &Path) -> u64 {
-    let own = path.metadata().map_or(0, |meta| meta.blocks() * 512);
-    own + std::fs::read_dir(path)
-        .into_iter()
-        .flatten()
-        .flatten()
-        .map(|entry| disk_bytes(&entry.path()))
-        .sum::<u64>()
-}
-
 impl<'a> Branches<'a> {
     /// Starts a cluster with a parent of `mib` MiB.
     fn start(args: &BenchArgs, sextant: &'a Path, mib: u32) -> Result<Branches<'a>, BenchError> {
@@ -164,6 +154,6 @@ impl<'a> Branches<'a> {
     fn footprint(&self) -> [u64; 2] {
         let memory =
             process::tree(self.cluster.supervisor()).into_iter().filter_map(process::private_bytes).sum();
-        [memory, disk_bytes(&self.cluster.data_dir())]
+        [memory, allocated_bytes(&self.cluster.data_dir(), &|_| true)]
     }
 }

@@ -52,6 +52,7 @@ pub mod compare;
 pub mod cpu;
 mod deprecated;
 mod device;
+mod disk_usage;
 mod drops;
 mod encryption;
 mod failover;

@@ -5,10 +5,9 @@ use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
-use tokio_postgres::SimpleQueryMessage;
-
 use crate::peer::{Postgres, Replication, SextantCluster, SystemUnderTest};
 use crate::rounds::{Series, paired_ratio};
+use crate::sql::execute;
 use crate::table::ResultTable;
 use crate::workload::pgbench::{Pgbench, Script};
 use crate::workload::{ConnectionParams, Workload};
@@ -32,17 +31,6 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, Bench
     let cluster = SextantCluster::with_cache(sextant, args.segments, SMALL_CACHE_BYTES)?;
     large_transaction(args, &publisher.target(), &cluster, &mut table)?;
     Ok(table)
-}
-
-/// Runs statements, and returns the first value that they select.
-fn execute(target: &ConnectionParams, statements: &str) -> Result<String, BenchError> {
-    let run = async { sql::connect(target).await?.simple_query(statements).await };
-    let messages =
-        sql::block_on(async { run.await.map_err(sql::failed(format!("cannot run `{statements}`"))) })?;
-    let first = |message: &SimpleQueryMessage| {
-        if let SimpleQueryMessage::Row(row) = message { row.get(0).map(str::to_owned) } else { None }
-    };
-    Ok(messages.iter().find_map(first).unwrap_or_default())
 }
 
 /// Polls until `condition` holds, and calls `sample` meanwhile. Returns the time that this took.

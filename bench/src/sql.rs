@@ -4,7 +4,7 @@
 use std::future::Future;
 
 use tokio::runtime::{Builder, Runtime};
-use tokio_postgres::{Client, Config, Error, NoTls};
+use tokio_postgres::{Client, Config, Error, NoTls, SimpleQueryMessage};
 
 use crate::BenchError;
 use crate::workload::ConnectionParams;
@@ -19,10 +19,26 @@ pub(crate) fn runtime() -> Result<Runtime, BenchError> {
     Builder::new_current_thread().enable_all().build().map_err(BenchError::io("cannot start a runtime"))
 }
 
-/// Runs `statement` on a new connection.
-pub(crate) fn execute(target: &ConnectionParams, statement: &str) -> Result<(), BenchError> {
-    let run = async { connect(target).await?.batch_execute(statement).await };
-    block_on(async { run.await.map_err(failed(statement)) })
+/// Runs `work` on a new connection. `what` describes a failure.
+pub(crate) fn with_client<T>(
+    target: &ConnectionParams,
+    what: &str,
+    work: impl AsyncFnOnce(&Client) -> Result<T, Error>,
+) -> Result<T, BenchError> {
+    block_on(async {
+        let client = connect(target).await.map_err(failed(what))?;
+        work(&client).await.map_err(failed(what))
+    })
+}
+
+/// Runs `statements` on a new connection, and returns the first value that they produce.
+pub(crate) fn execute(target: &ConnectionParams, statements: &str) -> Result<String, BenchError> {
+    let what = format!("cannot run `{statements}`");
+    let messages = with_client(target, &what, async |client| client.simple_query(statements).await)?;
+    let first = |message: &SimpleQueryMessage| {
+        if let SimpleQueryMessage::Row(row) = message { row.get(0).map(str::to_owned) } else { None }
+    };
+    Ok(messages.iter().find_map(first).unwrap_or_default())
 }
 
 /// Returns the size of the database in MiB.

@@ -1,6 +1,5 @@
 //! Observes and disturbs the storage nodes of a running cluster.
 
-use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -9,6 +8,7 @@ use serde::Deserialize;
 
 use super::sextant::{Member, START_LIMIT, get, total};
 use super::{SextantCluster, signal};
+use crate::disk_usage::allocated_bytes;
 use crate::{BenchError, command};
 
 /// The role of a storage node in `cluster.json`.
@@ -87,11 +87,11 @@ impl StorageNodes<'_> {
     pub(crate) fn page_store_bytes(&self) -> Result<f64, BenchError> {
         let folders = self.with_role(STORAGE_ROLE)?.into_iter().map(|node| node.name);
         let is_counted = |name: &str| !name.starts_with("log-");
-        Ok(folders.map(|name| allocated_bytes(&self.cluster.data_dir().join(name), is_counted)).sum())
+        Ok(folders.map(|name| allocated_bytes(&self.cluster.data_dir().join(name), &is_counted) as f64).sum())
     }
 
     pub(crate) fn archive_bytes(&self) -> f64 {
-        allocated_bytes(&self.cluster.data_dir().join("archive"), |_| true)
+        allocated_bytes(&self.cluster.data_dir().join("archive"), &|_| true) as f64
     }
 
     /// Waits until the page stores contain all log in its final form.
@@ -156,7 +156,7 @@ fn metric_of(node: &Member, name: &str) -> Result<f64, BenchError> {
 }
 
 /// Polls `condition`. An error counts as "not yet", because a restarting process does not answer.
-fn wait_for(
+pub(crate) fn wait_for(
     failure: &str,
     limit: Duration,
     condition: impl Fn() -> Result<bool, BenchError>,
@@ -170,14 +170,4 @@ fn wait_for(
             Err(error) => return Err(BenchError::Peer(format!("{failure} after {limit:?}: {error}"))),
         }
     }
-}
-
-/// Returns the disk space of the files under `folder`. A file that vanishes meanwhile counts as empty.
-fn allocated_bytes(folder: &Path, is_counted: fn(&str) -> bool) -> f64 {
-    let size = |entry: std::fs::DirEntry| match entry.metadata() {
-        Ok(metadata) if metadata.is_dir() => allocated_bytes(&entry.path(), is_counted),
-        Ok(metadata) if is_counted(&entry.file_name().to_string_lossy()) => metadata.blocks() as f64 * 512.0,
-        _ => 0.0,
-    };
-    std::fs::read_dir(folder).into_iter().flatten().flatten().map(size).sum()
 }

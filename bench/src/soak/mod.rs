@@ -3,7 +3,6 @@
 
 mod period;
 
-use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::time::{Duration, Instant};
@@ -11,6 +10,7 @@ use std::time::{Duration, Instant};
 use sextant_redo::SegmentLayout;
 
 use self::period::{Allowance, Period, Usage};
+use crate::disk_usage::allocated_bytes;
 use crate::peer::{SextantCluster, SystemUnderTest};
 use crate::run::BenchResult;
 use crate::table::ResultTable;
@@ -151,24 +151,13 @@ fn watch(
             *usage.memory.entry(member.role).or_default() +=
                 share(process::private_bytes(member.pid).unwrap_or(0));
         }
-        usage.disk += share(allocated_bytes(&data, &archive));
-        usage.archive += share(allocated_bytes(&archive, &archive));
+        usage.disk += share(allocated_bytes(&data, &|name| name != "archive"));
+        usage.archive += share(allocated_bytes(&archive, &|_| true));
         if sample == SAMPLES / 4 {
             killed = Some(cluster.fail_over(LIMIT)?);
         }
     }
     Ok((usage, killed))
-}
-
-/// Returns the disk space of everything inside `folder` but `except`. Files that disappear meanwhile do not count.
-fn allocated_bytes(folder: &Path, except: &Path) -> u64 {
-    let entries =
-        std::fs::read_dir(folder).into_iter().flatten().flatten().filter(|entry| entry.path() != except);
-    let size = |entry: std::fs::DirEntry| {
-        let metadata = entry.metadata().ok()?;
-        Some(if metadata.is_dir() { allocated_bytes(&entry.path(), except) } else { metadata.blocks() * 512 })
-    };
-    entries.filter_map(size).sum()
 }
 
 #[cfg(test)]

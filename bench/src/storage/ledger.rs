@@ -1,9 +1,7 @@
 //! A table of any size, whose checksum the client predicts from the statements that it has sent.
 
-use tokio_postgres::{Client, Error};
-
 use crate::BenchError;
-use crate::sql::{self, failed};
+use crate::sql::{self, with_client};
 use crate::workload::ConnectionParams;
 
 /// The text of row `g`. It is compressible, and four rows fill a page.
@@ -69,15 +67,4 @@ impl Ledger {
         }
         Ok(())
     }
-}
-
-fn with_client<T>(
-    target: &ConnectionParams,
-    what: &str,
-    work: impl AsyncFnOnce(&Client) -> Result<T, Error>,
-) -> Result<T, BenchError> {
-    sql::block_on(async {
-        let client = sql::connect(target).await.map_err(failed(what))?;
-        work(&client).await.map_err(failed(what))
-    })
 }

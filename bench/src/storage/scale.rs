@@ -40,7 +40,7 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, Bench
     table.row(format!("{:<34} {small:>8} MiB {large:>8} MiB   growth", ""));
     for (small, large) in at_small.iter().zip(at_large) {
         let label = format!("{} ({})", small.name, small.unit);
-        let growth = large.value / small.value;
+        let growth = if large.value + small.value > 0.0 { large.value / small.value } else { 1.0 };
         table.row(format!("{label:<34} {:>12.2} {:>12.2} {growth:>8.2}", small.value, large.value));
         table.figure(format!("scale_{}", large.name), large.value, large.unit);
         if growth.is_finite() {
@@ -116,8 +116,9 @@ fn absence(nodes: &StorageNodes<'_>, ledger: &mut Ledger) -> Result<[Metric; 3],
     sql::execute(&target, "CREATE TABLE hot AS SELECT g, '' AS body FROM generate_series(1, 500) g")?;
     nodes.pause_first()?;
     let changed = ledger.update(&target, SCATTERED_UPDATES).and_then(|()| {
-        let rewrite =
-            |n| sql::execute(&target, &format!("UPDATE hot SET body = repeat(md5(g || '{n}'), 45)"));
+        let rewrite = |n| {
+            sql::execute(&target, &format!("UPDATE hot SET body = repeat(md5(g || '{n}'), 45)")).map(drop)
+        };
         (0..REWRITES).try_for_each(rewrite)?;
         nodes.archive_now("absent", LIMIT)?;
         nodes.wait_until_others_free_log(LIMIT)
