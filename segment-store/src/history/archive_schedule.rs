@@ -10,6 +10,8 @@
 //! - A segment takes over when the keeper is down or has left the group. It takes over from a running keeper only if the archived
 //!   LSN has stalled despite pending log while the archive was reachable. During an archive outage no keeper could advance it.
 //!   The exception is a keeper that lacks the log ([`super::takeover`]).
+//! - A takeover discards the run in progress. Each new keeper therefore gets a whole timeout, and after
+//!   repeated takeovers without progress ever more time, until a run fits.
 //! - A segment whose log does not reach back to the archived LSN would leave a gap in the archive, so it lets
 //!   the others take over first.
 
@@ -33,6 +35,8 @@ pub(crate) const STALL_TIMEOUT: Duration = Duration::from_secs(180);
 /// The shorter [`STALL_TIMEOUT`] that applies while a client waits for a small amount of log to be archived.
 /// A healthy archiving node would do that at once.
 const AWAITED: Duration = Duration::from_secs(10);
+/// How long a keeper is left alone after 0, 1, 2 and more takeovers that archived nothing, in seconds.
+const TENURES_S: [u64; 6] = [0, 0, 20, 80, 320, 1280];
 /// A backlog below this size counts as small.
 pub(crate) const SMALL_BACKLOG_BYTES: u64 = 256 << 10;
 /// The granularity of log arrival times.
@@ -144,6 +148,8 @@ pub(crate) struct ArchiveSchedule {
     asked_at: Duration,
     /// When `known` became the newest list.
     listed_at: Duration,
+    /// The number of takeovers since the archived LSN last advanced, and when the last one was seen.
+    takeovers: (usize, Duration),
     /// The time since which log has been waiting without the archived LSN advancing.
     behind_since: Option<Duration>,
     /// Since when a client has been waiting for the backlog.
@@ -169,6 +175,7 @@ impl ArchiveSchedule {
             is_sure: false,
             asked_at,
             listed_at: Duration::ZERO,
+            takeovers: (0, Duration::ZERO),
             behind_since,
             awaited_since,
             arrivals,
@@ -212,6 +219,12 @@ impl ArchiveSchedule {
     /// Returns the age of the oldest log that is not known to be archived.
     pub(crate) fn lag(&self, now: Duration) -> Duration {
         elapsed(self.unarchived_since(), now)
+    }
+
+    /// Whether the keeper has had its time, so that it may be replaced for any reason.
+    pub(crate) fn may_take_over(&self, now: Duration) -> bool {
+        let (count, at) = self.takeovers;
+        now >= at + Duration::from_secs(TENURES_S[count.min(TENURES_S.len() - 1)])
     }
 
     fn note_backlog(&mut self, now: Duration, copy: &Backlog) {
@@ -273,12 +286,13 @@ impl ArchiveSchedule {
         let is_awaited = copy.bytes < SMALL_BACKLOG_BYTES && elapsed(self.awaited_since, now) >= AWAITED;
         // There is no need to reread the run list before taking over: publishing the next list fails if ours
         // is outdated.
-        if reaches_back && (copy.bytes > 0 || known.needs_sweep) && (copy.is_keeper_gone || is_awaited) {
+        let is_needed = (copy.bytes > 0 || known.needs_sweep) && (copy.is_keeper_gone || is_awaited);
+        if reaches_back && is_needed && self.may_take_over(now) {
             return ArchiveStep::Claim { from: known.archived };
         }
         let (lag, since_asked) = (elapsed(self.behind_since, now), now.saturating_sub(self.asked_at));
         let stands_still = if reaches_back { STALL_TIMEOUT } else { 2 * STALL_TIMEOUT };
-        if lag >= stands_still && since_asked < FRESH {
+        if lag >= stands_still && since_asked < FRESH && self.may_take_over(now) {
             return ArchiveStep::Claim { from: known.archived.max(copy.log_start) };
         }
         let usual = if copy.holds_much_log { PRESSED } else { STALL_TIMEOUT };
@@ -293,6 +307,11 @@ impl ArchiveSchedule {
         // is unreachable.
         if archived(newest) != archived(self.known) || self.failures > 0 {
             self.behind_since = None;
+        }
+        if archived(newest) != archived(self.known) {
+            self.takeovers.0 = 0;
+        } else if newest.map(|list| list.keeper) != self.known.map(|list| list.keeper) {
+            (self.behind_since, self.takeovers) = (None, (self.takeovers.0 + 1, now));
         }
         if newest.map(|list| list.number) != self.known.map(|list| list.number) || self.failures > 0 {
             (self.awaited_since, self.listed_at) = (None, now);
@@ -455,6 +474,46 @@ mod tests {
             first_step(&mut new_schedule(list(OTHER, 50)), 1, &wanted(SMALL_BACKLOG_BYTES)),
             (181, ArchiveStep::ReadList)
         );
+    }
+
+    /// Lets four copies compete after their keeper has stopped. Returns the takeovers until a run is listed.
+    fn takeovers_until_a_run(log: &Backlog, run_s: u64) -> u64 {
+        let mut newest = list(NodeId(9), 50).expect("a list");
+        // Each copy has the second at which its run ends, if it is writing one.
+        let mut copies = [1, 2, 3, 4].map(|node| (ArchiveSchedule::new(NodeId(node)), None::<u64>));
+        for second in 0..10_000 {
+            for (schedule, run_ends) in &mut copies {
+                let is_current = schedule.known() == Some(newest);
+                if run_ends.take_if(|end| *end <= second).is_some() {
+                    if is_current {
+                        return newest.number - 1;
+                    }
+                    schedule.on_lost_race();
+                }
+                match run_ends.map_or_else(|| schedule.next(at(second), log), |_| ArchiveStep::Idle) {
+                    ArchiveStep::Idle => {}
+                    ArchiveStep::Run => *run_ends = Some(second + run_s),
+                    ArchiveStep::ReadList => schedule.on_newest(at(second), Some(newest)),
+                    ArchiveStep::Claim { .. } if is_current => {
+                        newest = ListSummary { number: newest.number + 1, keeper: schedule.me, ..newest };
+                        schedule.on_newest(at(second), Some(newest));
+                    }
+                    ArchiveStep::Claim { .. } => schedule.on_lost_race(),
+                }
+            }
+        }
+        panic!("no run after {} takeovers", newest.number);
+    }
+
+    #[test]
+    fn copies_stop_taking_over_from_each_other() {
+        let log = Backlog { holds_much_log: true, ..copy(40, 1) };
+        assert_eq!(takeovers_until_a_run(&log, 100), 1);
+        for log in [log, Backlog { is_wanted: true, ..log }, Backlog { is_keeper_gone: true, ..log }] {
+            for run_s in [5, 30, 400] {
+                assert!(takeovers_until_a_run(&log, run_s) <= 20, "{log:?}, runs of {run_s} s");
+            }
+        }
     }
 
     #[test]

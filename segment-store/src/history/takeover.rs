@@ -31,7 +31,7 @@ impl Archiver {
         match peers.call(known.keeper, Request::Archive { segment: id }).await {
             Ok(Reply::State(keeper)) if can_continue(&keeper, known.archived, next) => None,
             // If the keeper has archived that log meanwhile, the claim fails and the list is read again.
-            _ => Some(known.archived),
+            _ => self.schedules.borrow().get(&id)?.may_take_over(self.now()).then_some(known.archived),
         }
     }
 }
