@@ -1,10 +1,10 @@
-//! Determines the feature level at which a writer opens its volume, and so whether it migrates the catalog.
+//! Determines the feature level at which a writer opens its volume, and so which formats it writes.
 
 use std::net::SocketAddr;
 use std::time::Duration;
 
 use sextant_meta::MetaClient;
-use sextant_pages::buffer::{BufferPool, StorageError};
+use sextant_pages::buffer::{BufferPool, StorageError, using_reserve};
 use sextant_pages::space::{self, RootSlots};
 use sextant_redo::FeatureLevel;
 use sextant_tables::txn::TxnError;
@@ -14,6 +14,8 @@ use sextant_values::SqlResult;
 /// migrate the catalog.
 const META_TIMEOUT: Duration = Duration::from_secs(2);
 const NEW_VOLUME_TIMEOUT: Duration = Duration::from_secs(30);
+/// How often the writer of a volume with an earlier format asks whether the upgrade is finished.
+const POLL_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Returns a feature level that every engine of the volume supports. Also formats the control page if the
 /// volume is new.
@@ -21,7 +23,11 @@ pub(crate) async fn for_writer(pool: &BufferPool, meta: &[SocketAddr]) -> SqlRes
     let (format, is_new) = read_control_page(pool).await.map_err(TxnError::from)?;
     // In these two cases no older engine can be reading the volume: a store without a log feed has no
     // replicas, and older builds refuse a volume that already has the new format.
-    if pool.store().feed().is_none() || format >= space::FORMAT_WITH_OBJECT_TABLES {
+    if pool.store().feed().is_none() || format >= space::FORMAT_WITH_AGING {
+        return Ok(FeatureLevel::AGING);
+    }
+    // A failover does not wait for the level, because `follow_cluster` can raise this format online.
+    if format >= space::FORMAT_WITH_OBJECT_TABLES {
         return Ok(FeatureLevel::CATALOG_TABLES);
     }
     // A new volume has no clients that wait for a failover, and would keep the old format until a restart.
@@ -35,6 +41,22 @@ pub(crate) async fn for_writer(pool: &BufferPool, meta: &[SocketAddr]) -> SqlRes
         "the cluster's feature level is unknown or too low; the catalog keeps the format of release 0.2.0"
     );
     Ok(FeatureLevel::default())
+}
+
+/// Raises the volume's format once the cluster has reached [`FeatureLevel::AGING`]. Never returns.
+pub(crate) async fn follow_cluster(pool: &BufferPool, meta: &[SocketAddr]) {
+    let client = MetaClient::new(meta.to_vec()).with_call_timeout(META_TIMEOUT);
+    while !pool.has_aging_format() {
+        if client.fetch_cluster_level().await.is_ok_and(|level| level >= FeatureLevel::AGING) {
+            match using_reserve(space::raise_format(pool, space::FORMAT_WITH_AGING)).await {
+                Ok(()) => tracing::info!("the volume now has format 25"),
+                Err(error) => tracing::warn!(%error, "cannot raise the volume to format 25; will retry"),
+            }
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+    drop(client);
+    std::future::pending().await
 }
 
 /// Returns the volume's format version, and whether it has no catalog yet.

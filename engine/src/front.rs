@@ -410,6 +410,7 @@ pub(crate) async fn serve_with_pool(
         () = server.run_subscriptions() => StopReason::Asked,
         () = crate::scheduler::launch(&server, &has_jobs) => StopReason::Asked,
         () = probe.capacity().run_autoscaler(&sized, &server, source.as_deref()) => StopReason::Asked,
+        () = feature_level::follow_cluster(&sized, &config.meta) => StopReason::Asked,
         () = copy_origin(copied, &copies) => StopReason::Asked,
         () = auto_pause::wait_until_idle(config, &server, is_needed) => StopReason::Rests,
         () = shutdown => StopReason::Asked,

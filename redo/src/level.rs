@@ -145,8 +145,12 @@ impl FeatureLevel {
     /// format 24.
     pub const LARGE_VOLUMES: FeatureLevel = FeatureLevel(34);
 
+    /// Tables stay small as they age: the pages, rows and index keys of format 25. Only engines read them, and
+    /// older engines refuse the volume based on its control page.
+    pub const AGING: FeatureLevel = FeatureLevel(35);
+
     /// The feature level of this build: the highest level defined in this module.
-    pub const CURRENT: FeatureLevel = FeatureLevel::LARGE_VOLUMES;
+    pub const CURRENT: FeatureLevel = FeatureLevel::AGING;
 
     /// Whether a build of this level supports `feature`.
     #[must_use]

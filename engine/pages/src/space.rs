@@ -55,6 +55,9 @@ pub const FORMAT_WITH_PREPARED_TRANSACTIONS: u32 = 9;
 /// The format version of a volume with GiST or vector indexes, which earlier builds would not maintain, or with the types and objects
 /// of extensions that they do not know.
 pub const FORMAT_WITH_EXTENSIONS: u32 = 10;
+/// The format version of a volume whose commit table may be truncated, and whose values may be compressed. Earlier
+/// builds would misread its rows.
+pub const FORMAT_WITH_AGING: u32 = 11;
 
 const FORMAT_AT: usize = 28;
 const MAGIC_AT: usize = 32;
@@ -178,6 +181,7 @@ pub async fn format_if_new(pool: &BufferPool) -> Result<bool, StorageError> {
     if new {
         pool.store().durable(lsn).await?;
     }
+    pool.note_format(pool.run(|| format_version(pool)).await?);
     Ok(new)
 }
 
@@ -194,7 +198,9 @@ pub async fn raise_format(pool: &BufferPool, version: u32) -> Result<(), Storage
         }
         Ok(())
     };
-    pool.write(raise).await.map(drop)
+    pool.write(raise).await?;
+    pool.note_format(version);
+    Ok(())
 }
 
 /// Copies into this volume's storage the pages that are still unchanged from its origin, among the `count` pages starting at
@@ -287,8 +293,8 @@ fn check(page: &[u8; PAGE_SIZE]) -> Result<(), StorageError> {
         return corrupt("the first page of the volume is not a control page");
     }
     match format_of(page) {
-        INITIAL_FORMAT_VERSION..=FORMAT_WITH_EXTENSIONS => Ok(()),
-        found => Err(StorageError::Format { found, known: FORMAT_WITH_EXTENSIONS }),
+        INITIAL_FORMAT_VERSION..=FORMAT_WITH_AGING => Ok(()),
+        found => Err(StorageError::Format { found, known: FORMAT_WITH_AGING }),
     }
 }
 
@@ -494,9 +500,12 @@ mod tests {
             raise_format(&pool, version).await.unwrap();
             assert!(!format_if_new(&pool).await.unwrap());
         }
-        raise_format(&pool, FORMAT_WITH_EXTENSIONS + 1).await.unwrap();
+        assert!(!pool.has_aging_format());
+        raise_format(&pool, FORMAT_WITH_AGING).await.unwrap();
+        assert!(pool.has_aging_format());
+        raise_format(&pool, FORMAT_WITH_AGING + 1).await.unwrap();
         let refused = format_if_new(&pool).await.unwrap_err();
-        assert!(matches!(refused, StorageError::Format { found: 11, known: 10 }), "{refused}");
+        assert!(matches!(refused, StorageError::Format { found: 12, known: 11 }), "{refused}");
     }
 
     #[tokio::test]

@@ -52,6 +52,8 @@ pub struct BufferPool {
     hand: AtomicUsize,
     /// Every page below this number is known to have a protection group.
     ensured: AtomicU64,
+    /// The highest format version that this writer has read from the control page or written to it.
+    format: AtomicU64,
     /// A count of the timed latch waits so far, which is used to vary their timeouts.
     waits: AtomicU64,
     pub(super) counters: Counters,
@@ -168,6 +170,7 @@ impl BufferPool {
             undurable: UndurablePages::new(frames),
             hand: AtomicUsize::new(0),
             ensured: AtomicU64::new(0),
+            format: AtomicU64::new(0),
             waits: AtomicU64::new(0),
             counters: Counters::default(),
         });
@@ -185,6 +188,18 @@ impl BufferPool {
             Arc::new_cyclic(|this| BufferPool { this: this.clone(), store, begins, hints, ensured, ..self });
         metrics::watch(&pool);
         pool
+    }
+
+    /// Whether the writer may use [`crate::space::FORMAT_WITH_AGING`]. This can become true at any time, and then
+    /// stays true. Readers must not depend on it, because it is false on replicas.
+    #[inline]
+    #[must_use]
+    pub fn has_aging_format(&self) -> bool {
+        self.format.load(Ordering::Acquire) >= u64::from(crate::space::FORMAT_WITH_AGING)
+    }
+
+    pub(crate) fn note_format(&self, version: u32) {
+        self.format.fetch_max(version.into(), Ordering::Release);
     }
 
     /// Returns the log store of the cached volume.

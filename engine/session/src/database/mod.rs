@@ -61,6 +61,9 @@ impl OpenDatabase {
         on_open: DatabaseOpenHook,
     ) -> SqlResult<Arc<OpenDatabase>> {
         space::format_if_new(&pool).await.map_err(TxnError::from)?;
+        if level >= FeatureLevel::AGING {
+            space::raise_format(&pool, space::FORMAT_WITH_AGING).await.map_err(TxnError::from)?;
+        }
         if name::is_new(&pool).await? {
             name::write(&pool, name::DEFAULT).await?;
         }
