@@ -15,6 +15,7 @@
 //! | `restart` | time from a crash under load to the first commit, compared with PostgreSQL |
 //! | `growth` | a fixed working set in growing amounts of data |
 //! | `storage` | disk space beside PostgreSQL; costs at two sizes; a large volume through repair and restore |
+//! | `aging` | tables that are turned over many times; bulk UPDATE and DELETE |
 //! | `groups` | commits while the volume adds protection groups |
 //! | `failover`, `lag` | failover time under load; replica lag |
 //! | `region` | cross-region replication and promotion |
@@ -41,6 +42,7 @@
 //! | [`run`](mod@run) | the entry point: runs the benchmarks in order, then writes the JSON file |
 //! | [`html`] | the report with plots, as one HTML file |
 
+mod aging;
 mod analytics;
 mod branches;
 mod capacity;
@@ -117,7 +119,7 @@ pub struct BenchArgs {
     /// Number of sysbench tables.
     #[arg(long, default_value_t = 4)]
     pub tables: u32,
-    /// Rows per table. Default 100,000; `all --quick` and `routines --quick` 25,000.
+    /// Rows per table. Default 100,000; `aging`, `all --quick` and `routines --quick` 25,000; `aging --quick` 2,500.
     #[arg(long)]
     pub rows: Option<u32>,
     /// Number of warehouses for tpcc.

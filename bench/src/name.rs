@@ -30,7 +30,7 @@ pub enum BenchName {
     SelectRandomRanges,
     /// The five transactions of TPC-C, without think time.
     Tpcc,
-    /// All benchmarks but `pooling`, `soak` and `vector`, in sequence.
+    /// All benchmarks but `aging`, `footprint`, `large`, `pooling`, `scale`, `soak` and `vector`, in sequence.
     All,
     /// One storage node: log appends, compared with fio.
     Append,
@@ -97,6 +97,8 @@ pub enum BenchName {
     Scale,
     /// A volume of 40 GiB through a lost zone, repair, a branch and a restore, with checksums.
     Large,
+    /// Size and speed of tables that are turned over 20 times without VACUUM; bulk UPDATE and DELETE.
+    Aging,
 }
 
 impl BenchName {
@@ -145,6 +147,7 @@ impl BenchName {
                 | BenchName::Footprint
                 | BenchName::Scale
                 | BenchName::Large
+                | BenchName::Aging
         );
         !is_other && !self.is_storage_benchmark()
     }
@@ -156,10 +159,11 @@ impl BenchName {
         match self {
             BenchName::All => {
                 // `all` does not need PgBouncer or pgvector, and does not spend an hour on `soak`. It also leaves
-                // out the benchmarks that wait for storage nodes to settle.
+                // out the benchmarks that wait for background work to settle.
                 let is_there = |name: &BenchName| {
                     ![self, BenchName::Pooling, BenchName::Soak, BenchName::Vector].contains(name)
-                        && ![BenchName::Footprint, BenchName::Scale, BenchName::Large].contains(name)
+                        && ![BenchName::Footprint, BenchName::Scale, BenchName::Large, BenchName::Aging]
+                            .contains(name)
                         && (*name != BenchName::Tpch || cfg!(feature = "tpch"))
                 };
                 Self::value_variants().iter().copied().filter(is_there).collect()
@@ -226,6 +230,7 @@ impl BenchName {
             None if self == BenchName::Scale => "scale",
             None if self == BenchName::Large => "large",
             None if self == BenchName::Isolation => "isolation",
+            None if self == BenchName::Aging => "aging",
             None => "all",
         }
     }

@@ -93,6 +93,7 @@ fn other(
         BenchName::Analytics => BenchResult::Table(crate::analytics::run(args, sextant)?),
         BenchName::Queries => BenchResult::Table(queries::run(args, sextant)?),
         BenchName::Routines => BenchResult::Table(routines::run(args, sextant)?),
+        BenchName::Aging => BenchResult::Table(crate::aging::run(args, sextant)?),
         BenchName::Footprint => BenchResult::Table(storage::footprint::run(args, sextant)?),
         BenchName::Scale => BenchResult::Table(storage::scale::run(args, sextant)?),
         BenchName::Large => BenchResult::Table(storage::large::run(args, sextant)?),

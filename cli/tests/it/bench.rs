@@ -105,6 +105,13 @@ fn routines_give_postgresqls_answers() {
 
 #[test]
 #[ignore = "long tier"]
+fn aged_tables_have_postgresqls_rows_in_less_space() {
+    let Some(printed) = run(&["aging", "--quick"]) else { return };
+    assert!(figure(&printed, "aging_pages_vs_pg") <= 1.0, "{printed}");
+}
+
+#[test]
+#[ignore = "long tier"]
 fn six_copies_are_compressed_and_their_space_returns() {
     let Some(printed) = run(&["footprint", "--quick", "--rows", "50000"]) else { return };
     assert!(figure(&printed, "footprint_documents_vs_pg") <= 2.0, "{printed}");
