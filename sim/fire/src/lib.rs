@@ -8,6 +8,7 @@
 //! | [`cluster`] | the cluster's roles and their addresses |
 //! | [`bank`] | the workload and its clients' records |
 //! | `ledger` | random client scripts through routers, and the check of what the clients were told |
+//! | `churn` | tables whose rows are replaced continually, and the check that they stay right and small |
 //! | [`plan`] | choosing the next fault, within the limits that the cluster must tolerate |
 //! | [`storm`] | starting and ending faults, and checking liveness meanwhile |
 //! | [`catch_up`] | checking that a storage node has caught up with its peers |
@@ -31,6 +32,7 @@ mod backups;
 pub mod bank;
 pub mod burst;
 mod catch_up;
+mod churn;
 pub mod cluster;
 mod compaction;
 mod deprecated;

@@ -13,6 +13,7 @@ use tempfile::TempDir;
 
 use crate::backups::Operator;
 use crate::bank::{BankWorkload, LoadConfig};
+use crate::churn::{self, Churn};
 use crate::cluster::{Cluster, SMALL_DISK_BYTES};
 use crate::disasters::{Disasters, list_disasters, six_copies};
 use crate::disk::SmallDisk;
@@ -199,6 +200,7 @@ async fn under_fire(
     let routers = cluster.start_routers(&config.sextant, dir)?;
     bank::create_tables(&client).await?;
     ledger::create(&client).await?;
+    churn::create(&client).await?;
     limits::set(cluster, report).await;
     // A rewind drops the slots and disables the subscriptions.
     if cluster.tools.is_none() {
@@ -213,6 +215,7 @@ async fn under_fire(
     let load = BankWorkload::start_paced(&ports, crew, pause);
     let think_time = if is_short { SCRIPT_THINK_TIMES.1 } else { SCRIPT_THINK_TIMES.0 };
     let scripts = LedgerWorkload::start(&routers, config.seed, think_time);
+    let churn = Churn::start(&ports, config.seed);
     let mut storm = FaultInjector::new(cluster, disk, report, load.commit_progress().clone());
     let (admin, mut outages) = (storm.cluster.admin(), Report::default());
     let (is_over, checks) = (Cell::new(false), Arc::clone(&storm.outage_checks));
@@ -249,6 +252,7 @@ async fn under_fire(
     }
     (storm.report.longest_stall, storm.report.longest_due_stall) = load.commit_progress().longest_gaps();
     let mut outcome = load.stop().await;
+    let churn = churn.stop(storm.report).await;
     if let Err(what) = scripts.wait_for_commits(SCRIPTS_AFTER, START_LIMIT).await {
         storm.report.finding(format!("{what} after all faults ended"));
     }
@@ -263,11 +267,11 @@ async fn under_fire(
     }
     truth::check_restorable(&mut storm).await;
     let pages = if is_short { "100" } else { "1000" };
-    verify(config, pages, &mut storm, &outcome, &scripts).await?;
+    verify(config, pages, &mut storm, &outcome, &scripts, &churn).await?;
     storm.print_progress("killing all processes once more");
     storm.kill_and_restart_all(Duration::ZERO).await?;
     storm.heal_all().await?;
-    verify(config, pages, &mut storm, &outcome, &scripts).await?;
+    verify(config, pages, &mut storm, &outcome, &scripts, &churn).await?;
     limits::check(cluster, report).await;
     report.flips = cluster.proxies().map(|link| link.flipped_bit_count()).sum();
     for link in cluster.proxies() {

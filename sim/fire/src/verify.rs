@@ -1,17 +1,18 @@
-//! Checks a recovered cluster: the bank, the ledger, the subscriber and the invariants of storage.
+//! Checks a recovered cluster: the bank, the ledger, the churn, the subscriber, all indexes and the invariants of storage.
 
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use crate::bank::WorkloadResult;
+use crate::churn::ChurnRecord;
 use crate::cluster::Cluster;
 use crate::ledger::{self, ScriptRecord};
 use crate::run::{FireConfig, FireError, connect_to_writer, read_from_start};
 use crate::storm::FaultInjector;
 use crate::subscriber;
 
-/// How long `sextant verify` may take.
+/// How long `sextant verify` or `sextant check` may take.
 const VERIFY_LIMIT: Duration = Duration::from_secs(120);
 
 /// Checks the bank and the ledger against the clients' records, and the cluster against its invariants on
@@ -22,6 +23,7 @@ pub(crate) async fn verify(
     storm: &mut FaultInjector<'_>,
     outcome: &WorkloadResult,
     scripts: &[ScriptRecord],
+    churn: &ChurnRecord,
 ) -> Result<(), FireError> {
     let ports = storm.cluster.sql_ports();
     let client = connect_to_writer(&ports).await?;
@@ -42,6 +44,17 @@ pub(crate) async fn verify(
             None => storm.print_progress("the subscriber: equal to the bank"),
         }
     }
+    let summary = churn.verify(&client, storm.report).await?;
+    storm.print_progress(&format!("the churn: {summary}"));
+    let port: i32 = client.query_one("SELECT inet_server_port()", &[]).await?.try_get(0)?;
+    let mut check = Command::new(&config.sextant);
+    let (clean, printed) =
+        run_limited(check.args(["check", "--quiet", "--engine", &format!("127.0.0.1:{port}")]))?;
+    let printed = format!("sextant check: {}", printed.trim().replace('\n', "; "));
+    storm.print_progress(&printed);
+    if !clean {
+        storm.report.finding(printed);
+    }
     let (clean, printed) = sextant_verify(&config.sextant, pages, storm.cluster)?;
     storm.print_progress(&format!("sextant verify: {printed}"));
     if !clean {
@@ -51,11 +64,8 @@ pub(crate) async fn verify(
     Ok(())
 }
 
-/// Runs `sextant verify` against the cluster. Returns whether it passed, and a one-line summary.
-fn sextant_verify(sextant: &Path, pages: &str, cluster: &Cluster) -> std::io::Result<(bool, String)> {
-    let mut command = Command::new(sextant);
-    command.args(["verify", "--output", "json", "--pages", pages]);
-    command.args(cluster.flags());
+/// Runs `command` for at most [`VERIFY_LIMIT`]. Returns whether it succeeded, and its output.
+fn run_limited(command: &mut Command) -> std::io::Result<(bool, String)> {
     let printed = tempfile::tempfile()?;
     let mut child =
         command.stdin(Stdio::null()).stdout(printed.try_clone()?).stderr(printed.try_clone()?).spawn()?;
@@ -72,8 +82,16 @@ fn sextant_verify(sextant: &Path, pages: &str, cluster: &Cluster) -> std::io::Re
         std::thread::sleep(Duration::from_millis(20));
     };
     let text = read_from_start(printed)?;
+    Ok((status.success(), if text.is_empty() { status.to_string() } else { text }))
+}
+
+/// Runs `sextant verify` against the cluster. Returns whether it passed, and a one-line summary.
+fn sextant_verify(sextant: &Path, pages: &str, cluster: &Cluster) -> std::io::Result<(bool, String)> {
+    let mut command = Command::new(sextant);
+    command.args(["verify", "--output", "json", "--pages", pages]);
+    let (succeeded, text) = run_limited(command.args(cluster.flags()))?;
     let Ok(report) = serde_json::from_str::<serde_json::Value>(&text) else {
-        return Ok((false, format!("{status}: {}", text.trim())));
+        return Ok((false, text.trim().to_owned()));
     };
     let mut parts = Vec::new();
     for check in report["checks"].as_array().into_iter().flatten() {
@@ -86,5 +104,5 @@ fn sextant_verify(sextant: &Path, pages: &str, cluster: &Cluster) -> std::io::Re
             parts.push(format!("unchecked: {open}"));
         }
     }
-    Ok((status.success() && report["ok"] == true, parts.join(", ")))
+    Ok((succeeded && report["ok"] == true, parts.join(", ")))
 }
