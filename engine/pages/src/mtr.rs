@@ -3,6 +3,7 @@
 //! Changes are **staged**: patches are recorded, and the pages stay unchanged until commit. Commit appends the records to the log,
 //! applies the same encoded patches to the latched frames with the redo code, stamps the page LSNs and releases the latches. A
 //! cached page therefore always equals the page that storage builds from its records. Dropping an MTR changes nothing.
+//! Changes to local pages are staged and applied in the same way, but are left out of the log.
 //!
 //! The latch order, which avoids deadlocks between MTRs, is: tree pages from leaf to root and left to right, then other pages,
 //! and the control page last. The order matters for speed, not for safety: an MTR that holds a latch waits only a few
@@ -16,9 +17,9 @@ use sextant_redo::record::{MAX_RECORD_OVERHEAD, MAX_RECORD_SIZE};
 use sextant_redo::{Lsn, Mtr, PAGE_HEADER_SIZE, PAGE_SIZE, PageId, page};
 
 use crate::buffer::{
-    BufferPool, Exclusive, LogSpace, PageHold, ReadGuard, Step, StepInterruption, StorageError, Wait,
+    BufferPool, DIRTY, Exclusive, LogSpace, PageHold, ReadGuard, Step, StepInterruption, StorageError, Wait,
 };
-use crate::space::{self, Space};
+use crate::space::{self, RootSlots, Space, is_local};
 
 /// The maximum total size of the patches in one record, in bytes.
 const MAX_PATCHES: usize = MAX_RECORD_SIZE - MAX_RECORD_OVERHEAD;
@@ -31,7 +32,20 @@ thread_local! {
 #[derive(Default)]
 struct Buffers {
     redo: Mtr,
+    /// The changes to local pages.
+    unlogged: Mtr,
+    /// The local pages to take back unless the MTR commits.
+    allocated: Vec<PageId>,
+    /// The local pages to free if the MTR commits.
+    freed: Vec<PageId>,
     scratch: Vec<u8>,
+}
+
+impl Buffers {
+    #[inline]
+    fn records_for(&mut self, page: PageId) -> &mut Mtr {
+        if is_local(page) { &mut self.unlogged } else { &mut self.redo }
+    }
 }
 
 /// A handle to a page latched by a [`MiniTxn`]. It is valid only in that mini-transaction.
@@ -43,7 +57,7 @@ struct LatchedPage<'a> {
     page: PageId,
     /// The latch, or `None` after it was released.
     latch: Option<Exclusive<'a>>,
-    /// The index of the page's record in the redo MTR, if it has staged changes.
+    /// The index of the page's record in [`Buffers::records_for`], if it has staged changes.
     record: Option<usize>,
     /// A copy of the page with the staged patches applied, which is created on request.
     current: Option<Box<[u8; PAGE_SIZE]>>,
@@ -199,7 +213,8 @@ impl<'a> MiniTxn<'a> {
         }
         let mut copy = page::Page::from_bytes(self.latched(h).bytes()).0;
         if let Some(record) = self.held[h.0].record {
-            for patch in Patches::new(&self.buffers.redo.changes()[record].patches).flatten() {
+            let records = self.buffers.records_for(self.held[h.0].page);
+            for patch in Patches::new(&records.changes()[record].patches).flatten() {
                 patch.apply(&mut copy, Lsn::ZERO);
             }
         }
@@ -243,7 +258,7 @@ impl<'a> MiniTxn<'a> {
             Some(record) => record,
             None => self.begin_record(h),
         };
-        self.buffers.redo.patch(record, patch);
+        self.buffers.records_for(self.held[h.0].page).patch(record, patch);
         if let Some(current) = &mut self.held[h.0].current {
             patch.apply(current, Lsn::ZERO);
         }
@@ -254,6 +269,9 @@ impl<'a> MiniTxn<'a> {
     /// at earlier LSNs of the branch then no longer need the origin.
     fn begin_record(&mut self, h: PageHandle) -> usize {
         let (page, before) = (self.held[h.0].page, self.page_lsn(h));
+        if is_local(page) {
+            return *self.held[h.0].record.insert(self.buffers.unlogged.add_page(page, before));
+        }
         let is_of_origin = before <= self.pool.begins() && before != Lsn::ZERO;
         let record = self.buffers.redo.add_page(page, if is_of_origin { Lsn::ZERO } else { before });
         if let Some(latch) = self.held[h.0].latch.as_ref().filter(|_| is_of_origin) {
@@ -284,8 +302,33 @@ impl<'a> MiniTxn<'a> {
         space::allocate(self)
     }
 
+    /// Like [`MiniTxn::allocate`], for the structure that the page `other` belongs to. If that is a local page, so
+    /// is the new one.
+    pub fn allocate_beside(&mut self, other: PageId) -> Step<PageHandle> {
+        if is_local(other) { self.allocate_local(Some(other)) } else { self.allocate() }
+    }
+
+    /// Allocates the root of a local tree. The latch of the control page keeps the logged roots in order.
+    pub(crate) fn allocate_local_root(&mut self) -> Step<PageHandle> {
+        self.latch(space::CONTROL)?;
+        let h = self.allocate_local(None)?;
+        let root = self.page(h);
+        RootSlots::set(self, RootSlots::LAST_LOCAL_ROOT, root.0)?;
+        Ok(h)
+    }
+
+    fn allocate_local(&mut self, beside: Option<PageId>) -> Step<PageHandle> {
+        let page = self.pool.allocate_local(beside)?;
+        self.buffers.allocated.push(page);
+        self.latch_new(page)
+    }
+
     /// Frees a page. It must be unreachable, or recognizable as dead by any reader that still reaches it.
     pub fn free(&mut self, page: PageId) -> Step<()> {
+        if is_local(page) {
+            self.buffers.freed.push(page);
+            return Ok(());
+        }
         space::free(self, page)
     }
 
@@ -311,9 +354,25 @@ impl<'a> MiniTxn<'a> {
     /// Appends the staged changes to the log, applies them and releases all latches. On failure, nothing is changed.
     pub(crate) fn commit(mut self, log: LogSpace<'_>, on_lsn: &mut dyn FnMut(Lsn)) -> Step<Lsn> {
         space::finish(&mut self);
-        if self.buffers.redo.is_empty() {
-            return Ok(Lsn::ZERO);
+        if self.buffers.unlogged.changes().iter().any(|change| self.pool.is_foreign(change.page)) {
+            return Err(StorageError::LocalTreeGone.into());
         }
+        let mut lsn = Lsn::ZERO;
+        if !self.buffers.redo.is_empty() {
+            lsn = self.append(log, on_lsn)?;
+        } else if !self.buffers.unlogged.is_empty() {
+            lsn = self.pool.store().last();
+            on_lsn(lsn);
+        }
+        // All pages are changed before any latch is released.
+        self.apply();
+        self.held.clear();
+        self.buffers.allocated.clear();
+        self.buffers.freed.iter().for_each(|page| self.pool.free_local(*page));
+        Ok(lsn)
+    }
+
+    fn append(&mut self, log: LogSpace<'_>, on_lsn: &mut dyn FnMut(Lsn)) -> Step<Lsn> {
         self.check_sizes()?;
         if self.pool.begins() != Lsn::ZERO {
             self.check_room_for_origin_pages()?;
@@ -326,16 +385,12 @@ impl<'a> MiniTxn<'a> {
         let Some(reservation) = log.take() else {
             return Err(StepInterruption::NeedLog(needed));
         };
-        let lsn =
-            sextant_resources::unattributed(|| store.append(reservation, &mut self.buffers.redo, on_lsn));
-        self.apply();
-        // Dropping `self` releases the latches, so all pages are changed before any of them can be read.
-        Ok(lsn)
+        Ok(sextant_resources::unattributed(|| store.append(reservation, &mut self.buffers.redo, on_lsn)))
     }
 
     /// Checks that storage has room for the pages that a branch changes for the first time.
     fn check_room_for_origin_pages(&self) -> Result<(), StorageError> {
-        for held in self.held.iter().filter(|held| held.record.is_some()) {
+        for held in self.held.iter().filter(|held| held.record.is_some() && !is_local(held.page)) {
             if held.latch.as_ref().is_some_and(|latch| page::lsn(latch.bytes()) <= self.pool.begins()) {
                 self.pool.check_room_for(held.page)?;
             }
@@ -358,13 +413,18 @@ impl<'a> MiniTxn<'a> {
             let (Some(record), Some(latch)) = (held.record, &mut held.latch) else {
                 continue;
             };
-            let change = &self.buffers.redo.changes()[record];
+            let change = &self.buffers.records_for(held.page).changes()[record];
             let target = latch.bytes_mut();
-            self.pool.undurable.count_change(page::lsn(target));
+            let lsn = if is_local(held.page) {
+                DIRTY
+            } else {
+                self.pool.undurable.count_change(page::lsn(target));
+                change.lsn
+            };
             for patch in Patches::new(&change.patches).flatten() {
-                patch.apply(target, change.lsn);
+                patch.apply(target, lsn);
             }
-            page::set_lsn_and_id(target, change.page, change.lsn);
+            page::set_lsn_and_id(target, change.page, lsn);
         }
     }
 }
@@ -372,6 +432,12 @@ impl<'a> MiniTxn<'a> {
 impl Drop for MiniTxn<'_> {
     fn drop(&mut self) {
         let mut buffers = std::mem::take(&mut self.buffers);
+        self.held.clear();
+        while let Some(page) = buffers.allocated.pop() {
+            self.pool.cancel_local_allocation(page);
+        }
+        buffers.freed.clear();
+        buffers.unlogged.clear();
         buffers.redo.clear();
         SPARE.with_borrow_mut(|spare| {
             if spare.len() < 4 {

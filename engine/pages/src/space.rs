@@ -31,6 +31,17 @@ pub mod page_type {
     pub const FIRST_TXN: u8 = 16;
 }
 
+/// The owner of the local pages that belong to no temporary table, for [`MiniTxn::allocate_beside`]. All local
+/// pages have higher numbers, and all pages of a volume lower ones.
+pub const LOCAL_SHARED: PageId = PageId(1 << 62);
+
+/// Whether a page is local: it exists only on one engine, and its changes are not logged.
+#[inline]
+#[must_use]
+pub fn is_local(page: PageId) -> bool {
+    page.0 >= LOCAL_SHARED.0
+}
+
 pub(crate) const CONTROL: PageId = PageId(0);
 const MAGIC: [u8; 8] = *b"SEXTANT1";
 /// The page format version of a new volume.
@@ -112,6 +123,8 @@ impl RootSlots {
     pub const CHANGE_LOG: usize = 11;
     /// The slot for the list of prepared transactions, which is created with the first one.
     pub const PREPARED: usize = 12;
+    /// The slot for the root of the newest local tree. Later writers number their local pages after it.
+    pub const LAST_LOCAL_ROOT: usize = 22;
     /// The number of slots.
     pub const COUNT: usize = 32;
 

@@ -151,7 +151,7 @@ impl Tree {
         }
         let mut pages = Vec::with_capacity(leaves.len());
         for _ in &leaves {
-            pages.push(mtr.allocate()?);
+            pages.push(mtr.allocate_beside(self.root)?);
         }
         for (n, new) in leaves.iter().enumerate() {
             let plan = NodeHeaderPlan {

@@ -1,6 +1,6 @@
 //! Writes a whole B+tree node at once.
 
-use sextant_redo::{PAGE_HEADER_SIZE, PAGE_SIZE, PageId};
+use sextant_redo::{PAGE_HEADER_SIZE, PAGE_SIZE, Page, PageId};
 
 use super::node::{
     CAPACITY, CELL_HEADER_SIZE, ENTRY, ENTRY_COUNT_OFFSET, HEAP_START_OFFSET, HIGH_FENCE_OFFSET,
@@ -105,6 +105,14 @@ pub(super) fn build<'a>(
     if !cells.is_empty() {
         mtr.set(h, heap, &cells);
     }
+}
+
+/// Returns the image of the root of an empty tree.
+pub(crate) fn empty_root(root: PageId) -> Page {
+    let plan = NodeHeaderPlan { root, level: 0, low: &[], high: None, right: None };
+    let mut page = Page::zero();
+    page.0[..SLOTS_OFFSET].copy_from_slice(&head(&plan, 0, PAGE_SIZE, PAGE_SIZE));
+    page
 }
 
 /// Returns the node header, from the start of the page up to the slots.

@@ -13,11 +13,31 @@ use crate::mtr::{MiniTxn, PageHandle};
 impl Tree {
     /// Creates an empty tree.
     pub fn create(mtr: &mut MiniTxn<'_>) -> Step<Tree> {
-        let h = mtr.allocate()?;
+        mtr.allocate().map(|h| Tree::create_at(mtr, h))
+    }
+
+    /// Creates an empty tree of local pages, which [`crate::buffer::BufferPool::drop_local_tree`] frees.
+    pub fn create_local(mtr: &mut MiniTxn<'_>) -> Step<Tree> {
+        mtr.allocate_local_root().map(|h| Tree::create_at(mtr, h))
+    }
+
+    /// Creates an empty tree whose root comes from [`MiniTxn::allocate_beside`].
+    pub fn create_beside(mtr: &mut MiniTxn<'_>, other: sextant_redo::PageId) -> Step<Tree> {
+        mtr.allocate_beside(other).map(|h| Tree::create_at(mtr, h))
+    }
+
+    /// Whether the tree consists of local pages, as those of temporary tables do.
+    #[inline]
+    #[must_use]
+    pub fn is_local(&self) -> bool {
+        crate::space::is_local(self.root)
+    }
+
+    fn create_at(mtr: &mut MiniTxn<'_>, h: PageHandle) -> Tree {
         let root = mtr.page(h);
         let plan = NodeHeaderPlan { root, level: 0, low: &[], high: None, right: None };
         build(mtr, h, &plan, std::iter::empty());
-        Ok(Tree { root })
+        Tree { root }
     }
 
     /// Changes the entry for `key` under an exclusive latch on its leaf, which is held until the MTR commits. `f` receives the

@@ -46,6 +46,7 @@ use std::ops::{Bound, ControlFlow};
 use sextant_redo::PageId;
 
 pub use append::{RunEntry, RunFilter, max_run_log_bytes};
+pub(crate) use build::empty_root;
 pub use descend::PositionHint;
 pub use free::LEAVES_FREED_PER_MTR;
 pub use leaf::{CopiedLeaf, Leaf, UpcomingLeaves};

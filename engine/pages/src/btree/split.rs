@@ -125,11 +125,11 @@ impl Tree {
         let (cuts, parent) = self.latch_and_decide(mtr, h, incoming)?;
         let mut rights = Vec::with_capacity(cuts.len());
         for _ in &cuts {
-            rights.push(mtr.allocate()?);
+            rights.push(mtr.allocate_beside(self.root)?);
         }
         let root_left = match parent {
             Some(_) => None,
-            None => Some(mtr.allocate()?),
+            None => Some(mtr.allocate_beside(self.root)?),
         };
         // The page number of the new right node, which becomes the value of the parent's new entry.
         let mut child = None;

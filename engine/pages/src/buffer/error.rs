@@ -38,6 +38,27 @@ pub enum StorageError {
          drop or truncate a table, delete rows and run VACUUM, or raise the limit with `sextant volume limit`"
     )]
     SizeLimit { limit_mib: u64 },
+    /// The engine's disk has no space for more local pages.
+    #[error(
+        "could not extend a temporary table: the engine's disk for temporary files is full. Committed rows are safe; \
+         drop or truncate a temporary table, or set temp_dir to a larger disk"
+    )]
+    LocalDiskFull,
+    /// The local pages have reached the volume's size limit.
+    #[error(
+        "temporary tables have reached the volume's size limit of {limit_mib} MiB. Committed rows are safe; \
+         drop or truncate a temporary table, or raise the limit with `sextant volume limit`"
+    )]
+    LocalSizeLimit { limit_mib: u64 },
+    /// The file of local pages could not be created, written or read.
+    #[error(
+        "could not access the file of temporary tables: {reason}. Permanent tables are unaffected; check the \
+         engine's temp_dir, then drop the temporary table and create it again"
+    )]
+    LocalDisk { reason: String },
+    /// A local tree was dropped, or belongs to another engine.
+    #[error("the rows of this temporary table are not on this engine; drop the table and create it again")]
+    LocalTreeGone,
     /// A key exceeds the B+tree's maximum key length.
     #[error("a key of {len} bytes is longer than the limit of {limit} bytes; nothing was changed")]
     KeyTooLarge {
@@ -97,9 +118,17 @@ impl StorageError {
     pub fn is_retryable(&self) -> bool {
         match self {
             StorageError::Volume(error) => error.is_retryable(),
-            StorageError::CacheFull { .. } | StorageError::VolumeFull => true,
-            StorageError::SizeLimit { .. } => true,
-            _ => false,
+            StorageError::CacheFull { .. } | StorageError::SizeLimit { .. } => true,
+            _ => self.is_out_of_space(),
         }
+    }
+
+    /// Whether a page could not be allocated, which the freeing of a dropped table may soon change.
+    #[must_use]
+    pub fn is_out_of_space(&self) -> bool {
+        matches!(
+            self,
+            StorageError::VolumeFull | StorageError::LocalDiskFull | StorageError::LocalSizeLimit { .. }
+        )
     }
 }

@@ -11,6 +11,7 @@ use sextant_redo::{Lsn, PageId};
 use sextant_volume_interface::FilteredPagesFuture;
 
 use super::BufferPool;
+use crate::space::is_local;
 use crate::sync::WaitTimer;
 
 /// A pending request to storage for filtered leaves.
@@ -29,7 +30,7 @@ impl BufferPool {
         in_all: usize,
         selection: &Arc<Selection>,
     ) -> PendingFilteredPages {
-        let is_missing = |page: &PageId| !self.has_requested(*page);
+        let is_missing = |page: &PageId| !is_local(*page) && !self.has_requested(*page);
         let mut pages: Vec<PageId> = leaves.iter().copied().filter(is_missing).collect();
         let staying = self.room_for_scan(pages.len());
         if staying > 0 {
@@ -50,8 +51,9 @@ impl BufferPool {
         let least = |page: PageId| {
             self.read_resident(page).map_or(Lsn::ZERO, |resident| sextant_redo::page::lsn(&resident))
         };
+        let leaves: Vec<PageId> = leaves.iter().copied().filter(|page| !is_local(*page)).collect();
         let pages = leaves.iter().map(|page| (*page, least(*page))).collect();
-        PendingFilteredPages { pages, answer: self.store.read_excerpts(leaves, selection) }
+        PendingFilteredPages { pages, answer: self.store.read_excerpts(&leaves, selection) }
     }
 }
 

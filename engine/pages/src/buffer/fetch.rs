@@ -15,7 +15,7 @@
 use std::ops::Deref;
 use std::time::Duration;
 
-use sextant_redo::{Lsn, PAGE_SIZE, PageId, page};
+use sextant_redo::{Lsn, PAGE_SIZE, Page, PageId, page};
 use tokio::sync::watch;
 
 use super::frame::{Claimed, Pinned};
@@ -24,6 +24,7 @@ use super::replay::Fetched;
 use super::table::{Load, Outcome};
 use super::{BufferPool, StorageError};
 use crate::btree;
+use crate::space::is_local;
 use crate::sync::{Instant, WaitTimer, sleep, timeout, yield_now};
 
 /// The time that a fetch waits for a frame before it reports a full cache.
@@ -137,23 +138,30 @@ impl BufferPool {
         Some(Loading { pool, page })
     }
 
-    /// Returns each frame's page and its cumulative hit count.
+    /// Returns each frame's page, unless that is a local page, and its cumulative hit count.
     pub fn page_hit_counts(&self) -> impl Iterator<Item = (Option<PageId>, u64)> {
-        self.arena.uses()
+        self.arena.uses().map(|(page, hits)| (page.filter(|page| !is_local(*page)), hits))
     }
 
     /// Reads a page for which the caller is the registered fetcher, and makes it resident.
     pub(super) async fn load(&self, page: PageId, max_wait: Duration) -> Result<Pinned<'_>, StorageError> {
         loop {
-            let image = match self.read_secondary(page).await {
-                Some(image) => image,
-                None => self.store.read_page(page).await?,
-            };
+            let image = self.read_image(page).await?;
             verify(page, &image.0)?;
             let claimed = self.claim_frame(max_wait).await?;
             if let Some(pinned) = self.place(page, &image.0, claimed).await? {
                 return Ok(pinned);
             }
+        }
+    }
+
+    async fn read_image(&self, page: PageId) -> Result<Page, StorageError> {
+        if is_local(page) {
+            return self.read_local(page).await;
+        }
+        match self.read_secondary(page).await {
+            Some(image) => Ok(image),
+            None => Ok(self.store.read_page(page).await?),
         }
     }
 

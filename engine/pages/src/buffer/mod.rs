@@ -8,6 +8,7 @@
 //! | `pool` | lookup, latching, and CLOCK eviction of durable pages |
 //! | `fetch` | loads pages, with one request per page and never a stale image |
 //! | `hold` | keeps a page in or out of the cache, so that it can be changed without a read |
+//! | `local` | the unlogged pages of temporary tables |
 //! | `prefetch` | prefetches pages for scans in batches |
 //! | `prefetch_window` | decides when a sequence of lookups prefetches |
 //! | `secondary` | the interface of a second cache for evicted pages |
@@ -30,6 +31,7 @@ mod frame;
 mod ghost_list;
 mod hints;
 mod hold;
+mod local;
 mod metrics;
 mod pool;
 mod prefetch;
@@ -52,6 +54,8 @@ pub use excerpts::PendingFilteredPages;
 pub(crate) use frame::Exclusive;
 pub use frame::prefetch_slice;
 pub(crate) use hold::PageHold;
+pub(crate) use local::DIRTY;
+pub use local::{LOCAL_EXTENT_PAGES, LocalPageFile};
 pub use metrics::PoolStats;
 pub(crate) use pool::Wait;
 pub use pool::{BufferPool, FrameLocation, Pin, ReadGuard};

@@ -2,8 +2,8 @@
 //!
 //! Eviction uses CLOCK. A victim must be unpinned, and thus unlatched, and have a page LSN at or below the
 //! VDL. Storage then has all its changes, so it is simply dropped (section 4.2.3 of the 2017 Aurora paper,
-//! which states this comparison the other way round). No other page is evicted. Eviction holds the lock of
-//! the page's shard, so no lookup can find the page between the decision and the removal.
+//! which states this comparison the other way round). No other page of the volume is evicted. Eviction holds the
+//! lock of the page's shard, so no lookup can find the page between the decision and the removal.
 
 use std::ops::Deref;
 use std::sync::{Arc, OnceLock, Weak};
@@ -16,6 +16,7 @@ use super::entry_hints::EntryPlace;
 use super::frame::{Arena, Claimed, Exclusive, Pinned, Shared};
 use super::ghost_list::GhostList;
 use super::hints::FrameHints;
+use super::local::LocalPages;
 use super::size::Size;
 use super::table::PageTable;
 use super::undurable::UndurablePages;
@@ -35,6 +36,7 @@ pub struct BufferPool {
     begins: Lsn,
     pub(super) arena: Arena,
     pub(super) secondary: OnceLock<Box<dyn SecondaryCache>>,
+    pub(super) local: OnceLock<LocalPages>,
     /// The pool itself, for tasks that outlive their caller.
     pub(crate) this: Weak<BufferPool>,
     /// The progress of a resize. See [`BufferPool::resize`].
@@ -159,6 +161,7 @@ impl BufferPool {
             store,
             arena,
             secondary: OnceLock::new(),
+            local: OnceLock::new(),
             this: this.clone(),
             size: Mutex::new(Size::of(frames)),
             left: GhostList::new(frames),
@@ -431,6 +434,9 @@ impl BufferPool {
         let Some(id) = self.arena.page_of(frame) else {
             return Ok(None);
         };
+        if crate::space::is_local(id) {
+            return Ok(self.try_evict_local(id, frame));
+        }
         let mut shard = self.table.shard(id);
         if shard.frames.get(&id) != Some(&frame) {
             return Ok(None);

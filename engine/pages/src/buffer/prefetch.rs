@@ -26,10 +26,11 @@ impl Drop for PendingPrefetch {
 }
 
 impl PendingPrefetch {
-    /// Registers a prefetch, or returns `None` if the page is already resident or loading.
+    /// Registers a prefetch, or returns `None` if the page is already resident or loading. Local pages are left
+    /// to the operating system's read-ahead.
     fn begin(pool: &Arc<BufferPool>, page: PageId) -> Option<PendingPrefetch> {
         // Check this first and return early, because most requested pages are already cached.
-        if pool.has_requested(page) {
+        if crate::space::is_local(page) || pool.has_requested(page) {
             return None;
         }
         let loading = BufferPool::begin_load(Arc::clone(pool), page)?;

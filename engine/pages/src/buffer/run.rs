@@ -68,7 +68,7 @@ impl BufferPool {
 
     /// Runs a step in a mini-transaction until it succeeds, and then commits the mini-transaction (MTR).
     /// Returns the MTR's LSN (its consistency point), or `Lsn::ZERO` if nothing was staged. Does not wait for
-    /// that LSN to become durable.
+    /// that LSN to become durable. An MTR that changes only local pages takes the last LSN of the log as its own.
     pub fn write<T>(
         &self,
         step: impl FnMut(&mut MiniTxn<'_>) -> Step<T> + Send,
@@ -114,14 +114,16 @@ impl BufferPool {
                 Ok(done) => return Ok(done),
                 Err(stop) => stop,
             };
-            match stop {
-                StepInterruption::NeedLog(needed) => bytes = needed,
-                StepInterruption::Failed(StorageError::VolumeFull) if full_retries < FULL_RETRIES => {
-                    full_retries += 1;
-                    Box::pin(sleep(FULL_PAUSE)).await;
-                }
-                stop => Box::pin(self.resolve_stop(stop, &mut pins)).await?,
+            if let StepInterruption::NeedLog(needed) = stop {
+                bytes = needed;
+                continue;
             }
+            match Box::pin(self.resolve_stop(stop, &mut pins)).await {
+                Ok(()) => continue,
+                Err(error) if error.is_out_of_space() && full_retries < FULL_RETRIES => full_retries += 1,
+                Err(error) => return Err(error),
+            }
+            Box::pin(sleep(FULL_PAUSE)).await;
         }
     }
 
@@ -156,6 +158,7 @@ impl BufferPool {
                 self.set_ensured(last);
                 Ok(())
             }
+            StepInterruption::NeedLocalPages => self.prepare_local_pages().await,
             StepInterruption::NeedLog(_) => Ok(()),
             StepInterruption::Failed(error) => Err(error),
         }

@@ -16,6 +16,8 @@ pub enum StepInterruption {
     /// The step is about to allocate pages up to this page number, and their protection group may have to be
     /// created first.
     NeedPages(PageId),
+    /// The step is about to allocate a local page, for which disk space must be reserved first.
+    NeedLocalPages,
     /// The mini-transaction needs up to this many log bytes, which is more than was reserved.
     NeedLog(u64),
     /// The step failed and is not retried.
