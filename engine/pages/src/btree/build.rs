@@ -4,8 +4,8 @@ use sextant_redo::{PAGE_HEADER_SIZE, PAGE_SIZE, Page, PageId};
 
 use super::node::{
     CAPACITY, CELL_HEADER_SIZE, ENTRY, ENTRY_COUNT_OFFSET, HEAP_START_OFFSET, HIGH_FENCE_OFFSET,
-    LEVEL_OFFSET, LOW_FENCE_OFFSET, PREFIX_LEN_OFFSET, RIGHT_SIBLING_OFFSET, ROOT_PAGE_OFFSET, SLOT_SIZE,
-    SLOTS_OFFSET,
+    LEVEL_OFFSET, LOW_FENCE_OFFSET, Node, PREFIX_LEN_OFFSET, RIGHT_SIBLING_OFFSET, ROOT_PAGE_OFFSET,
+    SLOT_SIZE, SLOTS_OFFSET,
 };
 use crate::mtr::{MiniTxn, PageHandle};
 use crate::space::{PAGE_TYPE, page_type};
@@ -61,6 +61,24 @@ impl SplitKey<'_> {
 
 /// A key and value for a new node.
 pub(super) type Entry<'a> = (SplitKey<'a>, &'a [u8]);
+
+pub(super) fn entries(node: Node<'_>) -> impl Iterator<Item = Entry<'_>> {
+    let prefix = node.prefix();
+    (0..node.count()).map(move |n| {
+        let suffix = node.suffix(n);
+        (SplitKey { prefix, suffix }, node.value(n))
+    })
+}
+
+/// Returns the low fence of a node that starts with `key`, if its left sibling ends with `before`. For leaves, this is the
+/// shortest separating key. An inner node's keys are already separators.
+pub(super) fn separator(level: u8, before: SplitKey<'_>, key: SplitKey<'_>) -> Vec<u8> {
+    let mut key = key.to_vec();
+    if level == 0 {
+        key.truncate(common_prefix(&before.to_vec(), &key) + 1);
+    }
+    key
+}
 
 /// Returns how many bytes of [`CAPACITY`] a node with these entries uses.
 pub(super) fn size<'a>(plan: &NodeHeaderPlan<'_>, entries: impl Iterator<Item = Entry<'a>>) -> usize {

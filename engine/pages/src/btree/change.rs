@@ -155,12 +155,21 @@ fn write_slots(
 
 /// Removes entry `n`.
 pub(super) fn remove(mtr: &mut MiniTxn<'_>, h: PageHandle, n: usize) {
+    remove_all(mtr, h, &[n]);
+}
+
+/// Removes the entries at these ascending positions.
+pub(super) fn remove_all(mtr: &mut MiniTxn<'_>, h: PageHandle, positions: &[usize]) {
     let node = Node(mtr.bytes(h));
-    let (count, heap, garbage) = (node.count(), node.heap(), node.garbage() + node.cell(n).size_bytes());
-    if n + 1 < count {
-        mtr.copy_within(h, slot_at(n + 1), slot_at(n), SLOT_SIZE * (count - n - 1));
+    let removed: usize = positions.iter().map(|n| node.cell(*n).size_bytes()).sum();
+    let (count, heap, garbage) = (node.count(), node.heap(), node.garbage() + removed);
+    for (earlier, n) in positions.iter().enumerate() {
+        let kept = positions.get(earlier + 1).unwrap_or(&count) - n - 1;
+        if kept > 0 {
+            mtr.copy_within(h, slot_at(n + 1), slot_at(n - earlier), SLOT_SIZE * kept);
+        }
     }
-    set_counts(mtr, h, count - 1, heap, garbage);
+    set_counts(mtr, h, count - positions.len(), heap, garbage);
 }
 
 /// Replaces the value of entry `n`. Returns false and stages nothing if the new value does not fit.

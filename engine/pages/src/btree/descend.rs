@@ -1,8 +1,8 @@
 //! Searches a B+tree for a leaf while holding one latch at a time. A child is latched after its parent is released, so it may have
-//! been split or removed in between.
-//! - If it was split, its high fence shows that the target is to the right (Lehman and Yao).
-//! - If it was removed, it is marked dead, belongs to another tree or level, or starts after the target. The search then restarts
-//!   at the root, which never moves. The stale parent entry is gone by then, because parent and child change in one MTR.
+//! been split, merged or removed in between.
+//! - If the target has moved to the right, the child's high fence shows that (Lehman and Yao).
+//! - If the target has moved to the left, the page is marked dead, belongs to another tree or level, or starts after the target. The
+//!   search then restarts at the root, which never moves. The stale parent entry is gone, because parent and child change in one MTR.
 //!
 //! Every node is validated this way, so a search may start at any page: where the previous search ended ([`PositionHint`]), or where a
 //! search for the same or a neighbouring key ended ([`hint`]).
@@ -15,7 +15,7 @@ use crate::buffer::{BufferPool, FrameLocation, ReadGuard, Step, StepInterruption
 use crate::mtr::{MiniTxn, PageHandle};
 
 /// The number of restarts after which a search reports the tree as damaged.
-const MAX_RESTARTS: usize = 1000;
+pub(super) const MAX_RESTARTS: usize = 1000;
 
 /// A cursor that remembers where the previous key was found. Rows that are consecutive in an index are often adjacent in the
 /// table.

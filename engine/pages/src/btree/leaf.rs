@@ -7,6 +7,7 @@ use sextant_redo::{PAGE_SIZE, PageId};
 
 use super::node::Node;
 use super::read::resume_after;
+use super::shape::start_of_child;
 use super::{Resume, Tree};
 use crate::buffer::{BufferPool, FrameLocation, Step};
 
@@ -81,35 +82,12 @@ impl Tree {
         (key, end): (&[u8], Option<&[u8]>),
         most: usize,
     ) -> Step<UpcomingLeaves> {
-        let (mut page, mut in_all) = (self.root, 1);
-        loop {
-            let guard = pool.read(page)?;
-            let node = Node(&guard);
-            if !node.is_of(self.root) || node.level() == 0 {
-                return Ok(UpcomingLeaves::default());
-            }
-            if let (Some(high), Some(right)) = (node.high(), node.right())
-                && key >= high
-            {
-                page = right;
-                continue;
-            }
-            let first = node.search(key).unwrap_or_else(|n| n.saturating_sub(1));
-            // Assume that all nodes of a level have as many children as the one on this path.
-            in_all *= node.count();
-            if node.level() == 1 {
-                let end = end.filter(|end| key < *end && node.high().is_none_or(|high| *end < high));
-                let end = end.map_or(node.count(), |end| node.search(end).unwrap_or_else(|n| n));
-                let end = end.min(first.saturating_add(most));
-                let pages = (first..end).filter_map(|n| node.child(n)).collect();
-                let behind = match end < node.count() {
-                    true => Some([node.prefix(), node.suffix(end)].concat()),
-                    false => node.high().map(<[u8]>::to_vec),
-                };
-                return Ok(UpcomingLeaves { pages, in_all, behind });
-            }
-            let Some(child) = node.child(first) else { return Ok(UpcomingLeaves::default()) };
-            page = child;
-        }
+        let Some(parent) = self.find_inner(pool, key, 1)? else { return Ok(UpcomingLeaves::default()) };
+        let node = Node(&parent.guard);
+        let end = end.filter(|end| key < *end && node.high().is_none_or(|high| *end < high));
+        let end = end.map_or(node.count(), |end| node.search(end).unwrap_or_else(|n| n));
+        let end = end.min(parent.at.saturating_add(most));
+        let pages = (parent.at..end).filter_map(|n| node.child(n)).collect();
+        Ok(UpcomingLeaves { pages, in_all: parent.nodes_below, behind: start_of_child(node, end) })
     }
 }

@@ -7,13 +7,15 @@
 //! | `node` | reads the node format |
 //! | `change`, `diff` | modifies one node with small patches |
 //! | `build` | writes a whole node |
-//! | `descend` | finds a leaf during concurrent splits and unlinks |
+//! | `descend` | finds a leaf during concurrent splits, merges and unlinks |
 //! | `hint` | decides which keys share a hint to their leaf |
 //! | `read` | lookups and scans |
 //! | `leaf` | copies whole leaves for sequential scans |
 //! | `edit`, `append` | changes one entry; inserts a sorted run of entries |
-//! | `adjacent` | reads or replaces several entries of one leaf |
+//! | `adjacent`, `delete` | reads, replaces or removes several entries of one leaf |
+//! | `shape` | measures a tree by its inner nodes |
 //! | `split`, `unlink`, `free` | adds and removes nodes |
+//! | `sparse`, `merge` | chooses sparse siblings; merges them |
 //! | `verify` | validates nodes read from storage |
 //!
 //! Invariants:
@@ -27,14 +29,18 @@ mod adjacent;
 mod append;
 mod build;
 mod change;
+mod delete;
 mod descend;
 mod diff;
 mod edit;
 pub(crate) mod free;
 mod hint;
 mod leaf;
+mod merge;
 pub(crate) mod node;
 mod read;
+mod shape;
+mod sparse;
 mod split;
 #[cfg(test)]
 mod tests;
@@ -47,9 +53,11 @@ use sextant_redo::PageId;
 
 pub use append::{RunEntry, RunFilter, max_run_log_bytes};
 pub(crate) use build::empty_root;
+pub use delete::Deleted;
 pub use descend::PositionHint;
 pub use free::LEAVES_FREED_PER_MTR;
 pub use leaf::{CopiedLeaf, Leaf, UpcomingLeaves};
+pub use shape::Child;
 pub(crate) use verify::verify;
 
 /// The maximum key length in bytes.

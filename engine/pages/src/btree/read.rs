@@ -92,30 +92,17 @@ impl Tree {
         })
     }
 
-    /// Counts a tree's pages incrementally, without reading leaves. Each call covers one node of the level above the leaves, and
-    /// returns the page count and the next such node, to pass as `from`. A `from` of `None` starts at the left end. Concurrently
-    /// added or removed pages may or may not be counted.
+    /// Like [`Tree::count_pages_from`], but continues at a page, and starts with `None`. The count ends early if that page
+    /// has been merged away.
     pub fn count_pages(&self, pool: &BufferPool, from: Option<PageId>) -> Step<(u64, Option<PageId>)> {
-        let mut page = from.unwrap_or(self.root);
-        let mut above = 0;
-        loop {
-            let guard = pool.read(page)?;
-            let node = Node(&guard);
-            if !node.is_of(self.root) {
-                return Ok((above, None));
-            }
-            match node.level() {
-                // Either the root is the tree's only leaf, or the page `from` was a parent of leaves in the previous call and is
-                // now a leaf.
-                0 => return Ok((above + u64::from(from.is_none()), None)),
-                1 => return Ok((above + 1 + node.count() as u64, node.right())),
-                _ => {
-                    above += 1;
-                    let Some(child) = node.child(0) else { return Ok((above, None)) };
-                    page = child;
-                }
-            }
+        let guard = pool.read(from.unwrap_or(self.root))?;
+        if !Node(&guard).is_of(self.root) {
+            return Ok((0, None));
         }
+        let key = Node(&guard).low().to_vec();
+        drop(guard);
+        let next = self.find_inner(pool, &key, 1)?.and_then(|parent| Node(&parent.guard).right());
+        Ok((self.count_pages_from(pool, &key)?.0, next))
     }
 
     /// Returns the greatest key below `end`.

@@ -11,7 +11,7 @@
 use sextant_redo::PageId;
 
 use super::Tree;
-use super::build::{Entry, NodeHeaderPlan, SplitKey, build, common_prefix};
+use super::build::{Entry, NodeHeaderPlan, SplitKey, build, separator};
 use super::change::{entry_size, insert, remove, set_right, truncate};
 use super::descend::Target;
 use super::node::{CAPACITY, Node};
@@ -50,15 +50,9 @@ impl<'a> Overfull<'a> {
         (SplitKey { prefix, suffix }, node.value(n))
     }
 
-    /// Returns the right node's low fence if `left` entries stay in the left node. For leaves, this is the shortest separating
-    /// key. An inner node's keys are already separators.
+    /// Returns the right node's low fence if `left` entries stay in the left node.
     fn separator(&self, left: usize) -> Vec<u8> {
-        let mut key = self.entry(left).0.to_vec();
-        if self.node.level() == 0 {
-            let before = self.entry(left - 1).0.to_vec();
-            key.truncate(common_prefix(&before, &key) + 1);
-        }
-        key
+        separator(self.node.level(), self.entry(left - 1).0, self.entry(left).0)
     }
 
     /// Returns the number of entries that stay in the left node, and the separator. Returns `None` if no split point works.

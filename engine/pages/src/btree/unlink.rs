@@ -5,21 +5,19 @@
 //!
 //! A leaf is unlinked only if it is not its parent's first child, and if the parent and left sibling can be
 //! latched without waiting, because waiting for them would violate the latch order. Otherwise it stays in the
-//! tree, empty, and receives later keys in its range. A queue that is filled at one end and drained at the
-//! other thus leaves at most one empty leaf per parent. Sparse nodes are not merged, and inner nodes are
-//! never removed.
+//! tree, empty, until it receives keys or is merged (`sparse`).
 
 use super::Tree;
-use super::build::{Entry, NodeHeaderPlan, SplitKey, build, size};
-use super::change::remove;
+use super::build::{NodeHeaderPlan, build, entries, size};
+use super::change::{remove, set_right};
 use super::descend::Target;
+use super::merge::free_node;
 use super::node::{CAPACITY, Node};
 use crate::buffer::{Step, StepInterruption};
 use crate::mtr::{MiniTxn, PageHandle};
-use crate::space::{PAGE_TYPE, page_type};
 
 impl Tree {
-    /// Unlinks a leaf whose last entry is being removed. Returns false and stages nothing if the leaf has to
+    /// Unlinks a leaf whose last entries are being removed. Returns false and stages nothing if the leaf has to
     /// stay in the tree.
     pub(super) fn unlink(&self, mtr: &mut MiniTxn<'_>, leaf: PageHandle) -> Step<bool> {
         let low = Node(mtr.bytes(leaf)).low().to_vec();
@@ -43,9 +41,16 @@ impl Tree {
         if size(&plan, entries(node)) > CAPACITY {
             return Ok(false);
         }
-        mtr.set(leaf, PAGE_TYPE, &[page_type::DEAD]);
-        mtr.free(mtr.page(leaf))?;
-        build(mtr, left, &plan, entries(node));
+        free_node(mtr, leaf)?;
+        match gone.right().zip(gone.high()) {
+            // The entries need not be logged again if they keep their prefix.
+            Some((right, high))
+                if high.starts_with(node.prefix()) && high.len() <= node.free() + low.len() =>
+            {
+                set_right(mtr, left, right, high);
+            }
+            _ => build(mtr, left, &plan, entries(node)),
+        }
         remove(mtr, parent, at);
         Ok(true)
     }
@@ -74,12 +79,4 @@ impl Tree {
         let joined = sibling.is_of(self.root) && sibling.level() == 0 && sibling.right() == Some(page);
         Ok(joined.then_some((parent, at, left)))
     }
-}
-
-fn entries(node: Node<'_>) -> impl Iterator<Item = Entry<'_>> {
-    let prefix = node.prefix();
-    (0..node.count()).map(move |n| {
-        let suffix = node.suffix(n);
-        (SplitKey { prefix, suffix }, node.value(n))
-    })
 }
