@@ -353,7 +353,8 @@ async fn find_with(
 ) -> SqlResult<Vec<(RowId, Vec<Datum>)>> {
     let prefix = key_prefix(index, values);
     let bound = |p: &Vec<u8>| Bound::Included(p.clone());
-    let mut scan = IndexScan::new(snapshot, &index.store, bound(&prefix), bound(&prefix), Direction::Forward);
+    let mut scan = IndexScan::new(snapshot, &index.store, bound(&prefix), bound(&prefix), Direction::Forward)
+        .with_complete_bounds(values.len() == index.columns.len());
     let (mut entries, mut bytes, mut found) = (RowBatch::new(), Vec::new(), Vec::new());
     while scan.next_batch(&table.store, &mut entries).await? {
         for (id, entry_key) in entries.iter() {

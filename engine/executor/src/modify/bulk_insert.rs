@@ -13,9 +13,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{IndexInfo, RowBatch, TableInfo, relation, stored};
-use sextant_pages::btree::MAX_KEY;
-use sextant_pages::buffer::StorageError;
+use sextant_catalog::{RowBatch, TableInfo, relation, stored};
 use sextant_redo::Lsn;
 use sextant_session::SessionContext;
 use sextant_tables::table::{KeyBuffer, RowId};
@@ -30,8 +28,6 @@ use crate::spill::row_size;
 
 /// Single rows are buffered only after the statement has written this many.
 pub(super) const UNBUFFERED_ROWS: u64 = 16;
-/// The size of the row id that follows the key in an index entry, in bytes.
-const ROW: usize = 8;
 
 /// The index keys of a statement's inserted rows that are not yet in their indexes.
 #[derive(Default)]
@@ -156,7 +152,8 @@ impl Part {
                 let written = keys.push(id, |out| {
                     let start = out.len();
                     let has_null = index.encode_key(row, out)?;
-                    check_length(out.len() - start + ROW, &self.table, index)?;
+                    let fits = self.table.store.check_key_length(out.len() - start);
+                    fits.map_err(|error| relation::index_insert_error(error.into(), &self.table, index))?;
                     Ok::<_, SqlError>(has_null.map(|has_null| !has_null))
                 });
                 written.map_err(|error| (number(n), error))?;
@@ -164,14 +161,6 @@ impl Part {
         }
         Ok(())
     }
-}
-
-fn check_length(len: usize, table: &TableInfo, index: &IndexInfo) -> SqlResult<()> {
-    if len <= MAX_KEY {
-        return Ok(());
-    }
-    let error = StorageError::KeyTooLarge { len, limit: MAX_KEY };
-    Err(relation::index_insert_error(error.into(), table, index))
 }
 
 /// Inserts rows and buffers their index keys until [`finish`]. `numbers` are the row ordinals to report in errors, and `most` is

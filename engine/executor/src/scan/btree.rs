@@ -289,7 +289,8 @@ impl IndexState {
                 self.ranges = ranges.into_iter();
                 continue;
             };
-            let range = IndexScan::new(cx.snapshot, &access.index.store, lower, upper, direction(access));
+            let range = IndexScan::new(cx.snapshot, &access.index.store, lower, upper, direction(access))
+                .with_complete_bounds(access.equality_prefix.len() == access.index.columns.len());
             let may_stop = self.stops_early || !scan.may_fetch_in_table_order;
             self.current = Some(if may_stop { range.starting_with_at_most(self.rows + 1) } else { range });
         }

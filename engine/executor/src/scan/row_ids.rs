@@ -102,7 +102,8 @@ async fn union(
         let Ok(ranges) = ranges(access, keys) else { return Ok(None) };
         for (lower, upper) in ranges {
             let mut index =
-                IndexScan::new(cx.snapshot, &access.index.store, lower, upper, Direction::Forward);
+                IndexScan::new(cx.snapshot, &access.index.store, lower, upper, Direction::Forward)
+                    .with_complete_bounds(access.equality_prefix.len() == access.index.columns.len());
             while index.next_batch(table, &mut entries).await? {
                 ids.extend((0..entries.len()).map(|n| entries.get(n).0));
                 if ids.len() as u64 > most {

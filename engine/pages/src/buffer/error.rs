@@ -59,6 +59,9 @@ pub enum StorageError {
     /// A local tree was dropped, or belongs to another engine.
     #[error("the rows of this temporary table are not on this engine; drop the table and create it again")]
     LocalTreeGone,
+    /// A temporary file could not be written or read. No stored data is affected.
+    #[error("{message}")]
+    TempFile { sqlstate: &'static str, message: Box<str> },
     /// A key exceeds the B+tree's maximum key length.
     #[error("a key of {len} bytes is longer than the limit of {limit} bytes; nothing was changed")]
     KeyTooLarge {

@@ -8,7 +8,6 @@ use sextant_catalog::{IndexInfo, TableInfo, find_excluding_row, quote_if_needed,
 use sextant_executor::ExecCx;
 use sextant_expr::immutable::has_repeatable_keys;
 use sextant_pages::btree::Direction;
-use sextant_tables::table::method::IndexStorage;
 use sextant_tables::table::{IndexScan, RowBatch, RowId};
 use sextant_tables::txn::{Snapshot, TableLock};
 use sextant_values::{Datum, SqlResult};
@@ -58,7 +57,7 @@ pub(super) async fn check(
         keys.extend(has_null.map(|_| key.clone()));
         let mut is_indexed = true;
         for key in keys {
-            is_indexed = is_indexed && has_entry(table, index, key, row.id, cx.snapshot).await?;
+            is_indexed = is_indexed && index.store.has_entry(&table.store, &key, row.id).await?;
         }
         // Of two conflicting rows that are both in the index, only the one with the higher row ID is reported. A conflict with a row
         // that another repair deletes or changes is not reported.
@@ -116,36 +115,21 @@ pub(super) async fn duplicates<'t>(
     Ok(found)
 }
 
-/// Returns the row IDs of all index entries that begin with `prefix`.
+/// Returns the row IDs of all index entries with this key.
 async fn entries(
     table: &TableInfo,
     index: &IndexInfo,
-    prefix: Vec<u8>,
+    key: Vec<u8>,
     snapshot: &Snapshot,
 ) -> SqlResult<Vec<RowId>> {
-    let (from, to) = (Bound::Included(prefix.clone()), Bound::Included(prefix));
-    let mut scan = IndexScan::new(snapshot, &index.store, from, to, Direction::Forward);
+    let (from, to) = (Bound::Included(key.clone()), Bound::Included(key));
+    let mut scan =
+        IndexScan::new(snapshot, &index.store, from, to, Direction::Forward).with_complete_bounds(true);
     let (mut batch, mut rows) = (RowBatch::new(), Vec::new());
     while scan.next_batch(&table.store, &mut batch).await? {
         rows.extend(batch.iter().map(|(id, _)| id));
     }
     Ok(rows)
-}
-
-async fn has_entry(
-    table: &TableInfo,
-    index: &IndexInfo,
-    mut key: Vec<u8>,
-    row: RowId,
-    snapshot: &Snapshot,
-) -> SqlResult<bool> {
-    if let Some(method) = index.store.method() {
-        return Ok(method
-            .contains(IndexStorage { index: &index.store, table: &table.store }, row, &key)
-            .await?);
-    }
-    key.extend_from_slice(&row.0.to_be_bytes());
-    Ok(entries(table, index, key, snapshot).await?.contains(&row))
 }
 
 /// Returns the rows visible to `snapshot` that have exactly this key.

@@ -2,8 +2,7 @@
 
 use std::ops::{Bound, ControlFlow};
 
-use sextant_pages::btree::{Direction, MAX_KEY, Resume, RunEntry};
-use sextant_pages::buffer::StorageError;
+use sextant_pages::btree::{Direction, Resume, RunEntry};
 use sextant_values::row::has_large_values;
 use sextant_values::{SqlError, SqlResult};
 
@@ -225,14 +224,12 @@ impl Index {
                     && !header.large
                 {
                     if let Some(key) = key_of(bytes) {
-                        check_length(key.bytes.len() + 8)?;
-                        keys.add(row, &key.bytes, key.distinct);
+                        keys.add(row, &table.key_to_write(&key.bytes).map_err(TxnError::from)?, key.distinct);
                     }
                     continue;
                 }
                 writer = self.keys_of(table, row, value, &mut found).await?;
                 for Entry { key, claims } in found.drain(..) {
-                    check_length(key.len())?;
                     keys.add_entry(&key, claims);
                 }
             }
@@ -303,7 +300,7 @@ impl Index {
                 table.system.each_version(&table.tree, row.0, value, |header, outcome, bytes| {
                     let keys = match header.deleted {
                         true => Vec::new(),
-                        false => self.keys(table, row, header, bytes)?,
+                        false => self.keys_to_write(table, row, header, bytes)?,
                     };
                     for key in keys {
                         found.push(Entry { key: entry_key(&key.bytes, row), claims: newest && key.distinct });
@@ -368,11 +365,6 @@ impl<'a> KeyScan<'a> {
         keys.dedup();
         Ok(Some(keys).filter(|keys| !keys.is_empty()))
     }
-}
-
-fn check_length(len: usize) -> Result<(), TxnError> {
-    let limit = MAX_KEY;
-    if len > limit { Err(StorageError::KeyTooLarge { len, limit }.into()) } else { Ok(()) }
 }
 
 /// The progress of writing index entries in key order.

@@ -8,6 +8,7 @@ use sextant_pages::buffer::Step;
 use tokio::sync::MutexGuard;
 
 use super::garbage::{Candidate, GarbageKind};
+use super::long_key::{shorten_in_place, stored_key};
 use super::method::{Gin, IndexMethod, IndexStorage};
 use super::unique::Conflict;
 use super::{RowId, Table};
@@ -103,7 +104,19 @@ impl Index {
         }
     }
 
-    /// Returns the key of a row version, for an index with at most one key per row.
+    /// Whether a search of the index finds the entry of a row's key.
+    pub async fn has_entry(&self, table: &Table, key: &[u8], row: RowId) -> Result<bool, TxnError> {
+        let at = IndexStorage { index: self, table };
+        match self.method() {
+            Some(method) => method.contains(at, row, key).await,
+            None => {
+                let (pool, entry) = (table.system.pool(), entry_key(&stored_key(key), row));
+                Ok(pool.run(|| self.tree.lookup(pool, &entry, |value| value.is_some())).await?)
+            }
+        }
+    }
+
+    /// Returns the stored key of a row version, for an index with at most one key per row.
     pub(super) fn key(
         &self,
         table: &Table,
@@ -111,6 +124,29 @@ impl Index {
         header: &Header,
         bytes: &[u8],
     ) -> Step<Option<IndexKey>> {
+        let Some(mut key) = self.whole_key(table, row, header, bytes)? else { return Ok(None) };
+        shorten_in_place(&mut key.bytes, 0);
+        Ok(Some(key))
+    }
+
+    /// Like [`Index::keys`], for keys that are about to be written.
+    pub(super) fn keys_to_write(
+        &self,
+        table: &Table,
+        row: RowId,
+        header: &Header,
+        bytes: &[u8],
+    ) -> Step<Vec<IndexKey>> {
+        if self.method().is_some() {
+            return self.keys(table, row, header, bytes);
+        }
+        let Some(mut key) = self.whole_key(table, row, header, bytes)? else { return Ok(Vec::new()) };
+        table.check_key_length(key.bytes.len())?;
+        shorten_in_place(&mut key.bytes, 0);
+        Ok(vec![key])
+    }
+
+    fn whole_key(&self, table: &Table, row: RowId, header: &Header, bytes: &[u8]) -> Step<Option<IndexKey>> {
         let KeyExtractor::One(key_of) = &self.key_of else { return Ok(None) };
         if !header.large {
             return Ok(key_of(bytes));
@@ -118,7 +154,7 @@ impl Index {
         Ok(key_of(&table.with_key_values(row, bytes, self)?))
     }
 
-    /// Returns all keys of a row version.
+    /// Returns all stored keys of a row version.
     pub(super) fn keys(
         &self,
         table: &Table,
@@ -147,6 +183,7 @@ impl Index {
         row: RowId,
         unique_check: bool,
     ) -> Result<(), TxnError> {
+        let key = &*table.key_to_write(key)?;
         let entry = entry_key(key, row);
         if !txn.is_newly_inserted(&table.tree, row.0) {
             Box::pin(self.note_obsolete(txn, table, key, row)).await?;
@@ -193,6 +230,7 @@ impl Index {
         key: &[u8],
         row: RowId,
     ) -> Result<bool, TxnError> {
+        let key = &*table.key_to_write(key)?;
         let entry = entry_key(key, row);
         if !txn.is_newly_inserted(&table.tree, row.0) {
             Box::pin(self.note_obsolete(txn, table, key, row)).await?;
@@ -216,6 +254,7 @@ impl Index {
         table: &Table,
         key: &[u8],
     ) -> Result<Option<RowId>, TxnError> {
+        let key = &*stored_key(key);
         loop {
             // No row has this id, so no row is excluded from the check.
             match self.unique_conflict(txn, table, key, RowId(u64::MAX)).await? {
@@ -236,6 +275,7 @@ impl Index {
         key: &[u8],
         row: RowId,
     ) -> Result<bool, TxnError> {
+        let key = &*table.key_to_write(key)?;
         let entry = entry_key(key, row);
         if self.put_if_alone(table, key, &entry).await? {
             return txn.record_write(self.oid, || KeyRange::key(&entry)).map(|()| true);
@@ -264,7 +304,7 @@ impl Index {
         key: &[u8],
         row: RowId,
     ) -> Result<(), TxnError> {
-        self.wait_for_free_key(txn, table, key, row).await.map(drop)
+        self.wait_for_free_key(txn, table, &stored_key(key), row).await.map(drop)
     }
 
     /// Waits until no other row has the key or may get it from an in-progress transaction, or fails with a unique violation.

@@ -8,6 +8,8 @@ use sextant_pages::buffer::{BufferPool, PrefetchWindow};
 use sextant_values::key::prefix_successor;
 
 use super::index::{entry_key, split_entry};
+use super::long_key::{PREFIX_BYTES, stored_key};
+use super::long_key_scan::{KeyRestorer, has_long_entry};
 use super::prefetch::leaves_from;
 use super::{Index, RowBatch, Table};
 use crate::stats::{RelationCounter, RelationStats};
@@ -33,6 +35,14 @@ pub struct IndexScan {
     /// The statistics of the index, from the first batch on.
     stats: Option<Arc<RelationStats>>,
     prefetch: PrefetchWindow,
+    /// What is needed to compute whole keys from rows. An index method has no shortened keys.
+    key_source: Option<(Index, Snapshot)>,
+    /// Created for a long bound, or at the first long entry.
+    restorer: Option<Box<KeyRestorer>>,
+    /// The key of all entries, if the scan looks up one long key.
+    only_key: Option<Vec<u8>>,
+    /// Whether the last batch came from `restorer`, and so may have been read from the tree earlier.
+    is_batch_restored: bool,
 }
 
 /// What an index-only scan knows about the entries of a batch, besides their keys.
@@ -55,6 +65,12 @@ impl EntryValues {
 /// Returns the bound just above all keys that start with `prefix`, or `Unbounded` if no key is greater.
 fn bound_after_prefix(prefix: &[u8], bound: fn(Vec<u8>) -> Bound<Vec<u8>>) -> Bound<Vec<u8>> {
     prefix_successor(prefix).map_or(Bound::Unbounded, bound)
+}
+
+/// Returns the prefix of a bound that is too long to be compared with shortened keys.
+fn prefix_of_long(bound: &Bound<Vec<u8>>) -> Option<&[u8]> {
+    let (Bound::Included(key) | Bound::Excluded(key)) = bound else { return None };
+    (key.len() > PREFIX_BYTES).then(|| &key[..PREFIX_BYTES])
 }
 
 impl IndexScan {
@@ -81,6 +97,15 @@ impl IndexScan {
             Bound::Included(prefix) => bound_after_prefix(&prefix, Bound::Excluded),
             other => other,
         };
+        let key_source = index.method().is_none().then(|| (index.clone(), snapshot.clone()));
+        let (lower, upper, restorer) = match (prefix_of_long(&lower), prefix_of_long(&upper)) {
+            (first, last) if key_source.is_some() && first.or(last).is_some() => (
+                first.map_or_else(|| lower.clone(), |prefix| Bound::Included(prefix.to_vec())),
+                last.map_or_else(|| upper.clone(), |prefix| bound_after_prefix(prefix, Bound::Excluded)),
+                Some(KeyRestorer::new((lower, upper), direction)),
+            ),
+            _ => (lower, upper, None),
+        };
         let (from, until) = match direction {
             Direction::Forward => (lower, upper),
             Direction::Backward => (upper, lower),
@@ -95,7 +120,31 @@ impl IndexScan {
             batch_entries: usize::MAX,
             stats: None,
             prefetch: PrefetchWindow::default(),
+            key_source,
+            restorer,
+            only_key: None,
+            is_batch_restored: false,
         }
+    }
+
+    /// Tells a new scan whether its bounds have all columns of the index. A long key is then found by its digest, without reading
+    /// the rows of other keys that begin alike.
+    #[must_use]
+    #[inline]
+    pub fn with_complete_bounds(mut self, are_complete: bool) -> IndexScan {
+        if are_complete
+            && let Some((Bound::Included(key), upper)) = self.restorer.as_ref().map(|long| &long.bounds)
+            && *upper == bound_after_prefix(key, Bound::Excluded)
+        {
+            let stored = stored_key(key).into_owned();
+            let (upper, lower) = (bound_after_prefix(&stored, Bound::Excluded), Bound::Included(stored));
+            (self.from, self.until) = match self.direction {
+                Direction::Forward => (Some(lower), upper),
+                Direction::Backward => (Some(upper), lower),
+            };
+            self.only_key = Some(key.clone());
+        }
+        self
     }
 
     /// Limits the first batch to `count` entries, for a caller that may need no more. Later batches grow to whole leaves.
@@ -122,6 +171,9 @@ impl IndexScan {
         let map = maps.current((self.oid, self.tree.root), snapshot.lsn).filter(|_| self.tracked.is_none());
         let has_more = self.read_batch(table, out, has_values.then_some(&mut found.values)).await?;
         maps.look_up(map, out, &mut found.is_all_visible);
+        if self.is_batch_restored {
+            found.is_all_visible.fill(false);
+        }
         Ok(has_more)
     }
 
@@ -129,10 +181,37 @@ impl IndexScan {
         &mut self,
         table: &Table,
         out: &mut RowBatch,
+        values: Option<&mut RowBatch>,
+    ) -> Result<bool, TxnError> {
+        out.clear();
+        let needs_input = self.restorer.as_ref().is_none_or(|long| long.needs_input());
+        let has_read = needs_input && self.read_stored_batch(table, out, values).await?;
+        if let Some(key) = &self.only_key {
+            (0..out.len()).for_each(|n| out.replace(n, key));
+            return Ok(has_read);
+        }
+        let Some(source) = &self.key_source else { return Ok(has_read) };
+        self.is_batch_restored = self.holds_entries() || has_long_entry(out);
+        if !self.is_batch_restored {
+            return Ok(has_read);
+        }
+        let (all, direction) = ((Bound::Unbounded, Bound::Unbounded), self.direction);
+        let restorer = self.restorer.get_or_insert_with(|| KeyRestorer::new(all, direction));
+        Box::pin(restorer.exchange(table, source, out, self.from.is_none())).await?;
+        Ok(true)
+    }
+
+    fn holds_entries(&self) -> bool {
+        self.restorer.as_ref().is_some_and(|long| !long.is_empty())
+    }
+
+    async fn read_stored_batch(
+        &mut self,
+        table: &Table,
+        out: &mut RowBatch,
         mut values: Option<&mut RowBatch>,
     ) -> Result<bool, TxnError> {
         let Some(from) = self.from.take() else {
-            out.clear();
             return Ok(false);
         };
         self.stats.get_or_insert_with(|| {
@@ -185,7 +264,7 @@ impl IndexScan {
     /// Whether the whole range has been read.
     #[must_use]
     pub fn is_done(&self) -> bool {
-        self.from.is_none()
+        self.from.is_none() && !self.holds_entries()
     }
 
     /// Adds to a statistic of the index.

@@ -5,6 +5,7 @@ use std::ops::{Bound, ControlFlow};
 use sextant_pages::btree::{Direction, PositionHint, Resume};
 
 use super::index::split_entry;
+use super::long_key::stored_key;
 use super::{Index, RowId, Table};
 use crate::stats::RelationCounter;
 use crate::txn::Snapshot;
@@ -38,6 +39,7 @@ impl Index {
         if snapshot.is_tracked() {
             return None;
         }
+        let key = &*stored_key(key);
         let (mut rows, mut count) = ([RowId(0); ENTRIES_MAX + 1], 0);
         let mut collect = |entry: &[u8], _: &[u8]| match split_entry(entry) {
             Some((own, row)) if count < most.min(ENTRIES_MAX + 1) && own == key => {

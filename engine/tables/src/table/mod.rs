@@ -24,6 +24,8 @@ mod index_scan;
 mod key_prefetch;
 mod key_share;
 mod leaves;
+mod long_key;
+mod long_key_scan;
 mod lookup;
 pub mod method;
 mod modify;

@@ -9,6 +9,7 @@ use sextant_pages::space;
 use sextant_redo::PAGE_SIZE;
 
 use super::index::split_entry;
+use super::long_key::{ROW_ID_BYTES, shorten_in_place};
 use super::{Index, RowId, Table};
 use crate::txn::{KeyRange, Transaction, TxnError};
 use crate::yielding;
@@ -20,8 +21,6 @@ const FEW_PAGES: u64 = 2 * PAGE_SIZE as u64;
 const AT_ONCE: usize = 4096;
 /// The maximum number of keys sorted without yielding.
 const SORTED_AT_ONCE: usize = 8192;
-/// The size of the row id at the end of an index entry, in bytes.
-const ROW: usize = 8;
 
 /// Prefetches the free pages that the next step of a run may need, and returns the log bytes to reserve for it.
 async fn prepare_step(pool: &BufferPool, rest: &[RunEntry<'_>]) -> Result<u64, TxnError> {
@@ -60,7 +59,7 @@ async fn put_unique_run(
         let mut here = Vec::new();
         let step = |mtr: &mut MiniTxn<'_>| {
             here.clear();
-            tree.insert_sorted(mtr, rest, &mut RunFilter::Alone(ROW, &mut here))
+            tree.insert_sorted(mtr, rest, &mut RunFilter::Alone(ROW_ID_BYTES, &mut here))
         };
         let done = pool.write_with_reservation(log, step).await?.0;
         refused.extend(here.iter().map(|n| at + n));
@@ -96,6 +95,8 @@ pub struct KeyBuffer {
     /// The concatenated entries.
     bytes: Vec<u8>,
     places: Vec<Place>,
+    /// The length of the longest pushed key, before it was shortened.
+    longest_key: usize,
 }
 
 impl KeyBuffer {
@@ -115,12 +116,14 @@ impl KeyBuffer {
             self.bytes.truncate(at);
             return written.map(drop);
         };
+        self.longest_key = self.longest_key.max(self.bytes.len() - at);
+        shorten_in_place(&mut self.bytes, at);
         self.bytes.extend_from_slice(&row.to_be_bytes());
         self.end(at, distinct);
         Ok(())
     }
 
-    /// Adds a row's key.
+    /// Adds a row's stored key.
     pub(super) fn add(&mut self, RowId(row): RowId, key: &[u8], distinct: bool) {
         let at = self.bytes.len();
         self.bytes.extend_from_slice(key);
@@ -140,8 +143,7 @@ impl KeyBuffer {
         let mut head = [0; 8];
         let len = entry.len().min(8);
         head[..len].copy_from_slice(&entry[..len]);
-        // Clamping the length is safe: an entry that long exceeds the index key limit and is rejected anyway.
-        let len = u16::try_from(entry.len()).unwrap_or(u16::MAX);
+        let len = entry.len() as u16;
         self.places.push(Place { head: u64::from_be_bytes(head), at: at as u32, len, distinct });
     }
 
@@ -175,7 +177,7 @@ impl KeyBuffer {
         if self.is_sorted() {
             return;
         }
-        let KeyBuffer { bytes, places } = self;
+        let KeyBuffer { bytes, places, .. } = self;
         let order = |a: &Place, b: &Place| a.order(b, bytes);
         let mut parts = vec![&mut places[..]];
         while let Some(part) = parts.pop() {
@@ -199,6 +201,7 @@ impl Index {
         table: &Table,
         mut keys: KeyBuffer,
     ) -> Result<Vec<(RowId, Vec<u8>)>, TxnError> {
+        table.check_key_length(keys.longest_key)?;
         keys.sort().await;
         let (pool, mut left) = (table.system.pool(), Vec::new());
         for part in keys.places.chunks(AT_ONCE) {

@@ -79,6 +79,7 @@ impl TxnError {
             TxnError::Storage(StorageError::VolumeFull | StorageError::SizeLimit { .. }) => "53100",
             TxnError::Storage(StorageError::Corrupt { .. }) => "XX001",
             TxnError::Storage(StorageError::Volume(VolumeError::ReadOnly)) => "25006",
+            TxnError::Storage(StorageError::TempFile { sqlstate, .. }) => sqlstate,
             TxnError::Storage(_) => "58030",
             TxnError::Serialization | TxnError::RowMoved | TxnError::Dependencies => "40001",
             TxnError::Deadlock => "40P01",
