@@ -78,11 +78,11 @@ impl Catalog {
         memory: usize,
         roots: &mut HashMap<u32, PageId>,
     ) -> SqlResult<()> {
-        let tree = txn.create_tree().await?;
+        let tree = txn.create_tree_like(table.store.tree).await?;
         roots.insert(table.oid, tree.root);
         let mut copy = TableInfo { store: self.system.table(table.oid, tree), ..TableInfo::clone(table) };
         for index in &mut copy.indexes {
-            let tree = txn.create_tree().await?;
+            let tree = txn.create_tree_like(tree).await?;
             roots.insert(index.oid, tree.root);
             *index = index.with_root_and_columns(tree.root, &table.columns);
         }

@@ -215,7 +215,11 @@ impl Catalog {
 
     /// Creates a table without indexes.
     pub async fn create_table(&self, txn: &mut Transaction, new: NewTable) -> SqlResult<Arc<TableInfo>> {
-        let tree = txn.create_tree().await?;
+        let schema = self.view(Some(txn)).namespace_name(new.namespace).unwrap_or_default().to_owned();
+        let tree = match schema.starts_with(crate::TEMP_SCHEMA_PREFIX) {
+            true => txn.create_temporary_tree().await?,
+            false => txn.create_tree().await?,
+        };
         let oid = self.allocate_oid();
         let view = self.view(Some(txn));
         let columns: Vec<ColumnInfo> = new
@@ -239,7 +243,7 @@ impl Catalog {
         let table = Arc::new(TableInfo {
             oid,
             namespace: new.namespace,
-            schema: self.view(Some(txn)).namespace_name(new.namespace).unwrap_or_default().to_owned(),
+            schema,
             name: new.name,
             layout: TableInfo::row_layout_for(&columns),
             columns,
@@ -302,7 +306,7 @@ impl Catalog {
         valid: bool,
     ) -> SqlResult<Arc<IndexInfo>> {
         self.view(Some(txn)).require_readable(table)?;
-        let tree = txn.create_tree().await?;
+        let tree = txn.create_tree_like(table.store.tree).await?;
         let oid = self.allocate_oid();
         let entries = self.prepare_entry_kind(new.method, &new.columns).await?;
         let predicate = new.predicate.as_ref();
@@ -482,7 +486,7 @@ impl Catalog {
         txn: &mut Transaction,
         old: sextant_pages::btree::Tree,
     ) -> SqlResult<sextant_pages::btree::Tree> {
-        let tree = txn.create_tree().await?;
+        let tree = txn.create_tree_like(old).await?;
         txn.drop_tree(old).await?;
         Ok(tree)
     }

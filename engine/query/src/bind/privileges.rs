@@ -12,7 +12,7 @@ use sextant_catalog::{CatalogSnapshot, Extension, ObjectAddress, PrivilegeSet, R
 use sextant_expr::{Call, Expr};
 use sextant_functions::procedures;
 use sextant_parser::ast::ObjectName;
-use sextant_values::{SqlResult, SqlType, oids};
+use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::{Binder, Scope, ScopeColumn};
 
@@ -188,12 +188,21 @@ impl RelationUse {
 
 impl Binder<'_> {
     /// Checks all privileges that the statement requires. Fails with 42501 if one is missing, and with 0A000 if the statement
-    /// uses a temporary table of another session.
+    /// uses a temporary table of another session, or of the past.
     pub fn check_privileges(&self) -> SqlResult<()> {
         let view = &self.catalog_snapshot;
         self.uses.borrow().check(view, self.session)?;
         let mut tables = self.table_locks.iter().filter_map(|(oid, _)| view.table(*oid));
-        tables.try_for_each(|table| self.ctx.refuse_others_temporary_schema(view, table.namespace))
+        tables.try_for_each(|table| {
+            self.ctx.refuse_others_temporary_schema(view, table.namespace)?;
+            if table.store.is_foreign() {
+                let message = format!("cannot read past rows of temporary table \"{}\"", table.name);
+                let hint =
+                    "Temporary tables are not archived. Use RESET sextant.as_of to read the present rows.";
+                return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message).hint(hint));
+            }
+            Ok(())
+        })
     }
 
     /// Fails with 42501 unless the session's role may make the calls in an expression that DDL is about to evaluate.

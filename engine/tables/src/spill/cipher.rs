@@ -1,5 +1,5 @@
 //! Encrypts temporary files, because they contain rows and a disk retains deleted data. Each file has its own key, which exists
-//! only in memory. The cipher is AES-256 in counter mode; each block is written once, so its file offset serves as the nonce.
+//! only in memory. The cipher is AES-256 in counter mode. A block of a run is written once, so its file offset serves as the nonce.
 
 use std::io;
 
@@ -23,10 +23,10 @@ impl Cipher {
         key.map(Cipher).map_err(failed)
     }
 
-    /// Encrypts or decrypts the block at file offset `at`. In counter mode, these are the same operation.
-    pub(super) fn apply(&self, at: u64, block: &mut [u8]) -> io::Result<()> {
+    /// Encrypts or decrypts a block with a nonce that no other write uses. In counter mode, these are the same operation.
+    pub(super) fn apply(&self, nonce: u64, block: &mut [u8]) -> io::Result<()> {
         let mut counter = [0; 16];
-        counter[..8].copy_from_slice(&at.to_be_bytes());
+        counter[..8].copy_from_slice(&nonce.to_be_bytes());
         let context = EncryptionContext::Iv128(FixedLength::from(counter));
         self.0.less_safe_encrypt(block, context).map(drop).map_err(failed)
     }

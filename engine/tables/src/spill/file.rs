@@ -165,7 +165,7 @@ impl SpillFile {
 }
 
 /// Reads from the operating system's page cache without blocking. Returns false unless all the data was cached.
-fn read_cached(file: &File, into: &mut [u8], at: u64) -> bool {
+pub(super) fn read_cached(file: &File, into: &mut [u8], at: u64) -> bool {
     let Ok(at) = libc::off_t::try_from(at) else { return false };
     let part = libc::iovec { iov_base: into.as_mut_ptr().cast(), iov_len: into.len() };
     // SAFETY: the descriptor is open, and the single iovec points to a buffer that is borrowed exclusively for the duration of the

@@ -1,10 +1,11 @@
-//! Temporary storage on local disk for sorts and hashes that exceed their memory. Nothing here outlives its operator: files are
+//! Temporary storage on local disk for sorts and hashes that exceed their memory, and for temporary tables. Files are
 //! unnamed from their creation, so neither an error nor a crash leaves any behind.
 //!
 //! | file | purpose |
 //! | --- | --- |
 //! | `cipher` | encryption of temporary files |
 //! | `file` | runs of records in one file, written once and read sequentially |
+//! | `page_file`, `disk_space` | the evicted pages of temporary tables, and their space on the disk |
 //! | `sorter` | external merge sort |
 //! | `set` | a set of keys that can spill to disk |
 //!
@@ -12,7 +13,9 @@
 //! or writes. Together, those blocks take about as much memory as the budget.
 
 mod cipher;
+mod disk_space;
 mod file;
+mod page_file;
 mod set;
 mod sorter;
 #[cfg(test)]
@@ -29,6 +32,7 @@ use sextant_values::{SqlError, sqlstate};
 use crate::stats::{DatabaseCounter, DatabaseStats};
 
 pub use file::{Run, RunReader, RunWriter, SpillFile};
+pub(crate) use page_file::PageFile;
 pub use set::{InsertOutcome, KeySet, KeySetBuilder};
 pub use sorter::{Payload, SortedReader, Sorter};
 

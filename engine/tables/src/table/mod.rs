@@ -106,6 +106,14 @@ pub struct Table {
     pub(crate) frozen_as: Option<TxId>,
 }
 
+impl Table {
+    /// Whether this is a temporary table whose rows are on another engine, or were on an earlier one.
+    #[must_use]
+    pub fn is_foreign(&self) -> bool {
+        self.system.pool().is_foreign(self.tree.root)
+    }
+}
+
 impl fmt::Debug for Table {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Table").field("oid", &self.oid).field("tree", &self.tree).finish_non_exhaustive()

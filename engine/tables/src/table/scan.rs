@@ -131,6 +131,9 @@ impl TableScan {
         if let (Some(tracked), Some(Bound::Unbounded)) = (&self.snapshot.tracked, &self.from) {
             tracked.reads(table.oid, &KeyRange::all())?;
         }
+        if table.tree.is_local() {
+            self.selecting = None;
+        }
         // A scan in several ranges counts once, with its first range.
         if self.from.as_ref().is_some_and(|from| {
             matches!(from, Bound::Unbounded) || self.end != u64::MAX && first_id(from) <= 1

@@ -39,6 +39,9 @@ impl TransactionSystem {
 
     /// Returns the size of a tree in bytes. It reads only the inner nodes, which are one page in several hundred.
     pub async fn tree_size_bytes(&self, tree: Tree) -> Result<u64, TxnError> {
+        if self.pool().is_foreign(tree.root) {
+            return Ok(0);
+        }
         let (mut pages, mut next) = (0, None);
         loop {
             yielding::yield_if_due_amortized().await;

@@ -27,7 +27,7 @@ use super::snapshot::{Pin, Snapshots};
 use super::ssi::{SsiHandle, SsiManager};
 use super::undo::UndoSpace;
 use super::{DatabaseNumber, Isolation, LockOwner, ReplicaRegistry, SessionLocks, Transaction, TxnError};
-use crate::spill::Spill;
+use crate::spill::{PageFile, Spill};
 use crate::stats::DatabaseStats;
 use crate::table::{Shared, Table};
 
@@ -112,6 +112,7 @@ impl TransactionSystem {
     ) -> Result<Arc<TransactionSystem>, TxnError> {
         let commits = CommitTable::open(&pool).await?;
         let system = TransactionSystem::with(pool, spill, commits, false).await?;
+        system.pool.attach_local_page_file(Box::new(PageFile::new(&system.spill))).await?;
         super::background::spawn(&system);
         Ok(system)
     }

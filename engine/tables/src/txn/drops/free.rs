@@ -5,6 +5,7 @@ use std::ops::Bound;
 use sextant_pages::btree::Tree;
 use sextant_pages::buffer::{StepInterruption, StorageError};
 use sextant_pages::mtr::MiniTxn;
+use sextant_pages::space::is_local;
 use sextant_redo::Lsn;
 
 use super::list::{DropAction, Entry};
@@ -31,6 +32,8 @@ impl TransactionSystem {
 
     /// Processes one entry of the list. Returns true if its tree is due to be freed but has not been freed yet.
     async fn settle_drop(&self, entry: &Entry, horizon: Lsn) -> Result<bool, StorageError> {
+        // Only the session that dropped a temporary table could read it, so no snapshot keeps it.
+        let horizon = if is_local(entry.root) { self.pool().store().vdl() } else { horizon };
         let fate = self.pool().run(|| Ok(entry.fate(self.outcome(entry.by)?, horizon))).await?;
         match fate {
             DropAction::Undecided => Ok(false),
@@ -59,6 +62,10 @@ impl TransactionSystem {
     async fn free_tree(&self, entry: &Entry) -> Result<(), StorageError> {
         let tree = Tree { root: entry.root };
         self.forget_table(tree);
+        if tree.is_local() {
+            self.pool().drop_local_tree(tree.root).await;
+            return self.pool().write(|mtr| self.drops.list.remove(mtr, entry)).await.map(drop);
+        }
         let mut pace = Pace::new(self.commits.next_id());
         let step = |mtr: &mut MiniTxn<'_>| {
             let freed = tree.free_page_batch(mtr)?;

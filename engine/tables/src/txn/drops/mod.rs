@@ -47,10 +47,26 @@ impl PendingDrops {
 impl Transaction {
     /// Creates an empty tree for a table or an index (CREATE, TRUNCATE). Its pages are freed if the transaction does not commit.
     pub async fn create_tree(&mut self) -> Result<Tree, TxnError> {
+        self.create_listed_tree(false).await
+    }
+
+    /// Like [`Transaction::create_tree`], for a temporary table. The tree is local, unless engines that do not
+    /// know local pages may still open the volume.
+    pub async fn create_temporary_tree(&mut self) -> Result<Tree, TxnError> {
+        let is_local = self.system.pool().has_aging_format();
+        self.create_listed_tree(is_local).await
+    }
+
+    /// Like [`Transaction::create_tree`], but the tree is local if `other` is.
+    pub async fn create_tree_like(&mut self, other: Tree) -> Result<Tree, TxnError> {
+        self.create_listed_tree(other.is_local()).await
+    }
+
+    async fn create_listed_tree(&mut self, is_local: bool) -> Result<Tree, TxnError> {
         let by = self.id_for_write().await?;
         let system = self.system.clone();
         let step = |mtr: &mut MiniTxn<'_>| {
-            let tree = Tree::create(mtr)?;
+            let tree = if is_local { Tree::create_local(mtr)? } else { Tree::create(mtr)? };
             let entry = Entry { root: tree.root, by, reason: Reason::Created };
             system.drops.list.add(mtr, &entry)?;
             Ok::<_, StepInterruption>(tree)
