@@ -269,7 +269,7 @@ impl Session {
     /// Returns the number of locks that the transaction block holds, or `None` outside a block.
     #[must_use]
     pub fn transaction_lock_count(&self) -> Option<usize> {
-        let locks = || self.block.txn.as_ref().map_or(0, Transaction::lock_mark);
+        let locks = || self.block.txn.as_ref().map_or(0, Transaction::lock_count);
         self.block.is_explicit().then(locks)
     }
 

@@ -18,7 +18,7 @@ impl Table {
         wait: LockWait,
         out: &mut Vec<u8>,
     ) -> Result<LockOutcome, TxnError> {
-        let mark = txn.lock_mark();
+        let mark = txn.lock_count();
         txn.lock_row_id(self.oid, row.0, RowLock::KeyShare, wait).await?;
         if self.keys_unchanged(txn, row, keys, out).await? {
             return Ok(LockOutcome::Locked);

@@ -44,7 +44,8 @@ const OF_ROWS: [&str; 4] = ["AccessShareLock", "RowShareLock", "ExclusiveLock", 
 const ADVISORY: [&str; 2] = ["ShareLock", "ExclusiveLock"];
 
 impl TransactionSystem {
-    /// Returns all locks that are currently held or awaited, with one entry per mode.
+    /// Returns the locks that are held or awaited, with one entry per mode. It omits the row locks that large transactions hold in
+    /// bitmaps and versions.
     #[must_use]
     pub fn lock_entries(&self) -> Vec<LockEntry> {
         let databases = self.databases.lock().clone();
@@ -52,12 +53,16 @@ impl TransactionSystem {
         for (key, owner, modes, granted) in self.locks.all() {
             let (database, on, names) = match key {
                 LockKey::Table(database, oid) => (database, LockTarget::Table(oid), &OF_TABLES[..]),
-                LockKey::Row(database, oid, row) => (database, LockTarget::Row(oid, row), &OF_ROWS[..]),
+                LockKey::Row(database, oid, row) | LockKey::Turn(database, oid, row) => {
+                    (database, LockTarget::Row(oid, row), &OF_ROWS[..])
+                }
                 LockKey::Advisory(database, is_pair, number) => {
                     (database, LockTarget::Advisory(is_pair, number), &ADVISORY[..])
                 }
             };
             let database = databases.get(&database).copied().unwrap_or_default();
+            // The holder of a turn is still waiting for the row.
+            let granted = granted && !matches!(key, LockKey::Turn(..));
             let held = names.iter().enumerate().filter(|(n, _)| modes & 1 << n != 0);
             entries.extend(held.map(|(_, mode)| LockEntry { database, on, owner, mode, granted }));
         }

@@ -16,7 +16,7 @@
 //! | `followers` | what the replicas of this writer may still read |
 //! | `visibility` | which version a reader sees |
 //! | `ssi` | serializable snapshot isolation |
-//! | `lock`, `lock_status` | row and table locks, deadlock detection, lock status |
+//! | `lock`, `row_locks`, `lock_status` | row and table locks, deadlock detection, lock status |
 //! | `bulk_inserts` | coordination of unique checks with bulk index insertions |
 //! | `moves` | rows that were deleted by a move to another partition |
 //! | `in_flight` | whether a statement is waiting for its commit to become durable |
@@ -35,7 +35,8 @@
 //!   the transaction, and readers see commits in log order.
 //! - Locks are released when the commit record is appended, and the client is answered when it is durable. A transaction that
 //!   depends on a commit that is not yet durable has a later LSN, so it becomes durable later or not at all.
-//! - A transaction that changes a row in place holds the row lock and, during the page step, the leaf's latch.
+//! - A transaction that changes a row in place holds the row lock and, during the page step, the leaf's latch. The new version can
+//!   serve as that lock.
 
 mod active;
 mod advisory;
@@ -62,6 +63,7 @@ mod prepared;
 mod receipt;
 mod recent_tables;
 mod redefined;
+mod row_locks;
 mod running;
 mod savepoint;
 mod sizes;
@@ -88,6 +90,7 @@ pub(crate) use metrics::METRICS;
 pub(crate) use own::OwnTxIds;
 pub use prepared::{PREPARED_TRANSACTIONS_MAX, PreparedInfo, PreparedState, PreparedTransaction};
 pub use receipt::Receipt;
+pub(crate) use row_locks::VersionLocks;
 pub use running::RunningTransactions;
 pub use snapshot::Snapshot;
 pub(crate) use ssi::{KeyRange, SsiHandle};

@@ -1,8 +1,7 @@
 //! The table locks that a transaction took last. Its statements request the same ones again and again, and
 //! need no access to the shared lock table for these.
 
-use super::lock::AcquiredLock;
-use super::{LockKey, TableLock};
+use super::TableLock;
 
 const LOCKS_MAX: usize = 32;
 
@@ -22,10 +21,8 @@ impl RecentTables {
         self.0.push(lock);
     }
 
-    /// Empties the list if any table lock is among the `released` ones, because one mode may imply others.
-    pub(super) fn forget(&mut self, released: &[AcquiredLock]) {
-        if released.iter().any(|lock| matches!(lock.key, LockKey::Table(..))) {
-            self.0.clear();
-        }
+    /// Empties the list after the release of any table lock, because one mode may imply others.
+    pub(super) fn clear(&mut self) {
+        self.0.clear();
     }
 }

@@ -31,22 +31,24 @@ impl Transaction {
         self.savepoints.push(Savepoint {
             id: None,
             subs: self.subs.len(),
-            locks: self.locks.len(),
+            locks: self.locks.count(),
             advisory: self.session.as_ref().map_or(0, |session| session.mark()),
             attached: self.attached.iter().map(|attached| attached.mark()).collect(),
         });
+        self.locks.set_savepoint(self.locks.count());
         self.savepoints.len() - 1
     }
 
     /// Releases a savepoint and those nested in it. Their changes become part of the enclosing level.
     pub fn release_savepoint(&mut self, number: usize) {
         self.savepoints.truncate(number);
+        self.locks.set_savepoint(self.savepoints.last().map_or(0, |outer| outer.locks));
     }
 
-    /// Like [`Transaction::rollback_to_savepoint`], but keeps the table and row locks, for a statement that is retried.
+    /// Like [`Transaction::rollback_to_savepoint`], but keeps the locks in the lock table, for a statement that is retried.
     pub fn retry_from_savepoint(&mut self, number: usize) {
         if let Some(to) = self.savepoints.get_mut(number) {
-            to.locks = self.locks.len();
+            to.locks = self.locks.count();
         }
         self.rollback_to_savepoint(number);
     }
@@ -69,9 +71,10 @@ impl Transaction {
             attached.rollback_to(*mark);
         }
         self.fresh = None;
-        let locks = self.locks.split_off(to.locks);
-        self.recent_tables.forget(&locks);
-        self.system.locks.retract(self.owner, &locks);
+        if self.locks.release_since(&self.system.locks, self.owner, to.locks) {
+            self.recent_tables.clear();
+        }
+        self.locks.set_savepoint(to.locks);
         if let Some(session) = &self.session {
             session.rollback_to(to.advisory);
         }

@@ -11,14 +11,14 @@ use sextant_volume_interface::OpenTransaction;
 
 use super::active::{ActiveTxn, CommitLogStatus};
 use super::in_flight;
-use super::lock::{AcquiredLock, Mode};
+use super::lock::{AcquiredLock, HeldLocks, Mode};
 use super::recent_tables::RecentTables;
 use super::savepoint::Savepoint;
 use super::snapshot::Pin;
 use super::undo::UndoSlot;
 use super::{
-    Isolation, KeyRange, LockKey, LockOwner, LockWait, METRICS, OwnTxIds, Receipt, RowLock, SessionLocks,
-    Snapshot, SsiHandle, TableLock, TransactionAttachment, TransactionSystem, TxId, TxnError,
+    Isolation, KeyRange, LockKey, LockOwner, LockWait, METRICS, OwnTxIds, Receipt, SessionLocks, Snapshot,
+    SsiHandle, TableLock, TransactionAttachment, TransactionSystem, TxId, TxnError,
 };
 
 /// A transaction of one session. Dropping it rolls it back.
@@ -50,15 +50,14 @@ pub struct Transaction {
     pub(super) exported: Vec<Arc<Pin>>,
     /// Whether the transaction has acquired a lock that an earlier holder may have released at commit. This transaction's
     /// snapshots must then see that commit, even if it is not durable yet.
-    has_locked: bool,
+    pub(super) has_locked: bool,
     /// Whether the statements so far can do without catalog changes that are not durable. `None` before the first.
     accepts_durable_catalog: Option<bool>,
     read_only: bool,
     /// Whether the transaction waits for a safe snapshot (DEFERRABLE).
     deferrable: bool,
     pub(super) tracked: Option<Arc<SsiHandle>>,
-    /// The lock modes acquired, in acquisition order.
-    pub(super) locks: Vec<AcquiredLock>,
+    pub(super) locks: HeldLocks,
     pub(super) recent_tables: RecentTables,
     pub(super) undo: Option<UndoSlot>,
     /// The LSN of the newest commit that this transaction depends on or whose data it returned. That commit
@@ -109,7 +108,7 @@ impl Transaction {
             read_only: false,
             deferrable: false,
             tracked: None,
-            locks: Vec::new(),
+            locks: HeldLocks::default(),
             recent_tables: RecentTables::default(),
             undo: None,
             observed: Lsn::ZERO,
@@ -478,18 +477,6 @@ impl Transaction {
         self.system.locks.wait_for_holders(self.owner, key, lock.into(), self.lock_timeout).await
     }
 
-    /// Locks a row id, whether or not the row exists.
-    pub async fn lock_row_id(
-        &mut self,
-        table: u32,
-        row: u64,
-        lock: RowLock,
-        wait: LockWait,
-    ) -> Result<(), TxnError> {
-        self.has_locked = true;
-        self.lock(LockKey::row(self.system.number, table, row), lock.into(), wait).await
-    }
-
     /// Waits until another transaction has ended.
     pub(crate) async fn wait_for(&self, id: TxId, wait: LockWait) -> Result<(), TxnError> {
         let Some(active) = self.system.commits.active.get(id) else {
@@ -512,23 +499,23 @@ impl Transaction {
         store.durable(store.last()).await.map_err(|e| TxnError::Storage(e.into()))
     }
 
-    /// Whether the transaction holds a lock on this row.
-    pub(crate) fn has_row_lock(&self, table: u32, row: u64) -> bool {
-        let key = LockKey::row(self.system.number, table, row);
-        self.locks.iter().rev().any(|taken| taken.key == key)
+    /// Returns the number of lock acquisitions so far. As a mark, it is good only for releasing the next acquisition.
+    #[must_use]
+    pub fn lock_count(&self) -> usize {
+        self.locks.count()
     }
 
     /// Returns the number of lock acquisitions so far, as a mark for [`Transaction::release_locks_since`].
     #[must_use]
     pub fn lock_mark(&self) -> usize {
-        self.locks.len()
+        self.locks.mark()
     }
 
     /// Releases the locks acquired since [`Transaction::lock_mark`] returned `mark`.
     pub fn release_locks_since(&mut self, mark: usize) {
-        let since = self.locks.split_off(mark);
-        self.recent_tables.forget(&since);
-        self.system.locks.retract(self.owner, &since);
+        if self.locks.release_since(&self.system.locks, self.owner, mark) {
+            self.recent_tables.clear();
+        }
     }
 
     /// Remembers rows that this transaction has just inserted.
@@ -672,7 +659,7 @@ impl Transaction {
 
     fn exclusive_table_locks(&self) -> Vec<LockKey> {
         let exclusive = Mode::from(TableLock::AccessExclusive).bit;
-        let tables = self.locks.iter().map(|taken| taken.key).filter(|key| matches!(key, LockKey::Table(..)));
+        let tables = self.locks.keys().filter(|key| matches!(key, LockKey::Table(..)));
         tables.filter(|key| self.system.locks.modes_of(self.owner, *key) & exclusive != 0).collect()
     }
 
@@ -712,7 +699,7 @@ impl Transaction {
             (None, _) => {}
         }
         self.pin = None;
-        system.locks.release(self.owner, self.locks.drain(..).map(|taken| taken.key));
+        self.locks.release_since(&system.locks, self.owner, 0);
         if let Some(session) = self.session.take() {
             session.end_transaction();
         }

@@ -14,8 +14,9 @@ use parking_lot::Mutex;
 use sextant_pages::waits::WaitTimer;
 use tokio::sync::oneshot;
 
-use super::queue::{Acquired, Queue, QueuePolicy};
-use super::{LockKey, LockWait, Mode};
+use super::queue::Queue;
+use super::shard::{Answer, Request, Shard};
+use super::{Block, BlockRow, LockKey, LockWait, Mode};
 use crate::txn::metrics::METRICS;
 use crate::txn::{LockOwner, TxId, TxnError};
 
@@ -42,7 +43,7 @@ pub(crate) enum WaitsFor {
 
 /// The lock table, with deadlock detection.
 pub(crate) struct LockManager {
-    shards: Vec<Mutex<HashMap<LockKey, Queue>>>,
+    shards: Vec<Mutex<Shard>>,
     hasher: RandomState,
     graph: Mutex<HashMap<LockOwner, WaitsFor>>,
 }
@@ -65,14 +66,6 @@ impl Drop for Waiting<'_> {
     }
 }
 
-fn turns(key: LockKey, wait: LockWait) -> QueuePolicy {
-    match (key, wait) {
-        (LockKey::Row(..), _) => QueuePolicy::BypassWaiters,
-        (_, LockWait::Block) => QueuePolicy::Fair,
-        (_, LockWait::NoWait) => QueuePolicy::Strict,
-    }
-}
-
 impl LockManager {
     pub(crate) fn new() -> LockManager {
         LockManager {
@@ -82,21 +75,25 @@ impl LockManager {
         }
     }
 
-    fn shard(&self, key: LockKey) -> &Mutex<HashMap<LockKey, Queue>> {
-        &self.shards[(self.hasher.hash_one(key) % SHARDS as u64) as usize]
+    pub(crate) fn shard_of_block(&self, block: Block) -> &Mutex<Shard> {
+        &self.shards[(self.hasher.hash_one(block) % SHARDS as u64) as usize]
+    }
+
+    fn shard(&self, key: LockKey) -> &Mutex<Shard> {
+        match key {
+            LockKey::Row(database, table, row) | LockKey::Turn(database, table, row) => {
+                self.shard_of_block(BlockRow::new(database, table, row).block)
+            }
+            _ => &self.shards[(self.hasher.hash_one(key) % SHARDS as u64) as usize],
+        }
     }
 
     fn with_queue<R>(&self, key: LockKey, f: impl FnOnce(&mut Queue) -> R) -> R {
-        let mut shard = self.shard(key).lock();
-        let queue = shard.entry(key).or_default();
-        let result = f(queue);
-        if queue.is_empty() {
-            shard.remove(&key);
-        }
-        result
+        self.shard(key).lock().with_queue(key, f)
     }
 
-    /// Acquires a lock, waiting if `wait` allows it. Returns the modes held before, or `None` if those already covered `mode`.
+    /// Acquires a lock for which no row version can stand, waiting if `wait` allows it.
+    /// Returns the modes held before, or `None` if those already covered `mode`.
     pub(crate) async fn acquire(
         &self,
         owner: LockOwner,
@@ -105,19 +102,24 @@ impl LockManager {
         wait: LockWait,
         timeout: Option<Duration>,
     ) -> Result<Option<u8>, TxnError> {
-        let attempt = self.with_queue(key, |queue| match queue.acquire(owner, mode, turns(key, wait)) {
-            Acquired::Granted(before) => Ok(before),
-            Acquired::Blocked => Err((wait == LockWait::Block).then(|| {
-                let (wake, woken) = oneshot::channel();
-                queue.wait(owner, mode, wake);
-                (woken, queue.held(owner))
-            })),
-        });
-        match attempt {
-            Ok(before) => Ok(before),
-            Err(None) => Err(TxnError::LockNotAvailable),
+        let request = Request { owner, key, mode, wait, is_compact: false };
+        let answer = self.shard(key).lock().request(request);
+        self.complete(request, answer, timeout).await
+    }
+
+    /// Waits if the request was queued. Returns the modes held before, if the owner has gained one in the lock's queue.
+    pub(crate) async fn complete(
+        &self,
+        Request { owner, key, mode, .. }: Request,
+        answer: Answer,
+        timeout: Option<Duration>,
+    ) -> Result<Option<u8>, TxnError> {
+        match answer {
+            Answer::Granted(before) => Ok(before),
+            Answer::GrantedInBitmap(_) => Ok(None),
+            Answer::Refused => Err(TxnError::LockNotAvailable),
             // The wait is boxed because most locks are free, and it would enlarge the future of every caller.
-            Err(Some((woken, held))) => {
+            Answer::Queued(woken, held) => {
                 Box::pin(self.wait_for_grant(owner, (key, mode, held), woken, timeout)).await
             }
         }
@@ -143,14 +145,13 @@ impl LockManager {
 
     /// Acquires a lock if that is possible without waiting. Returns whether it is now held.
     pub(crate) fn try_acquire(&self, owner: LockOwner, key: LockKey, mode: Mode) -> bool {
-        self.with_queue(key, |queue| {
-            queue.acquire(owner, mode, turns(key, LockWait::NoWait)) != Acquired::Blocked
-        })
+        let request = Request { owner, key, mode, wait: LockWait::NoWait, is_compact: false };
+        !matches!(self.shard(key).lock().request(request), Answer::Refused)
     }
 
     /// Returns the modes that `owner` holds on a lock.
     pub(crate) fn modes_of(&self, owner: LockOwner, key: LockKey) -> u8 {
-        self.with_queue(key, |queue| queue.held(owner))
+        self.shard(key).lock().modes_of(owner, key)
     }
 
     /// Gives `owner` modes that are known to be free, or that it takes over from another owner.
@@ -171,8 +172,13 @@ impl LockManager {
         within(timeout, ended).await
     }
 
-    fn holders_against(&self, owner: LockOwner, key: LockKey, mode: Mode) -> Vec<LockOwner> {
-        self.shard(key).lock().get(&key).map(|queue| queue.holders_against(owner, mode)).unwrap_or_default()
+    pub(crate) fn holders_against(&self, owner: LockOwner, key: LockKey, mode: Mode) -> Vec<LockOwner> {
+        self.shard(key)
+            .lock()
+            .queues
+            .get(&key)
+            .map(|queue| queue.holders_against(owner, mode))
+            .unwrap_or_default()
     }
 
     /// Waits until every current holder of a mode that conflicts with `mode` has released it, without blocking new acquisitions.
@@ -224,7 +230,7 @@ impl LockManager {
         match what {
             WaitsFor::End(other, _) | WaitsFor::Release(other, ..) => vec![other],
             WaitsFor::Lock(key) => {
-                self.shard(key).lock().get(&key).map(|queue| queue.blockers(owner)).unwrap_or_default()
+                self.shard(key).lock().queues.get(&key).map(|queue| queue.blockers(owner)).unwrap_or_default()
             }
         }
     }
@@ -246,11 +252,11 @@ impl LockManager {
         graph.get(&owner).map(|what| self.blockers(owner, *what)).unwrap_or_default()
     }
 
-    /// Returns every held or awaited lock as (key, owner, modes, granted).
+    /// Returns every lock in a queue as (key, owner, modes, granted).
     pub(crate) fn all(&self) -> Vec<(LockKey, LockOwner, u8, bool)> {
         let mut all = Vec::new();
         for shard in &self.shards {
-            for (key, queue) in &*shard.lock() {
+            for (key, queue) in &shard.lock().queues {
                 all.extend(queue.entries().map(|(owner, modes, held)| (*key, owner, modes, held)));
             }
         }
@@ -260,25 +266,14 @@ impl LockManager {
     /// Releases every mode that `owner` holds on these keys.
     pub(crate) fn release(&self, owner: LockOwner, keys: impl IntoIterator<Item = LockKey>) {
         for key in keys {
-            self.with_held(key, |queue| queue.remove(owner));
+            self.shard(key).lock().release(owner, key);
         }
     }
 
     /// Undoes the given acquisitions in reverse order, restoring the modes that `owner` held before.
     pub(crate) fn retract(&self, owner: LockOwner, taken: &[AcquiredLock]) {
         for AcquiredLock { key, before } in taken.iter().rev() {
-            self.with_held(*key, |queue| queue.reduce(owner, *before));
-        }
-    }
-
-    /// Calls `f` on the lock's queue if it exists, and removes the queue if it becomes empty.
-    fn with_held(&self, key: LockKey, f: impl FnOnce(&mut Queue)) {
-        let mut shard = self.shard(key).lock();
-        if let Some(queue) = shard.get_mut(&key) {
-            f(queue);
-            if queue.is_empty() {
-                shard.remove(&key);
-            }
+            self.with_queue(*key, |queue| queue.reduce(owner, *before));
         }
     }
 }
@@ -361,7 +356,7 @@ mod tests {
         assert!(dropped.await.unwrap_err().is_cancelled());
         manager.release(LockOwner(1), [X]);
         assert!(manager.graph.lock().is_empty());
-        assert!(manager.shards.iter().all(|s| s.lock().is_empty()));
+        assert!(manager.shards.iter().all(|s| s.lock().queues.is_empty()));
         let busy = manager.acquire(LockOwner(4), X, RowLock::Update.into(), LockWait::NoWait, None);
         assert_eq!(busy.await.unwrap(), Some(0));
     }

@@ -1,9 +1,20 @@
-//! Blocking locks on rows and tables. They exist only in memory, because no transaction that holds one survives a crash.
+//! Blocking locks on rows and tables.
+//!
+//! A row lock has one of three forms:
+//! - An entry in the row's **queue**, for the first locks of a transaction and for rows that somebody waits for.
+//! - A bit in a **bitmap**, for the further locks of a large transaction.
+//! - The **version** that a large transaction has written. The lock table knows only the blocks of row ids that have such versions.
 
+mod block;
+mod held;
 mod manager;
 mod mode;
 mod queue;
+mod shard;
 
+pub(crate) use block::{Block, BlockLocks, BlockRow};
+pub(crate) use held::HeldLocks;
 pub(crate) use manager::{AcquiredLock, LockManager};
 pub(crate) use mode::{DatabaseNumber, LockKey, Mode};
 pub use mode::{LockWait, RowLock, TableLock};
+pub(crate) use shard::{Answer, Request};

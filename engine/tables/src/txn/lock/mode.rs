@@ -13,6 +13,12 @@ impl DatabaseNumber {
     /// The number of the first database that an engine opens.
     pub(crate) const FIRST: DatabaseNumber = DatabaseNumber(1);
 
+    /// Returns the number under which this database locks the rows of a table.
+    pub(crate) fn of_rows(self, table: u32) -> DatabaseNumber {
+        // Only catalog tables can be shared, so user tables skip the list lookup.
+        if table < FIRST_USER_OID && SHARED.contains(&table) { DatabaseNumber::SHARED } else { self }
+    }
+
     /// Returns the lowest number that is not in use.
     pub(crate) fn first_free(is_taken: impl Fn(DatabaseNumber) -> bool) -> Option<DatabaseNumber> {
         (DatabaseNumber::FIRST.0..=u16::MAX).map(DatabaseNumber).find(|number| !is_taken(*number))
@@ -29,6 +35,8 @@ pub(crate) enum LockKey {
     Table(DatabaseNumber, u32),
     /// A row, identified by its table's OID and its row id.
     Row(DatabaseNumber, u32, u64),
+    /// A place among those who want a row that its newest version may lock.
+    Turn(DatabaseNumber, u32, u64),
     /// An advisory lock key. The flag is true for a pair of 32-bit keys.
     Advisory(DatabaseNumber, bool, u64),
 }
@@ -41,9 +49,7 @@ impl LockKey {
 
     /// Returns the lock key of a row. A row of a shared catalog has the same key in every database.
     pub(crate) fn row(database: DatabaseNumber, table: u32, row: u64) -> LockKey {
-        // Only catalog tables can be shared, so user tables skip the list lookup.
-        let is_shared = table < FIRST_USER_OID && SHARED.contains(&table);
-        LockKey::Row(if is_shared { DatabaseNumber::SHARED } else { database }, table, row)
+        LockKey::Row(database.of_rows(table), table, row)
     }
 }
 

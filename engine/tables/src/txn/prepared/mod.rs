@@ -26,6 +26,7 @@ use self::list::List;
 use self::record::Record;
 pub use self::record::{PreparedInfo, PreparedState};
 use self::recovery::Unclaimed;
+use super::lock::{BlockRow, HeldLocks};
 use super::{Isolation, LockKey, Transaction, TransactionSystem, TxnError};
 
 /// The most transactions that can be prepared at a time, which `max_prepared_transactions` shows.
@@ -95,7 +96,7 @@ impl TransactionSystem {
 impl Transaction {
     /// Returns the OIDs of the relations that the transaction has locked.
     pub fn locked_relations(&self) -> impl Iterator<Item = u32> {
-        self.locks.iter().filter_map(|lock| match lock.key {
+        self.locks.keys().filter_map(|key| match key {
             LockKey::Table(_, oid) => Some(oid),
             _ => None,
         })
@@ -119,7 +120,10 @@ impl Transaction {
         self.receipt = None;
         let (id, system) = (self.assign_id().await?, self.system.clone());
         if let Some(session) = self.session.clone() {
-            self.locks.extend(session.leave_to_transaction(system.new_owner())?);
+            session
+                .leave_to_transaction(system.new_owner())?
+                .into_iter()
+                .for_each(|lock| self.locks.push(lock));
             self.session = None;
         }
         if let Some(tracked) = &self.tracked {
@@ -144,7 +148,14 @@ impl Transaction {
     }
 
     fn record(&self, info: PreparedInfo, state: PreparedState) -> Record {
-        let keys: BTreeSet<LockKey> = self.locks.iter().map(|lock| lock.key).collect();
+        let mut keys: BTreeSet<LockKey> = self.locks.keys().collect();
+        let mut blocks: Vec<_> = self.locks.blocks().into_iter().collect();
+        if !self.system.pool().has_aging_format() {
+            // An older writer, which may take over, reads only single locks.
+            for (block, locks) in std::mem::take(&mut blocks) {
+                keys.extend(locks.offsets().into_iter().map(|offset| BlockRow { block, offset }.key()));
+            }
+        }
         let subs: Vec<_> = self.subs.iter().map(|sub| sub.id).collect();
         Record {
             locks: keys.into_iter().map(|key| (key, self.system.locks.modes_of(self.owner, key))).collect(),
@@ -152,6 +163,7 @@ impl Transaction {
             reads: self.tracked.as_ref().map(|tracked| tracked.relations_read()),
             info,
             subs,
+            blocks,
             state,
         }
     }
@@ -227,7 +239,7 @@ impl Drop for PreparedTransaction {
         let txn = &mut self.txn;
         (txn.active, txn.tracked) = (None, None);
         txn.subs.clear();
-        txn.locks.clear();
+        txn.locks = HeldLocks::default();
         txn.attached.iter_mut().for_each(|attached| attached.abandoned());
     }
 }

@@ -1,7 +1,10 @@
 //! The stored form of a prepared transaction. docs/formats/engine-versions.md gives the layout.
 
+use roaring::RoaringBitmap;
+use sextant_redo::PageId;
 use sextant_redo::codec::{DecodeError, Reader, put_byte_string, put_varint};
 
+use crate::txn::lock::{Block, BlockLocks};
 use crate::txn::{DatabaseNumber, LockKey, TxId};
 
 /// What `pg_prepared_xacts` shows about a prepared transaction.
@@ -26,13 +29,15 @@ pub struct PreparedState {
 }
 
 /// Everything that another engine needs to finish a prepared transaction.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq)]
 pub(super) struct Record {
     pub(super) info: PreparedInfo,
     /// The subtransactions that were not rolled back, in ascending order.
     pub(super) subs: Vec<TxId>,
     /// The locks with their modes. A key's database number is meaningless in another engine.
     pub(super) locks: Vec<(LockKey, u8)>,
+    /// The row locks in bitmaps and versions.
+    pub(super) blocks: Vec<(Block, BlockLocks)>,
     /// The rows that were moved to another partition, as writer, table and row.
     pub(super) moves: Vec<(TxId, u32, u64)>,
     /// The relations that a serializable transaction has read.
@@ -64,6 +69,31 @@ fn list<const N: usize, T>(
     (0..fields.varint()?).map(|_| numbers(fields).map(&item)).collect()
 }
 
+fn put_block(out: &mut Vec<u8>, block: &Block, locks: &BlockLocks) {
+    for number in [block.table.into(), block.number, locks.versions.map_or(0, |root| root.0)] {
+        put_varint(out, number);
+    }
+    for rows in &locks.by_mode {
+        put_varint(out, rows.serialized_size() as u64);
+        rows.serialize_into(&mut *out).expect("writing to memory does not fail");
+    }
+}
+
+/// Reads the blocks that fill the rest of a record.
+fn blocks(fields: &mut Reader<'_>) -> Result<Vec<(Block, BlockLocks)>, DecodeError> {
+    let (what, mut blocks) = ("bitmap of locked rows", Vec::new());
+    while !fields.is_empty() {
+        let [table, number, root] = numbers(fields)?;
+        let mut locks = BlockLocks { versions: (root != 0).then_some(PageId(root)), ..BlockLocks::default() };
+        for rows in &mut locks.by_mode {
+            let bytes = fields.byte_string(usize::MAX, what)?;
+            *rows = RoaringBitmap::deserialize_from(bytes).map_err(|_| DecodeError::OutOfRange { what })?;
+        }
+        blocks.push((Block { database: DatabaseNumber::FIRST, table: table as u32, number }, locks));
+    }
+    Ok(blocks)
+}
+
 impl Record {
     pub(super) fn encode(&self) -> Vec<u8> {
         let (info, mut out) = (&self.info, Vec::new());
@@ -76,7 +106,7 @@ impl Record {
         put_list(&mut out, self.subs.iter().map(|sub| [sub.0]));
         let lock = |(key, modes): &(LockKey, u8)| match *key {
             LockKey::Table(_, oid) => [TABLE, oid.into(), 0, (*modes).into()],
-            LockKey::Row(_, oid, row) => [ROW, oid.into(), row, (*modes).into()],
+            LockKey::Row(_, oid, row) | LockKey::Turn(_, oid, row) => [ROW, oid.into(), row, (*modes).into()],
             LockKey::Advisory(_, is_pair, number) => [ADVISORY, is_pair.into(), number, (*modes).into()],
         };
         put_list(&mut out, self.locks.iter().map(lock));
@@ -84,6 +114,7 @@ impl Record {
         put_list(&mut out, self.reads.as_deref().unwrap_or_default().iter().map(|oid| [(*oid).into()]));
         put_byte_string(&mut out, &self.state.catalog);
         put_byte_string(&mut out, &self.state.change_log);
+        self.blocks.iter().for_each(|(block, locks)| put_block(&mut out, block, locks));
         out
     }
 
@@ -112,6 +143,7 @@ impl Record {
                 catalog: fields.byte_string(bytes.len(), "catalog state")?.to_vec(),
                 change_log: fields.byte_string(bytes.len(), "change log state")?.to_vec(),
             },
+            blocks: blocks(fields)?,
         })
     }
 }
@@ -131,6 +163,7 @@ mod tests {
                 (LockKey::Row(database, 20_000, 3), 0b1000),
                 (LockKey::Advisory(database, true, u64::MAX), 0b11),
             ],
+            blocks: Vec::new(),
             moves: vec![(TxId(8), 20_000, 3)],
             reads: Some(Vec::new()),
             state: PreparedState { catalog: vec![1, 2], change_log: vec![3] },
@@ -138,5 +171,9 @@ mod tests {
         let bytes = record.encode();
         assert_eq!(Record::decode(TxId(7), &bytes).unwrap(), record);
         assert!((0..bytes.len()).all(|len| Record::decode(TxId(7), &bytes[..len]).is_err()));
+        let mut locks = BlockLocks { versions: Some(PageId(9)), ..BlockLocks::default() };
+        locks.insert(77, 0b10);
+        let record = Record { blocks: vec![(Block { database, table: 20_000, number: 3 }, locks)], ..record };
+        assert_eq!(Record::decode(TxId(7), &record.encode()).unwrap(), record);
     }
 }

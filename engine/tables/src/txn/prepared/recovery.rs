@@ -11,7 +11,7 @@ use super::record::Record;
 use super::{Listed, PreparedInfo, PreparedState, PreparedTransaction, PreparedTransactions};
 use crate::txn::active::ActiveTxn;
 use crate::txn::commit_table::CommitTable;
-use crate::txn::lock::AcquiredLock;
+use crate::txn::lock::{AcquiredLock, Block};
 use crate::txn::{Isolation, LockKey, LockOwner, Outcome, Transaction, TransactionSystem};
 
 /// A prepared transaction of an earlier writer, whose database is not open yet.
@@ -86,11 +86,16 @@ impl TransactionSystem {
         for (key, modes) in record.locks {
             let key = match key {
                 LockKey::Table(_, oid) => LockKey::table(self.number, oid),
-                LockKey::Row(_, oid, row) => LockKey::row(self.number, oid, row),
+                LockKey::Row(_, oid, row) | LockKey::Turn(_, oid, row) => LockKey::row(self.number, oid, row),
                 LockKey::Advisory(_, is_pair, number) => LockKey::Advisory(self.number, is_pair, number),
             };
             self.locks.restore(owner, key, modes);
             txn.locks.push(AcquiredLock { key, before: 0 });
+        }
+        for (block, locks) in record.blocks {
+            let block = Block { database: self.number, ..block };
+            self.locks.shard_of_block(block).lock().restore_block(owner, block, &locks);
+            *txn.locks.push_block(block) = locks;
         }
         record.moves.iter().for_each(|(by, table, row)| self.moves.add(*by, *table, *row));
         txn.tracked = record.reads.map(|reads| {

@@ -1,0 +1,205 @@
+//! How a transaction locks rows. [`super::lock`] describes the three forms of a row lock.
+
+use sextant_pages::btree::Tree;
+use sextant_redo::PageId;
+
+use super::lock::{AcquiredLock, Answer, Block, BlockRow, LockManager, Mode, Request};
+use super::{
+    FIRST_USER_OID, LockKey, LockOwner, LockWait, Outcome, RowLock, Transaction, TransactionSystem, TxId,
+    TxnError,
+};
+
+/// A transaction that holds this many locks in queues keeps further row locks in bitmaps and versions.
+const LISTED_LOCKS_MAX: usize = 128;
+/// Larger row ids are hashes or tags, which no bitmap makes smaller.
+const COMPACT_ROW_MAX: u64 = 1 << 48;
+/// A transaction that holds this many locks in queues keeps no further keys of exclusion constraints.
+const LISTED_KEYS_MAX: usize = 4096;
+/// The key of an exclusion constraint that all transactions share which do not keep their keys locked.
+const UNLOCKED_KEYS: u64 = u64::MAX;
+
+/// Returns the lock for which an uncommitted version stands. A version does not show that it changed a key.
+fn lock_of_version(is_deletion: bool) -> Mode {
+    Mode::from(if is_deletion { RowLock::Update } else { RowLock::NoKeyUpdate })
+}
+
+/// A guard that gives up a row's turn, also when a wait fails or is cancelled.
+struct Turn<'a>(&'a LockManager, LockOwner, BlockRow);
+
+impl Drop for Turn<'_> {
+    fn drop(&mut self) {
+        self.0.release(self.1, [self.2.turn()]);
+    }
+}
+
+/// A transaction's permission to lock the rows of one block by deleting them.
+#[derive(Clone, Copy)]
+pub(crate) struct VersionLocks {
+    owner: LockOwner,
+    block: Block,
+}
+
+impl VersionLocks {
+    /// Whether the row is in the block, and no other transaction has or wants it in the lock table. The answer holds as long as the
+    /// caller has the exclusive latch of the row's leaf.
+    pub(crate) fn is_free(&self, system: &TransactionSystem, row: u64) -> bool {
+        let row = BlockRow::new(self.block.database, self.block.table, row);
+        row.block == self.block && system.locks.shard_of_block(self.block).lock().is_free_for(self.owner, row)
+    }
+}
+
+impl Transaction {
+    fn has_compact_locks(&self, table: u32) -> bool {
+        self.locks.keys().len() >= LISTED_LOCKS_MAX && table >= FIRST_USER_OID
+    }
+
+    /// Whether versions serve as locks. An older writer would not know that if it took over a prepared transaction.
+    fn has_version_locks(&self, table: u32) -> bool {
+        self.has_compact_locks(table) && self.system.pool().has_aging_format()
+    }
+
+    /// Locks a row id, whether or not the row exists.
+    pub async fn lock_row_id(
+        &mut self,
+        table: u32,
+        row: u64,
+        lock: RowLock,
+        wait: LockWait,
+    ) -> Result<(), TxnError> {
+        self.has_locked = true;
+        let is_compact = self.has_compact_locks(table) && row < COMPACT_ROW_MAX;
+        let row = BlockRow::new(self.system.number.of_rows(table), table, row);
+        let request = Request { owner: self.owner, key: row.key(), mode: lock.into(), wait, is_compact };
+        let answer = self.system.locks.shard_of_block(row.block).lock().request_row(request, row);
+        let answer = match answer {
+            Some(answer) => answer,
+            None => Box::pin(self.request_after_versions(request, row)).await?,
+        };
+        if let Answer::GrantedInBitmap(row) = answer {
+            self.locks.push_row(row, request.mode.bit);
+        } else if let Some(before) = self.system.locks.complete(request, answer, self.lock_timeout()).await? {
+            self.locks.push(AcquiredLock { key: request.key, before });
+        }
+        Ok(())
+    }
+
+    /// Waits until no row version stands against the request, and then makes it. The waiters for one version take turns, so that they
+    /// reach the row's queue in their order of arrival.
+    async fn request_after_versions(&self, request: Request, row: BlockRow) -> Result<Answer, TxnError> {
+        let locks = &self.system.locks;
+        let _turn = Turn(locks, self.owner, row);
+        while let Some(writer) = self.conflicting_writer(row, request.mode).await? {
+            if request.wait == LockWait::NoWait {
+                return Ok(Answer::Refused);
+            }
+            let gained =
+                locks.acquire(self.owner, row.turn(), request.mode, request.wait, self.lock_timeout());
+            if gained.await?.is_none() {
+                self.wait_for(writer, request.wait).await?;
+            }
+        }
+        let answer = locks.shard_of_block(row.block).lock().request_after_reading(request, row);
+        Ok(answer)
+    }
+
+    async fn conflicting_writer(&self, row: BlockRow, mode: Mode) -> Result<Option<TxId>, TxnError> {
+        let _undo_stays = self.system.pin();
+        let owners = self.system.locks.shard_of_block(row.block).lock().version_owners(self.owner, row.block);
+        for (owner, root) in owners {
+            if let Some((writer, held)) = self.system.version_lock(owner, root, row.id()).await?
+                && held.bit & mode.conflicts != 0
+            {
+                return Ok(Some(writer));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Lets the version that this transaction has just written take over the row's lock.
+    pub(crate) fn leave_lock_to_version(&mut self, table: u32, tree: &Tree, row: u64, is_deletion: bool) {
+        if self.has_version_locks(table) {
+            let row = BlockRow::new(self.system.number, table, row);
+            let implied = (lock_of_version(is_deletion).bit << 1) - 1;
+            self.locks.leave_to_version((&self.system.locks, self.owner), (tree.root, row), implied);
+        }
+    }
+
+    /// Declares that this transaction's versions in the block of `row` serve as locks, if it is large enough for that.
+    pub(crate) fn lock_by_versions(&mut self, table: u32, tree: &Tree, row: u64) -> Option<VersionLocks> {
+        if !self.has_version_locks(table) {
+            return None;
+        }
+        self.has_locked = true;
+        let block = BlockRow::new(self.system.number, table, row).block;
+        let is_new =
+            self.system.locks.shard_of_block(block).lock().declare_versions(self.owner, block, tree.root)?;
+        if is_new {
+            self.locks.push_block(block).versions = Some(tree.root);
+        }
+        Some(VersionLocks { owner: self.owner, block })
+    }
+
+    /// Whether the transaction holds a lock on a row that it has not changed.
+    pub(crate) fn has_row_lock(&self, table: u32, row: u64) -> bool {
+        self.system.locks.modes_of(self.owner, LockKey::row(self.system.number, table, row)) != 0
+    }
+
+    /// Locks a key of an exclusion constraint. A large transaction keeps the lock only until it asks for the next, and must have
+    /// written the key's row by then. Returns the other transactions that do so: the caller must examine their uncommitted rows.
+    pub async fn lock_exclusion_key(&mut self, index: u32, hash: u64) -> Result<Vec<LockOwner>, TxnError> {
+        let (database, exclusive) = (self.system.number, Mode::from(RowLock::Update));
+        if self.locks.keys().len() >= LISTED_KEYS_MAX && self.system.pool().has_aging_format() {
+            self.lock_row_id(index, UNLOCKED_KEYS, RowLock::KeyShare, LockWait::Block).await?;
+            let (locks, key) = (&self.system.locks, LockKey::row(database, index, hash));
+            let passed = self.locks.passing.extract_if(.., |(of, held)| *of == index && *held != key);
+            locks.release(self.owner, passed.map(|(_, key)| key));
+            if locks
+                .acquire(self.owner, key, exclusive, LockWait::Block, self.lock_timeout())
+                .await?
+                .is_some()
+            {
+                self.locks.passing.push((index, key));
+            }
+        } else {
+            self.lock_row_id(index, hash, RowLock::Update, LockWait::Block).await?;
+        }
+        Ok(self.system.locks.holders_against(
+            self.owner,
+            LockKey::row(database, index, UNLOCKED_KEYS),
+            exclusive,
+        ))
+    }
+}
+
+impl TransactionSystem {
+    /// Returns the owner of a transaction or subtransaction that has not released its locks.
+    pub(crate) fn owner_of(&self, id: TxId) -> Option<LockOwner> {
+        self.commits.active.get(id).map(|active| active.owner)
+    }
+
+    /// Returns the writer of a row's newest version and the lock for which it stands, if `owner` holds that lock.
+    async fn version_lock(
+        &self,
+        owner: LockOwner,
+        root: PageId,
+        row: u64,
+    ) -> Result<Option<(TxId, Mode)>, TxnError> {
+        let tree = Tree { root };
+        let newest = || {
+            let value = tree.lookup(self.pool(), &row.to_be_bytes(), |found| found.map(<[u8]>::to_vec))?;
+            let Some(value) = value else { return Ok(None) };
+            Ok(self.current(&tree, row, &value)?.map(|current| (current.header, current.outcome)))
+        };
+        loop {
+            let Some((header, outcome)) = self.pool().run(newest).await? else { return Ok(None) };
+            match self.owner_of(header.txid) {
+                Some(writer) if writer == owner => {
+                    return Ok(Some((header.txid, lock_of_version(header.deleted))));
+                }
+                // A subtransaction may just have rolled back, and uncovered an earlier version of its transaction.
+                None if outcome == Outcome::InProgress => tokio::task::yield_now().await,
+                _ => return Ok(None),
+            }
+        }
+    }
+}
