@@ -3,10 +3,13 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use super::table_statistics::LocalStatistics;
+
 /// A table's counter of updated and deleted rows. All versions of the table's definition share it.
 #[derive(Debug, Default)]
 pub struct TableActivity {
     record_changes: AtomicU64,
+    pub(super) local_statistics: LocalStatistics,
 }
 
 impl TableActivity {

@@ -1,13 +1,18 @@
 //! The planner statistics that ANALYZE collects: a table's row count and the distribution of each column's values.
 //!
-//! They are stored as one text in `pg_table_statistic`, and are parsed when the planner first needs them.
+//! They are stored as one text in `pg_table_statistic`, and are parsed when the planner first needs them. For a
+//! temporary table, that text has only the counts, and the sampled values stay in memory.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
 use bytes::BytesMut;
-use sextant_values::{Datum, FormatContext, SqlType, decode_text, encode_text};
+use parking_lot::Mutex;
+use sextant_tables::txn::Transaction;
+use sextant_values::{Datum, FormatContext, SqlResult, SqlType, decode_text, encode_text};
 
 use super::joint_statistics::JointStatistics;
+use crate::Catalog;
 use crate::model::{CatalogSnapshot, Relation, TableInfo};
 use crate::object_tables::TABLE_STATISTICS;
 use crate::rows::CatalogRow;
@@ -81,6 +86,9 @@ type ParsedStatistics = (TableStatistics, Vec<JointStatistics>);
 /// The column position under which joint statistics are stored, as that column's only common value. Builds without joint
 /// statistics skip it, because no table has such a column.
 const JOINT_POSITION: usize = 1 << 20;
+
+/// The full texts of a temporary table's statistics, by the text that the catalog stores in their place.
+pub(super) type LocalStatistics = Mutex<BTreeMap<String, String>>;
 
 /// The stored text of a table's statistics, which is parsed on first use.
 #[derive(Debug)]
@@ -182,7 +190,11 @@ impl TableInfo {
 
     fn parsed_statistics(&self) -> Option<&ParsedStatistics> {
         let kept = self.statistics.as_ref()?;
-        kept.read.get_or_init(|| TableStatistics::read(&kept.text, self)).as_ref()
+        let read = || {
+            let local = self.activity.local_statistics.lock();
+            TableStatistics::read(local.get(kept.text()).map_or(kept.text(), String::as_str), self)
+        };
+        kept.read.get_or_init(read).as_ref()
     }
 
     /// Returns the statistics of a zero-based column, if they match its current type.
@@ -221,6 +233,30 @@ impl TableInfo {
             // The table was emptied after ANALYZE.
             Some(then) => then.rows.min(ids as f64),
         }
+    }
+}
+
+impl Catalog {
+    /// Replaces the statistics of a table, given as `txn` sees it.
+    pub async fn put_statistics(
+        &self,
+        txn: &mut Transaction,
+        table: &TableInfo,
+        statistics: &TableStatistics,
+        joint: &[JointStatistics],
+    ) -> SqlResult<()> {
+        if !table.store.tree.is_local() {
+            return self.put_object(txn, statistics.to_catalog_row_with(table.oid, joint)).await;
+        }
+        let counts = TableStatistics { columns: Vec::new(), ..*statistics };
+        // A rollback returns to one of these.
+        let earlier = [self.view(None).stored_statistics(table.oid), table.statistics.clone()];
+        {
+            let mut local = table.activity.local_statistics.lock();
+            local.retain(|text, _| earlier.iter().flatten().any(|stored| stored.text() == text));
+            local.insert(counts.to_json(), statistics.to_json_with(joint));
+        }
+        self.put_object(txn, counts.to_catalog_row(table.oid)).await
     }
 }
 

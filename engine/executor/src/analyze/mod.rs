@@ -123,7 +123,7 @@ pub async fn analyze_in_transaction(db: &OpenDatabase, txn: &mut Transaction, oi
     let Some(table) = view.table(oid).filter(|table| is_analyzable(table)).cloned() else { return Ok(()) };
     let objects = view.statistics_objects_to_analyze(&table);
     let learned = TableSample::of(table.clone(), txn.snapshot()).await?.learned(objects, false).await?;
-    db.catalog.put_object(txn, learned.statistics.to_catalog_row_with(oid, &learned.joint)).await?;
+    db.catalog.put_statistics(txn, &table, &learned.statistics, &learned.joint).await?;
     forget_analyzed_changes(&table, learned.changes);
     Ok(())
 }
@@ -161,7 +161,7 @@ pub async fn store_statistics(db: &OpenDatabase, learned: &[ComputedStatistics])
         let Some(table) = view.table(one.table).filter(|table| table.store.tree == one.tree) else {
             continue;
         };
-        db.catalog.put_object(&mut txn, one.statistics.to_catalog_row_with(table.oid, &one.joint)).await?;
+        db.catalog.put_statistics(&mut txn, table, &one.statistics, &one.joint).await?;
         kept.push((table.clone(), one.changes));
     }
     txn.commit().await?;
