@@ -75,7 +75,7 @@ impl VectorAggregation {
         let nodes = tree::statistics(input);
         let (pipeline, building) = Work::of(build_hash_tables(pipeline, input, cx)).await;
         let Some(pipeline) = pipeline? else { return Ok(None) };
-        let rows = pipeline.scan.table.store.row_count_upper_bound().await?;
+        let rows = pipeline.scan.table.store.max_stored_rows().await?;
         let parallelism = Parallelism::of(rows, cx);
         // As in PostgreSQL, floats are added in the order of the rows unless the plan is parallel.
         let is_ordered = self.calls.iter().any(Call::adds_floats)
@@ -84,7 +84,7 @@ impl VectorAggregation {
         let budget = hash_budget(cx);
         let budget = budget.divided_by((budget.limit() / tree::MEMORY_MIN).clamp(1, workers.count()));
         let new_sink = || PartialAggregation::new(&self, budget.empty_with_same_limit(), is_ordered);
-        let (driven, work) = Work::of(drive(pipeline, rows, &workers, new_sink, cx)).await;
+        let (driven, work) = Work::of(drive(pipeline, &workers, new_sink, cx)).await;
         let Driven { pipeline, sinks, gaps, stage_rows } = driven?;
         let is_complete = gaps.is_empty();
         if !is_complete {

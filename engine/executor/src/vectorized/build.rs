@@ -65,7 +65,7 @@ async fn choose_method(mut pipeline: Pipeline, left: &mut Node, cx: &ExecCx<'_>)
         }
         _ => return Ok(Method::Hash(pipeline)),
     };
-    if pipeline.scan.table.store.row_count_upper_bound().await? <= few as u64 {
+    if pipeline.scan.table.store.max_stored_rows().await? <= few as u64 {
         return Ok(Method::Lookups(Some(pipeline)));
     }
     // All rows of an unfiltered table are probably too many, so they are only counted.
@@ -92,8 +92,8 @@ fn run_ahead<'a>(node: &'a mut Node, cx: &'a mut ExecCx<'_>) -> BoxFuture<'a, Sq
         super::run_needed_subqueries(node, None, cx).await?;
         let Some((pipeline, given)) = tree::pipeline(node, cx) else { return Ok(()) };
         let Some(outputs) = outputs(&pipeline, &given, &cx.eval_context()) else { return Ok(()) };
-        let is_parallel = Parallelism::of(pipeline.scan.table.store.row_count_upper_bound().await?, cx)
-            != Parallelism::NONE;
+        let is_parallel =
+            Parallelism::of(pipeline.scan.table.store.max_stored_rows().await?, cx) != Parallelism::NONE;
         if (pipeline.join_count() > 0 || is_parallel && pipeline.scan.filter.is_some())
             && let Some(pipeline) = build_hash_tables(pipeline, node, cx).await?
         {
@@ -110,7 +110,7 @@ async fn read(
     input: &mut Node,
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<(bool, Option<RowBatch>)> {
-    let budgets = match Parallelism::of(pipeline.scan.table.store.row_count_upper_bound().await?, cx) {
+    let budgets = match Parallelism::of(pipeline.scan.table.store.max_stored_rows().await?, cx) {
         Parallelism::UpTo(workers) => SHARED_BUDGETS_MAX.min(workers + 1),
         Parallelism::Forced => 1,
     };

@@ -82,16 +82,16 @@ struct Shared {
     stops: AtomicBool,
 }
 
-/// Runs a pipeline whose table has row ids up to `rows`.
+/// Runs a pipeline over all rows of its table.
 pub(super) async fn drive<S: Sink>(
     pipeline: Pipeline,
-    rows: u64,
     workers: &Workers,
     new_sink: impl Fn() -> S,
     cx: &ExecCx<'_>,
 ) -> SqlResult<Driven<S>> {
     let count = workers.count() as u64;
-    let share = rows / count + 1;
+    let ids = pipeline.scan.table.store.row_count_upper_bound().await?;
+    let share = ids / count + 1;
     let piece = if count == 1 { share } else { (share / PIECES).clamp(ROWS as u64, PIECE).min(share) };
     let shared = Arc::new(Shared {
         pipeline,
@@ -99,7 +99,7 @@ pub(super) async fn drive<S: Sink>(
         storage_filters: cx.ctx.execution_paths().storage_filters,
         // Each worker starts with a preassigned range.
         next: AtomicU64::new(1 + count * piece),
-        end: rows + 1,
+        end: ids + 1,
         piece,
         has_gaps: AtomicBool::new(false),
         stops: AtomicBool::new(false),
@@ -169,6 +169,8 @@ impl<S: Sink> Worker<S> {
             if shared.stops.load(Relaxed) {
                 break;
             }
+            // Skip the ids of deleted rows, of which an old table may have billions.
+            shared.next.fetch_max(scan.next_possible_row().0, Relaxed);
             from = shared.next.fetch_add(shared.piece, Relaxed);
         }
         Ok(self)

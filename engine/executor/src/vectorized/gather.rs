@@ -60,7 +60,7 @@ pub(super) async fn gather(
     most: Option<usize>,
     cx: &ExecCx<'_>,
 ) -> SqlResult<Gathered> {
-    let rows = pipeline.scan.table.store.row_count_upper_bound().await?;
+    let rows = pipeline.scan.table.store.max_stored_rows().await?;
     let workers = Parallelism::of(rows, cx).reserve();
     let (room, found) = (hash_budget(cx).limit() / workers.count(), Arc::<AtomicUsize>::default());
     let new_sink = || RowSink {
@@ -71,7 +71,7 @@ pub(super) async fn gather(
         found: found.clone(),
         most,
     };
-    let (driven, work) = Work::of(drive(pipeline, rows, &workers, new_sink, cx)).await;
+    let (driven, work) = Work::of(drive(pipeline, &workers, new_sink, cx)).await;
     let Driven { pipeline, sinks, gaps, stage_rows } = driven?;
     let rest = gaps.iter().map(|(from, _)| *from).chain(sinks.iter().filter_map(|sink| sink.dropped)).min();
     let is_kept = |id: RowId| rest.is_none_or(|rest| id < rest);

@@ -74,7 +74,7 @@ pub(crate) async fn preselect_top_rows(
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
     let Some(table) = input.scanner().map(|scanner| scanner.scan().table.clone()) else { return Ok(()) };
-    let rows = table.store.row_count_upper_bound().await?;
+    let rows = table.store.max_stored_rows().await?;
     let parallelism = Parallelism::of(rows, cx);
     // A serial plan returns ties in PostgreSQL's order, for which its sort must see the rows that it later discards.
     if parallelism == Parallelism::NONE || !(1..=rows / ROWS_PER_KEPT).contains(&(keep as u64)) {
@@ -92,7 +92,7 @@ pub(crate) async fn preselect_top_rows(
     let (nodes, workers) = (tree::statistics(input), parallelism.reserve());
     let room = budget(cx).limit() / workers.count();
     let new_sink = || TopRows { program: program.clone(), keep, heap: BinaryHeap::new(), held: 0, room };
-    let (driven, work) = Work::of(drive(pipeline, rows, &workers, new_sink, cx)).await;
+    let (driven, work) = Work::of(drive(pipeline, &workers, new_sink, cx)).await;
     let Driven { sinks, mut gaps, stage_rows, .. } = driven?;
     let mut stage_rows = stage_rows.before(None);
     let mut found: Vec<Candidate> = sinks.into_iter().flat_map(|sink| sink.heap).collect();

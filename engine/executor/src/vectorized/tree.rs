@@ -144,7 +144,7 @@ pub(crate) async fn is_worthwhile(node: &mut Node, cx: &ExecCx<'_>) -> SqlResult
     Ok(match paths.vectorized {
         ExecutionPathSwitch::Auto => {
             paths.spill != ExecutionPathSwitch::Force
-                && table.store.row_count_upper_bound().await? >= ROWS_MIN
+                && table.store.max_stored_rows().await? >= ROWS_MIN
                 && hash_budget(cx).limit() >= MEMORY_MIN
                 && sextant_resources::operator_limit() >= OPERATOR_LIMIT_MIN
         }

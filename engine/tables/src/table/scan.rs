@@ -24,6 +24,8 @@ pub struct TableScan {
     from: Option<Bound<Vec<u8>>>,
     /// The first row id beyond the scan's range.
     end: u64,
+    /// The table has no rows from `end` up to this id.
+    gap_end: u64,
     /// The positions in the batch of rows whose visible version is not determined yet.
     unsettled: Vec<usize>,
     last: Last,
@@ -64,6 +66,7 @@ impl TableScan {
             snapshot,
             from: Some(Bound::Unbounded),
             end: u64::MAX,
+            gap_end: 0,
             unsettled: Vec::new(),
             // No row has transaction id 0, so this initial cache entry never matches.
             last: Last { id: TxId(0), seen: false },
@@ -85,10 +88,17 @@ impl TableScan {
     /// Moves the scan to another row id range. The prefetch distance carries over from the previous range.
     pub fn set_range(&mut self, from: RowId, end: RowId) {
         (self.from, self.end) = (Some(Bound::Included(row_key(from.0).to_vec())), end.0);
+        self.gap_end = end.0;
         self.ahead.end = Some(row_key(end.0));
         if let Some(selecting) = &mut self.selecting {
             **selecting = PushdownScan::new(selecting.selection.clone(), from.0..end.0, selecting.is_forced);
         }
+    }
+
+    /// Returns the lowest id that a row after the scan's range can have, as far as the scan has seen.
+    #[must_use]
+    pub fn next_possible_row(&self) -> RowId {
+        RowId(self.gap_end)
     }
 
     /// Offers filter and column pushdown; call this before each batch. Once the table has proved too large for the cache, `wanted`
@@ -207,18 +217,20 @@ impl TableScan {
             // On a cache miss, read the leaf and prefetch the following ones.
             Err(_) => Box::pin(self.ahead.read(table, &from, || copy(out))).await?,
         };
+        let next = match next {
+            Resume::Continue(next) => Some(next),
+            Resume::Done | Resume::Stopped => None,
+        };
+        // The next leaf may start at a key that is shorter than a row id.
+        let next_id = next.as_ref().map_or(ROWS_END, first_id);
+        if next_id < self.end.min(ROWS_END) {
+            self.from = next;
+        } else {
+            self.gap_end = next_id;
+        }
         self.take_rows(system, first, start, out);
         self.ahead.passed(system.pool(), guest);
-        match next {
-            Resume::Continue(Bound::Included(next)) if is_value(&next) || self.is_end(&next) => {}
-            Resume::Continue(next) => self.from = Some(next),
-            Resume::Done | Resume::Stopped => {}
-        }
         Ok(())
-    }
-
-    fn is_end(&self, key: &[u8]) -> bool {
-        row_of(key).is_some_and(|row| row.0 >= self.end)
     }
 
     /// Adds the rows of the leaf copied at arena offset `start` to the batch, beginning with entry `first`.
@@ -239,6 +251,7 @@ impl TableScan {
             }
             let row = suffix.iter().fold(base, |id, byte| id << 8 | u64::from(*byte));
             if row >= self.end {
+                self.gap_end = row;
                 return;
             }
             let Some((header, bytes)) = Header::split(&page[value.clone()]) else { continue };

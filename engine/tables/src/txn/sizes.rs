@@ -42,16 +42,13 @@ impl TransactionSystem {
         if self.pool().is_foreign(tree.root) {
             return Ok(0);
         }
-        let (mut pages, mut next) = (0, None);
-        loop {
+        let (mut pages, mut next) = (0, Some(Vec::new()));
+        while let Some(from) = next {
             yielding::yield_if_due_amortized().await;
-            let (some, more) = self.pool().run(|| tree.count_pages(self.pool(), next)).await?;
-            pages += some;
-            next = more;
-            if next.is_none() {
-                return Ok(pages * PAGE_SIZE as u64);
-            }
+            let (some, more) = self.pool().run(|| tree.count_pages_from(self.pool(), &from)).await?;
+            (pages, next) = (pages + some, more);
         }
+        Ok(pages * PAGE_SIZE as u64)
     }
 
     /// Returns the size of the volume's allocated pages, in bytes.
