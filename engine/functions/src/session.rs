@@ -262,8 +262,7 @@ pub(super) static ALL: &[SessionFunction] = &[
     // the call.
     function!(volatile "_xmax_of_new_row", [] -> XID, |_, _| Ok(Datum::Oid(0))),
     function!(stable "pg_relation_filenode", [REGCLASS] -> OID, |cx, a| {
-        let there = cx.catalog_snapshot()?.relation(oid(&a[0])).is_some();
-        Ok(if there { Datum::Oid(oid(&a[0])) } else { Datum::Null })
+        Ok(cx.catalog_snapshot()?.filenode(oid(&a[0])).map_or(Datum::Null, Datum::Oid))
     }),
     Function {
         result: INT4_ARRAY,

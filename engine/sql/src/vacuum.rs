@@ -102,7 +102,7 @@ async fn run(
             }
             continue;
         }
-        if spec.full && !ctx.is_others_temporary_schema(&view, table.namespace) && can_rewrite(ctx, &table) {
+        if spec.full && !ctx.is_others_temporary_schema(&view, table.namespace) && can_rewrite(&table) {
             let max_wait = if spec.skip_locked { Some(Duration::from_millis(1)) } else { lock_timeout };
             match vacuum_full(db, ctx, table.oid, max_wait).await {
                 Err(error) if spec.skip_locked && error.sqlstate == sqlstate::LOCK_NOT_AVAILABLE => {
@@ -130,15 +130,8 @@ async fn run(
     Ok(tag)
 }
 
-/// Whether VACUUM FULL rewrites the table. Warns if that is prevented by an index whose build could fail again.
-fn can_rewrite(ctx: &SessionContext, table: &TableInfo) -> bool {
-    if let Some(index) = table.indexes.iter().find(|index| !index.valid) {
-        let message =
-            format!("skipping rewrite of \"{}\" --- index \"{}\" is invalid", table.name, index.name);
-        let fields = SqlError::new(sqlstate::WARNING, message).hint("Drop or reindex it, and try again.");
-        ctx.queue_notice(Notice { severity: "WARNING", fields });
-        return false;
-    }
+/// Whether VACUUM FULL rewrites the table. A system table keeps its root page, and shrinks by page merges instead.
+fn can_rewrite(table: &TableInfo) -> bool {
     !table.is_system() && table.materialized.as_ref().is_none_or(|view| view.populated)
 }
 

@@ -14,6 +14,7 @@ fn options<'a>(entries: impl IntoIterator<Item = &'a String>) -> Datum {
 
 /// Completes the `pg_class` row of the relation `oid`.
 pub(super) fn complete_class(relation: &SystemRelation, row: &mut [Datum], view: &CatalogSnapshot, oid: u32) {
+    put(relation, row, "relfilenode", Datum::Oid(view.filenode(oid).unwrap_or(0)));
     // An index has the persistence of its table.
     let mut stored_in = oid;
     match view.relation(oid) {

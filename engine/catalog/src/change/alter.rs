@@ -58,8 +58,14 @@ impl Catalog {
             }
             if kept.is_none() {
                 txn.drop_tree(index.store.tree).await?;
+                self.drop_filenode(txn, index.oid).await?;
                 self.change(txn, Change::Remove(index.oid));
+            } else if kept.is_some_and(|kept| kept.store.tree != index.store.tree) {
+                self.renew_filenode(txn, index.oid).await?;
             }
+        }
+        if new.store.tree != old.store.tree {
+            self.renew_filenode(txn, old.oid).await?;
         }
         for index in &new.indexes {
             self.put(txn, Relation::Index(index.clone()));
@@ -168,6 +174,28 @@ impl Catalog {
     ) -> SqlResult<()> {
         for index in &table.indexes {
             self.build_index(txn, table, index, memory).await?;
+        }
+        Ok(())
+    }
+
+    /// Like [`Catalog::fill_indexes`], for rows that were copied unchanged. As in PostgreSQL, an invalid index becomes valid,
+    /// unless it has a constraint, which the rows may violate and which is not checked.
+    pub async fn refill_indexes(
+        &self,
+        txn: &mut Transaction,
+        table: &mut TableInfo,
+        memory: usize,
+    ) -> SqlResult<()> {
+        for (n, index) in table.indexes.clone().iter().enumerate() {
+            let mut built = IndexInfo::clone(index);
+            built.store.unique &= index.valid;
+            if !index.valid && !index.unique && index.exclusion.is_none() {
+                (built.valid, built.ready) = (true, true);
+                table.indexes[n] = Arc::new(built.clone());
+            }
+            if built.ready {
+                self.build_index(txn, table, &built, memory).await?;
+            }
         }
         Ok(())
     }

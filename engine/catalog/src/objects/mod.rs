@@ -17,6 +17,7 @@ pub(crate) mod extended_statistics;
 pub(crate) mod extension;
 pub(crate) mod extension_members;
 pub(crate) mod extension_script;
+mod filenode;
 pub(crate) mod firing;
 pub(crate) mod index;
 pub(crate) mod index_clauses;

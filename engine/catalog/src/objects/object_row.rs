@@ -130,6 +130,7 @@ impl CatalogSnapshot {
         self.object_rows
             .keys()
             .flat_map(|key| key.ids)
+            .chain(self.stored_filenodes())
             .filter(|oid| *oid < FIRST_USER_RANGE_OID)
             .max()
             .unwrap_or(0)

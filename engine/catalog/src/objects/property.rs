@@ -9,7 +9,7 @@ use crate::Catalog;
 use crate::model::CatalogSnapshot;
 use crate::object_tables::PROPERTIES;
 
-/// A kind of property. The numbers are stored, and formats before 16 have room for those up to 15.
+/// A kind of property. The numbers are stored, and formats before 16 have room for those up to 15. File numbers use 13.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Property {
     /// The `relpersistence` letter of an UNLOGGED table or sequence.

@@ -398,7 +398,7 @@ impl Ddl<'_> {
         }
     }
 
-    fn refuse_in_block(&self, command: &str) -> SqlResult<()> {
+    pub(super) fn refuse_in_block(&self, command: &str) -> SqlResult<()> {
         let why = match () {
             () if self.ctx.is_in_routine() => "cannot be executed from a function",
             () if self.ctx.is_in_block => "cannot run inside a transaction block",

@@ -74,7 +74,28 @@ impl Ddl<'_> {
                 SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
             })?,
         };
-        self.replace_by_copy(&table, with_mark(&table, Some(index.oid)), Some(&*index)).await
+        if table.partitioning.is_some() {
+            self.refuse_in_block("CLUSTER")?;
+        }
+        let mut pending = vec![(table.oid, index.oid)];
+        while let Some((table, index)) = pending.pop() {
+            self.lock_oid(table, TableLock::AccessExclusive).await?;
+            let view = self.view();
+            let (Some(table), Some(Relation::Index(index))) = (view.table(table), view.relation(index))
+            else {
+                continue;
+            };
+            if table.partitioning.is_some() {
+                for part in view.direct_partitions(table.oid) {
+                    let own =
+                        part.indexes.iter().find(|own| view.partition_parent(own.oid) == Some(index.oid));
+                    pending.extend(own.map(|own| (part.oid, own.oid)));
+                }
+            } else if view.may_maintain(self.ctx.role(), ObjectAddress::Relation(table.oid, 0)) {
+                self.replace_by_copy(table, with_mark(table, Some(index.oid)), Some(&**index)).await?;
+            }
+        }
+        Ok(())
     }
 
     /// Copies a locked table into new trees with the definition `changed`, in the order of `index` if given.
@@ -84,10 +105,10 @@ impl Ddl<'_> {
         changed: TableInfo,
         index: Option<&IndexInfo>,
     ) -> SqlResult<()> {
-        let changed = self.db.catalog.create_empty_copy(self.txn, table, changed).await?;
+        let mut changed = self.db.catalog.create_empty_copy(self.txn, table, changed).await?;
         self.copy_in_order(table, index, &changed).await?;
         self.txn.begin_statement();
-        self.db.catalog.fill_indexes(self.txn, &changed, self.ctx.maintenance_memory()).await?;
+        self.db.catalog.refill_indexes(self.txn, &mut changed, self.ctx.maintenance_memory()).await?;
         self.db.catalog.alter_table(self.txn, table, changed).await.map(|_| ())
     }
 
@@ -132,6 +153,10 @@ impl Ddl<'_> {
     pub(crate) async fn mark_clustered(&mut self, name: &ObjectName, index: Option<&str>) -> SqlResult<()> {
         let table = self.lock(name, TableLock::ShareUpdateExclusive).await?;
         let index = index.map(|index| to_cluster_by(&table, index)).transpose()?;
+        if table.partitioning.is_some() {
+            let message = "cannot mark index clustered in partitioned table";
+            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+        }
         let changed = with_mark(&table, index.map(|index| index.oid));
         self.db.catalog.alter_table(self.txn, &table, changed).await.map(|_| ())
     }
@@ -155,9 +180,6 @@ fn with_mark(table: &TableInfo, clustered_by: Option<u32>) -> TableInfo {
 
 /// Looks up an index of the table and checks that it can order all rows.
 fn to_cluster_by(table: &TableInfo, name: &str) -> SqlResult<Arc<IndexInfo>> {
-    if table.partitioning.is_some() {
-        return Err(SqlError::unsupported("CLUSTER of a partitioned table"));
-    }
     let index = table.indexes.iter().find(|index| index.name == name).ok_or_else(|| {
         let message = format!("index \"{name}\" for table \"{}\" does not exist", table.name);
         SqlError::new(sqlstate::UNDEFINED_OBJECT, message)

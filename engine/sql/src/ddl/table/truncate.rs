@@ -47,6 +47,10 @@ impl Ddl<'_> {
         self.fire_truncate(&tables, TriggerFiringTime::Before).await?;
         for table in &tables {
             self.db.catalog.truncate(self.txn, table).await?;
+            self.db.catalog.renew_filenode(self.txn, table.oid).await?;
+            for index in &table.indexes {
+                self.db.catalog.renew_filenode(self.txn, index.oid).await?;
+            }
         }
         self.db.capture().truncated(self.txn, &tables, truncate.cascade, truncate.restart_identity).await?;
         if truncate.restart_identity {
