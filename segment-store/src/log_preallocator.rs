@@ -13,6 +13,7 @@ use tokio::sync::Notify;
 use crate::NodeError;
 use crate::context::Context;
 use crate::disk::{self, FileId, ZeroFillPacer};
+use crate::history::{PATIENCE, RECENT_FILES};
 use crate::log::{self, NodeLog};
 use crate::metrics::METRICS;
 use crate::outage::Outage;
@@ -126,12 +127,17 @@ impl LogPreallocator {
         self.context.space.spare_files() < 2 && self.log.hot.borrow().file_count() >= 2
     }
 
-    /// Gives the materializer time to free a file, if none may be created.
+    /// Gives the materializer time to free a file, if none may be created. Also gives a working archive time,
+    /// so that its backlog does not take the last space from the pages.
     async fn wait_for_recycling(&self) {
         let Context { host, space, .. } = &*self.context;
-        let deadline = host.now() + RECYCLE_WAIT;
-        let must_wait = || self.must_recycle() && self.log.empty_files.borrow().is_empty();
-        while must_wait() && !self.no_space.is_on() && host.now() < deadline {
+        let began = host.now();
+        let must_wait = || {
+            let awaited = self.log.hold.files_awaited(host.now(), self.log.hot.borrow().first_file());
+            let limit = if awaited > 0 { RECYCLE_WAIT + PATIENCE } else { RECYCLE_WAIT };
+            (self.must_recycle() || awaited > RECENT_FILES) && host.now() < began + limit
+        };
+        while self.log.empty_files.borrow().is_empty() && !self.no_space.is_on() && must_wait() {
             space.lacks_log_file.set(true);
             host.sleep(RECYCLE_RETRY).await;
         }

@@ -97,6 +97,29 @@ async fn a_full_volume_is_opened_and_read_and_takes_writes_after_a_drop() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "ci tier"]
+async fn nearly_full_nodes_wait_for_a_slow_archive() {
+    let mut cluster = Cluster::new();
+    let names = [&["archive"][..], &NODES[..]].concat();
+    let each: Vec<&[&str]> = names.chunks(1).collect();
+    let Some(disks) = start_on_disks(&mut cluster, &each, 64, &[]) else { return };
+    let client = cluster.connect().await;
+    client.batch_execute("CREATE TABLE big (t bytea)").await.expect("a table");
+    cluster.sextant(&["history", "keep", "main", "--name", "first"]).expect("archived");
+    disks[0].hang().expect("frozen");
+    // The pause is longer than a node waits for its own materializer to free a log file.
+    let pause = async {
+        tokio::time::sleep(std::time::Duration::from_secs(20)).await;
+        disks[0].resume().expect("thawed");
+    };
+    tokio::join!(load_until_full(&client), pause);
+    wait_for_ok("the log is archived", || cluster.sextant(&["history", "keep", "main", "--name", "last"]));
+    let status = cluster.sextant(&["history", "status"]).expect("a status");
+    assert!(!status.contains("also restorable"), "{status}");
+    cluster.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
 async fn a_cluster_outlives_another_program_that_fills_its_disk() {
     let mut cluster = Cluster::new();
     let all = [&NODES[..], &["meta-1", "meta-2", "meta-3"]].concat();

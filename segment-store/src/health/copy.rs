@@ -82,6 +82,7 @@ pub(super) async fn copy_part(
             "no peer retains the missing log; copying pages instead");
         // From now on the segment serves no reads, because its pages will be newer than its SCL.
         record_progress(health, copy, &came, Some(PageId(0))).await?;
+        health.log.hold.on_progress(segment);
     }
     advance(health, copy, PageCopyState { point, next: from }, 0)?;
     // On a full disk, the deallocations make room for the images.

@@ -3,7 +3,9 @@
 //!
 //! Invariants:
 //! - A full segment frees no log above the LSN that it knows to be archived, unless it holds too much: more bytes than allowed,
-//!   more batches than fit in memory, or any at all while the disk is short of space. Commits continue in every case.
+//!   or more batches than fit in memory.
+//! - On a disk without space, appends wait for a working archive. The log of a group that the node has
+//!   [given up on](super::patience) is freed, so that commits continue.
 //! - Released log does not count toward the log budget, since that would needlessly materialize newer log.
 //!
 //! Without an archive, released log is freed immediately.
@@ -17,21 +19,34 @@ use std::time::Duration;
 use sextant_redo::{Lsn, SegmentId};
 use tokio::sync::Notify;
 
+use super::patience::Patience;
 use super::report::Report;
-use crate::core::Store;
+use crate::core::{Segment, Store};
 use crate::node::NodeOptions;
 
 /// The archive counts as working for this long after it let a log file go. That covers several of the
 /// intervals at which a node reads the progress of the other nodes.
 const WORKING_FOR: Duration = Duration::from_secs(45);
 
+/// While space is tight, a file is released as soon as it is full, so even a prompt archive lags by this many.
+pub(crate) const RECENT_FILES: u32 = 2;
+
+/// How much disk space there is for log that only the archive needs.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum HoldSpace {
+    #[default]
+    Ample,
+    Tight,
+    Exhausted,
+}
+
 /// Tracks which log files are retained only for the archive.
 #[derive(Debug, Default)]
 pub(crate) struct ArchiveHold {
     /// The maximum bytes of released log to retain for the archive, or 0 if there is no archive.
     bytes_max: Cell<u64>,
-    /// Whether the disk is short of space.
-    no_space: Cell<bool>,
+    space: Cell<HoldSpace>,
+    patience: RefCell<Patience>,
     /// Log files below this number are released: only the archive can still need them.
     released: Cell<u32>,
     /// The number of batches in files that only the archive still needs. Each batch has an entry in memory.
@@ -88,9 +103,14 @@ impl ArchiveHold {
     pub(crate) fn request_archiving(&self, segment: SegmentId) {
         if self.is_on() {
             self.wanted.borrow_mut().insert(segment);
-            self.is_hurried.store(true, Relaxed);
+            self.postpone_merges();
             self.archiving_requested.notify_one();
         }
+    }
+
+    /// Interrupts the large merge in progress, whose group archives no log meanwhile.
+    pub(super) fn postpone_merges(&self) {
+        self.is_hurried.store(true, Relaxed);
     }
 
     /// Returns a flag that each request to archive any group sets.
@@ -115,14 +135,41 @@ impl ArchiveHold {
 
     /// Records that a group's log is archived up to `point`.
     pub(crate) fn archived(&self, segment: SegmentId, point: Lsn) {
-        if self.archived.borrow_mut().insert(segment, point) != Some(point) {
-            self.is_changed.set(true);
+        if self.archived.borrow_mut().insert(segment, point).unwrap_or_default() != point {
+            self.on_progress(segment);
         }
     }
 
-    /// Sets whether the disk is short of space.
-    pub(crate) fn set_no_space(&self, no_space: bool) {
-        self.no_space.set(no_space);
+    /// Records that less of a group's log has to be retained.
+    pub(crate) fn on_progress(&self, segment: SegmentId) {
+        self.patience.borrow_mut().on_progress(segment);
+        self.is_changed.set(true);
+    }
+
+    /// Records the state of the disk. The caller repeats this, so that waits for the archive can expire.
+    pub(crate) fn set_space(&self, space: HoldSpace) {
+        self.space.set(space);
+        match space {
+            HoldSpace::Ample => self.patience.borrow_mut().on_ample_space(),
+            HoldSpace::Tight | HoldSpace::Exhausted => self.is_changed.set(true),
+        }
+    }
+
+    pub(super) fn is_short_of_space(&self) -> bool {
+        self.space.get() != HoldSpace::Ample
+    }
+
+    /// Returns the number of log files that a disk which is short of space can expect the archive to free.
+    pub(crate) fn files_awaited(&self, now: Duration, first: u32) -> u32 {
+        let is_awaited = self.is_short_of_space()
+            && !self.report.borrow().is_failing()
+            && !self.patience.borrow().has_given_up(now);
+        if is_awaited { self.files_held(first) } else { 0 }
+    }
+
+    /// Whether log must be archived before any other work on the archive.
+    pub(super) fn is_urgent(&self, first: u32, options: &NodeOptions) -> bool {
+        self.is_short_of_space() && self.files_held(first) > 0 || self.holds_much_log(first, options)
     }
 
     /// Whether so much log is retained for the archive that the node should check soon how much of it has
@@ -142,7 +189,7 @@ impl ArchiveHold {
         f64::from(self.files_held(first)) / f64::from(self.files_max(options).max(1))
     }
 
-    fn files_held(&self, first: u32) -> u32 {
+    pub(crate) fn files_held(&self, first: u32) -> u32 {
         self.released.get().saturating_sub(first)
     }
 
@@ -153,19 +200,17 @@ impl ArchiveHold {
     /// Returns the file number below which log may be freed. `first` is the oldest existing log file.
     pub(crate) fn free_to(&self, now: Duration, first: u32, store: &Store, options: &NodeOptions) -> u32 {
         let (released, held) = (self.released.get(), self.files_held(first));
-        let may_hold = if self.no_space.get() {
-            0
-        } else if self.batches.get() > options.pending_records_max {
-            held / 2
-        } else {
-            self.files_max(options)
-        };
+        let may_hold =
+            if self.batches.get() > options.pending_records_max { held / 2 } else { self.files_max(options) };
         let too_much = released.saturating_sub(may_hold.min(held));
-        let archived = if held > 0 && self.is_changed.take() { self.first_held(first, store) } else { first };
+        let (archived, given_up) = match held > 0 && self.is_changed.take() {
+            true => (self.first_held(first, store), self.given_up_below(now, store)),
+            false => (first, first),
+        };
         if archived > first {
             self.freed_at.set(Some(now));
         }
-        archived.min(released).max(too_much).max(first)
+        archived.max(given_up).min(released).max(too_much).max(first)
     }
 
     /// Forces the freeable range to be recomputed, after an attempt to free it failed.
@@ -175,17 +220,42 @@ impl ArchiveHold {
 
     /// Returns the first log file, at or after `first`, that may hold unarchived log.
     fn first_held(&self, first: u32, store: &Store) -> u32 {
-        let archived = self.archived.borrow();
         let mut held = u32::MAX;
         for (id, slot) in store.segments() {
-            if slot.segment.kind().is_full() {
-                let above = archived.get(id).copied().unwrap_or(Lsn::ZERO);
-                held = held.min(slot.segment.chain().first_file_above(above).unwrap_or(u32::MAX));
-            }
+            held = held.min(self.first_held_for(*id, &slot.segment));
             if held <= first {
                 return first;
             }
         }
         held
+    }
+
+    /// Returns the first log file that is retained for a segment, or `u32::MAX` if none is.
+    fn first_held_for(&self, id: SegmentId, segment: &Segment) -> u32 {
+        if !segment.kind().is_full() {
+            return u32::MAX;
+        }
+        let archived = self.archived.borrow().get(&id).copied().unwrap_or_default();
+        // A segment archives nothing during a page copy, and afterwards its log starts at the copy point.
+        let above = segment.copy_in_progress().map_or(archived, |copy| copy.point.max(archived));
+        segment.chain().first_file_above(above).unwrap_or(u32::MAX)
+    }
+
+    /// Starts to wait for the groups that hold released log on a disk that is short of space. Returns the file
+    /// number below which log must be freed although it is not archived.
+    fn given_up_below(&self, now: Duration, store: &Store) -> u32 {
+        if !self.is_short_of_space() {
+            return 0;
+        }
+        let (mut patience, report) = (self.patience.borrow_mut(), self.report.borrow());
+        patience.retain(|id| store.segments().contains_key(id));
+        let mut awaited = u32::MAX;
+        for (id, slot) in store.segments() {
+            let file = self.first_held_for(*id, &slot.segment);
+            if file < self.released.get() && patience.waits_for(*id, now, report.failing_since(*id)) {
+                awaited = awaited.min(file);
+            }
+        }
+        if self.space.get() == HoldSpace::Exhausted { awaited } else { 0 }
     }
 }

@@ -233,7 +233,9 @@ impl Archiver {
         id: SegmentId,
         is_behind: bool,
     ) -> Result<Option<ListSummary>, HistoryError> {
-        let is_hurried = self.node.log.hold.hurry_flag();
+        let (hold, first) = (&self.node.log.hold, self.node.log.hot.borrow().first_file());
+        let is_behind = is_behind || hold.is_urgent(first, &self.node.context.options);
+        let is_hurried = hold.hurry_flag();
         let job = self.worker.run_job(move |writer| {
             Box::pin(async move {
                 writer.pace(id).visited = (writer.now(), MERGE_AGAIN_S);

@@ -26,12 +26,13 @@
 //! | `report` | the archive status for operators |
 //! | `timed_archive` | counts requests, and measures how long they stay unanswered |
 //! | `hold` | retains log for the archive |
+//! | `patience` | how long a node that is short of space waits for the archive |
 //!
 //! Invariants:
 //! - Runs contain only log that can never be voided: live records at or below a VDL reported to this segment.
 //! - Log counts as archived only once the list that names its run has been published or read.
 //! - An encrypted volume is never archived in plaintext. A node without the archive key leaves it to other nodes.
-//! - No append or read waits for an archive request. Bulk writes are throttled if they outrun a working archive.
+//! - No read waits for the archive. Appends do only if they outrun a working archive, or the disk is short of space.
 //!
 //! Segments learn the archived LSN from the archive itself and do not store it locally. After a restart, all log is retained until
 //! the newest list has been read.
@@ -52,6 +53,7 @@ mod lost_pins;
 mod maintenance;
 mod metadata_backup;
 mod next_run;
+mod patience;
 mod report;
 mod retention_policy;
 mod rollback;
@@ -75,8 +77,9 @@ use archive_schedule::{ArchiveSchedule, ArchiveStep, Backlog, ListSummary, RUN_B
 use archive_worker::ArchiveWorker;
 use archive_writer::{ArchiveWriter, HistoryError, Opener};
 pub use clock::AgreedClock;
-pub(crate) use hold::ArchiveHold;
+pub(crate) use hold::{ArchiveHold, HoldSpace, RECENT_FILES};
 use identity::Identity;
+pub(crate) use patience::PATIENCE;
 use report::Report;
 use sextant_history::archive;
 use sextant_history::archive::{Archive, ArchiveError};
@@ -104,7 +107,7 @@ const AUDIT: Duration = Duration::from_secs(10);
 const AUDIT_GROUPS: usize = 16;
 /// The maximum number of bytes of archived runs that one audit reads.
 const AUDIT_BYTES: u64 = 16 << 20;
-/// Log is retained for the archive only while more than 1/`FREE_SHARE` of the disk is free.
+/// Log is retained for a stalled archive only while more than 1/`FREE_SHARE` of the disk is free.
 const FREE_SHARE: u64 = 20;
 
 /// The task that archives the groups of which this node has a full segment.
@@ -558,8 +561,8 @@ impl Archiver {
             is_keeper_gone,
             holds_much_log: is_pressed || is_held && self.node.log.damage.has_file_below(released),
             is_released: archivable(segment, after).next().is_some_and(|batch| batch.at.file() < released),
-            needs_space: (is_held || schedule.is_keeper() && bytes >= SMALL_BACKLOG_BYTES)
-                && self.node.context.space.is_tight(),
+            needs_space: is_held && self.node.log.hold.is_short_of_space()
+                || schedule.is_keeper() && bytes >= SMALL_BACKLOG_BYTES && self.node.context.space.is_tight(),
             is_wanted,
             can_sweep: self.limits.sweeps.available_permits() > 0,
         })
@@ -577,14 +580,22 @@ fn archivable(segment: &Segment, after: Lsn) -> impl Iterator<Item = &StoredBatc
     segment.chain().batches_after(after).take_while(move |batch| batch.last <= safe)
 }
 
-/// Disables log retention for the archive while the disk is short of space.
+/// Tells the hold how much space the disk has, and keeps merges from delaying urgent log.
 async fn watch_space(node: Rc<Node>, has_room: Box<dyn Fn() -> bool>) {
     while !node.context.has_failed() {
         let is_full = node.preallocator.no_space.is_on() || node.pages.device_full_for().is_some();
-        // While space is tight, a file is released as soon as it is full, before the archive can have its log.
-        let (space, first) = (&node.context.space, node.log.hot.borrow().first_file());
-        let is_recent = space.is_tight() && node.log.hold.released() <= first + 2;
-        node.log.hold.set_no_space(is_full || !is_recent && (space.is_full() || !has_room()));
+        let (space, hold, first) = (&node.context.space, &node.log.hold, node.log.hot.borrow().first_file());
+        let is_recent = space.is_tight() && hold.files_held(first) <= RECENT_FILES;
+        hold.set_space(if is_full || !is_recent && (space.is_full() || !has_room()) {
+            HoldSpace::Exhausted
+        } else if space.is_tight() {
+            HoldSpace::Tight
+        } else {
+            HoldSpace::Ample
+        });
+        if hold.is_urgent(first, &node.context.options) {
+            hold.postpone_merges();
+        }
         node.context.host.sleep(POLL_INTERVAL).await;
     }
 }

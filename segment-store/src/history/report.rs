@@ -56,6 +56,15 @@ impl Report {
         self.active = Some(now);
     }
 
+    pub(super) fn is_failing(&self) -> bool {
+        !self.failing.is_empty()
+    }
+
+    /// Returns since when a group, or the archive as a whole, has been failing.
+    pub(super) fn failing_since(&self, segment: SegmentId) -> Option<Duration> {
+        [None, Some(segment)].iter().filter_map(|key| self.failing.get(key)).map(|(since, _)| *since).min()
+    }
+
     pub(super) fn set_failing(&mut self, segment: Option<SegmentId>, now: Duration, why: Option<String>) {
         note(&mut self.failing, segment, now, why);
     }

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use super::tests::{fill, filled, round};
+use crate::history::{HoldSpace, PATIENCE};
 use crate::testing::{SEGMENT, block_on, read};
 
 #[test]
@@ -43,8 +44,18 @@ fn log_is_kept_until_the_archive_has_it_or_too_much_is_kept() {
         let pause = node.materializer.pressure.pause_per_mib(SEGMENT.volume);
         assert!(share(Duration::ZERO) >= 1.0 && !pause.is_zero(), "the writer outruns a working archive");
         assert!(share(Duration::from_secs(60)) <= 0.0, "the archive has stopped");
-        log.hold.set_no_space(true);
-        round(&node).await.expect("works");
-        assert_eq!(first(), log.hold.released(), "the device has no space to spare");
+
+        let (now, released) = (node.context.host.now(), log.hold.released());
+        let free_to = |space, later| {
+            log.hold.set_space(space);
+            log.hold.free_to(now + later, first(), &node.store(), &options)
+        };
+        assert_eq!(free_to(HoldSpace::Exhausted, Duration::ZERO), first(), "a full node waits");
+        assert_eq!(log.hold.files_awaited(now, first()), 3);
+        log.hold.archived(SEGMENT, archived.advance(1));
+        assert_eq!(free_to(HoldSpace::Exhausted, PATIENCE), first(), "the archive advances");
+        assert_eq!(free_to(HoldSpace::Tight, 2 * PATIENCE), first(), "the disk still has space");
+        assert_eq!(log.hold.files_awaited(now + 2 * PATIENCE, first()), 0);
+        assert_eq!(free_to(HoldSpace::Exhausted, 2 * PATIENCE), released, "the archive has stalled");
     });
 }

@@ -97,6 +97,28 @@ fn a_copy_that_a_crash_interrupts_and_the_log_outruns_continues() {
 }
 
 #[test]
+fn log_below_the_copy_point_is_not_retained_for_the_archive() {
+    block_on(async {
+        let ((group, _disks), mut writer) = (group().await, Writer::new(1));
+        change(&group, &mut writer, &[1, 2, 3], 900..1000).await;
+        change(&group, &mut writer, &[1, 2], COLD).await;
+        outrun(&group, &mut writer).await;
+        let (node, hold) = (group.node(3), crate::history::ArchiveHold::default());
+        hold.begin(u64::MAX);
+        let free_to = || {
+            hold.release(2, &node.store());
+            hold.free_to(Duration::ZERO, 1, &node.store(), &node.context.options)
+        };
+        assert_eq!(free_to(), 1);
+        group.images_max.set(Some(1));
+        heal(&group, 3);
+        let copying = || node.store().segments()[&SEGMENT].segment.copy_in_progress();
+        until("the copy has begun", || copying().is_some()).await;
+        assert_eq!(free_to(), 2);
+    });
+}
+
+#[test]
 fn damaged_log_of_a_page_that_was_not_copied_is_repaired() {
     block_on(async {
         let ((group, disks), mut writer) = (group().await, Writer::new(1));
