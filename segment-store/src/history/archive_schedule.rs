@@ -96,7 +96,7 @@ pub(crate) struct Backlog {
     pub(crate) bytes: u64,
     /// The LSN up to which log may be archived.
     pub(crate) end: Lsn,
-    /// Whether the node that archives this group is down or has left the group.
+    /// Whether the node that archives this group is down, has left the group, or was found to lack the log.
     pub(crate) is_keeper_gone: bool,
     /// Whether this node retains much log only for the archive.
     pub(crate) holds_much_log: bool,
@@ -222,7 +222,7 @@ impl ArchiveSchedule {
     }
 
     /// Whether the keeper has had its time, so that it may be replaced for any reason.
-    pub(crate) fn may_take_over(&self, now: Duration) -> bool {
+    fn may_take_over(&self, now: Duration) -> bool {
         let (count, at) = self.takeovers;
         now >= at + Duration::from_secs(TENURES_S[count.min(TENURES_S.len() - 1)])
     }
@@ -287,12 +287,10 @@ impl ArchiveSchedule {
         // There is no need to reread the run list before taking over: publishing the next list fails if ours
         // is outdated.
         let is_needed = (copy.bytes > 0 || known.needs_sweep) && (copy.is_keeper_gone || is_awaited);
-        if reaches_back && is_needed && self.may_take_over(now) {
-            return ArchiveStep::Claim { from: known.archived };
-        }
         let (lag, since_asked) = (elapsed(self.behind_since, now), now.saturating_sub(self.asked_at));
         let stands_still = if reaches_back { STALL_TIMEOUT } else { 2 * STALL_TIMEOUT };
-        if lag >= stands_still && since_asked < FRESH && self.may_take_over(now) {
+        let is_stalled = lag >= stands_still && since_asked < FRESH;
+        if (reaches_back && is_needed || is_stalled) && self.may_take_over(now) {
             return ArchiveStep::Claim { from: known.archived.max(copy.log_start) };
         }
         let usual = if copy.holds_much_log { PRESSED } else { STALL_TIMEOUT };

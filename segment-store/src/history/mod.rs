@@ -398,12 +398,10 @@ impl Archiver {
         for _ in 0..STEPS {
             let gap_end = self.end_of_certain_gap(id).await;
             let is_on_timeline = self.is_on_timeline(id).await && self.continues_archive(id).await;
-            let Some((next, known)) = self.next(id).filter(|_| is_on_timeline) else { return false };
+            let Some((next, known, backlog)) = self.next(id).filter(|_| is_on_timeline) else { return false };
             let next = match (next, gap_end.zip(known)) {
                 (ArchiveStep::Idle, Some((from, _))) => ArchiveStep::Claim { from },
-                (ArchiveStep::Idle, None) => {
-                    self.urge_keeper(id).await.map_or(next, |from| ArchiveStep::Claim { from })
-                }
+                (ArchiveStep::Idle, None) => self.urge_keeper(id, backlog).await.unwrap_or(next),
                 _ => next,
             };
             let seen = known.map_or(0, |known| known.number);
@@ -491,8 +489,8 @@ impl Archiver {
         }
     }
 
-    /// Returns a segment's next step and the newest list that it knows, or `None` if the segment cannot archive now.
-    fn next(&self, id: SegmentId) -> Option<(ArchiveStep, Option<ListSummary>)> {
+    /// Returns a segment's next step, the newest list that it knows and its backlog, or `None` if it cannot archive now.
+    fn next(&self, id: SegmentId) -> Option<(ArchiveStep, Option<ListSummary>, Backlog)> {
         let now = self.now();
         let mut schedules = self.schedules.borrow_mut();
         let schedule = schedules.entry(id).or_insert_with(|| ArchiveSchedule::new(self.node.identity.node));
@@ -521,7 +519,7 @@ impl Archiver {
                 peers.refresh();
             }
         }
-        Some((next, schedule.known()))
+        Some((next, schedule.known(), backlog))
     }
 
     /// Whether the node that archives the group is down or has left the group.

@@ -6,6 +6,7 @@
 use sextant_redo::wire::{Reply, Request, SegmentState};
 use sextant_redo::{Lsn, SegmentId};
 
+use super::archive_schedule::{ArchiveStep, Backlog};
 use super::{Archiver, archivable};
 use crate::peers::Peers;
 
@@ -15,15 +16,12 @@ fn can_continue(copy: &SegmentState, archived: Lsn, next: Lsn) -> bool {
 }
 
 impl Archiver {
-    /// Asks the keeper to archive now, if this node needs to free the log. Returns the LSN from which this
-    /// node should take over, if the keeper cannot.
-    pub(super) async fn urge_keeper(&self, id: SegmentId) -> Option<Lsn> {
+    /// Asks the keeper to archive now, if this node needs to free the log. If the keeper cannot, returns
+    /// this node's next step without it.
+    pub(super) async fn urge_keeper(&self, id: SegmentId, backlog: Backlog) -> Option<ArchiveStep> {
         let peers = self.peers.as_ref()?;
-        let (known, backlog) = {
-            let schedules = self.schedules.borrow();
-            let schedule = schedules.get(&id).filter(|it| !it.is_keeper() && !it.is_failing())?;
-            (schedule.known()?, self.backlog(id, schedule)?)
-        };
+        let known =
+            self.schedules.borrow().get(&id).filter(|it| !it.is_keeper() && !it.is_failing())?.known()?;
         if !backlog.is_released || !backlog.is_pressed() || backlog.log_start > known.archived {
             return None;
         }
@@ -31,7 +29,10 @@ impl Archiver {
         match peers.call(known.keeper, Request::Archive { segment: id }).await {
             Ok(Reply::State(keeper)) if can_continue(&keeper, known.archived, next) => None,
             // If the keeper has archived that log meanwhile, the claim fails and the list is read again.
-            _ => self.schedules.borrow().get(&id)?.may_take_over(self.now()).then_some(known.archived),
+            _ => {
+                let backlog = Backlog { is_keeper_gone: true, ..backlog };
+                self.schedules.borrow_mut().get_mut(&id).map(|schedule| schedule.next(self.now(), &backlog))
+            }
         }
     }
 }
