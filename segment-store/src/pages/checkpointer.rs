@@ -233,16 +233,21 @@ impl Checkpointer {
     /// Returns false if the device is full.
     pub(super) async fn write(&self, first: u32) -> Result<bool, NodeError> {
         let renew_list = self.is_list_due();
-        self.write_with(first, renew_list).await
+        self.write_with(first, renew_list, false).await
     }
 
     /// Like `write`, but reuses the current list if it is still valid, because a new list takes longer to write than everything
     /// else.
     pub(super) async fn write_keeping_list(&self, first: u32) -> Result<bool, NodeError> {
-        self.write_with(first, false).await
+        self.write_with(first, false, false).await
     }
 
-    async fn write_with(&self, first: u32, mut renew_list: bool) -> Result<bool, NodeError> {
+    async fn write_with(
+        &self,
+        first: u32,
+        mut renew_list: bool,
+        is_disk_full: bool,
+    ) -> Result<bool, NodeError> {
         if self.log.hot.borrow().first_sequence(first).is_none() {
             return Ok(false);
         }
@@ -267,11 +272,14 @@ impl Checkpointer {
         };
         self.pages.flush().await?;
         let len = bytes.len() as u64;
-        match self.replace_file(bytes).await {
+        match self.replace_file(bytes, is_disk_full).await {
             Ok(()) => METRICS.checkpoint_written.inc_by(len),
             Err(error) if crate::disk::is_out_of_space(&error) => {
                 self.pages.store.borrow_mut().space.await_checkpoint(superseded);
-                return self.postpone();
+                return match is_disk_full {
+                    true => self.postpone(),
+                    false => Box::pin(self.write_with(first, false, true)).await,
+                };
             }
             Err(error) => return Err(NodeError::disk("writing the checkpoint")(error)),
         }
@@ -286,11 +294,10 @@ impl Checkpointer {
 
     /// Replaces the checkpoint file. On a full disk it takes the space from the page store's free runs,
     /// because nothing can be freed without a checkpoint.
-    async fn replace_file(&self, bytes: Vec<u8>) -> std::io::Result<()> {
+    async fn replace_file(&self, bytes: Vec<u8>, is_disk_full: bool) -> std::io::Result<()> {
         let disk = &self.context.disk;
-        match disk.replace(CHECKPOINT_FILE, bytes.clone()).await {
-            Err(error) if crate::disk::is_out_of_space(&error) => {}
-            written => return written,
+        if !is_disk_full {
+            return disk.replace(CHECKPOINT_FILE, bytes).await;
         }
         // The lock keeps the store from taking the space back.
         let _turn = self.pages.allocating.lock().await;
