@@ -4,7 +4,6 @@
 use std::fs;
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpStream};
-use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
@@ -17,6 +16,7 @@ use tempfile::TempDir;
 use super::client::Client;
 use crate::BenchError;
 use crate::cpu::{self, Process};
+use crate::disk_usage::allocated_bytes;
 use crate::peer::free_ports;
 
 const NODE: &str = "node";
@@ -243,22 +243,13 @@ impl Node {
     }
 
     /// Returns the disk space used by the data folder, in bytes.
-    pub(super) fn disk_bytes(&self) -> Result<u64, BenchError> {
-        self.bytes_of(|_| true)
+    pub(super) fn disk_bytes(&self) -> u64 {
+        allocated_bytes(&self.data(), &|_| true)
     }
 
     /// Returns the disk space used by log files, including empty ones, in bytes.
-    pub(super) fn log_files_bytes(&self) -> Result<u64, BenchError> {
-        self.bytes_of(|name| name.starts_with("log-"))
-    }
-
-    fn bytes_of(&self, counts: impl Fn(&str) -> bool) -> Result<u64, BenchError> {
-        let folder = self.data();
-        let what = || format!("cannot read {}", folder.display());
-        let entries = fs::read_dir(&folder).map_err(BenchError::io(what()))?;
-        let counted = entries.flatten().filter(|entry| entry.file_name().to_str().is_some_and(&counts));
-        // A log file may have been deleted since the folder was listed.
-        Ok(counted.map(|entry| entry.metadata().map_or(0, |meta| meta.blocks() * 512)).sum())
+    pub(super) fn log_files_bytes(&self) -> u64 {
+        allocated_bytes(&self.data(), &|name| name.starts_with("log-"))
     }
 
     /// Waits until the node's background writes have stopped, then returns the total bytes that the process has written to the

@@ -67,7 +67,7 @@ pub(super) fn run(
         let time = Duration::from_secs_f64(f64::from(seconds) / f64::from(STRETCHES));
         let mut run = writer.run(Load::Updates(batch), WINDOW, u64::MAX, time)?;
         run.latencies_us.sort_unstable();
-        let (after, disk, bytes) = (Written::of(node)?, node.disk_bytes()? as f64, run.bytes as f64);
+        let (after, disk, bytes) = (Written::of(node)?, node.disk_bytes() as f64, run.bytes as f64);
         table.row(format!(
             "  {:>4.0} s: {:>5.1} MiB/s of log received, {:.2} bytes written per log byte; disk usage {:.2} times the size of the pages, resident {:.0} MiB; p50 {:.1} ms, p99 {:.1} ms",
             started.elapsed().as_secs_f64(),
@@ -98,7 +98,7 @@ pub(super) fn run(
 
 /// Drops the volume and waits until disk usage stops decreasing.
 pub(super) fn after_a_drop(table: &mut ResultTable, node: &Node, volume: VolumeId) -> Result<(), BenchError> {
-    let (before, log) = (node.disk_bytes()?, node.log_files_bytes()?);
+    let (before, log) = (node.disk_bytes(), node.log_files_bytes());
     node.drop_volume(volume)?;
     let started = Instant::now();
     while node.metrics()?.total("segments_dropped_total") < 1.0 {
@@ -112,12 +112,12 @@ pub(super) fn after_a_drop(table: &mut ResultTable, node: &Node, volume: VolumeI
     let (heard, mut last, mut least) = (started.elapsed(), started.elapsed(), before);
     while started.elapsed() < last + NO_LESS {
         std::thread::sleep(Duration::from_millis(50));
-        let disk = node.disk_bytes()?;
+        let disk = node.disk_bytes();
         if disk < least {
             (least, last) = (disk, started.elapsed());
         }
     }
-    let kept = node.log_files_bytes()? as f64 / MIB;
+    let kept = node.log_files_bytes() as f64 / MIB;
     table.row(format!(
         "volume dropped: the node noticed after {:.1} s, and {:.1} s later used {:.0} MiB of disk, down from {:.0}: {kept:.0} MiB of log files kept for reuse ({:.0} before), {:.1} MiB of anything else",
         heard.as_secs_f64(),
