@@ -22,10 +22,16 @@ const PENDING_RECORD_BYTES: u64 = 96;
 
 /// Append throttling reaches its maximum when the log has grown to this multiple of its budget.
 const LOG_BUDGETS_MAX: u64 = 3;
-/// File descriptors reserved for everything but clients and log files: peers, metadata service, page store, /metrics and the
-/// runtime.
+/// File descriptors reserved for everything but clients and log files: a few peers, metadata service, page store, /metrics and
+/// the runtime.
 const OTHER_FILES: u64 = 64;
-/// The node refuses to start if it could accept fewer connections than this. It needs one for each engine and each peer.
+/// File descriptors reserved, if the limit allows, for the connections to the peers of a large cluster.
+const PEER_FILES: u64 = 256;
+/// The same for the archive. Each group that has a turn makes up to 32 requests at once.
+const ARCHIVE_FILES: u64 = 32 * crate::history::TURNS_AT_ONCE as u64;
+/// The node warns below this many connections: those of 16 engines with eight read lanes each, and of its peers.
+const CONNECTIONS_WANTED: u64 = 16 * 9 + CONNECTIONS_MIN;
+/// The node refuses to start if it could accept fewer connections than this.
 const CONNECTIONS_MIN: u64 = 32;
 /// The default log budget is the size of the disk divided by this, up to [`LOG_BUDGET_DEFAULT_MAX`].
 const DISK_PER_LOG_BUDGET: u64 = 256;
@@ -279,7 +285,17 @@ impl SegmentConfig {
             );
             return Err(NodeError::Config { what });
         }
-        Ok(usize::try_from(left).unwrap_or(usize::MAX))
+        let outgoing = PEER_FILES + self.archive.as_ref().map_or(0, |_| ARCHIVE_FILES);
+        let connections = left - outgoing.min(left.saturating_sub(CONNECTIONS_WANTED) / 2);
+        if connections < CONNECTIONS_WANTED {
+            tracing::warn!(
+                open_files,
+                connections,
+                "the limit on open files leaves few connections, of which each engine needs up to nine, and \
+                 none for bursts of archive requests: raise it (ulimit -Hn, LimitNOFILE)"
+            );
+        }
+        Ok(usize::try_from(connections).unwrap_or(usize::MAX))
     }
 
     /// Derives the node's runtime options from these settings.
@@ -307,9 +323,10 @@ mod tests {
 
     #[test]
     fn connections_leave_files_for_the_log() {
-        assert_eq!(config().connections_max(1024).expect("enough"), 1024 - 3 * 16 - 64);
+        assert_eq!(config().connections_max(1024).expect("enough"), 1024 - 3 * 16 - 64 - 256);
         let archived = SegmentConfig { archive: Some("/archive".into()), ..config() };
-        assert_eq!(archived.connections_max(1024).expect("enough"), 1024 - 3 * 16 - 128 - 64);
+        let connections = [272, 1024, 65_536].map(|limit| archived.connections_max(limit).expect("enough"));
+        assert_eq!(connections, [32, 480, 65_536 - 3 * 16 - 128 - 64 - 256 - 1024]);
         let large = SegmentConfig { log_budget_bytes: 1 << 40, ..config() };
         let error = large.connections_max(4096).expect_err("49,152 log files").to_string();
         assert!(error.contains("ulimit") && error.contains("log_file_bytes"), "{error}");
@@ -321,7 +338,7 @@ mod tests {
         let gib = [10, 256, 2048, 30_000].map(|disk: u64| config().log_budget_for(disk << 30, 1 << 20) >> 30);
         assert_eq!(gib, [1, 1, 8, 32]);
         let limited = SegmentConfig { log_budget_bytes: config().log_budget_for(1 << 44, 1024), ..config() };
-        assert!(limited.connections_max(1024).is_ok_and(|left| left > 512));
+        assert!(limited.connections_max(1024).is_ok_and(|left| left > 400));
     }
 
     #[test]

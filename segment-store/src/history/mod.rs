@@ -88,6 +88,7 @@ use sextant_meta::MetaClient;
 use sextant_node::disk_space;
 use sextant_redo::{Lsn, PgId, SegmentId, VolumeId};
 use tokio::sync::Notify;
+pub(crate) use turns::TURNS_AT_ONCE;
 
 use crate::core::{Segment, StoredBatch};
 use crate::metrics::METRICS;

@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use sextant_redo::{SegmentId, VolumeId};
 
 /// The number of groups that are archived concurrently.
-pub(super) const TURNS_AT_ONCE: usize = 32;
+pub(crate) const TURNS_AT_ONCE: usize = 32;
 
 #[derive(Debug, Default)]
 pub(super) struct Turns {
