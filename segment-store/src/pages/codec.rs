@@ -35,6 +35,8 @@ const LZ4_COLUMNS: u8 = 5;
 thread_local! {
     static COMPRESSOR: RefCell<Option<Compressor<'static>>> = RefCell::new(Compressor::new(ZSTD_LEVEL).ok());
     static DECOMPRESSOR: RefCell<Decompressor<'static>> = RefCell::new(Decompressor::default());
+    /// A rearranged page between its decompression and [`columns::join`].
+    static SPLIT: RefCell<Vec<u8>> = RefCell::new(vec![0; columns::BYTES_MAX]);
 }
 
 /// The result of reading the two slots of a page or of a map block.
@@ -83,16 +85,13 @@ fn decompress(kind: u8, payload: &[u8]) -> Option<PageBuf> {
     DECOMPRESSOR.with_borrow_mut(|zstd| match kind {
         PLAIN => (payload.len() == PAGE_SIZE).then(|| image.copy_from_slice(payload)),
         ZSTD => (zstd.decompress_to_buffer(payload, &mut image[..]).ok()? == PAGE_SIZE).then_some(()),
-        ZSTD_COLUMNS => {
-            let mut split: Vec<u8> = Vec::with_capacity(columns::BYTES_MAX);
-            zstd.decompress_to_buffer(payload, &mut split).ok()?;
-            columns::join(&split, &mut image)
-        }
-        LZ4_COLUMNS => {
-            let mut split = [0u8; columns::BYTES_MAX];
-            let len = lz4_flex::block::decompress_into(payload, &mut split[..]).ok()?;
+        ZSTD_COLUMNS | LZ4_COLUMNS => SPLIT.with_borrow_mut(|split| {
+            let len = match kind {
+                ZSTD_COLUMNS => zstd.decompress_to_buffer(payload, &mut split[..]).ok()?,
+                _ => lz4_flex::block::decompress_into(payload, &mut split[..]).ok()?,
+            };
             columns::join(&split[..len], &mut image)
-        }
+        }),
         _ => None,
     })?;
     Some(image)
