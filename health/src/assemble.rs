@@ -281,6 +281,7 @@ fn protection_group(volume: VolumeId, info: &PgInfo, facts: &Facts, awaited: &Aw
             scl: state.as_ref().ok().map(|(_, scl)| *scl),
             takes_log: state.is_ok() && facts.node(member.node).is_none_or(takes_log),
             stalled_s: None,
+            is_copying: state.is_ok() && facts.node(member.node).is_some_and(|it| it.copying.contains(&id)),
             is_missing: member.created && state.is_err(),
             error: state.err(),
         }
@@ -301,7 +302,16 @@ fn protection_group(volume: VolumeId, info: &PgInfo, facts: &Facts, awaited: &Aw
         if !is_filling {
             let awaited = awaited.get(&(info.pg, copy.node)).copied();
             copy.stalled_s = stalled_s(copy.scl, due, unchanged_s(copy.node), awaited);
-            copy.takes_log &= copy.stalled_s.is_none();
+            // A node copies a few segments at a time, and the SCLs of all that lag stand still meanwhile.
+            let copied_s = facts.node(copy.node).and_then(|node| node.copied_s);
+            let is_catching_up = copied_s.is_some_and(|seconds| seconds < STALLED_AFTER_S)
+                && copy.scl.is_some()
+                && awaited.is_none_or(|copy| copy.unreachable_s < STALLED_AFTER_S);
+            if copy.stalled_s.is_some() {
+                copy.is_copying = is_catching_up;
+                copy.stalled_s = copy.stalled_s.filter(|_| !is_catching_up);
+            }
+            copy.takes_log &= copy.stalled_s.is_none() && !copy.is_copying;
         }
     }
     PgStatus::new(info, segments)

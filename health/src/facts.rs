@@ -125,6 +125,10 @@ pub struct NodeFacts {
     pub problem_s: Option<u64>,
     /// The seconds since each segment's SCL last changed.
     pub unchanged_s: BTreeMap<SegmentId, u64>,
+    /// The segments whose pages are being copied from peers.
+    pub copying: BTreeSet<SegmentId>,
+    /// The seconds since any page copy last advanced.
+    pub copied_s: Option<u64>,
     /// Why other drives of the node's process are out of service, by their HTTP address.
     pub drives_down: BTreeMap<String, String>,
 }
@@ -169,10 +173,9 @@ impl NodeFacts {
         // Older nodes report only `device_full`, without a problem text.
         let problem = parse::<String>(&detail["problem"])
             .or_else(|| is_full.then(|| "the device is full: new log is refused, reads continue".to_owned()));
-        let unchanged = |segment: &Value| {
-            let id = SegmentId { volume: parse(&segment["volume"])?, pg: parse(&segment["pg"])? };
-            Some((id, detail["clock_s"].as_u64()?.saturating_sub(segment["advanced_at_s"].as_u64()?)))
-        };
+        let id = |of: &Value| Some(SegmentId { volume: parse(&of["volume"])?, pg: parse(&of["pg"])? });
+        let age = |second: &Value| Some(detail["clock_s"].as_u64()?.saturating_sub(second.as_u64()?));
+        let unchanged = |segment: &Value| id(segment).zip(age(&segment["advanced_at_s"]));
         NodeFacts {
             process: ProcessFacts::default(),
             is_starting: detail["state"] == "starting",
@@ -187,6 +190,11 @@ impl NodeFacts {
             problem_s: detail["device_full_s"].as_u64().or(detail["append_held_s"].as_u64()),
             drives_down: parse(&detail["drives_down"]).unwrap_or_default(),
             unchanged_s: elements(&detail["segments"]).filter_map(unchanged).collect(),
+            copying: elements(&detail["segments"])
+                .filter(|it| it["copying"] == true)
+                .filter_map(id)
+                .collect(),
+            copied_s: age(&detail["copied_at_s"]),
         }
     }
 }

@@ -49,6 +49,7 @@ kinds! {
     NO_STORAGE "no_storage" "there-are-no-storage-nodes",
     NODE_SILENT "node_silent" "a-storage-node-or-a-zone-is-silent",
     COPY_STALLED "copy_stalled" "a-copy-does-not-advance",
+    COPYING_PAGES "copying_pages" "a-copy-does-not-advance",
     LOG_HELD_BACK "log_held_back" "log-is-held-back",
     DISK_HUNG "disk_hung" "a-disk-hangs",
     DISK_FULL "disk_full" "a-disk-is-full-or-fills-up",

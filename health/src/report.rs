@@ -386,6 +386,9 @@ pub struct Segment {
     /// Seconds for which the copy has lacked log without advancing, or has been out of the writer's reach.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stalled_s: Option<u64>,
+    /// Whether the copy is receiving pages from its peers, or waits for its turn to.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_copying: bool,
     /// Whether the copy was created, but its node does not list it.
     #[serde(skip)]
     pub is_missing: bool,

@@ -17,6 +17,7 @@ pub fn pg(up: usize) -> PgStatus {
         scl: (index < up).then_some(Lsn(700)),
         takes_log: index < up,
         stalled_s: None,
+        is_copying: false,
         is_missing: false,
         error: (index >= up).then(|| "connection refused".to_owned()),
     };

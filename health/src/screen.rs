@@ -154,6 +154,9 @@ impl Display for Volume {
             }
             for segment in &pg.segments {
                 let state = match (segment.scl, segment.epoch, &segment.error) {
+                    (Some(scl), Some(epoch), _) if segment.is_copying => {
+                        format!("SCL {scl}, epoch {epoch}, copying pages")
+                    }
                     (Some(scl), Some(epoch), _) if segment.takes_log => format!("SCL {scl}, epoch {epoch}"),
                     (Some(scl), Some(epoch), _) if segment.stalled_s.is_some() => {
                         format!("SCL {scl}, epoch {epoch}, STALLED{}", Since(segment.stalled_s))
@@ -193,6 +196,7 @@ mod tests {
             scl: up.then_some(Lsn(700)),
             takes_log: up,
             stalled_s: None,
+            is_copying: false,
             is_missing: false,
             error: None,
         };

@@ -150,6 +150,27 @@ fn a_copy_is_stalled_only_if_it_lacks_old_log_and_stands_still() {
 }
 
 #[test]
+fn a_node_that_copies_pages_is_neither_healthy_nor_stalled() {
+    for (is_copying, advanced_at_s, copied_at_s, expected, shown) in [
+        (true, 999, 999, "copying_pages", ", copying pages"),
+        (true, 400, 999, "copying_pages", ", copying pages"),
+        (false, 400, 999, "copying_pages", ", copying pages"),
+        (true, 400, 900, "copy_stalled", ", STALLED"),
+    ] {
+        let mut facts = cluster();
+        (1..=5).for_each(|node| set_copy(&mut facts, node, 700, 600));
+        set_copy(&mut facts, 6, 500, 0);
+        let copy = json!({ "volume": 9, "pg": 0, "advanced_at_s": advanced_at_s, "copying": is_copying });
+        let detail =
+            json!({ "clock_s": 1000, "copied_at_s": copied_at_s, "segments": [copy], "archive": {} });
+        *node(&mut facts, 6) = NodeFacts::read(&json!({ "detail": detail }), "");
+        assert_eq!(problems(&facts), [expected]);
+        let screen = Report::new(&facts, Limits::default()).to_string();
+        assert!(screen.contains(shown) && screen.contains("writable, degraded"), "{screen}");
+    }
+}
+
+#[test]
 fn an_idle_volume_on_three_hung_disks_cannot_commit() {
     let mut facts = cluster();
     let hung = Condition { kind: conditions::Kind::DiskHung, what: "it hangs".into(), for_s: 20 };

@@ -164,7 +164,7 @@ fn describe(node: &Node, intake: &AppendStatus, listen: SocketAddr) -> Value {
         "append_held_s": seconds(intake.held_for),
         "disk": node.context.disk.name(), "flush": node.log_writer.flush.name(),
         "encrypted": node.context.disk.is_encrypted(),
-        "clock_s": node.context.host.now().as_secs(),
+        "clock_s": node.context.host.now().as_secs(), "copied_at_s": seconds(node.pages.copied_at.get()),
         "log_bytes": log_bytes, "log_first_file": log_first_file, "log_active_file": log_active_file,
         "page_bytes": page_bytes, "page_free_bytes": page_free_bytes,
         "archive": node.log.hold.report.borrow().publish(node.context.host.now()),
@@ -182,13 +182,14 @@ struct Shown {
     vdl: Lsn,
     log_start: Lsn,
     holes: usize,
+    is_copying: bool,
 }
 
 impl Shown {
     fn describe(&self, id: SegmentId) -> Value {
         json!({
             "volume": id.volume, "pg": id.pg, "epoch": self.epoch, "scl": self.scl,
-            "advanced_at_s": self.advanced_at_s,
+            "advanced_at_s": self.advanced_at_s, "copying": self.is_copying,
             "highest": self.highest, "vdl": self.vdl, "log_start": self.log_start, "holes": self.holes,
         })
     }
@@ -225,6 +226,7 @@ fn update_segments(
             vdl: segment.vdl(),
             log_start: chain.log_start(),
             holes: chain.coverage().hole_count(),
+            is_copying: segment.copy_in_progress().is_some(),
         };
         if before != Some(now) {
             shown.insert(*id, now);

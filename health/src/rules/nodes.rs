@@ -97,11 +97,18 @@ fn out_of_service(node: &Node, copies: &[Held<'_>]) -> Option<Problem> {
         return Some(processes::unanswered(&node.name(), &Unanswered { why: why.clone(), is_fault: true }));
     }
     let stalled = copies.iter().filter(|(_, copy)| copy.is_missing || copy.stalled_s.is_some()).count();
-    (stalled > 0).then(|| {
+    if stalled > 0 {
         let what = format!("{stalled} of its {} copies are missing or do not advance", copies.len());
         let todo = "Look at this node's disk and log, and at its network path to the engines";
         let longest = copies.iter().filter_map(|(_, copy)| copy.stalled_s).max();
-        with_effects(Kind::COPY_STALLED, node, copies, [&what, todo]).lasting(longest)
+        return Some(with_effects(Kind::COPY_STALLED, node, copies, [&what, todo]).lasting(longest));
+    }
+    // The new copy of a replacement counts as taking log, and is no fault.
+    let copying = copies.iter().filter(|(_, copy)| copy.is_copying && !copy.takes_log).count();
+    (copying > 0).then(|| {
+        let what = format!("it is copying pages from its peers for {copying} of its {} copies", copies.len());
+        let todo = "Keep the other storage nodes running. To finish sooner, raise its copy_bytes_per_s";
+        with_effects(Kind::COPYING_PAGES, node, copies, [&what, todo])
     })
 }
 

@@ -93,6 +93,7 @@ pub(super) async fn copy_part(
     }
     install_images(health, segment, &came, images).await?;
     let bytes = came.images.len() + deallocated.len() * DEALLOCATED_BYTES;
+    health.pages.copied_at.set(Some(health.context.host.now()));
     METRICS.copied_bytes.inc_by(bytes as u64);
     let unrecorded = advance(health, copy, PageCopyState { point, next: came.next.unwrap_or(from) }, bytes)?;
     if came.next.is_none() || unrecorded >= RECORD_BYTES {

@@ -60,6 +60,8 @@ pub(crate) struct NodePages {
     pub(crate) events: RefCell<BTreeMap<PageStoreEvent, u64>>,
     /// The error of a failed write, after which nothing more is written.
     pub(super) write_error: RefCell<Option<String>>,
+    /// When a page copy from a peer last advanced.
+    pub(crate) copied_at: Cell<Option<Duration>>,
     full_until: Cell<Option<Duration>>,
     no_space_for_images: Outage,
     pub(super) no_space_for_checkpoint: Outage,
@@ -83,6 +85,7 @@ impl NodePages {
             stages: Cell::new(true),
             events: RefCell::default(),
             write_error: RefCell::default(),
+            copied_at: Cell::new(None),
             full_until: Cell::new(None),
             no_space_for_images: Outage::default(),
             no_space_for_checkpoint: Outage::default(),
