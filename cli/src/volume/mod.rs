@@ -12,6 +12,7 @@ use std::time::Duration;
 use clap::{Args, Subcommand};
 use sextant_control::archive_key::ArchiveKeys;
 use sextant_control::branch::{ArchiveLocation, BranchError, archive_of_branches, pins};
+use sextant_control::region::drop_keeping_archive;
 use sextant_control::segment_states::fetch_segment_states;
 use sextant_meta::{ClusterView, MetaClient, MetaError, VolumeInfo};
 use sextant_redo::{NodeId, VolumeId};
@@ -156,15 +157,15 @@ async fn drop_volume(drop: Drop) -> Result<(), DropError> {
     if !yes {
         return Err(DropError::NotConfirmed { name });
     }
-    if let Some(address) = archive
-        && let Err(error) = archive_last_commits(&address, &keys, &view, volume).await
+    if let Some(address) = &archive
+        && let Err(error) = archive_last_commits(address, &keys, &view, volume).await
     {
         if must_archive {
             return Err(DropError::NotArchived(Box::new(error)));
         }
         eprintln!("sextant: the backup of this volume may lack its last commits: {error}");
     }
-    drop_it(&client, volume).await?;
+    drop_it(&client, volume, archive.as_deref(), &keys).await?;
     plan.state = State::Dropped;
     if let Err(error) =
         pins::release(&view, (volume.id, &volume.name, volume.origin.as_ref()), &keys, &|_| false).await
@@ -202,8 +203,17 @@ async fn encrypt(name: &str, target: Target) -> Result<(), DropError> {
     )?)
 }
 
-async fn drop_it(client: &MetaClient, volume: &VolumeInfo) -> Result<(), DropError> {
-    client.drop_volume(volume.id).await.map_err(|error| match error {
+async fn drop_it(
+    client: &MetaClient,
+    volume: &VolumeInfo,
+    archive: Option<&str>,
+    keys: &ArchiveKeys,
+) -> Result<(), DropError> {
+    let notices = notices();
+    let open = Box::pin(async {
+        ArchiveLocation::open_with_keys(archive.ok_or(BranchError::NoArchive)?, keys, &notices).await
+    });
+    drop_keeping_archive(client, volume, open, &notices).await.map_err(|error| match error {
         MetaError::LeaseHeld { holder, remaining_ms } => {
             DropError::Open { name: volume.name.clone(), holder, remaining_ms }
         }

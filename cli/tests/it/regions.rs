@@ -203,6 +203,26 @@ async fn a_lost_follower_is_reported_across_restarts_until_it_is_forgotten() {
     until_healthy(&first);
 }
 
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn the_archive_of_a_dropped_volume_is_kept_for_its_follower() {
+    let mut cluster = Cluster::new();
+    cluster.start(&["--no-restart"]);
+    run(&cluster.connect().await, "create table t (id int)").await;
+    let meta = sextant_meta::MetaClient::new(cluster.meta_addresses());
+    let id = meta.volume("main").await.expect("the volume").id;
+    meta.record_follower(id).await.expect("recorded");
+    let name = format!("follower of main ({id})");
+    cluster.sextant(&["volume", "drop", "main", "--yes"]).expect_err("it is open");
+    assert!(!cluster.sextant(&["history", "kept"]).expect("a list").contains(&name));
+    cluster.role("engine").iter().for_each(|engine| engine.kill());
+    sextant_testkit::wait_for_ok("the drop", || cluster.sextant(&["volume", "drop", "main", "--yes"]));
+    let delete = || cluster.sextant(&["history", "delete", "main", "--yes"]);
+    wait_until("the follower is the reason", || delete().expect_err("needed").contains(&name));
+    cluster.sextant(&["history", "release", &name]).expect("released");
+    sextant_testkit::wait_for_ok("the deletion", delete);
+}
+
 /// Copies one cluster's CA and certificate to another cluster.
 fn share_certificates(from: &Path, to: &Path) {
     std::fs::create_dir_all(to).expect("a folder");

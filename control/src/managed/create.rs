@@ -13,6 +13,7 @@ use tokio::time::{Instant, sleep};
 use super::{ManageError, Manager, POLL_INTERVAL, new_record, schema, url};
 use crate::branch::{BranchError, replace, source};
 use crate::moment::{self, Moment};
+use crate::region::drop_keeping_archive;
 
 /// The longest name, which is that of a label in a host name.
 const NAME_BYTES_MAX: usize = 63;
@@ -260,10 +261,11 @@ impl Manager {
         }
         // An attempt is written to the audit trail, so none is made while an engine renews its lease.
         let silent_ms = self.client.cluster().await?.writers_silent_ms.get(&volume.id).copied();
-        if let Some(writer) = volume.writer.filter(|_| silent_ms.is_some_and(|ms| ms < 1000)) {
+        if let Some(writer) = volume.writer.clone().filter(|_| silent_ms.is_some_and(|ms| ms < 1000)) {
             return Ok(Some(writer.instance));
         }
-        match self.client.drop_volume(volume.id).await {
+        let open = Box::pin(async { self.open_archive(self.read().await?.1.as_ref()).await });
+        match drop_keeping_archive(&self.client, &volume, open, &self.notices).await {
             Err(MetaError::LeaseHeld { holder, .. }) => Ok(Some(holder)),
             dropped => dropped.map(|()| None),
         }

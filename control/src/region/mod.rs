@@ -5,11 +5,13 @@
 //! | `follow` | starts following, as a new copy or from existing data |
 //! | `promote` | makes a follower the primary, by lossless switchover or by force |
 //! | here | limits the possible data loss, and forgets a lost follower |
+//! | `dropped_source` | keeps the archive of a dropped volume for its follower |
 //! | `status` | returns replication state and lag |
 //!
-//! Invariants: the engines carry out the work. An interrupted command either completes by itself or can be run again. Nothing is
-//! deleted.
+//! Invariants: the engines carry out the work. An interrupted command either completes by itself or can be run again. Only a drop
+//! deletes data.
 
+mod dropped_source;
 mod follow;
 mod promote;
 mod status;
@@ -23,6 +25,7 @@ use sextant_meta::{MetaClient, MetaError, VolumeInfo};
 use sextant_node::http_get;
 
 use crate::branch::BranchError;
+pub use dropped_source::drop_keeping_archive;
 pub use follow::{FollowRequest, Follows, Source, follow};
 pub use promote::{Promoted, SwitchoverRequest, promote, switchover};
 pub use status::{ReplicationState, status};
