@@ -14,6 +14,12 @@ use tokio::time::sleep;
 const LANES: usize = 8;
 /// The number of pages that a copy task handles between pauses.
 const STEP: u64 = 32;
+/// The time for which the tasks copy before they give way to statements.
+const ROUND: Duration = Duration::from_secs(1);
+/// The copy resumes once statements have read no page from storage for this long.
+const QUIET: Duration = Duration::from_millis(100);
+/// It resumes anyway after this many such intervals, so that it ends under any load.
+const WAITS_MAX: usize = 40;
 /// The delay before a failed copy is retried.
 const RETRY: Duration = Duration::from_secs(1);
 
@@ -25,9 +31,13 @@ pub(crate) async fn copy_origin(pool: Arc<BufferPool>, copies: &AtomicBool) {
         let began = Instant::now();
         tracing::info!("copying pages from the archive in the background");
         let next = Arc::new(AtomicU64::new(0));
-        let mut lanes = JoinSet::new();
-        (0..LANES).for_each(|_| _ = lanes.spawn(lane(Arc::clone(&pool), Arc::clone(&next))));
-        while lanes.join_next().await.is_some() {}
+        while !copy_round(&pool, &next).await {
+            give_way(|| {
+                let stats = pool.stats();
+                stats.misses + stats.evictions + stats.frames_used
+            })
+            .await;
+        }
         while let Err(error) = finish(&pool).await {
             tracing::warn!(%error, "could not record that all pages have been copied from the archive; retrying");
             sleep(RETRY).await;
@@ -41,10 +51,29 @@ pub(crate) async fn copy_origin(pool: Arc<BufferPool>, copies: &AtomicBool) {
     std::future::pending().await
 }
 
-/// Copies ranges of pages until none are left. The task sleeps half of the time, to leave capacity for
-/// statements.
-async fn lane(pool: Arc<BufferPool>, next: Arc<AtomicU64>) {
-    let mut is_said = false;
+/// Copies for one round. Returns true if no page is left.
+async fn copy_round(pool: &Arc<BufferPool>, next: &Arc<AtomicU64>) -> bool {
+    let lanes: JoinSet<bool> = (0..LANES).map(|_| lane(Arc::clone(pool), Arc::clone(next))).collect();
+    lanes.join_all().await.contains(&true)
+}
+
+/// Waits while the count of `reads` changes. A statement's reads would queue behind those of the copy, in the
+/// archive's reader and on storage nodes that are busy with the copy's log.
+async fn give_way(mut reads: impl FnMut() -> u64) {
+    let mut before = reads();
+    for _ in 0..WAITS_MAX {
+        sleep(QUIET).await;
+        let now = reads();
+        if std::mem::replace(&mut before, now) == now {
+            return;
+        }
+    }
+}
+
+/// Copies ranges of pages for one round, and returns true if it has reached the last. The task sleeps half of
+/// the time, to leave capacity for commits.
+async fn lane(pool: Arc<BufferPool>, next: Arc<AtomicU64>) -> bool {
+    let (mut is_said, until) = (false, Instant::now() + ROUND);
     loop {
         let from = PageId(next.fetch_add(STEP, Relaxed));
         let more = loop {
@@ -62,8 +91,8 @@ async fn lane(pool: Arc<BufferPool>, next: Arc<AtomicU64>) {
                 }
             }
         };
-        if more.is_none() {
-            return;
+        if more.is_none() || Instant::now() >= until {
+            return more.is_none();
         }
     }
 }
@@ -73,4 +102,16 @@ async fn finish(pool: &BufferPool) -> Result<(), StorageError> {
     let store = pool.store();
     store.durable(store.last()).await?;
     Ok(store.forget_origin().await?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn the_copy_resumes_when_statements_stop_reading() {
+        let mut counts = [1, 5, 9, 9, 12].into_iter();
+        give_way(|| counts.next().expect("a count")).await;
+        assert_eq!(counts.next(), Some(12));
+    }
 }
