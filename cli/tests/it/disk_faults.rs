@@ -207,23 +207,33 @@ async fn damage_that_a_read_finds_in_the_active_log_file_is_repaired() {
     node.kill();
     let small = ["--memory-bytes=4194304", "--page-cache-bytes=0"];
     let process = cluster.start_node(&node, &small);
-    client.batch_execute(&format!("CREATE TABLE big (t bytea); {LOAD}; {LOAD}")).await.expect("a table");
-    let path = node.data.join("log-000001.sxl");
-    let file = File::options().read(true).write(true).open(&path).expect("the log");
-    wait_until("the node has the log", || {
-        let mut bytes = [0; 8192];
-        file.read_exact_at(&mut bytes, 4_000_000).is_ok() && bytes.iter().any(|byte| *byte != 0)
-    });
-    file.write_all_at(&[0x5a; 20_000], 2_000_000).and_then(|()| file.sync_all()).expect("damaged");
-    let mut procedure = Procedure::of("Stored data is damaged").on(&cluster);
-    wait_for_ok("the copies are equal", || procedure.try_next());
-    eventually("the damaged file is freed", async || {
-        // A comparison skips a node that answers late, so the damage may not have been read yet.
-        cluster.sextant(&["verify"]).ok()?;
+    client.batch_execute("CREATE TABLE big (t bytea)").await.expect("a table");
+    let detail = async |field: &str| {
         let health = sextant_node::http_get::health(&node.http.to_string(), DEADLINE).await.ok()?;
-        (health["detail"]["log_first_file"].as_u64()? > 1).then_some(())
+        health["detail"][field].as_u64()
+    };
+    // No read finds the damage once the node has materialized the records, as it does when the log has been
+    // quiet for 15 s. Each attempt therefore damages new log.
+    eventually("the damaged file is freed", async || {
+        client.batch_execute(LOAD).await.expect("rows");
+        cluster.wait_for_equal_copies();
+        let active = detail("log_active_file").await?;
+        let path = node.data.join(format!("log-{active:06}.sxl"));
+        let end = std::fs::read(&path).ok()?.iter().rposition(|byte| *byte != 0)? as u64;
+        // The newest MiB is in the node's log cache.
+        let (at, file) = (end.checked_sub(1_700_000)?, File::options().write(true).open(&path).ok()?);
+        file.write_all_at(&[0x5a; 20_000], at).and_then(|()| file.sync_all()).expect("damaged");
+        // A comparison skips a node that answers late.
+        for _ in 0..20 {
+            if cluster.sextant(&["verify"]).is_ok() && detail("log_first_file").await > Some(active) {
+                return Some(());
+            }
+        }
+        None
     })
     .await;
+    let mut procedure = Procedure::of("Stored data is damaged").on(&cluster);
+    wait_for_ok("the copies are equal", || procedure.try_next());
     drop(process);
     let _process = cluster.start_node(&node, &small);
     until_healthy(&cluster);
