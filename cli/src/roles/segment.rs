@@ -97,7 +97,7 @@ pub(crate) struct Options {
     #[arg(long, value_name = "URL")]
     archive: Option<String>,
     /// Maximum bytes of log retained only because it is not archived yet. Default 8589934592 (8 GiB), which covers a one-hour
-    /// archive outage at 2 MiB per second. This log is discarded if the device runs short of space
+    /// archive outage at 2 MiB per second. This log is discarded if the archive stalls on a nearly full device
     #[arg(long, value_name = "BYTES")]
     archive_hold_bytes: Option<u64>,
     /// Point-in-time recovery window in hours, 24 to 840 (35 days). Default 168 (a week)
