@@ -45,6 +45,7 @@ mod queries;
 mod serializable;
 mod spill;
 mod temporary;
+mod temporary_storage;
 mod tpch;
 mod transaction_status;
 mod types;
