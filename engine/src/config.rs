@@ -112,8 +112,8 @@ pub struct EngineConfig {
     /// The storage nodes' archive, needed for time travel queries (`sextant.as_of`). Default: none, which disables them.
     #[serde(default)]
     pub archive: Option<String>,
-    /// The directory where sorts and hashes spill when they exceed `work_mem`. Default: the system's temporary directory. The
-    /// files are anonymous and are removed when the statement ends, so a local disk is enough.
+    /// The directory to which temporary tables, sorts and hashes spill. Default: the system's temporary directory. The
+    /// files are anonymous and never outlive the process, so a local disk is enough.
     #[serde(default = "std::env::temp_dir")]
     pub temp_dir: PathBuf,
     /// The maximum number of concurrent SQL sessions. Default 1000. A session costs about 20 KiB, and beyond that number a

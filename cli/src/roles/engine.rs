@@ -127,8 +127,8 @@ pub(crate) struct Options {
     /// and path; credentials come from the environment. Default: none, which disables time travel
     #[arg(long, value_name = "URL")]
     archive: Option<String>,
-    /// Directory for the spill files of sorts and hashes that exceed work_mem. A local disk is suitable, because the files last
-    /// only for their statement. Default: TMPDIR, else /tmp
+    /// Directory for temporary tables, and for sorts and hashes that exceed work_mem. A local disk is suitable, because the files last
+    /// only as long as the process. Default: TMPDIR, else /tmp
     #[arg(long, value_name = "DIR")]
     temp_dir: Option<PathBuf>,
     /// Log statements that take at least this many milliseconds, with a breakdown of their time; 0 logs all. Default: off. A
