@@ -16,6 +16,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use foldhash::{HashMap, HashSet};
 use parking_lot::{Mutex, RwLock};
+use roaring::RoaringTreemap;
 use sextant_pages::btree::{Edit, Tree};
 use sextant_pages::buffer::{BufferPool, Step, StepInterruption, StorageError, using_reserve};
 use sextant_pages::mtr::{MiniTxn, PageHandle};
@@ -357,21 +358,20 @@ impl CommitTable {
         Ok(slot)
     }
 
-    /// Appends the commit record, which also commits the subtransactions `subs`. As soon as it has its LSN, every snapshot at or
+    /// Appends the commit record, which also commits the subtransactions. As soon as it has its LSN, every snapshot at or
     /// above that LSN sees the transaction.
     pub(crate) async fn commit(
         &self,
         pool: &BufferPool,
         active: &ActiveTxn,
-        subs: &[Arc<ActiveTxn>],
         receipt: Option<(PageId, usize)>,
         changes_catalog: bool,
     ) -> Result<Lsn, StorageError> {
         // The ids are ascending, so commit table pages are latched in the same order as everywhere else,
         // which prevents deadlocks.
-        let (before, with) = subs.split_at(subs.len().saturating_sub(LINKS_AT_ONCE));
-        for some in before.chunks(LINKS_AT_ONCE) {
-            pool.write(|mtr| link(mtr, active.id, some, None)).await?;
+        let (subs, mut slots) = (active.subs(), Vec::new());
+        if !subs.is_empty() {
+            slots = Box::pin(self.link_all_but_last(pool, active.id, &subs)).await?;
         }
         let (page, offset) = active.slot;
         let step = |mtr: &mut MiniTxn<'_>| {
@@ -381,7 +381,7 @@ impl CommitTable {
                 mtr.stamp_lsn(handle, offset);
             }
             let handle = mtr.latch(page)?;
-            link(mtr, active.id, with, Some((page, handle)))?;
+            link(mtr, active.id, &slots, Some((page, handle)))?;
             mtr.stamp_lsn(handle, offset);
             Ok(())
         };
@@ -389,17 +389,41 @@ impl CommitTable {
             if changes_catalog {
                 pool.store().catalog_changes_at(lsn);
             }
-            for active in subs.iter().map(|sub| &**sub).chain([active]) {
-                active.committed_at(lsn);
-                self.recent.finish(active.id, Outcome::Committed(lsn));
+            active.committed_at(lsn);
+            for id in subs.iter().rev().take(RECENT).map(TxId).chain([active.id]) {
+                self.recent.finish(id, Outcome::Committed(lsn));
             }
         };
         Ok(pool.write_with_lsn_callback(step, publish).await?.1)
     }
 
+    /// Links subtransactions to `top`, and returns the slots of the last few, which the commit record links.
+    async fn link_all_but_last(
+        &self,
+        pool: &BufferPool,
+        top: TxId,
+        subs: &RoaringTreemap,
+    ) -> Result<Vec<(PageId, usize)>, StorageError> {
+        let mut slots = Vec::new();
+        for sub in subs {
+            if slots.len() == LINKS_AT_ONCE {
+                pool.write(|mtr| link(mtr, top, &slots, None)).await?;
+                slots.clear();
+            }
+            slots.push((pool.run(|| self.page_of(pool, TxId(sub))).await?, slot_offset(TxId(sub))));
+        }
+        Ok(slots)
+    }
+
+    /// Marks the subtransactions of `top` from `first` on as aborted.
+    pub(super) fn abort_subs(&self, top: &ActiveTxn, first: TxId) {
+        top.remove_subs(first, RECENT, |sub| self.recent.finish(sub, Outcome::Aborted));
+    }
+
     /// Ends a transaction, and marks it as aborted unless it has a commit record.
     pub(crate) fn end(&self, active: &ActiveTxn) {
         if active.commit_lsn().is_none() {
+            self.abort_subs(active, active.id);
             self.recent.finish(active.id, Outcome::Aborted);
         }
         self.active.end(active);
@@ -410,11 +434,10 @@ impl CommitTable {
 fn link(
     mtr: &mut MiniTxn<'_>,
     top: TxId,
-    subs: &[Arc<ActiveTxn>],
+    slots: &[(PageId, usize)],
     mut latched: Option<(PageId, PageHandle)>,
 ) -> Step<()> {
-    for sub in subs {
-        let (page, offset) = sub.slot;
+    for &(page, offset) in slots {
         let handle = match latched {
             Some((same, handle)) if same == page => handle,
             _ => mtr.latch(page)?,

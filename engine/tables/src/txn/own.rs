@@ -3,6 +3,8 @@
 
 use std::sync::Arc;
 
+use roaring::RoaringTreemap;
+
 use super::TxId;
 
 /// The ids of a transaction and of its subtransactions that are not rolled back. Cheap to clone.
@@ -13,35 +15,33 @@ pub(crate) struct OwnTxIds {
     subs: Option<Arc<Subtransactions>>,
 }
 
-/// The number of ids in a full chunk.
-const CHUNK_IDS: usize = 256;
+const NEWEST_IDS_MAX: usize = 256;
 
-/// Subtransaction ids in ascending order. Snapshots share the list, so a change copies it, but not its full chunks.
+/// Subtransaction ids. Snapshots share them, so a change copies the newest ones, but seldom the older ones.
 #[derive(Clone, Debug, Default)]
 struct Subtransactions {
-    full_chunks: Arc<Vec<Arc<[TxId]>>>,
-    last_chunk: Vec<TxId>,
+    older: Arc<RoaringTreemap>,
+    /// In ascending order.
+    newest: Vec<TxId>,
 }
 
 impl Subtransactions {
     fn contains(&self, id: TxId) -> bool {
-        let at = self.full_chunks.partition_point(|chunk| chunk[CHUNK_IDS - 1] < id);
-        self.full_chunks.get(at).map_or(&self.last_chunk[..], |chunk| chunk).binary_search(&id).is_ok()
+        self.newest.binary_search(&id).is_ok() || self.older.contains(id.0)
     }
 
     fn push(&mut self, id: TxId) {
-        if self.last_chunk.len() == CHUNK_IDS {
-            Arc::make_mut(&mut self.full_chunks).push(std::mem::take(&mut self.last_chunk).into());
+        if self.newest.len() == NEWEST_IDS_MAX {
+            Arc::make_mut(&mut self.older).extend(self.newest.drain(..).map(|id| id.0));
         }
-        self.last_chunk.push(id);
+        self.newest.push(id);
     }
 
-    fn truncate(&mut self, len: usize) {
-        if let Some(chunk) = self.full_chunks.get(len / CHUNK_IDS) {
-            self.last_chunk = chunk.to_vec();
-            Arc::make_mut(&mut self.full_chunks).truncate(len / CHUNK_IDS);
+    fn remove_from(&mut self, first: TxId) {
+        self.newest.truncate(self.newest.partition_point(|id| *id < first));
+        if self.older.max() >= Some(first.0) {
+            Arc::make_mut(&mut self.older).remove_range(first.0..);
         }
-        self.last_chunk.truncate(len - self.full_chunks.len() * CHUNK_IDS);
     }
 }
 
@@ -61,12 +61,10 @@ impl OwnTxIds {
         Arc::make_mut(self.subs.get_or_insert_default()).push(sub);
     }
 
-    /// Removes all but the first `len` subtransactions, after a rollback to a savepoint.
-    pub(super) fn truncate(&mut self, len: usize) {
-        match &mut self.subs {
-            Some(_) if len == 0 => self.subs = None,
-            Some(subs) => Arc::make_mut(subs).truncate(len),
-            None => {}
+    /// Removes the subtransactions from `first` on, after a rollback to a savepoint.
+    pub(super) fn remove_from(&mut self, first: TxId) {
+        if let Some(subs) = &mut self.subs {
+            Arc::make_mut(subs).remove_from(first);
         }
     }
 }
@@ -81,7 +79,7 @@ mod tests {
         (0..1000).for_each(|n| own.push(TxId(2 * n)));
         for len in [1000, 999, 769, 768, 767, 256, 255, 1] {
             let mut shorter = own.clone();
-            shorter.truncate(len as usize);
+            shorter.remove_from(TxId(2 * len));
             shorter.push(TxId(5000));
             let found: Vec<u64> = (0..5001).filter(|n| shorter.contains(TxId(*n))).collect();
             assert_eq!(found, (0..len).map(|n| 2 * n).chain([5000]).collect::<Vec<_>>());
@@ -98,9 +96,9 @@ mod tests {
         own.push(TxId(9));
         let has = |own: &OwnTxIds| [5, 6, 7, 9].map(|id| own.contains(TxId(id)));
         assert_eq!(has(&own), [true, false, true, true]);
-        own.truncate(1);
+        own.remove_from(TxId(8));
         assert_eq!(has(&own), [true, false, true, false]);
-        own.truncate(0);
+        own.remove_from(TxId(0));
         assert_eq!(has(&own), [true, false, false, false]);
         assert_eq!(has(&before), [true, false, true, false], "a snapshot keeps what it knew");
     }

@@ -8,17 +8,15 @@
 //! subtransaction ids is therefore ascending, and a savepoint covers a suffix of it. Locks and catalog changes are also lists, so
 //! a savepoint is just a set of list lengths.
 
-use std::sync::Arc;
+use super::{METRICS, Transaction, TxId};
 
-use super::active::ActiveTxn;
-use super::{METRICS, Transaction};
-
-/// A savepoint, stored as the lengths that the transaction's lists of subtransactions, locks and other
+/// A savepoint, stored as the lengths that the transaction's lists of locks and other
 /// changes had when it was set.
 pub(super) struct Savepoint {
     /// The subtransaction that writes use while this is the innermost savepoint.
-    pub(super) id: Option<Arc<ActiveTxn>>,
-    subs: usize,
+    pub(super) id: Option<TxId>,
+    /// The savepoint covers the subtransactions from this id on.
+    first_sub: TxId,
     locks: usize,
     advisory: usize,
     /// The result of `TransactionAttachment::mark` for each attachment, taken when the savepoint was set.
@@ -30,7 +28,7 @@ impl Transaction {
     pub fn set_savepoint(&mut self) -> usize {
         self.savepoints.push(Savepoint {
             id: None,
-            subs: self.subs.len(),
+            first_sub: TxId(self.system.commits.next_id()),
             locks: self.locks.count(),
             advisory: self.session.as_ref().map_or(0, |session| session.mark()),
             attached: self.attached.iter().map(|attached| attached.mark()).collect(),
@@ -62,9 +60,10 @@ impl Transaction {
         };
         to.id = None;
         // As at the end of a transaction, abort the subtransactions before releasing their locks.
-        let void = self.subs.split_off(to.subs);
-        self.own_ids.truncate(to.subs);
-        void.iter().rev().for_each(|active| self.system.commits.end(active));
+        if let Some(top) = &self.active {
+            self.own_ids.remove_from(to.first_sub);
+            self.system.commits.abort_subs(top, to.first_sub);
+        }
         METRICS.savepoint_rollbacks.inc();
         self.attached.truncate(to.attached.len());
         for (attached, mark) in self.attached.iter_mut().zip(&to.attached) {

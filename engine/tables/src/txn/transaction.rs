@@ -35,8 +35,6 @@ pub struct Transaction {
     /// follow.
     pub(super) open: OpenTransaction,
     pub(super) active: Option<Arc<ActiveTxn>>,
-    /// The subtransactions that have written and are not rolled back.
-    pub(super) subs: Vec<Arc<ActiveTxn>>,
     pub(super) own_ids: OwnTxIds,
     pub(super) savepoints: Vec<Savepoint>,
     pub(super) command: u32,
@@ -95,7 +93,6 @@ impl Transaction {
             receipt: None,
             open,
             active: None,
-            subs: Vec::new(),
             own_ids: OwnTxIds::default(),
             savepoints: Vec::new(),
             command: 0,
@@ -388,12 +385,8 @@ impl Transaction {
     /// Returns the id with which to write, and assigns it on first use. Inside a savepoint, this is a subtransaction's id.
     pub async fn id_for_write(&mut self) -> Result<TxId, TxnError> {
         self.pinned();
-        let current = match self.savepoints.last() {
-            None => &self.active,
-            Some(savepoint) => &savepoint.id,
-        };
-        match current {
-            Some(active) => Ok(active.id),
+        match self.savepoints.last().map_or(self.id(), |savepoint| savepoint.id) {
+            Some(id) => Ok(id),
             None => Box::pin(self.new_id()).await,
         }
     }
@@ -412,10 +405,10 @@ impl Transaction {
         let sub = commits.start(self.system.pool(), self.owner).await?;
         self.own_ids.push(sub.id);
         self.writes_as(sub.id);
-        self.subs.push(sub.clone());
+        self.active.iter().for_each(|top| commits.active.adopt(top, sub.id));
         let id = sub.id;
         if let Some(savepoint) = self.savepoints.last_mut() {
-            savepoint.id = Some(sub);
+            savepoint.id = Some(id);
         }
         Ok(id)
     }
@@ -485,8 +478,8 @@ impl Transaction {
         if wait == LockWait::NoWait {
             return Err(TxnError::LockNotAvailable);
         }
-        let other = (active.owner, active.id);
-        self.system.locks.wait_for_end(self.owner, other, active.ended(), self.lock_timeout).await
+        let other = (active.owner, id);
+        self.system.locks.wait_for_end(self.owner, other, active.ended(id), self.lock_timeout).await
     }
 
     /// Waits until all transactions that have written so far have ended, and their commits are durable. This transaction must not
@@ -623,7 +616,7 @@ impl Transaction {
         }
         let changes_catalog = self.attached.iter().any(|attached| attached.changes_catalog());
         let receipt = self.receipt.as_ref().and_then(|receipt| receipt.begin_use());
-        let append = system.commits.commit(system.pool(), &active, &self.subs, receipt, changes_catalog);
+        let append = system.commits.commit(system.pool(), &active, receipt, changes_catalog);
         let appended = in_flight::noted(append, || active.commit_lsn()).await;
         if active.commit_lsn().is_none() {
             return Ok(appended?);
@@ -682,10 +675,6 @@ impl Transaction {
             if let Some(lsn) = commit {
                 attached.committed(lsn);
             }
-        }
-        // End the subtransactions first, in reverse order, so that an ended transaction never has a running subtransaction.
-        for sub in self.subs.drain(..).rev() {
-            system.commits.end(&sub);
         }
         if let Some(active) = self.active.take() {
             let counter = if commit.is_some() { &METRICS.commits } else { &METRICS.rollbacks };

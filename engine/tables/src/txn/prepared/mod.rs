@@ -27,7 +27,7 @@ use self::record::Record;
 pub use self::record::{PreparedInfo, PreparedState};
 use self::recovery::Unclaimed;
 use super::lock::{BlockRow, HeldLocks};
-use super::{Isolation, LockKey, Transaction, TransactionSystem, TxnError};
+use super::{Isolation, LockKey, Transaction, TransactionSystem, TxId, TxnError};
 
 /// The most transactions that can be prepared at a time, which `max_prepared_transactions` shows.
 pub const PREPARED_TRANSACTIONS_MAX: usize = 10_000;
@@ -156,7 +156,7 @@ impl Transaction {
                 keys.extend(locks.offsets().into_iter().map(|offset| BlockRow { block, offset }.key()));
             }
         }
-        let subs: Vec<_> = self.subs.iter().map(|sub| sub.id).collect();
+        let subs: Vec<_> = self.active.iter().flat_map(|top| top.subs()).map(TxId).collect();
         Record {
             locks: keys.into_iter().map(|key| (key, self.system.locks.modes_of(self.owner, key))).collect(),
             moves: subs.iter().chain([&info.id]).flat_map(|by| self.system.moves.of(*by)).collect(),
@@ -238,7 +238,6 @@ impl Drop for PreparedTransaction {
     fn drop(&mut self) {
         let txn = &mut self.txn;
         (txn.active, txn.tracked) = (None, None);
-        txn.subs.clear();
         txn.locks = HeldLocks::default();
         txn.attached.iter_mut().for_each(|attached| attached.abandoned());
     }

@@ -19,8 +19,7 @@ pub(super) struct Unclaimed {
     record: Record,
     parts: u32,
     owner: LockOwner,
-    /// The top-level transaction, followed by its subtransactions.
-    ids: Vec<Arc<ActiveTxn>>,
+    top: Arc<ActiveTxn>,
 }
 
 impl PreparedTransactions {
@@ -45,12 +44,11 @@ impl PreparedTransactions {
             let what = "the record of a prepared transaction cannot be decoded";
             let record =
                 Record::decode(id, &bytes).map_err(|_| StorageError::Corrupt { page: root, what })?;
-            let (owner, mut ids) = (new_owner(), Vec::new());
-            for id in std::iter::once(&id).chain(&record.subs) {
-                ids.push(commits.register(pool, *id, owner).await?);
-            }
+            let owner = new_owner();
+            let top = commits.register(pool, id, owner).await?;
+            record.subs.iter().for_each(|sub| commits.active.adopt(&top, *sub));
             all.listed.lock().insert(record.info.gid.clone(), Listed::Prepared(record.info.clone()));
-            all.unclaimed.lock().push(Unclaimed { record, parts: count, owner, ids });
+            all.unclaimed.lock().push(Unclaimed { record, parts: count, owner, top });
         }
         Ok(all)
     }
@@ -78,10 +76,7 @@ impl TransactionSystem {
         own.into_iter().map(|one| self.claim(one)).collect()
     }
 
-    fn claim(
-        self: &Arc<Self>,
-        Unclaimed { record, parts, owner, mut ids }: Unclaimed,
-    ) -> PreparedTransaction {
+    fn claim(self: &Arc<Self>, Unclaimed { record, parts, owner, top }: Unclaimed) -> PreparedTransaction {
         let mut txn = Transaction::new(self.clone(), owner, Isolation::ReadCommitted);
         for (key, modes) in record.locks {
             let key = match key {
@@ -98,11 +93,10 @@ impl TransactionSystem {
             *txn.locks.push_block(block) = locks;
         }
         record.moves.iter().for_each(|(by, table, row)| self.moves.add(*by, *table, *row));
-        txn.tracked = record.reads.map(|reads| {
-            self.serializable.recover(self.pool().store().vdl(), ids.iter().map(|active| active.id), &reads)
-        });
-        txn.subs = ids.split_off(1);
-        txn.active = ids.pop();
+        let ids = std::iter::once(top.id).chain(record.subs.iter().copied());
+        txn.tracked =
+            record.reads.map(|reads| self.serializable.recover(self.pool().store().vdl(), ids, &reads));
+        txn.active = Some(top);
         txn.own_ids.begin(record.info.id);
         record.subs.iter().for_each(|sub| txn.own_ids.push(*sub));
         PreparedTransaction::new(txn, record.info, record.state, parts)

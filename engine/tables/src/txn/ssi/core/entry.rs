@@ -6,7 +6,6 @@ use sextant_redo::Lsn;
 
 use super::Sxact;
 use super::ranges::RangeSet;
-use crate::txn::TxId;
 
 /// The phase of a serializable transaction. "Prepared" means that it has passed SSI's pre-commit check. The
 /// `order` of prepares and commits comes from one shared counter.
@@ -38,8 +37,8 @@ pub(super) struct Entry {
     pub(super) phase: Phase,
     /// The key ranges that the transaction has read (its SIREAD locks), by relation OID.
     pub(super) reads: BTreeMap<u32, RangeSet>,
-    /// The ids with which this transaction and its subtransactions write.
-    pub(super) ids: Vec<TxId>,
+    /// The ids with which this transaction and its subtransactions write, as a bit mask for each group of 64.
+    pub(super) ids: Vec<(u64, u64)>,
     /// The outgoing rw-conflicts: transactions whose writes this one did not see.
     pub(super) conflicts_out: BTreeSet<Sxact>,
     /// The incoming rw-conflicts: transactions that did not see this one's writes.

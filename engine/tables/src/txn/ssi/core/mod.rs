@@ -65,8 +65,8 @@ impl Default for Limits {
 pub(crate) struct Ssi {
     limits: Limits,
     txns: BTreeMap<Sxact, Entry>,
-    /// Maps each transaction or subtransaction id to its serializable transaction.
-    ids: BTreeMap<TxId, Sxact>,
+    /// The ids with which each transaction writes, as a bit mask for each group of 64.
+    ids: BTreeMap<(u64, Sxact), u64>,
     /// A superset of the ids of the old transactions that were merged into the summary entry.
     summed_ids: RangeSet,
     /// The uncommitted transactions, ordered by snapshot.
@@ -147,9 +147,18 @@ impl Ssi {
     /// Records that `me` writes with the transaction id `id`.
     pub(crate) fn writes_as(&mut self, me: Sxact, id: TxId) {
         if let Some(entry) = self.txns.get_mut(&me) {
-            entry.ids.push(id);
-            self.ids.insert(id, me);
+            let (group, bit) = (id.0 / 64, 1 << (id.0 % 64));
+            match entry.ids.last_mut() {
+                Some((last, mask)) if *last == group => *mask |= bit,
+                _ => entry.ids.push((group, bit)),
+            }
+            *self.ids.entry((group, me)).or_default() |= bit;
         }
+    }
+
+    fn writer_with(&self, id: TxId) -> Option<Sxact> {
+        let mut group = self.ids.range((id.0 / 64, Sxact(0))..=(id.0 / 64, Sxact(u64::MAX)));
+        group.find(|(_, mask)| **mask & 1 << (id.0 % 64) != 0).map(|((_, writer), _)| *writer)
     }
 
     fn go_on(&self, me: Sxact) -> Result<(), SerializationFailure> {
@@ -175,7 +184,7 @@ impl Ssi {
         self.go_on(me)?;
         let summed =
             || self.summed_ids.overlaps(&KeyRange::numbers(by.0..by.0 + 1)).then_some(Sxact::SUMMARY);
-        let Some(writer) = self.ids.get(&by).copied().or_else(summed).filter(|writer| *writer != me) else {
+        let Some(writer) = self.writer_with(by).or_else(summed).filter(|writer| *writer != me) else {
             return Ok(());
         };
         let (Some(reader), Some(w)) = (self.txns.get(&me), self.txns.get(&writer)) else { return Ok(()) };

@@ -36,8 +36,8 @@ impl Ssi {
     pub(super) fn drop_entry(&mut self, id: Sxact) -> Option<Entry> {
         let entry = self.txns.remove(&id)?;
         self.ranges -= entry.reads.values().map(|set| set.len()).sum::<usize>();
-        for written in &entry.ids {
-            self.ids.remove(written);
+        for (group, _) in &entry.ids {
+            self.ids.remove(&(*group, id));
         }
         for other in &entry.conflicts_out {
             if let Some(other) = self.txns.get_mut(other) {
@@ -92,8 +92,10 @@ impl Ssi {
                 add_read(&mut summary.reads, *relation, &range, &mut self.ranges, self.limits);
             }
         }
-        for written in one.ids {
-            self.summed_ids.insert(&KeyRange::numbers(written.0..written.0 + 1));
+        for (group, mask) in one.ids {
+            for written in (0..64).filter(|n| mask & 1 << n != 0).map(|n| group * 64 + n) {
+                self.summed_ids.insert(&KeyRange::numbers(written..written + 1));
+            }
         }
         if self.summed_ids.len() > self.limits.ranges_of_relation {
             self.summed_ids.coarsen();
