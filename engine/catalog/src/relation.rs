@@ -13,7 +13,7 @@ use sextant_values::{Datum, FormatContext, SqlError, SqlResult, key, sqlstate, t
 
 use super::model::TableInfo;
 use super::stored;
-use crate::deferred::{DeferredChecks, UniqueCheck};
+use crate::deferred::{DeferredChecks, UNIQUE_CHECK_BYTES_MAX, UniqueCheck};
 use crate::objects::index::{IndexColumn, IndexInfo};
 use crate::objects::index_method;
 
@@ -201,7 +201,11 @@ pub async fn insert_index_entry(
         let entered = index.store.insert_with_deferred_check(txn, &table.store, key, id).await;
         if entered.map_err(|error| index_insert_error(error, table, index))? {
             let check = UniqueCheck { table_oid: table.oid, index_oid: index.oid, row_id: id };
-            DeferredChecks::for_transaction(txn).enqueue(check, index.timing);
+            let queue = DeferredChecks::for_transaction(txn);
+            queue.enqueue(check, index.timing);
+            if queue.memory_bytes() > UNIQUE_CHECK_BYTES_MAX {
+                Box::pin(DeferredChecks::spill(txn)).await?;
+            }
         }
         return Ok(());
     }

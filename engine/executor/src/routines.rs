@@ -15,6 +15,12 @@ use super::{ExecCx, ReturnedRows};
 
 /// Runs SQL and PL/pgSQL routines inside a statement, like PostgreSQL's SPI. The sql crate implements this trait.
 pub trait Routines: Sync {
+    /// Whether the rows of a large transition table may be passed as a placeholder for [`sextant_expr::SpilledRows`]. Otherwise
+    /// they stay in memory.
+    fn reads_spilled_transition_tables(&self) -> bool {
+        false
+    }
+
     /// Calls a function that returns one value.
     fn call<'a>(
         &self,

@@ -58,6 +58,17 @@ fn switched(spill: &Arc<Spill>, ctx: &SessionContext, limit: usize, level: u32) 
     }
 }
 
+/// Whether a queue of events, checks or transition rows that holds `bytes` must spill. Queues are only read in order, so more
+/// memory would gain little, and a statement can have several at each level of triggers.
+#[inline]
+pub(crate) fn is_queue_full(bytes: usize, ctx: &SessionContext) -> bool {
+    match ctx.execution_paths().spill {
+        ExecutionPathSwitch::Auto => bytes > 1 << 20,
+        ExecutionPathSwitch::Force => bytes > 1 << 10,
+        ExecutionPathSwitch::Off => false,
+    }
+}
+
 /// A row as the payload of the external sorter.
 pub(super) struct Row(pub(super) Vec<Datum>);
 

@@ -15,6 +15,7 @@
 //! | `walk`, `clone`, `implies`, `index_meaning`, `show` | traversal, analysis and printing |
 //! | `immutable` | evaluation without a session |
 //! | `row_codec`, `sort_key` | the encoding and order of rows |
+//! | `spilled_rows` | scans of transition tables that are on disk |
 
 pub mod aggregates;
 mod arguments;
@@ -43,6 +44,7 @@ mod sequence;
 mod set_returning;
 mod show;
 mod sort_key;
+mod spilled_rows;
 mod subquery_result;
 mod subscripts;
 mod suspend;
@@ -76,6 +78,7 @@ use sextant_values::operators::{Binary, Unary};
 pub use sextant_values::{Comparison, cast};
 use sextant_values::{Datum, EnumType, RowShape, SqlType};
 pub use sort_key::SortKey;
+pub use spilled_rows::SpilledRows;
 pub use subquery_result::{SubqueryResult, SubquerySlot, SubqueryValueSet, SubqueryValueSetBuilder};
 pub use suspend::{CallFuture, CallHost, Interrupt, Statement, Step, Suspended, wait};
 pub use switch::{Arm, SimpleCase};

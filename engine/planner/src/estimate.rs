@@ -4,7 +4,7 @@
 use sextant_catalog::TableInfo;
 use sextant_expr::immutable::index_expr_tree;
 use sextant_expr::rel::{JoinKind, SetOperation};
-use sextant_expr::{Expr, immutable};
+use sextant_expr::{Expr, SpilledRows, immutable};
 
 use super::cte::estimate_cte;
 use super::selectivity::TableColumn;
@@ -83,7 +83,11 @@ pub(crate) fn estimate(plan: &Plan) -> Estimate {
         Plan::Values(rows, _) => Estimate::new(rows.len() as f64, 0.0, rows.len() as f64 * EMIT),
         Plan::Functions(items, _) => {
             let is_array = items.iter().all(|item| item.source.name() == "unnest");
-            let rows = if is_array { selectivity::LISTED_VALUES } else { UNKNOWN };
+            let rows = match items.first().and_then(SpilledRows::of_scan) {
+                Some(spilled) => spilled.row_count() as f64,
+                None if is_array => selectivity::LISTED_VALUES,
+                None => UNKNOWN,
+            };
             Estimate::new(rows, 0.0, rows * EMIT)
         }
         Plan::ProjectSet(input, _) => {

@@ -6,15 +6,19 @@ use std::collections::btree_map::Entry;
 use std::sync::Arc;
 
 use sextant_catalog::ConstraintTiming;
-use sextant_catalog::deferred::{DeferredChecks, PendingCheck, UniqueCheck};
+use sextant_catalog::deferred::{
+    DeferredChecks, PendingCheck, SpilledCheckReader, SpilledChecks, UniqueCheck,
+};
 use sextant_catalog::{ForeignAction, relation};
+use sextant_expr::row_codec::{decode_row, encode_row};
 use sextant_pages::buffer::PrefetchWindow;
-use sextant_query::bind::{Binder, ForeignKeyLink, TriggerAction};
+use sextant_query::bind::{Binder, ForeignKeyLink, TriggerAction, Triggers};
 use sextant_tables::txn::Transaction;
 use sextant_tables::yielding;
 use sextant_values::{Datum, SqlError, SqlResult};
 
 use super::foreign_keys::{ForeignKeyPrefetch, check_not_referenced, lock_referenced_row_if_used};
+use crate::spill::{is_queue_full, row_size};
 use crate::{AfterRowEvent, ExecCx};
 
 /// A queued foreign key check or constraint trigger call.
@@ -49,6 +53,59 @@ impl PendingCheck for DeferredCheck {
         let DeferredCheck::Trigger(row, n) = self else { return false };
         matches!(row.triggers.in_firing_order[*n].action, TriggerAction::CheckExclusion)
     }
+
+    fn memory_bytes(&self) -> usize {
+        size_of::<DeferredCheck>()
+            + match self {
+                DeferredCheck::KeyExists(_, key) | DeferredCheck::KeyUnreferenced(_, key) => row_size(key),
+                DeferredCheck::Trigger(row, _) => row.memory_bytes(),
+            }
+    }
+
+    /// The template may come from an earlier statement, because a check looks up the current definitions when it runs.
+    fn encode_against(&self, template: &dyn PendingCheck, out: &mut Vec<u8>) -> bool {
+        use DeferredCheck::{KeyExists, KeyUnreferenced, Trigger};
+        let tables = |link: &ForeignKeyLink| (link.referencing_table.oid, link.referenced_table.oid);
+        match (self, (template as &dyn Any).downcast_ref::<DeferredCheck>()) {
+            (KeyExists(link, key), Some(KeyExists(other, _)))
+            | (KeyUnreferenced(link, key), Some(KeyUnreferenced(other, _)))
+                if tables(link) == tables(other) && has_same_key_types(link, other) =>
+            {
+                encode_row(key, out)
+            }
+            (Trigger(row, n), Some(Trigger(other, m)))
+                if is_same_trigger((&row.triggers, *n), (&other.triggers, *m)) =>
+            {
+                row.encode(out)
+            }
+            _ => return false,
+        }
+        true
+    }
+
+    fn decode_similar(&self, bytes: &[u8]) -> SqlResult<Arc<dyn PendingCheck>> {
+        let values = decode_row(bytes)?;
+        Ok(Arc::new(match self {
+            DeferredCheck::KeyExists(link, _) => DeferredCheck::KeyExists(link.clone(), values),
+            DeferredCheck::KeyUnreferenced(link, _) => DeferredCheck::KeyUnreferenced(link.clone(), values),
+            DeferredCheck::Trigger(row, n) => {
+                DeferredCheck::Trigger(Arc::new(AfterRowEvent::decode(row.triggers.clone(), values)?), *n)
+            }
+        }))
+    }
+}
+
+/// Whether two bindings of a trigger pass the same names and row type to its function.
+fn is_same_trigger((one, n): (&Triggers, usize), (other, m): (&Triggers, usize)) -> bool {
+    one.in_firing_order[n].info.name == other.in_firing_order[m].info.name
+        && one.relation_identity == other.relation_identity
+        && one.row_shape == other.row_shape
+}
+
+/// Spills the transaction's deferred checks if they take too much memory.
+pub(crate) async fn spill_if_needed(cx: &mut ExecCx<'_>) -> SqlResult<()> {
+    let bytes = cx.txn.attached::<DeferredChecks>().map_or(0, DeferredChecks::memory_bytes);
+    if is_queue_full(bytes, cx.ctx) { Box::pin(DeferredChecks::spill(cx.txn)).await } else { Ok(()) }
 }
 
 /// Whether the transaction has any state for deferrable constraints.
@@ -67,10 +124,32 @@ pub async fn end_statement(cx: &mut ExecCx<'_>) -> SqlResult<()> {
 
 /// Runs checks that have become due.
 pub async fn run_checks(checks: Vec<Arc<dyn PendingCheck>>, cx: &mut ExecCx<'_>) -> SqlResult<()> {
-    let (mut links, mut window) = (CurrentLinks::default(), PrefetchWindow::default());
+    let mut links = CurrentLinks::default();
+    let mut rest = &checks[..];
+    while let Some((at, mut reader)) = first_spilled(rest) {
+        run_batch(&rest[..at], &mut links, cx).await?;
+        while let Some(batch) = reader.next_batch().await? {
+            run_batch(&batch, &mut links, cx).await?;
+        }
+        rest = &rest[at + 1..];
+    }
+    run_batch(rest, &mut links, cx).await
+}
+
+fn first_spilled(checks: &[Arc<dyn PendingCheck>]) -> Option<(usize, SpilledCheckReader)> {
+    let mut all = checks.iter().enumerate();
+    all.find_map(|(at, check)| Some((at, (&**check as &dyn Any).downcast_ref::<SpilledChecks>()?.reader())))
+}
+
+async fn run_batch(
+    checks: &[Arc<dyn PendingCheck>],
+    links: &mut CurrentLinks,
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<()> {
+    let mut window = PrefetchWindow::default();
     for (at, check) in checks.iter().enumerate() {
         if let Some(upcoming) = window.advance(at..checks.len()) {
-            prefetch(&checks[upcoming], &mut links, cx).await?;
+            prefetch(&checks[upcoming], links, cx).await?;
         }
         yielding::yield_if_due().await;
         // Start a new command, so that the check sees all changes so far.

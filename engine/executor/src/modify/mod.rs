@@ -24,5 +24,6 @@ pub(crate) mod self_modified;
 pub mod statement;
 pub(crate) mod stepped;
 pub(crate) mod target;
+mod transition_tables;
 pub(crate) mod triggers;
 mod unused_values;

@@ -13,7 +13,8 @@ use super::deferred;
 use super::dml::{ModifyKind, ModifyResult, ModifyTable, OnConflictPlan};
 use super::foreign_keys::{AfterEventQueue, run_queues};
 use super::stepped::SteppedChange;
-use super::triggers::{FireTriggers, TransitionTables};
+use super::transition_tables::TransitionTables;
+use super::triggers::FireTriggers;
 use crate::subquery::ModifyingCte;
 use crate::{ExecCx, Node};
 

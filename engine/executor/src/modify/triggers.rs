@@ -1,19 +1,17 @@
 //! Fires row-level and statement-level triggers.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicI16, Ordering};
 
-use parking_lot::Mutex;
 use sextant_catalog::deferred::DeferredChecks;
-use sextant_catalog::{CacheSlot, TriggerEventSet, TriggerFiringTime, TriggerInfo, check_exclusion};
+use sextant_catalog::{TriggerEventSet, TriggerFiringTime, TriggerInfo, check_exclusion};
 use sextant_query::bind::{BoundTrigger, TriggerAction, Triggers};
 use sextant_session::TransitionTable;
 use sextant_tables::table::RowId;
 use sextant_values::{Datum, SqlResult};
 
 use super::bulk_insert;
+use super::transition_tables::{GivenRows, TransitionTables};
 use crate::ExecCx;
 use crate::modify::deferred::{self, DeferredCheck};
 use crate::routines::TriggerCall;
@@ -271,40 +269,11 @@ fn tables(
     if names.iter().all(|name| name.is_none()) {
         return Vec::new();
     }
-    moved.closed.fetch_or(event.0, Ordering::Relaxed);
-    let rows = moved.rows.lock().get(&event.0).cloned().unwrap_or_default();
+    let rows = moved.close(event);
     let table = |(name, rows): (&Option<String>, GivenRows)| {
         Some(TransitionTable { name: name.clone()?, shape: triggers.row_shape.clone(), rows })
     };
     names.into_iter().zip(rows).filter_map(table).collect()
-}
-
-/// The rows of a transition table, shared with the trigger functions that read them.
-type GivenRows = Arc<Vec<Vec<Datum>>>;
-
-/// A statement's transition tables: the old and new rows for each event.
-#[derive(Debug, Default)]
-pub struct TransitionTables {
-    rows: Mutex<BTreeMap<i16, [GivenRows; 2]>>,
-    /// The `TriggerEventSet` bits of the events whose transition tables have been passed to a trigger.
-    closed: AtomicI16,
-    cache: CacheSlot,
-}
-
-impl TransitionTables {
-    /// Whether a trigger has received the rows for `event`. Later changes then need new transition tables.
-    pub(crate) fn is_closed(&self, event: TriggerEventSet) -> bool {
-        self.closed.load(Ordering::Relaxed) & event.0 != 0
-    }
-
-    /// Adds a row in the form that trigger functions see.
-    fn note(&self, event: TriggerEventSet, old: Option<Vec<Datum>>, new: Option<Vec<Datum>>) {
-        let mut all = self.rows.lock();
-        let [before, after] = all.entry(event.0).or_default();
-        // `Arc::make_mut` copies nothing here, because triggers share these rows only after all rows have been modified.
-        Arc::make_mut(before).extend(old);
-        Arc::make_mut(after).extend(new);
-    }
 }
 
 fn is_unchanged(triggers: &Triggers, old: &[Datum], new: &[Datum]) -> bool {

@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use sextant_expr::rel::Rel;
-use sextant_expr::{ColumnMapping, Expr, FunctionScanItem, RowsSource, SetReturningCall};
+use sextant_expr::{ColumnMapping, Expr, FunctionScanItem, RowsSource, SetReturningCall, SpilledRows};
 use sextant_parser::ast::ObjectName;
 use sextant_parser::plpgsql::VariableConflict;
 use sextant_plpgsql::{RECORD_ERROR_ROUTINE, TRANSITION_VARIABLES};
@@ -120,6 +120,9 @@ impl Binder<'_> {
             Some((slot, _)) if passes_transition_rows(&variables.transition_tables) => {
                 self.unnest_variable(slot, width)?
             }
+            _ if let Some(rows) = SpilledRows::of_table(table) => {
+                Rel::Functions(vec![rows.to_scan(width)], false)
+            }
             _ => {
                 let row = |row: &Vec<Datum>| row.iter().cloned().map(Expr::Const).collect();
                 Rel::Values { rows: table.rows.iter().map(row).collect(), width }
@@ -223,5 +226,5 @@ pub fn is_record_error(error: &SqlError) -> bool {
 /// calls. Otherwise a plan holds the rows, and is made for their number.
 #[must_use]
 pub fn passes_transition_rows(tables: &[TransitionTable]) -> bool {
-    tables.iter().all(|table| table.rows.len() <= PASSED_ROWS_MAX)
+    tables.iter().all(|table| table.rows.len() <= PASSED_ROWS_MAX && SpilledRows::of_table(table).is_none())
 }

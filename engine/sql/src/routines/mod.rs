@@ -72,6 +72,10 @@ pub(crate) use trigger::fire_event;
 struct Interpreter;
 
 impl Routines for Interpreter {
+    fn reads_spilled_transition_tables(&self) -> bool {
+        true
+    }
+
     fn call<'a>(
         &self,
         callee: &'a Arc<Callee>,

@@ -94,6 +94,21 @@ impl SpillFile {
         RunWriter { file: self.clone(), buffer: Vec::new(), run: Run::default() }
     }
 
+    /// Writes a run with the record that `encode` appends for each item.
+    pub async fn write_run<T>(
+        &self,
+        items: &[T],
+        mut encode: impl FnMut(&T, &mut Vec<u8>),
+    ) -> SqlResult<Run> {
+        let mut writer = self.writer();
+        for item in items {
+            if writer.push(|out| encode(item, out)) {
+                writer.flush().await?;
+            }
+        }
+        writer.finish().await
+    }
+
     /// Returns a reader positioned at the start of `run`.
     #[must_use]
     pub fn reader(&self, run: Run) -> RunReader {
@@ -235,6 +250,18 @@ pub struct RunReader {
 }
 
 impl RunReader {
+    /// Like [`RunReader::next`], for a caller that cannot await.
+    pub fn next_now(&mut self) -> SqlResult<Option<&[u8]>> {
+        if self.at == self.buffer.len() {
+            if self.next == self.run.blocks.len() {
+                return Ok(None);
+            }
+            self.file.read_now(&self.run, self.next, &mut self.buffer)?;
+            (self.next, self.at) = (self.next + 1, 0);
+        }
+        take_record(&self.buffer, &mut self.at).map(Some)
+    }
+
     /// Returns the next record, or `None` at the end of the run.
     pub async fn next(&mut self) -> SqlResult<Option<&[u8]>> {
         if self.at == self.buffer.len() {

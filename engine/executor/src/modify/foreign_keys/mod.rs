@@ -13,33 +13,35 @@
 //! | `statement_triggers` | statement-level triggers that CTEs and actions share |
 //! | `rows` | finding referenced and referencing rows |
 //! | `prefetch` | prefetching for a series of checks |
-//! | `trigger_spill` | spilling the queue of AFTER ROW trigger events |
+//! | `event_list` | the list of events, which spills to disk |
 
 mod actions;
 mod check;
+mod event_list;
 mod prefetch;
 mod rows;
 mod run;
 mod statement_triggers;
-mod trigger_spill;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 pub(crate) use check::lock_referenced_row_if_used;
 pub use check::{check_key_visible, check_not_referenced, referenced_key};
+use event_list::EventList;
 pub use prefetch::ForeignKeyPrefetch;
 use rows::{encoded, same_key, same_text};
 pub(crate) use run::run_queues;
 use sextant_catalog::{ForeignAction, TableInfo};
 use sextant_query::bind::{ForeignKeyGraph, ForeignKeyLink, TableForeignKeys, Triggers};
+use sextant_session::{OpenDatabase, SessionContext};
 use sextant_tables::table::RowId;
 use sextant_values::{Datum, SqlResult};
 pub(crate) use statement_triggers::TriggeringStatement;
-use trigger_spill::TriggerSpill;
 
 use super::leaves::TargetLeafTables;
-use super::triggers::{AfterRowEvent, TransitionTables};
+use super::transition_tables::TransitionTables;
+use super::triggers::AfterRowEvent;
 use crate::ExecCx;
 use crate::modify::triggers::FireTriggers;
 
@@ -51,8 +53,10 @@ enum AfterEvent {
     Gone(RemovedKey),
     /// The AFTER ROW triggers of a modified row.
     Fire(Box<AfterRowEvent>),
-    /// Reads this many rows from the spill file and fires their AFTER ROW triggers.
-    FireStored(u64),
+    /// Precedes the events of a referential action, whose triggers see these transition tables.
+    BeginAction(Option<Arc<TransitionTables>>),
+    /// The AFTER STATEMENT triggers of the group with this index (`statement_triggers`).
+    AfterStatement(usize),
 }
 
 /// A key of a referenced table that was deleted, or changed to `new`.
@@ -66,11 +70,23 @@ struct RemovedKey {
     continues_command: bool,
 }
 
+impl RemovedKey {
+    fn new(
+        link: Arc<ForeignKeyLink>,
+        old: Vec<Datum>,
+        new: Option<Vec<Datum>>,
+        continues_command: bool,
+    ) -> RemovedKey {
+        let action = if new.is_some() { link.foreign_key.on_update } else { link.foreign_key.on_delete };
+        RemovedKey { link, old, new, action, continues_command }
+    }
+}
+
 /// The foreign key checks, referential actions and AFTER triggers that a statement has queued.
 #[derive(Default)]
 pub struct AfterEventQueue {
-    todo: Vec<AfterEvent>,
-    /// The keys whose existence check is already queued, by constraint OID.
+    todo: EventList,
+    /// The keys whose existence check was queued since the last spill, by constraint OID.
     asked: BTreeSet<(u32, Vec<u8>)>,
     /// The columns that the current UPDATE assigns. They apply to the row changes that are recorded from now on.
     pub assigned_columns: Option<Arc<[usize]>>,
@@ -85,8 +101,6 @@ pub struct AfterEventQueue {
     owner: Option<Arc<TableInfo>>,
     /// The statement that queued the events, if its target has triggers.
     pub(crate) statement: Option<Box<TriggeringStatement>>,
-    /// The trigger events that have spilled to disk.
-    waiting: TriggerSpill,
 }
 
 impl AfterEventQueue {
@@ -115,7 +129,22 @@ impl AfterEventQueue {
             triggers.add_to_transition_tables(self.transition_tables.get_or_insert_default(), old, new);
         }
         self.queue_triggers(triggers, old, new, false, cx).await?;
+        self.limit_memory(cx).await
+    }
+
+    /// Spills the queued events if they take too much memory. Recording a change does this too.
+    pub async fn spill_if_needed(&mut self, db: &OpenDatabase, ctx: &SessionContext) -> SqlResult<()> {
+        if self.todo.spill_if_needed(db, ctx).await? {
+            self.asked.clear();
+        }
         Ok(())
+    }
+
+    async fn limit_memory(&mut self, cx: &ExecCx<'_>) -> SqlResult<()> {
+        if let Some(tables) = self.transition_tables.as_ref().filter(|tables| tables.is_full(cx)) {
+            Box::pin(tables.spill(cx)).await?;
+        }
+        self.spill_if_needed(cx.db, cx.ctx).await
     }
 
     /// Queues a row's AFTER ROW triggers: with `before_keys` those that fire before its foreign key checks
@@ -133,10 +162,9 @@ impl AfterEventQueue {
         };
         let set = self.assigned_columns.as_deref();
         let fired = Box::pin(AfterRowEvent::for_row(triggers, (old, new), set, before_keys, cx)).await?;
-        self.waiting.count(fired.as_ref());
-        self.todo.extend(
-            fired.map(|fired| AfterEvent::Fire(Box::new(AfterRowEvent { row_id: self.row_id, ..fired }))),
-        );
+        if let Some(fired) = fired {
+            self.todo.push(AfterEvent::Fire(Box::new(AfterRowEvent { row_id: self.row_id, ..fired })));
+        }
         Ok(())
     }
 
@@ -210,7 +238,7 @@ impl AfterEventQueue {
                 same(link).map(|there| there.key_from_referenced_row(new))
             });
         }
-        Ok(())
+        self.limit_memory(cx).await
     }
 
     fn note_gone(&mut self, linked: &TableForeignKeys, old: &[Datum], new: Option<&[Datum]>) {
@@ -235,17 +263,9 @@ impl AfterEventQueue {
             if stays || before.iter().any(Datum::is_null) {
                 continue;
             }
-            let action =
-                if after.is_some() { link.foreign_key.on_update } else { link.foreign_key.on_delete };
             let continues_command =
                 previous.replace(link.declared_constraint_oid) == Some(link.declared_constraint_oid);
-            self.todo.push(AfterEvent::Gone(RemovedKey {
-                link: link.clone(),
-                old: before,
-                new: after,
-                action,
-                continues_command,
-            }));
+            self.todo.push(AfterEvent::Gone(RemovedKey::new(link.clone(), before, after, continues_command)));
         }
     }
 

@@ -4,6 +4,7 @@
 //! result when two chains of foreign keys lead to the same row.
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 
 use sextant_catalog::deferred::DeferredChecks;
 use sextant_catalog::{ForeignAction, ObjectAddress};
@@ -14,23 +15,27 @@ use sextant_values::SqlResult;
 
 use super::actions::{apply_action, assigned_columns};
 use super::check::{check_not_referenced, lock_referenced_row, lock_referenced_row_or_check_unused};
+use super::event_list::EventList;
 use super::statement_triggers::{StatementTriggers, TriggeringStatement};
 use super::{AfterEvent, AfterEventQueue, ForeignKeyPrefetch, RemovedKey};
 use crate::ExecCx;
 use crate::modify::bulk_insert;
 use crate::modify::deferred::{self, DeferredCheck};
 use crate::modify::self_modified::has_run_others;
+use crate::modify::transition_tables::TransitionTables;
 
-/// An entry in the queue of a whole statement.
-enum Step<'a> {
-    /// The row events of the main statement, a CTE or a referential action.
-    Rows(&'a ForeignKeyGraph, Box<AfterEventQueue>),
-    /// The AFTER STATEMENT triggers of the group with this index in [`StatementTriggers`].
-    AfterStatement(usize),
+/// The events of the main statement or a CTE, or all events that the actions of one earlier level caused.
+struct Level<'a> {
+    foreign_key_graph: &'a ForeignKeyGraph,
+    events: EventList,
+    /// The transition tables for the next event.
+    tables: Option<Arc<TransitionTables>>,
 }
 
 struct EventRunner<'a> {
-    steps: VecDeque<Step<'a>>,
+    levels: VecDeque<Level<'a>>,
+    /// The events that the current level has caused.
+    caused: EventList,
     statements: StatementTriggers,
     /// Whether an action, trigger or function may have changed a row since its check was queued.
     may_be_outdated: bool,
@@ -42,29 +47,27 @@ pub(crate) async fn run_queues(
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
     let mut runner = EventRunner {
-        steps: VecDeque::new(),
+        levels: VecDeque::new(),
+        caused: EventList::default(),
         statements: StatementTriggers::default(),
         may_be_outdated: has_run_others(cx),
     };
     for (foreign_key_graph, mut queue) in queues {
-        if queue.todo.iter().any(is_deferrable) {
+        if queue.todo.has_deferrable() {
             Box::pin(queue_deferred(&mut queue.todo, cx)).await?;
         }
-        runner.push(foreign_key_graph, queue);
+        runner.queue_statement_triggers(&mut queue);
+        runner.push(Level { foreign_key_graph, events: queue.todo, tables: queue.transition_tables });
     }
     // Unique keys are checked first, because foreign key checks look them up.
     deferred::end_statement(cx).await?;
-    while let Some(step) = runner.steps.pop_front() {
-        match step {
-            Step::Rows(foreign_key_graph, queue) => {
-                runner.run_row_events(foreign_key_graph, *queue, cx).await?;
-                bulk_insert::flush_pending_keys(cx.txn).await?;
-            }
-            Step::AfterStatement(group) => {
-                runner.may_be_outdated = true;
-                Box::pin(runner.statements.fire_after(group, cx)).await?;
-            }
+    while let Some(mut level) = runner.levels.pop_front() {
+        while let Some(events) = level.events.next_batch().await? {
+            runner.run_events(&mut level, events, cx).await?;
         }
+        bulk_insert::flush_pending_keys(cx.txn).await?;
+        level.events = std::mem::take(&mut runner.caused);
+        runner.push(level);
     }
     if !cx.ctx.is_in_routine()
         && let Some(deferred) = cx.txn.attached_mut::<DeferredChecks>()
@@ -76,39 +79,45 @@ pub(crate) async fn run_queues(
 }
 
 impl<'a> EventRunner<'a> {
-    fn push(&mut self, foreign_key_graph: &'a ForeignKeyGraph, mut queue: AfterEventQueue) {
-        let statement = queue.statement.take().zip(queue.transition_tables.clone());
-        if !queue.is_empty() {
-            queue.asked.clear();
-            self.steps.push_back(Step::Rows(foreign_key_graph, Box::new(queue)));
-        }
-        let Some((statement, tables)) = statement else { return };
-        for event in statement.events.iter().rev() {
-            self.steps
-                .push_back(Step::AfterStatement(self.statements.queue_after(&statement, *event, &tables)));
+    fn push(&mut self, level: Level<'a>) {
+        if !level.events.is_empty() {
+            self.levels.push_back(level);
         }
     }
 
-    async fn run_row_events(
+    fn queue_statement_triggers(&mut self, queue: &mut AfterEventQueue) {
+        let (Some(statement), Some(tables)) = (&queue.statement, &queue.transition_tables) else { return };
+        for event in statement.events.iter().rev() {
+            queue
+                .todo
+                .push(AfterEvent::AfterStatement(self.statements.queue_after(statement, *event, tables)));
+        }
+    }
+
+    async fn run_events(
         &mut self,
-        foreign_key_graph: &'a ForeignKeyGraph,
-        queue: AfterEventQueue,
+        level: &mut Level<'a>,
+        events: Vec<AfterEvent>,
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<()> {
-        let mut stored = queue.waiting.read().await?;
-        let tables = queue.transition_tables.as_deref();
-        let (mut events, mut window) = (queue.todo.into_iter(), PrefetchWindow::default());
+        let (mut events, mut window) = (events.into_iter(), PrefetchWindow::default());
         loop {
             if let Some(upcoming) = window.advance(0..events.len()) {
                 lookups_of(&events.as_slice()[upcoming], cx).start().await?;
             }
             let Some(event) = events.next() else { return Ok(()) };
             yielding::yield_if_due().await;
-            if !matches!(&event, AfterEvent::Gone(key) if key.continues_command) {
+            match &event {
+                AfterEvent::BeginAction(_) | AfterEvent::AfterStatement(_) => {
+                    bulk_insert::flush_pending_keys(cx.txn).await?
+                }
+                AfterEvent::Gone(key) if key.continues_command => {}
                 // Start a new command, so that the changes so far are visible and their rows can be modified again.
-                cx.txn.begin_statement();
+                _ => cx.txn.begin_statement(),
             }
-            let Some(event) = unless_deferred(event, cx)? else { continue };
+            let event = unless_deferred(event, cx)?;
+            deferred::spill_if_needed(cx).await?;
+            let Some(event) = event else { continue };
             match event {
                 AfterEvent::Refers(link, key) if self.may_be_outdated => {
                     Box::pin(lock_referenced_row_or_check_unused(&link, &key, cx)).await?;
@@ -116,22 +125,19 @@ impl<'a> EventRunner<'a> {
                 AfterEvent::Refers(link, key) => Box::pin(lock_referenced_row(&link, &key, cx)).await?,
                 AfterEvent::Gone(key) if key.action.modifies_referencing_rows() => {
                     self.may_be_outdated = true;
-                    Box::pin(self.run_action(foreign_key_graph, key, cx)).await?;
+                    Box::pin(self.run_action(level.foreign_key_graph, key, cx)).await?;
                 }
                 AfterEvent::Gone(key) => {
                     Box::pin(check_not_referenced(&key.link, &key.old, key.action, cx)).await?
                 }
                 AfterEvent::Fire(row) => {
                     self.may_be_outdated = true;
-                    row.fire_in_series(tables, cx).await?;
+                    row.fire_in_series(level.tables.as_deref(), cx).await?;
                 }
-                AfterEvent::FireStored(count) => {
+                AfterEvent::BeginAction(tables) => level.tables = tables,
+                AfterEvent::AfterStatement(group) => {
                     self.may_be_outdated = true;
-                    for _ in 0..count {
-                        yielding::yield_if_due().await;
-                        cx.txn.begin_statement();
-                        stored.next(foreign_key_graph).await?.fire_in_series(tables, cx).await?;
-                    }
+                    Box::pin(self.statements.fire_after(group, cx)).await?;
                 }
             }
         }
@@ -159,6 +165,7 @@ impl<'a> EventRunner<'a> {
         let owner =
             (link.declaring_table.oid != link.referencing_table.oid).then(|| link.declaring_table.clone());
         let mut queue = AfterEventQueue {
+            todo: std::mem::take(&mut self.caused),
             assigned_columns: Some(set.into()),
             has_child_tables: owner.is_some(),
             owner,
@@ -168,8 +175,12 @@ impl<'a> EventRunner<'a> {
             queue.transition_tables = Some(self.statements.begin_action(&statement, cx).await?);
             queue.statement = Some(Box::new(statement));
         }
+        queue.todo.push(AfterEvent::BeginAction(queue.transition_tables.clone()));
         apply_action(&link, &old, new.as_deref(), action, foreign_key_graph, &mut queue, cx).await?;
-        self.push(foreign_key_graph, queue);
+        queue.todo.drop_empty_action();
+        self.queue_statement_triggers(&mut queue);
+        self.caused = queue.todo;
+        self.caused.spill_if_needed(cx.db, cx.ctx).await?;
         if action == ForeignAction::SetDefault {
             // Check that the removed key is no longer referenced. If the default equals that key, the action
             // left the rows' keys unchanged and so queued no check for them.
@@ -180,22 +191,19 @@ impl<'a> EventRunner<'a> {
     }
 }
 
-fn is_deferrable(event: &AfterEvent) -> bool {
-    match event {
-        AfterEvent::Refers(link, _) | AfterEvent::Gone(RemovedKey { link, .. }) => {
-            link.foreign_key.timing.is_deferrable()
-        }
-        AfterEvent::Fire(row) => row.is_deferrable(),
-        AfterEvent::FireStored(_) => false,
-    }
-}
-
 /// Moves a statement's deferred events to the queue for COMMIT. As in PostgreSQL, they precede those that its
 /// immediate triggers cause.
-async fn queue_deferred(events: &mut Vec<AfterEvent>, cx: &mut ExecCx<'_>) -> SqlResult<()> {
-    for event in std::mem::take(events) {
-        yielding::yield_if_due_amortized().await;
-        events.extend(unless_deferred(event, cx)?);
+async fn queue_deferred(events: &mut EventList, cx: &mut ExecCx<'_>) -> SqlResult<()> {
+    let mut all = std::mem::take(events);
+    while let Some(batch) = all.next_batch().await? {
+        for event in batch {
+            yielding::yield_if_due_amortized().await;
+            if let Some(immediate) = unless_deferred(event, cx)? {
+                events.push(immediate);
+            }
+        }
+        events.spill_if_needed(cx.db, cx.ctx).await?;
+        deferred::spill_if_needed(cx).await?;
     }
     Ok(())
 }

@@ -11,7 +11,8 @@ use sextant_query::bind::{ForeignKeyGraph, ForeignKeyLink, Triggers};
 use sextant_values::SqlResult;
 
 use crate::ExecCx;
-use crate::modify::triggers::{FireTriggers, TransitionTables, fire_for_statement};
+use crate::modify::transition_tables::TransitionTables;
+use crate::modify::triggers::{FireTriggers, fire_for_statement};
 
 /// A main statement, CTE or referential action on a table with triggers.
 pub(crate) struct TriggeringStatement {
