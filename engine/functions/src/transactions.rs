@@ -78,6 +78,7 @@ async fn transaction_status(id: u64, db: &OpenDatabase, txn: &mut Transaction) -
         Some(_) if db.is_replica() => Datum::Null,
         Some(Outcome::Aborted) => Datum::text("aborted"),
         Some(Outcome::InProgress) => Datum::text("in progress"),
+        None if db.txns.is_outcome_forgotten(id) => Datum::Null,
         None => {
             let message = format!("transaction ID {id} is in the future");
             return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));

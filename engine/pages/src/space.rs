@@ -123,6 +123,14 @@ impl RootSlots {
     pub const CHANGE_LOG: usize = 11;
     /// The slot for the list of prepared transactions, which is created with the first one.
     pub const PREPARED: usize = 12;
+    /// The slot for the transaction id below which the commit table is truncated.
+    pub const COMMIT_WATERMARK: usize = 16;
+    /// The slot for the tree of the aborted transactions below that watermark.
+    pub const ABORTED_SET: usize = 17;
+    /// The slot for the first transaction id that the aborted set covers.
+    pub const ABORTED_SET_START: usize = 18;
+    /// The slot for the tree of visibility maps, which is created with the first one.
+    pub const VISIBILITY_MAPS: usize = 19;
     /// The slot for the root of the newest local tree. Later writers number their local pages after it.
     pub const LAST_LOCAL_ROOT: usize = 22;
     /// The number of slots.

@@ -41,6 +41,8 @@ pub async fn check_page_accounting(pool: &BufferPool, trees: &[Tree]) -> usize {
         RootSlots::PENDING_DROPS,
         RootSlots::SEQUENCES,
         RootSlots::PROPERTIES,
+        RootSlots::ABORTED_SET,
+        RootSlots::VISIBILITY_MAPS,
     ];
     for slot in slots {
         let root = pool.run(|| RootSlots::get(pool, slot)).await.unwrap();

@@ -13,9 +13,13 @@ use super::background::allows_maintenance;
 /// No map is built for fewer fetched rows than this.
 const FETCHED_ROWS_MIN: f64 = 1000.0;
 
-/// Builds the maps that are due, except those of tables that are locked against vacuum.
+/// Brings the stored maps up to date. Then builds the maps that are due, except those of tables that are locked against vacuum.
 pub async fn build_due_visibility_maps(db: &Arc<OpenDatabase>) -> SqlResult<()> {
     let view = db.catalog.view(None);
+    let tables: Vec<Arc<TableInfo>> = view.tables_for_maintenance().cloned().collect();
+    for table in tables {
+        table.store.restore_stored_visibility().await?;
+    }
     let has_due = |table: &TableInfo| table.indexes.iter().any(|index| is_due(table, index));
     let due: Vec<u32> =
         view.tables_for_maintenance().filter(|table| has_due(table)).map(|table| table.oid).collect();

@@ -43,7 +43,18 @@ impl ChangeLog {
         self.rotate_if_due(directory).await?;
         self.give_up_slots(directory).await?;
         self.save_positions(directory).await?;
+        self.txns.release_commit_order(self.delivered_up_to());
         self.reclaim(directory).await
+    }
+
+    /// Returns an LSN at or below which no slot will be sent a commit, also after a crash.
+    fn delivered_up_to(&self) -> Lsn {
+        // A transaction sets `last_commit` before it stops counting as committing, and a later slot starts above.
+        let settled = self.settled_below();
+        let (state, last_commit) = (self.state.lock(), Lsn(self.last_commit.load(Relaxed)));
+        let slots = state.slots.values().filter(|slot| !slot.stored.is_lost);
+        let positions = slots.map(|slot| slot.saved.unwrap_or(slot.confirmed()));
+        positions.filter(|position| *position < last_commit).fold(settled, Lsn::min)
     }
 
     async fn rotate_if_due(&self, directory: Directory) -> Result<(), StorageError> {

@@ -241,7 +241,7 @@ impl Reader {
 
 impl ChangeLog {
     /// Returns a durable position below which no entry will be added, and every entry's transaction has committed or failed.
-    fn settled_below(&self) -> Lsn {
+    pub(super) fn settled_below(&self) -> Lsn {
         // An entry that starts after the VDL was read gets a position at or above it.
         let vdl = self.vdl();
         self.state.lock().committing.first().map_or(vdl, |(position, _)| vdl.min(*position))

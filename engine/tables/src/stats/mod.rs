@@ -117,6 +117,13 @@ impl TableStats {
         })
     }
 
+    /// Moves the counters of dropped indexes to the totals of the database.
+    pub(crate) fn forget_indexes(&self, is_dropped: impl Fn(u32) -> bool) {
+        for (_, stats) in self.indexes.write().extract_if(.., |(oid, _)| is_dropped(*oid)) {
+            self.dropped.add_all(&stats);
+        }
+    }
+
     fn add_to(&self, totals: &RelationStats) {
         totals.add_all(&self.table);
         self.indexes.read().iter().for_each(|(_, index)| totals.add_all(index));

@@ -65,7 +65,7 @@ impl Table {
                 self.change(txn, *first, bytes.as_deref().map(RowBytes::from)).await?;
             }
             for (row, new) in &rows[..count] {
-                self.shared.visibility.on_row_change(*row);
+                self.remove_from_visibility_maps(*row).await?;
                 self.record_change(by, *row, new.is_none(), false);
                 txn.on_row_change(&self.tree, row.0);
             }

@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use sextant_pages::btree::Edit;
+use sextant_pages::btree::{Edit, max_value};
 use sextant_pages::mtr::MiniTxn;
 
 use super::index::split_entry;
@@ -48,6 +48,9 @@ impl Sweep<'_> {
     ) -> Result<bool, TxnError> {
         let Some((key, row)) = split_entry(entry) else { return Ok(false) };
         let Some(value) = self.value_if_all_visible(covering, key, row).await? else { return Ok(false) };
+        if value.len() > max_value(entry.len()) {
+            return Ok(false);
+        }
         if value != stored {
             self.replace_value(&covering.index, entry, &value).await?;
         }

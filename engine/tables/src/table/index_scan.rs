@@ -173,6 +173,9 @@ impl IndexScan {
         maps.look_up(map, out, &mut found.is_all_visible);
         if self.is_batch_restored {
             found.is_all_visible.fill(false);
+        } else if map.is_none() && self.tracked.is_none() && table.may_have_stored_map(self.tree.root) {
+            let wanted = ((self.oid, self.tree.root), snapshot.lsn);
+            Box::pin(table.look_up_stored(wanted, out, &mut found.is_all_visible)).await?;
         }
         Ok(has_more)
     }

@@ -38,6 +38,7 @@ mod rows;
 mod run;
 mod sample;
 mod scan;
+mod stored_visibility;
 mod sweep;
 mod unique;
 mod vacuum;
@@ -69,6 +70,7 @@ use sextant_pages::btree::{Tree, max_value};
 pub use sextant_redo::excerpt;
 pub use vacuum::VacuumReport;
 pub use values::MAX_INDEXED_VALUE_BYTES;
+pub(crate) use visibility_map::VolumeVisibility;
 
 use crate::stats::TableStats;
 use crate::txn::version::HEADER_SIZE;

@@ -299,7 +299,7 @@ impl Table {
                     |_| slot.appended(),
                 )
                 .await?;
-            self.shared.visibility.on_row_change(row);
+            self.remove_from_visibility_maps(row).await?;
             match changed {
                 Changed::Done { was_large } => {
                     self.record_change(change.by, row, new.is_none(), was_large);

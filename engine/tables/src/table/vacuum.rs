@@ -136,7 +136,7 @@ impl Sweep<'_> {
             tokio::task::yield_now().await;
         }
         if let Some((_, map)) = build {
-            map.finish(self.horizon);
+            map.finish(self.table, self.horizon).await?;
         }
         Ok(())
     }

@@ -1,60 +1,63 @@
 //! Visibility maps, which let a scan trust an index entry without reading its row.
 //!
 //! The map of an index lists the rows that have exactly one entry in it, whose entry matches the row, and whose newest version
-//! every snapshot sees. Maps exist only in the writer's memory. Vacuum builds them by checking each entry against its row.
+//! every snapshot sees. Vacuum builds a map in the writer's memory, by checking each entry against its row. Other
+//! engines use its copy in the volume (`stored_visibility`).
 //!
 //! Invariants:
 //! - A writer removes a row from the maps after it has written the row's new version, and before it inserts index entries. A build
 //!   that read the old version was registered by then, so it learns of the change.
 //! - A finished map only loses rows. A scan uses a map only if it was finished before the scan copied its entries.
 
-use std::collections::HashMap;
+use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use foldhash::HashMap;
 use parking_lot::{Mutex, RwLock};
+use sextant_pages::buffer::StorageError;
+use sextant_pages::space::{self, RootSlots};
 use sextant_redo::{Lsn, PageId};
 
+use super::stored_visibility::StoredMaps;
 use super::{Index, RowBatch, RowId, Table};
+use crate::txn::{SystemTree, TransactionSystem};
 
-/// The number of 64-bit words in a block of a [`RowSet`].
-const BLOCK_WORDS: usize = 512;
+/// The number of 64-bit words in a chunk of a map. It is part of the stored format.
+pub(super) const CHUNK_WORDS: usize = 128;
 
-/// A bitmap of row ids, which allocates only the blocks that have had members.
+/// A bitmap of row ids, which allocates only the chunks that have had members.
 #[derive(Debug, Default)]
 pub(super) struct RowSet {
-    blocks: Vec<Option<Box<[u64; BLOCK_WORDS]>>>,
+    chunks: HashMap<u64, Box<[u64; CHUNK_WORDS]>>,
 }
 
 impl RowSet {
-    /// Returns the block, the word and the bit of a row.
-    fn position(row: RowId) -> (usize, usize, u64) {
-        let word = (row.0 / 64) as usize;
-        (word / BLOCK_WORDS, word % BLOCK_WORDS, 1 << (row.0 % 64))
+    /// Returns the chunk, the word and the bit of a row.
+    pub(super) fn position(row: RowId) -> (u64, usize, u64) {
+        let word = row.0 / 64;
+        (word / CHUNK_WORDS as u64, word as usize % CHUNK_WORDS, 1 << (row.0 % 64))
     }
 
     fn contains(&self, row: RowId) -> bool {
-        let (block, word, bit) = RowSet::position(row);
-        matches!(self.blocks.get(block), Some(Some(words)) if words[word] & bit != 0)
+        let (chunk, word, bit) = RowSet::position(row);
+        self.chunks.get(&chunk).is_some_and(|words| words[word] & bit != 0)
     }
 
     pub(super) fn insert(&mut self, row: RowId) {
-        let (block, word, bit) = RowSet::position(row);
-        if self.blocks.len() <= block {
-            self.blocks.resize(block + 1, None);
-        }
-        self.blocks[block].get_or_insert_with(|| Box::new([0; BLOCK_WORDS]))[word] |= bit;
+        let (chunk, word, bit) = RowSet::position(row);
+        self.chunks.entry(chunk).or_insert_with(|| Box::new([0; CHUNK_WORDS]))[word] |= bit;
     }
 
     fn remove(&mut self, row: RowId) {
-        let (block, word, bit) = RowSet::position(row);
-        if let Some(Some(words)) = self.blocks.get_mut(block) {
+        let (chunk, word, bit) = RowSet::position(row);
+        if let Some(words) = self.chunks.get_mut(&chunk) {
             words[word] &= !bit;
         }
     }
 
     fn subtract(&mut self, other: &RowSet) {
-        for pair in self.blocks.iter_mut().zip(&other.blocks) {
-            if let (Some(words), Some(gone)) = pair {
+        for (chunk, gone) in &other.chunks {
+            if let Some(words) = self.chunks.get_mut(chunk) {
                 words.iter_mut().zip(gone.iter()).for_each(|(word, gone)| *word &= !gone);
             }
         }
@@ -62,10 +65,32 @@ impl RowSet {
 }
 
 /// An index's OID and root page. A rebuilt index has another root.
-type IndexId = (u32, PageId);
+pub(super) type IndexId = (u32, PageId);
 
 fn id_of(index: &Index) -> IndexId {
     (index.oid, index.tree.root)
+}
+
+/// The state that the visibility maps of a volume share.
+pub(crate) struct VolumeVisibility {
+    pub(super) tree: SystemTree,
+    /// The table's root for the root of each index that may have a map in memory.
+    pub(super) table_of_index: Mutex<HashMap<PageId, PageId>>,
+    /// Whether this is a replica that tells its writer which rows it has had to fetch.
+    reports_fetches: AtomicBool,
+    /// The counts that it has not reported yet, by table root and index.
+    unreported: Mutex<HashMap<(PageId, IndexId), u64>>,
+}
+
+impl Default for VolumeVisibility {
+    fn default() -> VolumeVisibility {
+        VolumeVisibility {
+            tree: SystemTree::new(RootSlots::VISIBILITY_MAPS),
+            table_of_index: Mutex::default(),
+            reports_fetches: AtomicBool::new(false),
+            unreported: Mutex::default(),
+        }
+    }
 }
 
 /// The number of a map. It is not reused within a table.
@@ -78,7 +103,11 @@ struct Map {
     index: IndexId,
     /// The rows' versions were committed at or below this LSN.
     horizon: Lsn,
+    /// The end of the log after the build had changed its last entry.
+    built_at: Lsn,
     rows: RowSet,
+    unsaved: BTreeSet<u64>,
+    next_to_save: u64,
 }
 
 #[derive(Debug, Default)]
@@ -89,19 +118,25 @@ struct Maps {
     next_number: u64,
 }
 
+impl Maps {
+    fn of(&self, index: IndexId) -> Option<&Map> {
+        self.finished.iter().find(|map| map.index == index)
+    }
+}
+
 /// The visibility maps of one table's indexes.
 #[derive(Debug, Default)]
 pub(super) struct VisibilityMaps {
     /// Whether a build has ever begun. Until then, writers skip the lock.
     is_used: AtomicBool,
     maps: RwLock<Maps>,
+    pub(super) stored: StoredMaps,
     /// For each index, the rows that index-only scans have had to fetch since its last build began.
     fetched_rows: Mutex<HashMap<IndexId, u64>>,
 }
 
 impl VisibilityMaps {
-    /// Removes a row whose new version has just been written.
-    pub(super) fn on_row_change(&self, row: RowId) {
+    fn remove(&self, row: RowId) {
         if !self.is_used.load(Ordering::Acquire) {
             return;
         }
@@ -147,11 +182,50 @@ impl VisibilityMaps {
         }
     }
 
-    /// Discards the maps of all other indexes than these.
+    /// Discards the maps in memory of all other indexes than these.
     pub(super) fn retain(&self, indexes: &[Index]) {
-        let exists = |id: &IndexId| indexes.iter().any(|index| id_of(index) == *id);
-        self.maps.write().finished.retain(|map| exists(&map.index));
-        self.fetched_rows.lock().retain(|id, _| exists(id));
+        self.discard(|id| indexes.iter().all(|index| id_of(index) != id));
+    }
+
+    pub(super) fn discard(&self, is_gone: impl Fn(IndexId) -> bool) {
+        self.maps.write().finished.retain(|map| !is_gone(map.index));
+        self.fetched_rows.lock().retain(|id, _| !is_gone(*id));
+    }
+
+    pub(super) fn indexes(&self) -> Vec<IndexId> {
+        self.maps.read().finished.iter().map(|map| map.index).collect()
+    }
+
+    /// Returns up to `most` chunks of a map whose stored copies lack rows. The chunks take turns.
+    pub(super) fn next_unsaved(&self, index: IndexId, most: usize) -> Vec<u64> {
+        let maps = self.maps.read();
+        let Some(map) = maps.of(index) else { return Vec::new() };
+        let in_turn = map.unsaved.range(map.next_to_save..).chain(map.unsaved.range(..map.next_to_save));
+        in_turn.take(most).copied().collect()
+    }
+
+    pub(super) fn read_chunk<R>(
+        &self,
+        index: IndexId,
+        chunk: u64,
+        f: impl FnOnce(Lsn, &[u64]) -> R,
+    ) -> Option<R> {
+        let maps = self.maps.read();
+        let map = maps.of(index)?;
+        Some(f(map.built_at, map.rows.chunks.get(&chunk)?.as_slice()))
+    }
+
+    pub(super) fn mark_saved(&self, index: IndexId, chunk: u64) {
+        for map in self.maps.write().finished.iter_mut().filter(|map| map.index == index) {
+            map.unsaved.remove(&chunk);
+            map.next_to_save = chunk + 1;
+        }
+    }
+
+    pub(super) fn mark_unsaved(&self, chunk: u64) {
+        for map in self.maps.write().finished.iter_mut().filter(|map| map.rows.chunks.contains_key(&chunk)) {
+            map.unsaved.insert(chunk);
+        }
     }
 }
 
@@ -167,8 +241,17 @@ pub(super) struct MapBuild<'a> {
 }
 
 impl MapBuild<'_> {
-    /// Replaces the index's map.
-    pub(super) fn finish(mut self, horizon: Lsn) {
+    /// Replaces the index's map, and stores it.
+    pub(super) async fn finish(self, table: &Table, horizon: Lsn) -> Result<(), StorageError> {
+        let index = self.index;
+        if !table.tree.is_local() {
+            table.system.visibility.table_of_index.lock().insert(index.1, table.tree.root);
+        }
+        self.publish(horizon, table.system.pool().store().last());
+        table.store_map(index, usize::MAX).await
+    }
+
+    fn publish(mut self, horizon: Lsn, built_at: Lsn) {
         let mut rows = std::mem::take(&mut self.passed);
         rows.subtract(&self.failed);
         let mut maps = self.maps.maps.write();
@@ -176,7 +259,8 @@ impl MapBuild<'_> {
             rows.subtract(changed);
         }
         maps.finished.retain(|map| map.index.0 != self.index.0);
-        maps.finished.push(Map { number: self.number, index: self.index, horizon, rows });
+        let (number, index, unsaved) = (self.number, self.index, rows.chunks.keys().copied().collect());
+        maps.finished.push(Map { number, index, horizon, built_at, rows, unsaved, next_to_save: 0 });
     }
 }
 
@@ -187,20 +271,67 @@ impl Drop for MapBuild<'_> {
 }
 
 impl Table {
-    /// Whether this process can have visibility maps. A replica cannot, because it does not see which rows the writer changes.
+    /// Removes a row whose new version has just been written from the maps in memory and in the volume.
+    pub(super) async fn remove_from_visibility_maps(&self, row: RowId) -> Result<(), StorageError> {
+        self.shared.visibility.remove(row);
+        if self.shared.visibility.stored.may_contain(row) {
+            Box::pin(self.remove_from_stored_maps(row)).await?;
+        }
+        Ok(())
+    }
+
+    /// Whether a visibility map gets built when the scans of this process need it.
     #[must_use]
     pub fn supports_visibility_maps(&self) -> bool {
-        !self.system.is_replica
+        !self.system.is_replica || self.system.visibility.reports_fetches.load(Ordering::Relaxed)
     }
 
     /// Records that an index-only scan had to fetch `rows` rows.
     pub fn record_fetched_rows(&self, index: &Index, rows: u64) {
-        *self.shared.visibility.fetched_rows.lock().entry(id_of(index)).or_default() += rows;
+        if !self.system.is_replica {
+            *self.shared.visibility.fetched_rows.lock().entry(id_of(index)).or_default() += rows;
+        } else if self.supports_visibility_maps() {
+            *self.system.visibility.unreported.lock().entry((self.tree.root, id_of(index))).or_default() +=
+                rows;
+        }
+    }
+
+    /// Discards the statistics of the indexes for whose OID `is_dropped` returns true.
+    pub fn forget_dropped_indexes(&self, is_dropped: impl Fn(u32) -> bool) {
+        self.shared.visibility.fetched_rows.lock().retain(|(oid, _), _| !is_dropped(*oid));
+        self.stats.forget_indexes(is_dropped);
     }
 
     /// Returns the number of rows that index-only scans have had to fetch since the index's visibility map was built.
     #[must_use]
     pub fn fetched_row_count(&self, index: &Index) -> u64 {
         self.shared.visibility.fetched_rows.lock().get(&id_of(index)).copied().unwrap_or(0)
+    }
+}
+
+impl TransactionSystem {
+    /// On a replica, returns what index-only scans have fetched since the last call: each index's table root, OID
+    /// and root, and the number of rows. There is nothing while the writer may be too old to understand it.
+    #[must_use]
+    pub fn take_fetch_reports(&self) -> Vec<[u64; 4]> {
+        let VolumeVisibility { reports_fetches, unreported, .. } = &self.visibility;
+        if !reports_fetches.load(Ordering::Relaxed)
+            && space::format_version(self.pool()).is_ok_and(|format| format >= space::FORMAT_WITH_AGING)
+        {
+            reports_fetches.store(true, Ordering::Relaxed);
+        }
+        unreported
+            .lock()
+            .drain()
+            .map(|((table, (oid, root)), rows)| [table.0, oid.into(), root.0, rows])
+            .collect()
+    }
+
+    /// Counts one of a replica's [reports](TransactionSystem::take_fetch_reports) toward the next build of a map.
+    pub fn add_fetch_report(&self, [table, oid, root, rows]: [u64; 4]) {
+        let Some(shared) = self.shared_state_of(PageId(table)) else { return };
+        let mut fetched = shared.visibility.fetched_rows.lock();
+        let count = fetched.entry((oid as u32, PageId(root))).or_default();
+        *count = count.saturating_add(rows);
     }
 }

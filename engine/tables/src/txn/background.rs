@@ -22,6 +22,7 @@ pub(super) fn spawn(system: &Arc<TransactionSystem>) {
     tokio::spawn(tidy(Arc::downgrade(system)));
     tokio::spawn(free(Arc::downgrade(system)));
     tokio::spawn(super::deallocator::run(Arc::downgrade(system)));
+    tokio::spawn(super::commit_table::truncate::run(Arc::downgrade(system)));
     tokio::spawn(advance_read_floor(Arc::downgrade(system)));
 }
 

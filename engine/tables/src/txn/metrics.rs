@@ -22,6 +22,9 @@ pub(crate) struct Metrics {
     pub(crate) vacuumed_index_entries: IntCounter,
     pub(crate) vacuumed_values: IntCounter,
     pub(crate) garbage_lost: IntCounter,
+    pub(crate) commit_table_ids: IntGauge,
+    pub(crate) receipt_pages: IntGauge,
+    pub(crate) aborted_set_ids: IntGauge,
     pub(crate) freed_pages: IntCounter,
     pub(crate) deallocated_pages: IntCounter,
     pub(crate) trees_to_free: IntGauge,
@@ -87,6 +90,18 @@ impl Metrics {
             garbage_lost: counter(
                 "sextant_engine_garbage_lost_total",
                 "Dead rows, index entries and large values left for a vacuum of the whole table because the background cleaner's queue was full",
+            ),
+            commit_table_ids: gauge(
+                "sextant_engine_commit_table_ids",
+                "Transaction IDs above the commit table's watermark, which take up to 8 bytes each",
+            ),
+            receipt_pages: gauge(
+                "sextant_engine_commit_table_receipt_pages",
+                "Pages below the commit table's watermark that are kept for the sessions of routers",
+            ),
+            aborted_set_ids: gauge(
+                "sextant_engine_commit_table_settled_ids",
+                "Transaction IDs below the watermark whose outcome is still known, which take about one bit each at most",
             ),
             freed_pages: counter(
                 "sextant_engine_freed_pages_total",

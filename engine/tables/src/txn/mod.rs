@@ -7,7 +7,8 @@
 //! | module | purpose |
 //! | --- | --- |
 //! | `id`, `error` | transaction ids, isolation levels, errors |
-//! | `states`, `active`, `lookaside`, `commit_table` | transaction outcomes: recent ones in memory, all of them in pages |
+//! | `states`, `active`, `lookaside`, `commit_table` | transaction outcomes: recent ones in memory, older ones in pages, the oldest as a set of aborted ids |
+//! | `system_tree` | small trees of unversioned facts |
 //! | `snapshot`, `ages` | snapshots in use, and the horizon below which no snapshot reads |
 //! | `exported` | exporting and importing snapshots |
 //! | `running` | the transactions that a snapshot does not see |
@@ -71,6 +72,7 @@ mod snapshot;
 mod ssi;
 mod states;
 mod system;
+mod system_tree;
 mod transaction;
 pub(crate) mod undo;
 pub mod version;
@@ -96,6 +98,7 @@ pub use snapshot::Snapshot;
 pub(crate) use ssi::{KeyRange, SsiHandle};
 pub use states::Outcome;
 pub use system::TransactionSystem;
+pub(crate) use system_tree::SystemTree;
 pub use transaction::{SuspendedStatement, Transaction};
 
 // Names that release 0.2.0 exported.

@@ -99,10 +99,17 @@ impl TransactionSystem {
     /// Returns the outcome of a transaction id, or `None` if it is no longer cached or was never assigned.
     #[must_use]
     pub fn recent_transaction_outcome(&self, number: u64) -> Option<Outcome> {
-        self.cached_outcome(TxId(number)).filter(|_| number < self.commits.next_id())
+        self.cached_outcome(TxId(number))
+            .filter(|_| number < self.commits.next_id() && !self.is_outcome_forgotten(number))
     }
 
-    /// Returns the outcome of a transaction id, also from before a restart, or `None` if the id is in the future. On a replica, a
+    /// Whether a transaction is too old for its outcome to be known.
+    #[must_use]
+    pub fn is_outcome_forgotten(&self, number: u64) -> bool {
+        self.commits.is_forgotten(TxId(number))
+    }
+
+    /// Returns the outcome of a transaction id, also from before a restart, or `None` if the id is in the future or forgotten. On a replica, a
     /// transaction without a commit record counts as in progress.
     pub async fn read_outcome(&self, number: u64) -> Result<Option<Outcome>, TxnError> {
         Ok(self.pool().run(|| self.commits.outcome_of_any(self.pool(), TxId(number))).await?)

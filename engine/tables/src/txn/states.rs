@@ -15,7 +15,8 @@ use super::TxId;
 pub enum Outcome {
     /// The transaction has not ended. If it commits, its LSN will be above every current LSN.
     InProgress,
-    /// The transaction committed at this LSN, which may still be above the VDL.
+    /// The transaction committed at this LSN, which may still be above the VDL. Once no snapshot or replication slot
+    /// can tell the difference, a lower LSN may be given.
     Committed(Lsn),
     /// The transaction was rolled back, or was in progress when an earlier engine stopped.
     Aborted,

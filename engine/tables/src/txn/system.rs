@@ -29,7 +29,7 @@ use super::undo::UndoSpace;
 use super::{DatabaseNumber, Isolation, LockOwner, ReplicaRegistry, SessionLocks, Transaction, TxnError};
 use crate::spill::{PageFile, Spill};
 use crate::stats::DatabaseStats;
-use crate::table::{Shared, Table};
+use crate::table::{Shared, Table, VolumeVisibility};
 
 /// The number of striped mutexes that serialize unique checks.
 const UNIQUE_CHECK_STRIPES: usize = 256;
@@ -81,6 +81,7 @@ pub struct SharedTxnState {
     /// The LSN of the newest commit whose locks have been released.
     unlocked: AtomicU64,
     pub(super) redefined: RedefinedRelations,
+    pub(crate) visibility: VolumeVisibility,
 }
 
 impl Deref for TransactionSystem {
@@ -170,6 +171,7 @@ impl TransactionSystem {
             void: AtomicU64::new(0),
             unlocked: AtomicU64::new(0),
             redefined: RedefinedRelations::default(),
+            visibility: VolumeVisibility::default(),
         });
         Ok(Arc::new(TransactionSystem {
             common,
@@ -272,6 +274,11 @@ impl TransactionSystem {
     pub fn table(self: &Arc<Self>, oid: u32, tree: Tree) -> Table {
         let shared = self.tables.lock().entry(tree.root).or_default().clone();
         Table { oid, tree, system: self.clone(), shared, stats: self.stats.table(oid), frozen_as: None }
+    }
+
+    /// Returns the state that the handles of the table with this root share, if it has had any.
+    pub(crate) fn shared_state_of(&self, root: PageId) -> Option<Arc<Shared>> {
+        self.tables.lock().get(&root).cloned()
     }
 
     /// Discards the shared state of a tree's handles. Call this before freeing its root, because a new tree on that page needs its

@@ -10,7 +10,7 @@ use sextant_redo::Lsn;
 
 use super::list::{DropAction, Entry};
 use super::pace::Pace;
-use crate::txn::{METRICS, TransactionSystem};
+use crate::txn::{METRICS, Outcome, TransactionSystem, TxId};
 
 impl TransactionSystem {
     /// Runs one pass over the pending drop list. Its duration depends on the size of the trees, but no statement waits for it.
@@ -28,6 +28,24 @@ impl TransactionSystem {
         }
         METRICS.trees_to_free.set(waiting);
         Ok(())
+    }
+
+    /// Returns the lowest id of an aborted transaction in the list, or `limit` if that is lower.
+    pub(in crate::txn) async fn first_aborted_in_drop_list(
+        &self,
+        mut limit: TxId,
+    ) -> Result<TxId, StorageError> {
+        let mut from = Some(Bound::Unbounded);
+        while let Some(start) = from {
+            let (entries, next) = self.drops.list.read(self.pool(), start).await?;
+            for Entry { by, .. } in entries {
+                if by < limit && self.pool().run(|| self.outcome(by)).await? == Outcome::Aborted {
+                    limit = by;
+                }
+            }
+            from = next;
+        }
+        Ok(limit)
     }
 
     /// Processes one entry of the list. Returns true if its tree is due to be freed but has not been freed yet.
@@ -61,6 +79,7 @@ impl TransactionSystem {
     /// frees the rest.
     async fn free_tree(&self, entry: &Entry) -> Result<(), StorageError> {
         let tree = Tree { root: entry.root };
+        self.remove_visibility_maps(tree).await?;
         self.forget_table(tree);
         if tree.is_local() {
             self.pool().drop_local_tree(tree.root).await;

@@ -10,11 +10,19 @@
 //! Invariants: a block's page exists before any of its ids is assigned. [`RootSlots::TXID_HIGH_WATER`] is above every assigned id, so
 //! ids restart above it after a crash and are never reused. A transaction that is neither running nor prepared, and whose slot is 0,
 //! has aborted.
+//!
+//! The pages below a watermark are freed (`truncate`), and `settled` answers for their ids. The watermark rises
+//! first, so a reader checks it again after it has read a page.
 
+mod settled;
+mod status;
+pub(super) mod truncate;
+
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use foldhash::{HashMap, HashSet};
+use foldhash::HashSet;
 use parking_lot::{Mutex, RwLock};
 use roaring::RoaringTreemap;
 use sextant_pages::btree::{Edit, Tree};
@@ -23,10 +31,12 @@ use sextant_pages::mtr::{MiniTxn, PageHandle};
 use sextant_pages::space::{PAGE_TYPE, RootSlots, page_type};
 use sextant_redo::{Lsn, PAGE_SIZE, PageId};
 
+use self::settled::Settled;
+use self::truncate::Truncation;
 use super::active::{ActiveSet, ActiveTxn};
 use super::lookaside::Lookaside;
 use super::states::RecentOutcomes;
-use super::{LockOwner, Outcome, TxId};
+use super::{LockOwner, Outcome, SystemTree, TxId};
 
 /// The marker of a commit table page. Its first byte is the page type.
 const MARK: [u8; 8] = [page_type::FIRST_TXN, 0, 0, 0, b'C', b'M', b'T', b'B'];
@@ -42,15 +52,21 @@ const IDS_PER_PAGE: u64 = ((PAGE_SIZE - SLOTS_AT) / 8) as u64;
 const BLOCKS_AHEAD: u64 = 64;
 /// The number of recent transactions whose outcome is cached in memory, at 8 bytes each.
 const RECENT: usize = 1 << 20;
+/// The number of blocks whose page number is cached in memory.
+const CACHED_BLOCKS_MAX: usize = 1 << 14;
 
 /// Assigns transaction ids and records their outcomes.
 pub(crate) struct CommitTable {
-    directory: Tree,
+    directory: SystemTree,
+    settled: Settled,
+    truncation: tokio::sync::Mutex<Truncation>,
+    /// The LSN up to which the change log, if the volume has one, needs no commit LSNs.
+    order_released: AtomicU64,
     recent: RecentOutcomes,
     old: Lookaside,
     pub(crate) active: ActiveSet,
-    /// The page of each block of transaction ids, cached from the commit table's directory tree.
-    blocks: Mutex<HashMap<u64, PageId>>,
+    /// The pages of the newest blocks of transaction ids, cached from the commit table's directory tree.
+    blocks: Mutex<BTreeMap<u64, PageId>>,
     next: AtomicU64,
     /// Held in shared mode while an id is assigned and added to `recent`.
     handing_out: RwLock<()>,
@@ -85,6 +101,23 @@ fn slot_offset(id: TxId) -> usize {
     SLOTS_AT + 8 * (id.0 % IDS_PER_PAGE) as usize
 }
 
+/// Reads the slot of `id` from its page.
+fn slot_in(bytes: &[u8; PAGE_SIZE], page: PageId, id: TxId) -> Step<u64> {
+    if bytes[PAGE_TYPE..SLOTS_AT] != MARK {
+        let what = "not a page of the commit table";
+        return Err(StepInterruption::Failed(StorageError::Corrupt { page, what }));
+    }
+    let (at, mut raw) = (slot_offset(id), [0; 8]);
+    raw.copy_from_slice(&bytes[at..at + 8]);
+    let slot = u64::from_le_bytes(raw);
+    // A link must point to a lower id. This check keeps a damaged page from causing an endless loop.
+    if slot & LINK != 0 && slot & !LINK >= id.0 {
+        let what = "a subtransaction is linked to a newer transaction id";
+        return Err(StepInterruption::Failed(StorageError::Corrupt { page, what }));
+    }
+    Ok(slot)
+}
+
 fn new_tree(mtr: &mut MiniTxn<'_>, root: usize) -> Step<Tree> {
     let tree = Tree::create(mtr)?;
     RootSlots::set(mtr, root, tree.root.0)?;
@@ -111,11 +144,16 @@ impl CommitTable {
 
     /// Opens the commit table. New ids start above every id that an earlier engine may have assigned.
     pub(crate) async fn open(pool: &BufferPool) -> Result<CommitTable, StorageError> {
-        let directory = rooted_tree(pool, RootSlots::COMMIT_TABLE).await?;
+        let directory = SystemTree::new(RootSlots::COMMIT_TABLE);
+        directory.find_or_create(pool).await?;
+        let settled = Settled::open(pool).await?;
         let high_water = pool.run(|| RootSlots::get(pool, RootSlots::TXID_HIGH_WATER)).await?;
         let first = high_water.max(1);
         Ok(CommitTable {
             directory,
+            settled,
+            truncation: tokio::sync::Mutex::default(),
+            order_released: AtomicU64::new(0),
             recent: RecentOutcomes::new(RECENT, TxId(first)),
             old: Lookaside::new(),
             active: ActiveSet::default(),
@@ -169,8 +207,8 @@ impl CommitTable {
                 return None;
             }
             let page = *self.blocks.lock().get(&(id.0 / IDS_PER_PAGE))?;
-            // Dropping the guard marks the id as ended for snapshots.
-            if self.take(id.0).is_some() {
+            // Dropping the guard marks the id as ended for snapshots. Truncation must see the reservation by then.
+            if let Some(_started) = self.take(id.0) {
                 self.reserved.lock().insert(id);
                 return Some((id, (page, slot_offset(id))));
             }
@@ -232,13 +270,14 @@ impl CommitTable {
         let block = limit / IDS_PER_PAGE;
         let end = (block + 1) * IDS_PER_PAGE;
         let new_high = if end > *high_water { (block + BLOCKS_AHEAD) * IDS_PER_PAGE } else { *high_water };
+        let directory = self.directory.find_or_create(pool).await?;
         let raise = new_high != *high_water;
         let (page, lsn) = pool
             .write(|mtr| {
                 let handle = mtr.allocate()?;
                 mtr.set_image(handle, &MARK);
                 let page = mtr.page(handle);
-                self.directory.edit(mtr, &block.to_be_bytes(), |_, _| {
+                directory.edit(mtr, &block.to_be_bytes(), |_, _| {
                     Ok((Edit::Put(page.0.to_le_bytes().to_vec()), ()))
                 })?;
                 if raise {
@@ -251,7 +290,7 @@ impl CommitTable {
         if raise {
             *self.last_raise.lock() = (new_high, lsn);
         }
-        self.blocks.lock().insert(block, page);
+        self.remember_page(block, page);
         self.limit.store(end, Ordering::Release);
         Ok(())
     }
@@ -261,33 +300,42 @@ impl CommitTable {
         if let Some(page) = self.blocks.lock().get(&block) {
             return Ok(*page);
         }
-        let found = self.directory.lookup(pool, &block.to_be_bytes(), |value| {
-            value.and_then(|v| v.try_into().ok()).map(u64::from_le_bytes)
-        })?;
-        let Some(page) = found.map(PageId) else {
-            return Err(StepInterruption::Failed(StorageError::Corrupt {
-                page: self.directory.root,
-                what: "a row references a transaction id that was never assigned",
-            }));
+        let decode = |value: &[u8]| value.try_into().ok().map(u64::from_le_bytes).map(PageId);
+        let Some(page) = self.directory.get(pool, &block.to_be_bytes(), decode)?.flatten() else {
+            return Err(self
+                .directory
+                .damaged("a row references a transaction id that was never assigned")
+                .into());
         };
-        self.blocks.lock().insert(block, page);
+        self.remember_page(block, page);
         Ok(page)
     }
 
-    /// Returns the outcome of a recent transaction from memory, or `None` if a page would have to be read.
+    fn remember_page(&self, block: u64, page: PageId) {
+        let mut blocks = self.blocks.lock();
+        if blocks.len() >= CACHED_BLOCKS_MAX {
+            blocks.pop_first();
+        }
+        blocks.insert(block, page);
+    }
+
+    /// Returns the outcome of a recent or settled transaction, if that takes neither a lock nor a page.
     pub(crate) fn recent_outcome(&self, id: TxId) -> Option<Outcome> {
-        self.recent.get(id)
+        self.recent.get(id).or_else(|| self.settled.cached_outcome(id))
     }
 
     /// Returns the outcome of a transaction from memory, if it is recent or was looked up recently.
     pub(crate) fn cached_outcome(&self, id: TxId) -> Option<Outcome> {
-        self.recent.get(id).or_else(|| self.old.get(id))
+        self.recent_outcome(id).or_else(|| self.old.get(id).filter(|_| id.0 >= self.settled.watermark()))
     }
 
     /// Returns the outcome of a transaction, reading the commit table if necessary.
     pub(crate) fn outcome(&self, pool: &BufferPool, id: TxId) -> Step<Outcome> {
-        if let Some(outcome) = self.recent.get(id).or_else(|| self.old.get(id)) {
+        if let Some(outcome) = self.cached_outcome(id) {
             return Ok(outcome);
+        }
+        if id.0 < self.settled.watermark() {
+            return self.settled.outcome(pool, id);
         }
         // Check the active set before the page: a transaction writes its slot before it leaves the set.
         if let Some(outcome) = self.active.outcome(id) {
@@ -302,60 +350,33 @@ impl CommitTable {
 
     /// Returns the outcome that a transaction's slot shows, which is right unless the transaction is in the active set.
     pub(super) fn stored_outcome(&self, pool: &BufferPool, id: TxId) -> Step<Outcome> {
-        Ok(match self.slot(pool, id)? {
+        let slot = self.slot(pool, id);
+        if self.is_settled_now(pool, id)? {
+            return self.settled.outcome(pool, id);
+        }
+        Ok(match slot? {
             0 => self.unwritten,
             link if link & LINK != 0 => self.outcome(pool, TxId(link & !LINK))?,
             lsn => Outcome::Committed(Lsn(lsn)),
         })
     }
 
-    /// Returns the outcome of any id, or `None` if it is above all ids that an engine may have assigned. An id that was skipped at a
-    /// restart counts as aborted.
-    pub(crate) fn outcome_of_any(&self, pool: &BufferPool, id: TxId) -> Step<Option<Outcome>> {
-        let is_writer = self.unwritten == Outcome::Aborted;
-        let end = if is_writer {
-            self.next_id_synchronized()
-        } else {
-            RootSlots::get(pool, RootSlots::TXID_HIGH_WATER)?
-        };
-        if id.0 >= end {
-            return Ok(None);
-        }
-        if self.has_page(pool, id)? { self.outcome(pool, id).map(Some) } else { Ok(Some(self.unwritten)) }
+    fn is_replica(&self) -> bool {
+        self.unwritten == Outcome::InProgress
     }
 
-    /// Like [`CommitTable::outcome_of_any`], but also right for receipts, which the caches show as aborted.
-    pub(super) fn status(&self, pool: &BufferPool, id: TxId) -> Step<Option<Outcome>> {
-        if self.reserved.lock().contains(&id) {
-            return Ok(Some(Outcome::InProgress));
+    /// Whether an id is below the watermark. If it is not, every earlier read of its page was valid.
+    fn is_settled_now(&self, pool: &BufferPool, id: TxId) -> Step<bool> {
+        if self.is_replica() {
+            self.settled.refresh(pool)?;
         }
-        match self.outcome_of_any(pool, id)? {
-            Some(Outcome::Aborted) if self.has_page(pool, id)? => self.stored_outcome(pool, id).map(Some),
-            outcome => Ok(outcome),
-        }
-    }
-
-    fn has_page(&self, pool: &BufferPool, id: TxId) -> Step<bool> {
-        self.directory.lookup(pool, &(id.0 / IDS_PER_PAGE).to_be_bytes(), |page| page.is_some())
+        Ok(id.0 < self.settled.watermark())
     }
 
     fn slot(&self, pool: &BufferPool, id: TxId) -> Step<u64> {
         let page = self.page_of(pool, id)?;
-        let at = slot_offset(id);
         let bytes = pool.read(page)?;
-        if bytes[PAGE_TYPE..SLOTS_AT] != MARK {
-            let what = "not a page of the commit table";
-            return Err(StepInterruption::Failed(StorageError::Corrupt { page, what }));
-        }
-        let mut raw = [0; 8];
-        raw.copy_from_slice(&bytes[at..at + 8]);
-        let slot = u64::from_le_bytes(raw);
-        // A link must point to a lower id. This check keeps a damaged page from causing an endless loop.
-        if slot & LINK != 0 && slot & !LINK >= id.0 {
-            let what = "a subtransaction is linked to a newer transaction id";
-            return Err(StepInterruption::Failed(StorageError::Corrupt { page, what }));
-        }
-        Ok(slot)
+        slot_in(&bytes, page, id)
     }
 
     /// Appends the commit record, which also commits the subtransactions. As soon as it has its LSN, every snapshot at or
