@@ -14,8 +14,8 @@ use sextant_pages::buffer::BufferPool;
 use sextant_redo::{ClusterId, FeatureLevel, Lsn, VolumeId};
 use sextant_sql::Database;
 use sextant_volume::follow::{
-    FollowRequest, FollowResponse, GapError, PageReader, PageSource, ReplayProgress, ReplicaStore, ToReplica,
-    ToWriter,
+    FetchReport, FollowRequest, FollowResponse, GapError, PageReader, PageSource, ReplayProgress,
+    ReplicaStore, ToReplica, ToWriter,
 };
 use sextant_volume::{Candidacy, LogStore, VolumeError};
 use tokio::io::AsyncWriteExt;
@@ -261,6 +261,7 @@ impl ReplicaTask {
                             }
                             let mut out = Vec::new();
                             ToWriter::Progress(progress).encode(&mut out);
+                            serving.report_fetches(&mut out);
                             if let Err(error) = following.write.write_all(&out).await {
                                 return Ok(error.to_string());
                             }
@@ -412,6 +413,12 @@ impl Serving {
         database.txns.pool().set_leaf_hints_paused(
             oldest.is_some_and(|oldest| database.txns.is_snapshot_invalidated(oldest)),
         );
+    }
+
+    /// Appends the reports from which the writer learns which visibility maps this replica needs.
+    fn report_fetches(&self, out: &mut Vec<u8>) {
+        let Some(database) = self.database.get() else { return };
+        database.txns.take_fetch_reports().into_iter().for_each(|report| FetchReport(report).encode(out));
     }
 
     /// Returns the report for the writer. `at` is the time of the last durable point that was applied.

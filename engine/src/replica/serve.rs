@@ -26,7 +26,8 @@ use sextant_sql::{FollowerState, ReceiverState, Replication};
 use sextant_tables::txn::{ReplicaRegistration, ReplicaRegistry, TransactionSystem};
 use sextant_values::{SqlError, SqlResult};
 use sextant_volume::follow::{
-    FollowRequest, FollowResponse, MemberListEncoding, ReplayProgress, ToReplica, ToWriter, WriterState,
+    FetchReport, FollowRequest, FollowResponse, MemberListEncoding, ReplayProgress, ToReplica, ToWriter,
+    WriterState,
 };
 use sextant_volume::{BoxFuture, Feed, FeedCursor, LogStore};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
@@ -316,7 +317,7 @@ async fn feed_one(
 ) {
     let (mut read, write) = tokio::io::split(stream);
     let mut buffer = BytesMut::new();
-    let (follow, handshake) = match timeout(SILENCE, next(&mut read, &mut buffer)).await {
+    let (follow, handshake) = match timeout(SILENCE, next(&mut read, &mut buffer, None)).await {
         Ok(Ok((ToWriter::Follow(follow), frame))) => (follow, frame),
         Ok(Err(why)) => return tracing::warn!(%peer, why, "invalid handshake from a replica"),
         _ => return tracing::warn!(%peer, "a replica did not send its handshake"),
@@ -419,7 +420,9 @@ impl<'a> Connection<'a> {
         let hear = async {
             let mut hold = SnapshotRetention::new(self.source.snapshot_age_max);
             loop {
-                let progress = match timeout(SILENCE, next(&mut read, &mut buffer)).await {
+                let progress = match timeout(SILENCE, next(&mut read, &mut buffer, Some(&self.source.newest)))
+                    .await
+                {
                     Ok(Ok((ToWriter::Progress(progress), _))) => progress,
                     Ok(Ok(_)) => break ("the replica sent its handshake twice".to_owned(), GRACE),
                     Ok(Err(why)) => break (why, GRACE),
@@ -533,11 +536,17 @@ impl ReplicationSource {
 async fn next(
     read: &mut (impl AsyncRead + Unpin),
     buffer: &mut BytesMut,
+    writer: Option<&Newest>,
 ) -> Result<(ToWriter, frame::Frame), String> {
     loop {
         while let Some(frame) = frame::decode(buffer).map_err(|error| error.to_string())? {
             if let Some(message) = ToWriter::decode(&frame).map_err(|error| error.to_string())? {
                 return Ok((message, frame));
+            }
+            if let (Some(Newest::Here(txns)), Some(FetchReport(report))) =
+                (writer, FetchReport::decode(&frame))
+            {
+                txns.add_fetch_report(report);
             }
         }
         match read.read_buf(buffer).await {

@@ -11,6 +11,7 @@
 //! | 72 | [`Members`] | JSON |
 //! | 74 | [`ToReplica::Void`] | u64 |
 //! | 76 | [`WriterState`] | JSON |
+//! | 77 | [`FetchReport`] | four u64 |
 //!
 //! Numbers are little-endian. Infrequent messages use JSON, and unknown fields are ignored.
 
@@ -31,6 +32,7 @@ const DURABLE: u8 = 70;
 const MEMBERS: u8 = 72;
 const VOID: u8 = 74;
 const WRITER: u8 = 76;
+const FETCHES: u8 = 77;
 
 /// A replica's first message, which requests the log stream.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -185,6 +187,26 @@ pub struct ReplayProgress {
     pub reads: Lsn,
     /// The timestamp of the last [`DurablePoint`] whose VDL is visible to new snapshots.
     pub at: i64,
+}
+
+/// A replica's report that index-only scans have had to fetch rows: the table's root page, the index's OID and root
+/// page, and the number of rows. Older versions ignore this message.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct FetchReport(pub [u64; 4]);
+
+impl FetchReport {
+    /// Appends the message's frame to `out`.
+    pub fn encode(self, out: &mut Vec<u8>) {
+        put_numbers(out, FETCHES, self.0);
+    }
+
+    /// Decodes a frame, if it is such a report.
+    #[must_use]
+    pub fn decode(frame: &Frame) -> Option<FetchReport> {
+        let mut reader = (frame.kind == FETCHES).then(|| Reader::new(&frame.payload))?;
+        let mut next = || reader.u64().ok();
+        Some(FetchReport([next()?, next()?, next()?, next()?]))
+    }
 }
 
 /// A message from a writer to a replica.

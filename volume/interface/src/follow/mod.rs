@@ -23,8 +23,8 @@ use crate::{BoxFuture, FilteredPagesFuture, PageImage, VolumeError, images};
 
 pub use gap::{GapError, LogGap};
 pub use message::{
-    DurablePoint, FollowRequest, FollowResponse, MemberListEncoding, Members, ReplayProgress, ToReplica,
-    ToWriter, WriterState,
+    DurablePoint, FetchReport, FollowRequest, FollowResponse, MemberListEncoding, Members, ReplayProgress,
+    ToReplica, ToWriter, WriterState,
 };
 pub use order::{EncodedRecord, ReorderBuffer, ReorderError};
 pub use store::ReplicaStore;
