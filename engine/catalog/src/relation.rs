@@ -355,28 +355,64 @@ async fn find_with(
     limit: usize,
     wanted: impl Fn(usize) -> bool,
 ) -> SqlResult<Vec<(RowId, Vec<Datum>)>> {
-    let prefix = key_prefix(index, values);
-    let bound = |p: &Vec<u8>| Bound::Included(p.clone());
-    let mut scan = IndexScan::new(snapshot, &index.store, bound(&prefix), bound(&prefix), Direction::Forward)
-        .with_complete_bounds(values.len() == index.columns.len());
-    let (mut entries, mut bytes, mut found) = (RowBatch::new(), Vec::new(), Vec::new());
-    while scan.next_batch(&table.store, &mut entries).await? {
-        for (id, entry_key) in entries.iter() {
-            if !table.store.get(snapshot, id, &mut bytes).await? {
+    let (mut scan, mut found) = (KeyScan::new(snapshot, table, index, values), Vec::new());
+    while found.len() < limit
+        && let Some(row) = scan.next_row(&wanted).await?
+    {
+        found.push(row);
+    }
+    Ok(found)
+}
+
+/// A scan of the visible rows whose leading index columns have given values.
+pub struct KeyScan<'a> {
+    snapshot: &'a Snapshot,
+    table: &'a TableInfo,
+    index: &'a IndexInfo,
+    scan: IndexScan,
+    entries: RowBatch,
+    /// The number of `entries` that have been examined.
+    done: usize,
+    bytes: Vec<u8>,
+}
+
+impl<'a> KeyScan<'a> {
+    #[must_use]
+    pub fn new(
+        snapshot: &'a Snapshot,
+        table: &'a TableInfo,
+        index: &'a IndexInfo,
+        values: &[Datum],
+    ) -> KeyScan<'a> {
+        let bound = Bound::Included(key_prefix(index, values));
+        let scan = IndexScan::new(snapshot, &index.store, bound.clone(), bound, Direction::Forward)
+            .with_complete_bounds(values.len() == index.columns.len());
+        KeyScan { snapshot, table, index, scan, entries: RowBatch::new(), done: 0, bytes: Vec::new() }
+    }
+
+    /// Returns the next row, with the out-of-line values of the `wanted` columns, which must include those of the index.
+    pub async fn next_row(
+        &mut self,
+        wanted: impl Fn(usize) -> bool,
+    ) -> SqlResult<Option<(RowId, Vec<Datum>)>> {
+        loop {
+            while self.done >= self.entries.len() {
+                if !self.scan.next_batch(&self.table.store, &mut self.entries).await? {
+                    return Ok(None);
+                }
+                self.done = 0;
+            }
+            let (id, entry_key) = self.entries.get(self.done);
+            self.done += 1;
+            if !self.table.store.get(self.snapshot, id, &mut self.bytes).await? {
                 continue;
             }
-            let row = stored::decode(table, id, &bytes, &wanted).await?;
-            let mut key = Vec::new();
-            let is_in = index.encode_key(&row, &mut key)?.is_some();
-            if is_in && key == entry_key {
-                found.push((id, row));
-                if found.len() >= limit {
-                    return Ok(found);
-                }
+            let (row, mut key) = (stored::decode(self.table, id, &self.bytes, &wanted).await?, Vec::new());
+            if self.index.encode_key(&row, &mut key)?.is_some() && key == entry_key {
+                return Ok(Some((id, row)));
             }
         }
     }
-    Ok(found)
 }
 
 /// Returns all visible rows, decoded. It is meant for the small system tables.

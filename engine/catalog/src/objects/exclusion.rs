@@ -5,7 +5,8 @@
 //! are sorted and disjoint, so a new row is compared only with its neighbours. An index without entries requires a table scan.
 //!
 //! Invariant: a transaction that checks a row holds a lock on the row's equality columns until it ends. If two transactions write
-//! conflicting rows, the second waits and then sees the first one's row.
+//! conflicting rows, the second waits and then sees the first one's row. A large transaction gives up each lock after the check;
+//! the others then find its uncommitted rows through the index, and wait for it if one conflicts.
 
 use std::cmp::Ordering;
 use std::collections::hash_map::DefaultHasher;
@@ -17,7 +18,7 @@ use serde_json::json;
 use sextant_pages::btree::Direction;
 use sextant_tables::table::method::{IndexCondition, IndexMethod, IndexOperation, IndexQuery, IndexStorage};
 use sextant_tables::table::{IndexScan, RowBatch, RowId, TableScan};
-use sextant_tables::txn::{LockWait, RowLock, Snapshot, Transaction};
+use sextant_tables::txn::{LockOwner, Snapshot, Transaction};
 use sextant_tables::yielding;
 use sextant_values::{Datum, FormatContext, SqlError, SqlResult, compare, key, sqlstate, to_text};
 
@@ -26,6 +27,9 @@ use super::index::{IndexColumn, IndexInfo};
 use crate::model::{CatalogSnapshot, TableInfo};
 use crate::query_layer::RowExpr;
 use crate::stored;
+
+/// A key of this length is whole in its index entry, so a scan returns it whether or not the row is visible.
+const SHORT_KEY_BYTES: usize = 512;
 
 /// The definition of an exclusion constraint, apart from its columns.
 #[derive(Debug)]
@@ -49,6 +53,8 @@ struct Found {
     own: Option<RowId>,
     /// A conflicting row and its index values.
     other: Option<(RowId, Vec<Datum>)>,
+    /// A row that may conflict if its writer commits.
+    undecided: Option<RowId>,
 }
 
 impl Exclusion {
@@ -100,6 +106,18 @@ impl Exclusion {
         prefix
     }
 
+    /// Whether the searches of other transactions come across this row before it is committed.
+    fn is_found_uncommitted(&self, index: &IndexInfo, row: &[Datum]) -> SqlResult<bool> {
+        let mut key = Vec::new();
+        Ok(match index.store.method() {
+            Some(method) => self.equal() > 0 && method.supports(0, "="),
+            None if index.entries == IndexEntryKind::Ordered => {
+                index.encode_key(row, &mut key)?.is_some() && key.len() <= SHORT_KEY_BYTES
+            }
+            None => false,
+        })
+    }
+
     /// Whether two rows conflict. NULL conflicts with nothing.
     fn excludes(&self, one: &[Datum], other: &[Datum]) -> SqlResult<bool> {
         for (test, (one, other)) in self.tests.iter().zip(one.iter().zip(other)) {
@@ -129,6 +147,8 @@ struct Search<'a> {
     of: &'a Exclusion,
     values: &'a [Datum],
     newest: &'a Snapshot,
+    /// The transactions that hold no locks on their keys.
+    unlocked: &'a [LockOwner],
     found: Found,
 }
 
@@ -149,6 +169,31 @@ impl Search<'_> {
         Ok(excludes)
     }
 
+    /// Examines the uncommitted versions of a row that no key lock covers, and returns whether there are any. Call this before reading
+    /// the committed version, so that a commit in between hides nothing.
+    async fn examine_uncommitted(&mut self, id: RowId) -> SqlResult<bool> {
+        if self.unlocked.is_empty() {
+            return Ok(false);
+        }
+        let (table, index) = (self.table, self.index);
+        let versions = table.store.uncommitted_versions(id, self.unlocked).await?;
+        for bytes in &versions {
+            let may_conflict =
+                match stored::decode(table, id, bytes, |n| index.store.reads.contains(&n)).await {
+                    Ok(row) => values_of(index, &row).and_then(|other| match other {
+                        Some(other) => self.of.excludes(self.values, &other),
+                        None => Ok(false),
+                    }),
+                    Err(error) => Err(error),
+                };
+            // The version may be one that its writer is about to reject. A lasting error comes up again after the wait.
+            if may_conflict.unwrap_or(true) {
+                self.found.undecided = Some(id);
+            }
+        }
+        Ok(!versions.is_empty())
+    }
+
     /// Examines the rows in a range of the index. With `neighbours`, stops at the first row that does not conflict.
     async fn scan_index_range(
         &mut self,
@@ -162,6 +207,7 @@ impl Search<'_> {
         while scan.next_batch(&table.store, &mut entries).await? {
             for (id, entry) in entries.iter() {
                 yielding::yield_if_due_amortized().await;
+                let is_changing = self.examine_uncommitted(id).await?;
                 if !table.store.get(self.newest, id, &mut bytes).await? {
                     continue;
                 }
@@ -172,7 +218,8 @@ impl Search<'_> {
                     continue;
                 }
                 let excludes = self.examine_row(id, &row)?;
-                if neighbours && !excludes || self.found.has_own && self.found.other.is_some() {
+                if neighbours && !excludes && !is_changing || self.found.has_own && self.found.other.is_some()
+                {
                     return Ok(());
                 }
             }
@@ -210,6 +257,7 @@ impl Search<'_> {
         rows.dedup();
         for id in rows {
             yielding::yield_if_due_amortized().await;
+            self.examine_uncommitted(id).await?;
             if table.store.get(self.newest, id, &mut bytes).await? {
                 self.examine_row(
                     id,
@@ -253,9 +301,15 @@ async fn find_conflict(
     is_alone: bool,
 ) -> SqlResult<Option<ConflictSearchResult>> {
     loop {
-        let mark = txn.lock_mark();
+        let mark = txn.lock_count();
         let looked = find_conflict_once(txn, (table, index), row, is_there, is_alone).await?;
-        let Some(Found { has_own: true, own, other: Some((other, _)) }) =
+        if let Some(Found { has_own: true, other: None, undecided: Some(row), .. }) =
+            looked.as_ref().map(|looked| &looked.found)
+        {
+            table.store.wait_for_writer(txn, *row, mark).await?;
+            continue;
+        }
+        let Some(Found { has_own: true, own, other: Some((other, _)), .. }) =
             looked.as_ref().map(|looked| &looked.found)
         else {
             return Ok(looked);
@@ -281,13 +335,15 @@ async fn find_conflict_once(
 ) -> SqlResult<Option<ConflictSearchResult>> {
     let Some(of) = index.exclusion.as_deref() else { return Ok(None) };
     let Some(values) = values_of(index, row)? else { return Ok(None) };
+    let mut unlocked = Vec::new();
     if !is_alone {
         let mut hasher = DefaultHasher::new();
         of.prefix(index, &values).hash(&mut hasher);
-        txn.lock_row_id(index.oid, hasher.finish(), RowLock::Update, LockWait::Block).await?;
+        let must_keep = !of.is_found_uncommitted(index, row)?;
+        unlocked = txn.lock_exclusion_key(index.oid, hasher.finish(), must_keep).await?;
     }
     txn.begin_statement();
-    search((table, index, of), (row, values), is_there, &txn.unbounded_snapshot()).await
+    search((table, index, of), (row, values), is_there, &txn.unbounded_snapshot(), &unlocked).await
 }
 
 /// Returns a conflicting row that the snapshot sees: one that was inserted earlier or, if this row is missing from the index, any.
@@ -300,7 +356,7 @@ pub async fn find_excluding_row(
 ) -> SqlResult<Option<RowId>> {
     let Some(of) = index.exclusion.as_deref() else { return Ok(None) };
     let Some(values) = values_of(index, row)? else { return Ok(None) };
-    let looked = search((table, index, of), (row, values), is_indexed, snapshot).await?;
+    let looked = search((table, index, of), (row, values), is_indexed, snapshot, &[]).await?;
     Ok(match looked.map(|looked| looked.found) {
         // Among equal rows, the search treats the first as the checked row.
         Some(Found { own, other: Some((other, _)), .. }) if other == id => own,
@@ -315,11 +371,12 @@ async fn search(
     (row, values): (&[Datum], Vec<Datum>),
     is_there: bool,
     newest: &Snapshot,
+    unlocked: &[LockOwner],
 ) -> SqlResult<Option<ConflictSearchResult>> {
     let (prefix, equal) = (of.prefix(index, &values), of.equal());
     let excludes_itself = of.excludes(&values, &values)?;
-    let found = Found { has_own: !is_there, own: None, other: None };
-    let mut search = Search { table, index, of, values: &values, newest, found };
+    let found = Found { has_own: !is_there, ..Found::default() };
+    let mut search = Search { table, index, of, values: &values, newest, unlocked, found };
     let among = |prefix: &Vec<u8>| match prefix.is_empty() {
         true => Bound::Unbounded,
         false => Bound::Included(prefix.clone()),
@@ -369,7 +426,7 @@ pub async fn check_exclusion(
 }
 
 /// Returns a row that conflicts with one about to be written. The lock taken keeps other transactions from writing a conflicting
-/// row until this one ends.
+/// row first.
 pub(crate) async fn find_exclusion_conflict(
     txn: &mut Transaction,
     table: &TableInfo,

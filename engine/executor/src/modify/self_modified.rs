@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use parking_lot::Mutex;
+use roaring::RoaringTreemap;
 use sextant_catalog::TableInfo;
 use sextant_tables::table::{LockOutcome, RowId};
 use sextant_tables::txn::{LockWait, RowLock};
@@ -11,19 +12,19 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use crate::ExecCx;
 
-/// The rows that a statement itself has updated or deleted, as a bitmap for each table OID and block of 64
-/// row ids. Command ids cannot identify these rows: after a trigger or function has run a nested statement,
+/// The rows that a statement itself has updated or deleted, as a bitmap for each table OID.
+/// Command ids cannot identify these rows: after a trigger or function has run a nested statement,
 /// the outer statement writes with the nested statement's command id.
 #[derive(Default)]
-pub(crate) struct ModifiedRows(Mutex<BTreeMap<(u32, u64), u64>>);
+pub(crate) struct ModifiedRows(Mutex<BTreeMap<u32, RoaringTreemap>>);
 
 impl ModifiedRows {
     pub(crate) fn insert(&self, table: u32, id: RowId) {
-        *self.0.lock().entry((table, id.0 / 64)).or_default() |= 1 << (id.0 % 64);
+        self.0.lock().entry(table).or_default().insert(id.0);
     }
 
     fn contains(&self, table: u32, id: RowId) -> bool {
-        self.0.lock().get(&(table, id.0 / 64)).is_some_and(|bits| bits & (1 << (id.0 % 64)) != 0)
+        self.0.lock().get(&table).is_some_and(|rows| rows.contains(id.0))
     }
 }
 

@@ -40,6 +40,7 @@ mod sample;
 mod scan;
 mod stored_visibility;
 mod sweep;
+mod uncommitted;
 mod unique;
 mod vacuum;
 mod values;

@@ -144,11 +144,17 @@ impl Transaction {
         self.system.locks.modes_of(self.owner, LockKey::row(self.system.number, table, row)) != 0
     }
 
-    /// Locks a key of an exclusion constraint. A large transaction keeps the lock only until it asks for the next, and must have
-    /// written the key's row by then. Returns the other transactions that do so: the caller must examine their uncommitted rows.
-    pub async fn lock_exclusion_key(&mut self, index: u32, hash: u64) -> Result<Vec<LockOwner>, TxnError> {
+    /// Locks a key of an exclusion constraint. Unless it `must_keep` the lock, a large transaction holds it only until it asks for
+    /// the next, and must have written the key's row by then. Returns the other transactions that do so, because the caller must
+    /// examine their uncommitted rows.
+    pub async fn lock_exclusion_key(
+        &mut self,
+        index: u32,
+        hash: u64,
+        must_keep: bool,
+    ) -> Result<Vec<LockOwner>, TxnError> {
         let (database, exclusive) = (self.system.number, Mode::from(RowLock::Update));
-        if self.locks.keys().len() >= LISTED_KEYS_MAX && self.system.pool().has_aging_format() {
+        if !must_keep && self.locks.keys().len() >= LISTED_KEYS_MAX && self.system.pool().has_aging_format() {
             self.lock_row_id(index, UNLOCKED_KEYS, RowLock::KeyShare, LockWait::Block).await?;
             let (locks, key) = (&self.system.locks, LockKey::row(database, index, hash));
             let passed = self.locks.passing.extract_if(.., |(of, held)| *of == index && *held != key);
@@ -161,6 +167,8 @@ impl Transaction {
                 self.locks.passing.push((index, key));
             }
         } else {
+            let passed = self.locks.passing.extract_if(.., |(of, _)| *of == index);
+            self.system.locks.release(self.owner, passed.map(|(_, key)| key));
             self.lock_row_id(index, hash, RowLock::Update, LockWait::Block).await?;
         }
         Ok(self.system.locks.holders_against(

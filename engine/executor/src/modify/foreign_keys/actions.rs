@@ -10,7 +10,7 @@ use sextant_values::cast::cast;
 use sextant_values::{Datum, FormatContext, SqlError, SqlResult, coerce_length, sqlstate};
 
 use super::AfterEventQueue;
-use super::rows::{as_integer, child_rows, same_key};
+use super::rows::{ReferencingRows, as_integer, same_key};
 use crate::ExecCx;
 use crate::modify::capture;
 use crate::modify::constraints::EnforceConstraints;
@@ -42,7 +42,8 @@ pub(super) async fn apply_action(
     let child = &linked.table;
     let deletes = action == ForeignAction::Cascade && new.is_none();
     let following = ActionContext { link, linked, new, action, newest: cx.txn.unbounded_snapshot() };
-    for (id, _) in child_rows(link, old, &following.newest, usize::MAX).await? {
+    let mut rows = ReferencingRows::new(link, old, &following.newest);
+    while let Some(id) = rows.next_id().await? {
         link.refuse_skipped_rule(deletes)?;
         if deletes {
             let Some(row) = following.lock(id, RowLock::Update, cx).await? else { continue };

@@ -149,7 +149,7 @@ pub async fn check_not_referenced(
         let newest = cx.txn.unbounded_snapshot();
         let Some((id, _)) = child_rows(link, key, &newest, 1).await?.pop() else { return Ok(()) };
         // Wait for any transaction that is deleting the referencing row.
-        let mark = cx.txn.lock_mark();
+        let mark = cx.txn.lock_count();
         cx.txn.lock_row_id(child.oid, id.0, RowLock::KeyShare, LockWait::Block).await?;
         let refers = child.store.get(&newest, id, &mut bytes).await? && {
             let wanted = |n| link.foreign_key.columns.contains(&n);

@@ -1,5 +1,6 @@
 //! Finds the referenced and referencing rows of a foreign key, and compares key values.
 
+use sextant_catalog::relation::KeyScan;
 use sextant_catalog::{IndexColumn, IndexInfo, TableInfo, relation, stored};
 use sextant_query::bind::ForeignKeyLink;
 use sextant_tables::table::{RowBatch, RowId, TableScan};
@@ -58,6 +59,65 @@ pub(super) async fn child_rows(
     // Treat NULLs as equal, so that the scan also finds rows whose partly NULL key violates MATCH FULL.
     let is_match = |row: &[Datum]| Ok(is_not_distinct(link, &link.key_from_referencing_row(row)?, key));
     scan_for(child, &link.foreign_key.columns, snapshot, limit, &is_match).await
+}
+
+/// A scan of the rows that reference one key, of which there may be any number.
+pub(super) struct ReferencingRows<'a> {
+    link: &'a ForeignKeyLink,
+    key: &'a [Datum],
+    source: Source<'a>,
+}
+
+enum Source<'a> {
+    Index(Box<KeyScan<'a>>, &'a IndexInfo),
+    /// A table scan, its current batch, and the number of that batch's rows that have been examined.
+    Table(Box<TableScan>, RowBatch, usize),
+    Nothing,
+}
+
+impl<'a> ReferencingRows<'a> {
+    pub(super) fn new(
+        link: &'a ForeignKeyLink,
+        key: &'a [Datum],
+        snapshot: &'a Snapshot,
+    ) -> ReferencingRows<'a> {
+        let source = match &link.referencing_index {
+            Some(index) => {
+                in_order(index, &link.foreign_key.columns, key).map_or(Source::Nothing, |values| {
+                    Source::Index(
+                        Box::new(KeyScan::new(snapshot, &link.referencing_table, index, &values)),
+                        index,
+                    )
+                })
+            }
+            None => Source::Table(Box::new(TableScan::new(snapshot.clone())), RowBatch::new(), 0),
+        };
+        ReferencingRows { link, key, source }
+    }
+
+    pub(super) async fn next_id(&mut self) -> SqlResult<Option<RowId>> {
+        let (link, child) = (self.link, &self.link.referencing_table);
+        match &mut self.source {
+            Source::Index(scan, index) => {
+                Ok(scan.next_row(|n| index.store.reads.contains(&n)).await?.map(|(id, _)| id))
+            }
+            Source::Table(scan, batch, done) => loop {
+                while *done >= batch.len() {
+                    if !scan.next_batch(&child.store, batch).await? {
+                        return Ok(None);
+                    }
+                    *done = 0;
+                }
+                let (id, bytes) = batch.get(*done);
+                *done += 1;
+                let row = stored::decode(child, id, bytes, |n| link.foreign_key.columns.contains(&n)).await?;
+                if is_not_distinct(link, &link.key_from_referencing_row(&row)?, self.key) {
+                    return Ok(Some(id));
+                }
+            },
+            Source::Nothing => Ok(None),
+        }
+    }
 }
 
 /// Scans a table for up to `limit` matching rows. `is_match` reads only `columns`.
