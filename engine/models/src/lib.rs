@@ -8,7 +8,7 @@
 //! | --- | --- |
 //! | `cache` | pinning against eviction; concurrent, failed and cancelled fetches; stale page images |
 //! | `latches` | reads during writes, latches in opposite order, page allocation without a storage read |
-//! | `trees` | splits and leaf removal during concurrent access |
+//! | `trees` | splits, merges and leaf removal during concurrent access |
 //!
 //! `store` is the model volume, and `explore` runs a model under the schedulers. The models do not cover memory orderings weaker
 //! than sequential consistency, or the internals of tokio's and the volume's channels, whose operations count as one step.

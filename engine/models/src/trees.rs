@@ -1,12 +1,13 @@
-//! Concurrency models of the B+tree: searches that race with splits and leaf removal, in a cache smaller than the tree.
+//! Concurrency models of the B+tree: searches that race with splits, merges and leaf removal.
 
 use std::collections::BTreeMap;
 use std::ops::{Bound, ControlFlow};
 
 use shuttle::future::block_on;
 
-use crate::btree::{Direction, Edit, PositionHint, Resume, Tree};
+use crate::btree::{Direction, Edit, PositionHint, Resume, Tree, max_value};
 use crate::cache::World;
+use crate::space;
 use crate::sync::scheduling_point;
 
 /// The value size, large enough that a few entries fill a leaf.
@@ -16,34 +17,75 @@ const VALUE_BYTES: usize = 1800;
 struct TreeModel {
     world: World,
     tree: Tree,
+    /// The bytes before the number in each key. Long keys fill an inner node with a few children.
+    key_padding: usize,
 }
 
 type Entries = BTreeMap<Vec<u8>, Vec<u8>>;
 
-fn key(n: u8) -> Vec<u8> {
-    vec![n]
-}
-
-fn value(n: u8) -> Vec<u8> {
-    vec![n; VALUE_BYTES]
-}
-
 impl TreeModel {
     fn new(frames: usize, keys: impl IntoIterator<Item = u8>) -> TreeModel {
+        TreeModel::with_key_padding(frames, keys, 0)
+    }
+
+    fn with_key_padding(frames: usize, keys: impl IntoIterator<Item = u8>, key_padding: usize) -> TreeModel {
         let world = World::new(frames, 0);
         let tree = world.write(Tree::create);
-        let grove = TreeModel { world, tree };
+        let grove = TreeModel { world, tree, key_padding };
         keys.into_iter().for_each(|n| grove.put(n));
         grove
     }
 
+    /// Creates a tree with the multiples of ten up to `last`, and removes all but `kept`.
+    fn sparse(last: u8, kept: &[u8], key_padding: usize) -> TreeModel {
+        let keys = (10..=last).step_by(10);
+        let grove = TreeModel::with_key_padding(24, keys.clone(), key_padding);
+        block_on(space::raise_format(&grove.world.pool, space::FORMAT_WITH_AGING))
+            .expect("storage does not fail here");
+        // Start a free list, because the first page that is freed becomes its trunk and so is overwritten anyway.
+        let spare = grove.world.write(Tree::create);
+        grove.world.write(|mtr| mtr.free(spare.root));
+        keys.filter(|n| !kept.contains(n)).for_each(|n| grove.remove(n));
+        grove
+    }
+
+    fn key(&self, n: u8) -> Vec<u8> {
+        [vec![0; self.key_padding], vec![n]].concat()
+    }
+
+    fn value(&self, n: u8) -> Vec<u8> {
+        vec![n; VALUE_BYTES.min(max_value(self.key_padding + 1))]
+    }
+
+    /// Merges all sparse nodes, and returns the number of pages freed.
+    fn merge(&self) -> usize {
+        block_on(self.tree.merge_sparse(&self.world.pool, &[], &[u8::MAX]))
+            .expect("storage does not fail here")
+    }
+
+    fn root_level(&self) -> u8 {
+        block_on(self.world.pool.run(|| self.tree.root_level(&self.world.pool)))
+            .expect("storage does not fail here")
+    }
+
+    /// Checks that lookups and both scans find the keys in `fixed`.
+    fn read_and_check(&self, fixed: &[u8]) {
+        let mut near = PositionHint::default();
+        for n in fixed.iter().rev() {
+            assert!(self.get_near(*n, &mut near) == Some(self.value(*n)), "key {n} was never removed");
+        }
+        self.scan_and_check(Direction::Forward, fixed);
+        self.scan_and_check(Direction::Backward, fixed);
+    }
+
     fn put(&self, n: u8) {
-        self.world.write(|mtr| self.tree.edit(mtr, &key(n), |_, _| Ok((Edit::Put(value(n)), ()))));
+        self.world.write(|mtr| self.tree.edit(mtr, &self.key(n), |_, _| Ok((Edit::Put(self.value(n)), ()))));
     }
 
     fn remove(&self, n: u8) {
-        let was =
-            self.world.write(|mtr| self.tree.edit(mtr, &key(n), |old, _| Ok((Edit::Remove, old.is_some()))));
+        let was = self
+            .world
+            .write(|mtr| self.tree.edit(mtr, &self.key(n), |old, _| Ok((Edit::Remove, old.is_some()))));
         assert!(was, "{n} was there");
     }
 
@@ -54,7 +96,7 @@ impl TreeModel {
     /// Looks up a key, starting at the leaf of the previous lookup.
     fn get_near(&self, n: u8, near: &mut PositionHint) -> Option<Vec<u8>> {
         let pool = &self.world.pool;
-        let step = || self.tree.lookup_near(pool, &key(n), near, |value| value.map(<[u8]>::to_vec));
+        let step = || self.tree.lookup_near(pool, &self.key(n), near, |value| value.map(<[u8]>::to_vec));
         block_on(pool.run(step)).expect("storage does not fail here")
     }
 
@@ -91,7 +133,7 @@ impl TreeModel {
         };
         assert!(ordered, "{direction:?}: {keys:?}");
         for n in fixed {
-            assert!(keys.contains(&key(*n)), "{direction:?}: {n} is missing from {keys:?}");
+            assert!(keys.contains(&self.key(*n)), "{direction:?}: {n} is missing from {keys:?}");
         }
     }
 
@@ -108,7 +150,7 @@ impl TreeModel {
     ) {
         let after = self.clone();
         self.world.ended(threads);
-        let expected: Entries = keys.into_iter().map(|n| (key(n), value(n))).collect();
+        let expected: Entries = keys.into_iter().map(|n| (after.key(n), after.value(n))).collect();
         let forward = after.scan(Direction::Forward);
         let mut backward = after.scan(Direction::Backward);
         backward.reverse();
@@ -126,7 +168,11 @@ pub fn splits_under_readers() {
     let right = grove.spawn(|grove| [29, 28].into_iter().for_each(|n| grove.put(n)));
     let reader = grove.spawn(|grove| {
         for n in [30, 10, 20] {
-            assert_eq!(grove.get(n), Some(value(n)), "key {n} must be found, because it was never removed");
+            assert_eq!(
+                grove.get(n),
+                Some(grove.value(n)),
+                "key {n} must be found, because it was never removed"
+            );
         }
         grove.scan_and_check(Direction::Forward, &[10, 20, 30]);
     });
@@ -151,7 +197,7 @@ pub fn unlinked_leaves_under_readers() {
         for n in [11, 10, 50, 51] {
             assert_eq!(
                 grove.get_near(n, &mut near),
-                Some(value(n)),
+                Some(grove.value(n)),
                 "key {n} must be found, because it was never removed"
             );
         }
@@ -168,8 +214,41 @@ pub fn inserts_during_leaf_unlink() {
     let putter = grove.spawn(|grove| {
         for n in [27, 23] {
             grove.put(n);
-            assert_eq!(grove.get(n), Some(value(n)), "{n} was just put");
+            assert_eq!(grove.get(n), Some(grove.value(n)), "{n} was just put");
         }
     });
     grove.ended([remover, filler, putter], [10, 11, 23, 27, 50, 51, 60, 61, 62]);
+}
+
+/// Three leaves become two, so that keys move to the left out of a leaf that stays. Readers must find them, and a removal must
+/// not go to the freed leaf.
+pub fn merges_under_readers() {
+    const FIXED: [u8; 7] = [10, 40, 50, 70, 80, 90, 120];
+    let grove = TreeModel::sparse(120, &[10, 40, 50, 70, 80, 90, 100, 120], 0);
+    let merger = grove.spawn(|grove| assert_eq!(grove.merge(), 1));
+    let remover = grove.spawn(|grove| grove.remove(100));
+    let reader = grove.spawn(|grove| grove.read_and_check(&FIXED));
+    let scanner = grove.spawn(|grove| grove.scan_and_check(Direction::Forward, &FIXED));
+    grove.ended([merger, remover, reader, scanner], FIXED);
+}
+
+/// Two threads merge three leaves into the root, while a third splits the leaves that they have chosen.
+pub fn merges_during_splits() {
+    let grove = TreeModel::sparse(120, &[10, 50, 60, 90], 0);
+    let [one, other] = [(); 2].map(|()| grove.spawn(|grove| _ = grove.merge()));
+    let putter = grove.spawn(|grove| [61, 62, 63].into_iter().for_each(|n| grove.put(n)));
+    grove.ended([one, other, putter], [10, 50, 60, 61, 62, 63, 90]);
+}
+
+/// Inner nodes are merged and the tree loses a level, while other threads descend through them and split a leaf.
+pub fn inner_merges_under_readers() {
+    let grove = TreeModel::sparse(140, &[10, 140], 1500);
+    assert_eq!(grove.root_level(), 2);
+    let merger = grove.spawn(|grove| {
+        grove.merge();
+        assert!(grove.root_level() < 2, "the root must collapse");
+    });
+    let putter = grove.spawn(|grove| [141, 142].into_iter().for_each(|n| grove.put(n)));
+    let reader = grove.spawn(|grove| grove.read_and_check(&[10, 140]));
+    grove.ended([merger, putter, reader], [10, 140, 141, 142]);
 }

@@ -77,3 +77,18 @@ fn unlinked_leaves_under_readers() {
 fn puts_into_a_leaf_that_goes() {
     explore(1_000, trees::inserts_during_leaf_unlink);
 }
+
+#[test]
+fn merges_under_readers() {
+    explore(1_000, trees::merges_under_readers);
+}
+
+#[test]
+fn merges_during_splits() {
+    explore(1_000, trees::merges_during_splits);
+}
+
+#[test]
+fn inner_merges_under_readers() {
+    explore(1_000, trees::inner_merges_under_readers);
+}

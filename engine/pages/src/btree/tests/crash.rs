@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use sextant_volume_interface::LogStore;
 use sextant_volume_interface::memory::MemoryStore;
 
-use super::{fresh, put, random, remove};
+use super::{fresh, merge_at, put, random, remove};
 use crate::buffer::BufferPool;
 use crate::space;
 use crate::testing::{check, check_space};
@@ -28,6 +28,7 @@ async fn the_tree_is_sound_at_any_vdl() {
             let key = (random(&mut seed) % 5000).to_be_bytes().to_vec();
             if random(&mut seed).is_multiple_of(3) {
                 remove(&pool, tree, &key).await;
+                merge_at(&pool, tree, &key).await;
                 model.remove(&key);
             } else {
                 let value = vec![n as u8; (random(&mut seed) % 400) as usize];
@@ -44,7 +45,7 @@ async fn the_tree_is_sound_at_any_vdl() {
     }
 }
 
-/// Checks every prefix of the log that ends at a consistency point, one MTR at a time, over a series of splits and unlinks.
+/// Checks every prefix of the log that ends at a consistency point, one MTR at a time, over a series of splits, merges and unlinks.
 #[tokio::test]
 async fn the_tree_is_sound_after_every_mtr() {
     let store = MemoryStore::new();
@@ -59,6 +60,7 @@ async fn the_tree_is_sound_after_every_mtr() {
             model.insert(key, value);
         } else {
             remove(&pool, tree, &key).await;
+            tree.merge_sparse_from(&pool, &key).await.unwrap();
             model.remove(&key);
         }
         let after = BufferPool::new(store.crash(), 512 * 8192).unwrap();

@@ -5,6 +5,7 @@ mod crash;
 mod failing;
 mod limits;
 mod log_bytes;
+mod merges;
 mod model;
 mod replay;
 mod stress;
@@ -47,6 +48,7 @@ pub(super) fn random(state: &mut u64) -> u64 {
 pub(super) async fn fresh(store: Arc<dyn LogStore>, frames: usize) -> (Arc<BufferPool>, Tree) {
     let pool = BufferPool::new(store, frames * sextant_redo::PAGE_SIZE).unwrap();
     assert!(space::format_if_new(&pool).await.unwrap());
+    space::raise_format(&pool, space::FORMAT_WITH_AGING).await.unwrap();
     let (tree, _) = pool.write(Tree::create).await.unwrap();
     (pool, tree)
 }
@@ -61,6 +63,24 @@ pub(super) async fn remove(pool: &BufferPool, tree: Tree, key: &[u8]) -> (bool, 
     let step =
         |mtr: &mut crate::mtr::MiniTxn<'_>| tree.edit(mtr, key, |old, _| Ok((Edit::Remove, old.is_some())));
     answered!(pool.write(&step))
+}
+
+/// Removes ascending keys, a leaf at a time, and returns how many of them existed.
+async fn remove_sorted(pool: &BufferPool, tree: Tree, mut keys: &[Vec<u8>]) -> usize {
+    let mut removed = 0;
+    while !keys.is_empty() {
+        let step = |mtr: &mut crate::mtr::MiniTxn<'_>| {
+            tree.delete_sorted(mtr, keys.iter().map(Vec::as_slice), |_, _, _| Ok(true))
+        };
+        let (deleted, _) = answered!(pool.write(&step));
+        (keys, removed) = (&keys[deleted.done..], removed + deleted.removed);
+    }
+    removed
+}
+
+/// Merges the sparse nodes around a key.
+async fn merge_at(pool: &BufferPool, tree: Tree, key: &[u8]) {
+    answered!(tree.merge_sparse(pool, key, key));
 }
 
 pub(super) async fn get(pool: &BufferPool, tree: Tree, key: &[u8]) -> Option<Vec<u8>> {

@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering;
 use proptest::prelude::*;
 use sextant_volume_interface::memory::MemoryStore;
 
-use super::{Direction, Edit, Tree, answered, fresh, get, put, remove, scan};
+use super::{Direction, Edit, Tree, answered, fresh, get, merge_at, put, remove, remove_sorted, scan};
 use crate::btree::{RunFilter, max_run_log_bytes, max_value};
 use crate::buffer::BufferPool;
 use crate::mtr::MiniTxn;
@@ -20,6 +20,8 @@ enum Op {
     PutRun(Vec<Vec<u8>>, Vec<u8>),
     Remove(Vec<u8>),
     RemoveRange(Vec<u8>, usize),
+    /// Removes every second of some entries, and merges their leaves.
+    Thin(Vec<u8>, usize),
     Get(Vec<u8>),
     Forward(Bound<Vec<u8>>),
     Backward(Bound<Vec<u8>>),
@@ -51,6 +53,7 @@ fn op() -> impl Strategy<Value = Op> {
             .prop_map(|(keys, v)| Op::PutRun(keys.into_iter().collect(), v)),
         6 => key().prop_map(Op::Remove),
         1 => (key(), 1usize..200).prop_map(|(k, n)| Op::RemoveRange(k, n)),
+        1 => (key(), 1usize..60).prop_map(|(k, n)| Op::Thin(k, n)),
         4 => key().prop_map(Op::Get),
         1 => bound().prop_map(Op::Forward),
         1 => bound().prop_map(Op::Backward),
@@ -101,6 +104,14 @@ async fn run(ops: Vec<Op>, failing: ReadFailureMode) {
                 let keys: Vec<_> = model.range(k..).take(n).map(|(k, _)| k.clone()).collect();
                 for k in keys {
                     assert!(remove(&pool, tree, &k).await.0);
+                    model.remove(&k);
+                }
+            }
+            Op::Thin(k, n) => {
+                let keys: Vec<_> = model.range(k..).step_by(2).take(n).map(|(k, _)| k.clone()).collect();
+                assert_eq!(remove_sorted(&pool, tree, &keys).await, keys.len());
+                for k in keys {
+                    merge_at(&pool, tree, &k).await;
                     model.remove(&k);
                 }
             }

@@ -11,7 +11,7 @@ use sextant_volume_interface::follow::{ReorderBuffer, ReplicaStore};
 use sextant_volume_interface::memory::MemoryStore;
 
 use super::super::{Direction, Tree};
-use super::{fresh, put, random, remove, scan};
+use super::{fresh, merge_at, put, random, remove, scan};
 use crate::buffer::BufferPool;
 
 /// A summary of a tree's contents: the first byte and length of each key's value.
@@ -21,7 +21,7 @@ fn summary(value: &[u8]) -> (u8, usize) {
     (value[0], value.len())
 }
 
-/// The log of a writer that fills and empties leaves, with the tree's contents after each mini-transaction.
+/// The log of a writer that fills, empties and merges leaves, with the tree's contents after each mini-transaction.
 struct History {
     store: Arc<MemoryStore>,
     tree: Tree,
@@ -50,6 +50,8 @@ async fn write(steps: u64) -> History {
                 states.push((lsn, now.clone()));
             }
         }
+        merge_at(&pool, tree, &start.to_be_bytes()).await;
+        states.push((pool.store().last(), now.clone()));
     }
     History { store, tree, states: Arc::new(states) }
 }

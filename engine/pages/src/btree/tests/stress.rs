@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use sextant_volume_interface::memory::MemoryStore;
 
-use super::{Direction, Edit, Resume, Tree, answered, fresh, get, put, random, remove};
+use super::{Direction, Edit, Resume, Tree, answered, fresh, get, merge_at, put, random, remove};
 use crate::buffer::BufferPool;
 use crate::testing::{ReadFailureMode, TestStore};
 use crate::testing::{check, check_cache, check_space};
@@ -33,11 +33,14 @@ async fn writer(pool: Arc<BufferPool>, tree: Tree, number: u64, ops: u64) -> BTr
     let mut model = BTreeMap::new();
     for n in 0..ops {
         let key = ((random(&mut seed) % 3000) * WRITERS + number).to_be_bytes().to_vec();
-        // Alternate between growing and shrinking, so that leaves split and become empty.
+        // Alternate between growing and shrinking, so that leaves split, merge and become empty.
         match (random(&mut seed) % 10, n / 3000 % 2) {
             (0, _) => assert_eq!(get(&pool, tree, &key).await, model.get(&key).cloned()),
             (1..=3, 0) | (1..=8, 1) => {
                 assert_eq!(remove(&pool, tree, &key).await.0, model.remove(&key).is_some());
+                if n % 16 == 0 {
+                    merge_at(&pool, tree, &key).await;
+                }
             }
             _ => {
                 let value = vec![n as u8; (random(&mut seed) % 200) as usize];

@@ -11,6 +11,7 @@ mod large_failing;
 mod model;
 mod no_replay;
 mod redo_size;
+mod sampling;
 mod savepoints;
 mod several;
 mod stress;
