@@ -8,6 +8,7 @@
 //! | --- | --- |
 //! | `cache` | pinning against eviction; concurrent, failed and cancelled fetches; stale page images |
 //! | `latches` | reads during writes, latches in opposite order, page allocation without a storage read |
+//! | `row_locks` | a row lock that moves between a bitmap, a queue and the row version |
 //! | `trees` | splits, merges and leaf removal during concurrent access |
 //!
 //! `store` is the model volume, and `explore` runs a model under the schedulers. The models do not cover memory orderings weaker
@@ -32,6 +33,9 @@ mod space;
 pub mod cache;
 pub mod explore;
 pub mod latches;
+pub mod row_locks;
 mod store;
 mod sync;
 pub mod trees;
+#[allow(dead_code, unreachable_pub, reason = "layers above use what the models do not")]
+mod txn;

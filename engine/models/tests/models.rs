@@ -1,6 +1,6 @@
 //! Runs each model with as many schedules as the tier allows. `SEXTANT_MODEL_SCHEDULES` overrides the number.
 
-use sextant_models::{cache, latches, trees};
+use sextant_models::{cache, latches, row_locks, trees};
 use sextant_testkit::by_tier;
 
 /// Runs a model. The lower tiers try a part of `schedules`, which is smaller for the slower models.
@@ -91,4 +91,9 @@ fn merges_during_splits() {
 #[test]
 fn inner_merges_under_readers() {
     explore(1_000, trees::inner_merges_under_readers);
+}
+
+#[test]
+fn forms_of_a_row_lock() {
+    explore(20_000, row_locks::three_forms_of_a_lock);
 }
