@@ -63,6 +63,7 @@ fn the_messages_equal_those_of_postgresql() {
         database.sql(&format!("{SCHEMA}{PUBLICATIONS}{}; {}", create("pgoutput"), create("test_decoding")));
         has_wal2json &= database.try_sql(&create("wal2json")).0;
         database.sql(CHANGES);
+        database.sql("vacuum full filtered, parts, whole");
         database.sql("begin; alter table filtered add more int default 7; insert into filtered values (40); alter table filtered drop secret; delete from filtered; commit");
     }
     for names in ["everything", "chosen", "chosen,inserts"] {

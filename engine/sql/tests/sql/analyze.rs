@@ -165,3 +165,26 @@ async fn a_prefix_is_estimated_from_its_place_in_the_histogram() {
         assert!((0.5..2.0).contains(&(rows / actual)), "{plan}");
     }
 }
+
+#[tokio::test]
+async fn it_finds_the_rows_among_billions_of_unused_row_ids() {
+    let mut c = open(&prepared_store()).await;
+    c.run(&["create table aged (n int, pad text)"]).await;
+    let oid = c.sql("select 'aged'::regclass::oid").await.parse().unwrap();
+    let table = c.db.catalog.view(None).table(oid).unwrap().clone();
+    for n in 0..50 {
+        table.store.allocate_row_ids(1 << 40).await.unwrap();
+        c.run(&[&format!("insert into aged values ({n} % 2, repeat('x', 500))")]).await;
+    }
+    c.run(&["analyze aged"]).await;
+    assert_eq!(c.sql("select reltuples from pg_class where relname = 'aged'").await, "50");
+    assert_eq!(
+        c.sql("select n_distinct from pg_stats where tablename = 'aged' and attname = 'n'").await,
+        "2"
+    );
+    // Parallel workers would not finish if they visited every range of ids.
+    for switch in ["sextant.debug_vectorized", "sextant.debug_parallel"] {
+        c.ctx.update_session_info(|session| drop(session.settings.insert(switch.into(), "force".into())));
+    }
+    assert_eq!(c.sql("select count(*), sum(n) from aged").await, "50|25");
+}
