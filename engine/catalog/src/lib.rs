@@ -20,6 +20,7 @@ mod durable;
 mod event;
 pub mod identifiers;
 mod in_use;
+mod leftovers;
 pub mod limits;
 mod load;
 mod long_names;
@@ -27,6 +28,7 @@ mod lookup;
 mod model;
 mod object_tables;
 mod objects;
+mod oids;
 pub mod operators;
 mod partition;
 mod prepared;
@@ -150,6 +152,7 @@ pub struct Catalog {
     pub replication: OnceLock<Arc<dyn Replication>>,
     /// Whether the other engines are known to support large objects.
     pub(crate) large_objects_supported: AtomicBool,
+    leftovers: leftovers::Leftovers,
 }
 
 /// The committed state of a database's catalog.
@@ -261,6 +264,7 @@ impl Catalog {
             shared: joint,
             replication: others,
             large_objects_supported: has_objects,
+            leftovers: leftovers::Leftovers::default(),
         })
     }
 
@@ -276,6 +280,7 @@ impl Catalog {
             shared: SharedCatalog::new(None),
             replication: OnceLock::new(),
             large_objects_supported: AtomicBool::new(false),
+            leftovers: leftovers::Leftovers::default(),
         };
         Some((catalog, system))
     }
@@ -349,16 +354,18 @@ impl Catalog {
     }
 
     pub fn allocate_oid(&self) -> u32 {
-        self.shared.fresh_oid()
+        self.shared.oids.allocate(|| self.shared.views())
     }
 
     fn change(&self, txn: &mut Transaction, change: Change) {
+        self.overlay(txn).push(change);
+    }
+
+    fn overlay<'t>(&self, txn: &'t mut Transaction) -> &'t mut Overlay {
         if txn.attached::<Overlay>().is_none() {
             txn.attach(Box::new(Overlay::new(&self.state, &self.shared)));
         }
-        if let Some(overlay) = txn.attached_mut::<Overlay>() {
-            overlay.push(change);
-        }
+        txn.attached_mut().expect("the overlay was attached just above")
     }
 }
 

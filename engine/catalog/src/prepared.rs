@@ -4,25 +4,33 @@
 //! objects from the rows that the transaction has written, as a replica would.
 
 use std::collections::HashSet;
+use std::sync::atomic::Ordering;
 
 use sextant_redo::codec::{Reader, put_varint};
 use sextant_tables::txn::{PreparedTransaction, Transaction};
+use sextant_values::types::FIRST_USER_RANGE_OID;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use crate::load::{StoredCatalog, with_runtime_state};
 use crate::snapshot::{Change, Overlay};
 use crate::{Catalog, FIRST_USER_OID, TEMP_SCHEMA_PREFIX, is_temporary, system_tables};
 
-/// Returns the next free OID at the time of PREPARE, and the subjects of the changes.
-fn decode(state: &[u8]) -> SqlResult<(u32, HashSet<u32>)> {
-    let (mut fields, mut numbers) = (Reader::new(state), Vec::new());
+/// Marks a held OID in the record. Earlier builds cut it to 32 bits, and get a subject that is no OID.
+const HELD: u64 = 3 << 31;
+
+/// Returns the next free OID at the time of PREPARE, the subjects of the changes, and the held OIDs.
+fn decode(state: &[u8]) -> SqlResult<(u32, HashSet<u32>, Vec<u32>)> {
+    let (mut fields, mut numbers, mut held) = (Reader::new(state), Vec::new(), Vec::new());
     while !fields.is_empty() {
         let number = fields
             .varint()
             .map_err(|_| SqlError::corrupt("the record of a prepared transaction is damaged"))?;
-        numbers.push(number as u32);
+        match number.checked_sub(HELD) {
+            Some(oid) => held.push(oid as u32),
+            None => numbers.push(number as u32),
+        }
     }
-    Ok((numbers.pop().unwrap_or_default(), numbers.into_iter().collect()))
+    Ok((numbers.pop().unwrap_or_default(), numbers.into_iter().collect(), held))
 }
 
 impl Catalog {
@@ -63,23 +71,33 @@ impl Catalog {
         }
         // Rows may hold OIDs too, such as those of large objects.
         let mut state = Vec::new();
+        if let Some(overlay) = txn.attached::<Overlay>().filter(|_| !changes.is_empty()) {
+            overlay.held.lock().iter().for_each(|oid| put_varint(&mut state, HELD + u64::from(*oid)));
+        }
         let subjects: HashSet<u32> = changes.iter().map(Change::subject).collect();
         subjects
             .into_iter()
-            .chain([self.shared.next_oid()])
+            .chain([self.shared.oids.next()])
             .for_each(|number| put_varint(&mut state, number.into()));
         Ok(state)
     }
 
     /// Keeps new objects from getting the OIDs of a prepared transaction of an earlier writer, whose rows are not visible.
     pub fn reserve_oids_of_prepared(&self, state: &[u8]) -> SqlResult<()> {
-        self.shared.skip_oids_below(decode(state)?.0);
+        let (next, subjects, held) = decode(state)?;
+        if held.is_empty() && !subjects.is_empty() {
+            self.leftovers.kept_below.fetch_max(next, Ordering::AcqRel);
+        }
+        self.shared.oids.inherited.lock().extend(subjects.iter().chain(&held));
+        // The counter may have wrapped around since the transaction took an OID.
+        let allocated = held.into_iter().filter(|oid| *oid < FIRST_USER_RANGE_OID);
+        self.shared.oids.avoid_below(allocated.fold(next, |end, oid| end.max(oid + 1)));
         Ok(())
     }
 
     /// Gives a prepared transaction its catalog changes back, just before it commits.
     pub async fn restore_prepared_changes(&self, prepared: &mut PreparedTransaction) -> SqlResult<()> {
-        let (_, subjects) = decode(&prepared.state.catalog)?;
+        let (_, subjects, _) = decode(&prepared.state.catalog)?;
         if subjects.is_empty() || prepared.transaction().attached::<Overlay>().is_some() {
             return Ok(());
         }

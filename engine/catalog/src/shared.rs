@@ -5,7 +5,7 @@
 //! misses no commit.
 
 use std::collections::HashMap;
-use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 
 use parking_lot::{Mutex, RwLock};
@@ -14,10 +14,11 @@ use sextant_redo::{Lsn, PageId};
 use super::State;
 use super::load::StoredCatalog;
 use super::model::{CatalogSnapshot, Change};
+use super::oids::Oids;
 
 /// The state shared by all open catalogs of a volume.
 pub(super) struct SharedCatalog {
-    next_oid: AtomicU32,
+    pub(super) oids: Oids,
     /// The open catalogs. The lock also serializes the commits that change them.
     open: Mutex<Vec<Weak<State>>>,
     /// On a replica, the lock held while the visible LSN and the catalogs advance together.
@@ -29,28 +30,15 @@ pub(super) struct SharedCatalog {
 impl SharedCatalog {
     pub(super) fn new(pairing: Option<RwLock<()>>) -> Arc<SharedCatalog> {
         Arc::new(SharedCatalog {
-            next_oid: AtomicU32::new(0),
+            oids: Oids::default(),
             open: Mutex::default(),
             visibility_lock: pairing,
             followed: Mutex::default(),
         })
     }
 
-    pub(super) fn fresh_oid(&self) -> u32 {
-        self.next_oid.fetch_add(1, Ordering::Relaxed)
-    }
-
-    pub(super) fn next_oid(&self) -> u32 {
-        self.next_oid.load(Ordering::Relaxed)
-    }
-
-    pub(super) fn skip_oids_below(&self, next_oid: u32) {
-        self.next_oid.fetch_max(next_oid, Ordering::Relaxed);
-    }
-
     /// Registers a newly loaded catalog, whose OIDs are all below `next_oid`.
     pub(super) fn register(&self, state: &Arc<State>, next_oid: u32) {
-        self.skip_oids_below(next_oid);
         let mut open = self.open.lock();
         open.retain(|other| other.strong_count() > 0);
         if let Some(other) = open.iter().find_map(Weak::upgrade) {
@@ -61,6 +49,8 @@ impl SharedCatalog {
             state.version.store(view.version, Ordering::Release);
         }
         open.push(Arc::downgrade(state));
+        drop(open);
+        self.oids.avoid_below(next_oid);
     }
 
     /// Returns the committed snapshot of every open catalog.
@@ -76,6 +66,7 @@ impl SharedCatalog {
     /// Applies the changes of a transaction committed at `lsn` to its own database's catalog, and its changes of shared objects to
     /// all others.
     pub(super) fn publish(&self, own: &Arc<State>, changes: &[Change], lsn: Lsn) {
+        self.oids.note_committed(changes);
         let open = self.open.lock();
         own.publish(changes.iter(), lsn);
         if !changes.iter().any(Change::is_shared) {

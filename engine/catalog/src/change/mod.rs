@@ -569,7 +569,7 @@ impl Catalog {
         txn: &mut Transaction,
         new: NewSequence,
     ) -> SqlResult<Arc<SequenceInfo>> {
-        let oid = self.allocate_oid();
+        let oid = self.allocate_counter(txn).await;
         let sequence = Arc::new(SequenceInfo {
             oid,
             file: oid,
@@ -633,7 +633,7 @@ impl Catalog {
         new: SequenceInfo,
         (value, is_called): (i64, bool),
     ) -> SqlResult<()> {
-        let new = SequenceInfo { file: self.allocate_oid(), ..new };
+        let new = SequenceInfo { file: self.allocate_counter(txn).await, ..new };
         self.sequences.set_value(&new, value, is_called).await?;
         self.alter_sequence(txn, old, new).await
     }
@@ -650,7 +650,7 @@ impl Catalog {
 
     /// Restarts a sequence at its start value.
     pub async fn restart_sequence(&self, txn: &mut Transaction, sequence: &SequenceInfo) -> SqlResult<()> {
-        let again = Arc::new(SequenceInfo { file: self.allocate_oid(), ..sequence.clone() });
+        let again = Arc::new(SequenceInfo { file: self.allocate_counter(txn).await, ..sequence.clone() });
         self.sequences.restart_at(&again, Some(again.start)).await?;
         for row in rows::sequence_rows(&again) {
             self.replace(txn, 0, &[Datum::Oid(again.oid)], row).await?;

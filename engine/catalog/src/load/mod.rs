@@ -307,6 +307,7 @@ fn build(loader: &Loader<'_>, pg_class: PageId, view: &mut CatalogSnapshot) -> S
                     statistics: view.stored_statistics(oid),
                     activity: Arc::default(),
                 };
+                table.store.forget_dropped_indexes(|oid| table.indexes.iter().all(|index| index.oid != oid));
                 loader.apply(view, Change::Put(Relation::Table(Arc::new(table))));
             }
             "S" => {

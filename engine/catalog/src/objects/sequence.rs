@@ -4,11 +4,12 @@
 //! One tree holds all sequences of a database: key = pg_class.relfilenode (u32 BE), value = the next unreserved value (i64 LE), or
 //! empty if the sequence is exhausted.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
+use std::ops::{Bound, ControlFlow};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use sextant_pages::btree::{Edit, Tree};
+use sextant_pages::btree::{Direction, Edit, Resume, Tree};
 use sextant_pages::buffer::{BufferPool, StepInterruption, StorageError};
 use sextant_pages::mtr::MiniTxn;
 use sextant_pages::space::RootSlots;
@@ -185,6 +186,31 @@ impl Sequences {
     /// Resets a sequence to the never-called state, with `next` as its next value.
     pub async fn restart_at(&self, sequence: &SequenceInfo, next: Option<i64>) -> SqlResult<()> {
         self.put(sequence, next, None).await.map(|_| ())
+    }
+
+    /// Returns the keys of all stored counters.
+    pub(crate) async fn files(&self) -> SqlResult<HashSet<u32>> {
+        let (mut files, mut resume) = (HashSet::new(), Resume::Continue(Bound::Unbounded));
+        while let Resume::Continue(from) = resume {
+            let step = || {
+                let from = from.as_ref().map(Vec::as_slice);
+                self.tree.scan_leaf(&self.pool, from, Direction::Forward, &mut |key, _| {
+                    files.extend(key.try_into().ok().map(u32::from_be_bytes));
+                    ControlFlow::Continue(())
+                })
+            };
+            resume = self.pool.run(step).await.map_err(TxnError::from)?;
+        }
+        Ok(files)
+    }
+
+    /// Removes a counter that no sequence uses.
+    pub(crate) async fn remove(&self, file: u32) -> SqlResult<()> {
+        let step =
+            |mtr: &mut MiniTxn<'_>| self.tree.edit(mtr, &file.to_be_bytes(), |_, _| Ok((Edit::Remove, ())));
+        self.pool.write(step).await.map_err(TxnError::from)?;
+        self.positions.lock().remove(&file);
+        Ok(())
     }
 
     async fn put(&self, sequence: &SequenceInfo, next: Option<i64>, last: Option<i64>) -> SqlResult<Lsn> {

@@ -62,6 +62,11 @@ pub(crate) enum OwnershipChange {
 }
 
 impl Ownership {
+    /// Returns the objects that have a stored owner or ACL.
+    pub(crate) fn objects(&self) -> impl Iterator<Item = &ObjectKey> {
+        self.owners.keys().chain(self.acls.keys())
+    }
+
     pub(crate) fn apply(&mut self, change: &OwnershipChange) {
         match change {
             OwnershipChange::Object(place @ (.., part), owner, acl) => {

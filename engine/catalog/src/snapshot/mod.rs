@@ -146,6 +146,14 @@ impl CatalogSnapshot {
         })
     }
 
+    /// Returns the keys of all sequences' counters, for a background task.
+    pub(crate) fn sequence_counters(&self) -> impl Iterator<Item = u32> {
+        self.relations.values().filter_map(|relation| match relation {
+            Relation::Sequence(sequence) => Some(sequence.file),
+            _ => None,
+        })
+    }
+
     /// Returns the relations in a schema, including indexes, oldest first.
     pub fn relations_in(&self, namespace: u32) -> impl Iterator<Item = &Relation> {
         self.linked(LinkKind::RelationInSchema, namespace).filter_map(|oid| self.relation(oid))

@@ -13,6 +13,7 @@ use sextant_redo::Lsn;
 use sextant_tables::txn::TransactionAttachment;
 
 use super::{CatalogSnapshot, Change};
+use crate::oids::HeldOids;
 use crate::shared::SharedCatalog;
 use crate::{State, fresh_version};
 
@@ -31,6 +32,7 @@ pub(crate) struct Overlay {
     /// The objects that the transaction has changed ([`Change::subject`]), including changes that were rolled
     /// back.
     subjects: HashSet<u32>,
+    pub(crate) held: Arc<HeldOids>,
     /// The latest snapshot, which is brought up to date when it is read.
     current: Mutex<Checkpoint>,
     /// The snapshots at savepoints, oldest first. The gaps between them grow with their age, so there are logarithmically many.
@@ -65,6 +67,7 @@ impl Overlay {
             shared: shared.clone(),
             changes: Vec::new(),
             subjects: HashSet::new(),
+            held: shared.oids.new_holder(),
             current: Mutex::new(Checkpoint::committed(state)),
             saved: Mutex::default(),
         }
@@ -72,6 +75,7 @@ impl Overlay {
 
     pub(crate) fn push(&mut self, change: Change) {
         self.subjects.insert(change.subject());
+        change.collect_oids(&mut self.held.lock());
         self.changes.push(change);
     }
 

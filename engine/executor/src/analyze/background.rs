@@ -31,6 +31,9 @@ async fn passes(db: Weak<OpenDatabase>) {
             Ok(()) => {}
             Err(error) => tracing::warn!(%error, "automatic ANALYZE could not store statistics; will retry"),
         }
+        if let Err(error) = db.catalog.remove_leftovers().await {
+            tracing::warn!(%error, "could not remove the counters of dropped sequences; will retry");
+        }
         if let Err(error) = build_due_visibility_maps(&db).await {
             tracing::warn!(%error, "could not build a visibility map; index-only scans read the table meanwhile");
         }
