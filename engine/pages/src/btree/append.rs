@@ -19,6 +19,8 @@ pub type RunEntry<'e> = (&'e [u8], &'e [u8]);
 const LEAVES_AT_ONCE: usize = 8;
 /// The number of bytes, counting fence keys and entries, to which a new leaf is filled.
 const LOADED: usize = CAPACITY - SLACK;
+/// An entry with a longer value may use a leaf's slack, because leaving it out would waste far more than the slack.
+const LONG_VALUE: usize = 2 * SLACK;
 /// The maximum log bytes that a new leaf needs in addition to its entries.
 const LEAF_LOG: usize = 256;
 
@@ -189,6 +191,11 @@ fn whole<'e>(entry: &RunEntry<'e>) -> (SplitKey<'e>, &'e [u8]) {
     (SplitKey { prefix: &[], suffix: key }, value)
 }
 
+/// Returns the bytes that stay free after the last entry of a loaded leaf: the slack, or only room for a high fence.
+fn reserve_after(key: &[u8], value: &[u8]) -> usize {
+    if value.len() > LONG_VALUE { key.len() } else { SLACK }
+}
+
 /// Whether the key lies between the node's fences.
 fn holds(node: Node<'_>, key: &[u8]) -> bool {
     key >= node.low() && node.high().is_none_or(|high| key < high)
@@ -226,7 +233,7 @@ fn take(node: Node<'_>, run: &[RunEntry<'_>], admit: &mut RunFilter<'_>) -> Leaf
             continue;
         }
         let size = entry_size(key.len() - prefix, value.len());
-        if used + size > node.room_at(at) {
+        if used + size > node.room_at(at) && used + size + reserve_after(key, value) > node.free() {
             taken.is_full = true;
             break;
         }
@@ -317,13 +324,14 @@ fn fitting(low: &[u8], run: &[RunEntry<'_>]) -> usize {
     let (mut bytes, mut count) = (0, 0);
     while let Some((key, value)) = run.get(count) {
         bytes += entry_size(key.len(), value.len());
+        let loaded = if value.len() > LONG_VALUE { CAPACITY } else { LOADED };
         let fences = |high: &[u8]| low.len() + high.len();
         let fits = match run.get(count + 1) {
-            None => fences(&[]) + bytes <= LOADED,
-            Some((next, _)) if fences(next) + bytes <= LOADED => true,
+            None => fences(&[]) + bytes + reserve_after(key, value) <= CAPACITY,
+            Some((next, _)) if fences(next) + bytes <= loaded => true,
             Some((next, _)) => {
                 let high = separator(key, next);
-                fences(high) + bytes - (count + 1) * common_prefix(low, high) <= LOADED
+                fences(high) + bytes - (count + 1) * common_prefix(low, high) <= loaded
             }
         };
         if !fits && count > 0 {
@@ -339,7 +347,7 @@ fn fitting_last(low: &[u8], run: &[RunEntry<'_>]) -> usize {
     let mut bytes = low.len();
     let fits = |(key, value): &&RunEntry<'_>| {
         bytes += entry_size(key.len(), value.len());
-        bytes <= LOADED
+        bytes + reserve_after(key, value) <= CAPACITY
     };
     run.iter().take_while(fits).count().max(1)
 }
