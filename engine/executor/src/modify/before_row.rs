@@ -87,7 +87,7 @@ impl ModifyTable {
         let finished = match row {
             Some(row) if self.leaf_tables.is_inheritance_parent() => {
                 self.leaf_tables
-                    .validate_in_leaf(from.0, row, &self.policy_checks.updated_row_checks, cx)
+                    .validate_in_leaf((from.0, Some(from.1)), row, &self.policy_checks.updated_row_checks, cx)
                     .await
             }
             Some(row) => {

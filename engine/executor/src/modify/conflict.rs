@@ -140,7 +140,7 @@ impl ModifyTable {
         }
         let new = self
             .leaf_tables
-            .validate_in_leaf(other.0, new, &self.policy_checks.updated_row_checks, cx)
+            .validate_in_leaf((other.0, Some(other.1)), new, &self.policy_checks.updated_row_checks, cx)
             .await?;
         self.update_locked_row(other, &there, new, cx, changed).await
     }

@@ -2,8 +2,10 @@
 
 use sextant_catalog::{ColumnInfo, RowBatch, TableInfo};
 use sextant_query::bind::{BoundCheck, PartitionConstraint, RowConstraints};
+use sextant_tables::table::RowId;
 use sextant_values::{Datum, FormatContext, SqlError, SqlResult, sqlstate, to_text};
 
+use super::target::decode_newest_columns;
 use crate::ExecCx;
 
 /// Computes the generated columns of a new row and checks the table's constraints.
@@ -172,12 +174,49 @@ fn forbidden(table: &TableInfo, check: &str, row: &[Datum]) -> SqlError {
     .constraint(check.to_owned())
 }
 
+/// Completes an error that shows the new version of row `id`, with the large values that the update has not read.
+pub(super) async fn with_unread_values(
+    error: SqlError,
+    table: &TableInfo,
+    (id, row): (RowId, &[Datum]),
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<SqlError> {
+    let unread: Vec<usize> = (0..row.len()).filter(|n| matches!(row[*n], Datum::Large(_))).collect();
+    if unread.is_empty() || error.withheld_detail() != Some(failing(table, row).as_str()) {
+        return Ok(error);
+    }
+    // The row derives from the visible version, or from the newest after a concurrent update.
+    let mut bytes = Vec::new();
+    let visible = table.store.get(cx.snapshot, id, &mut bytes).await?.then_some(bytes);
+    for version in [visible, table.store.read_newest_version(id).await?] {
+        let Some(bytes) = version else { continue };
+        let old = decode_newest_columns(table, (id, &bytes), |_| false, cx).await?;
+        if unread.iter().all(|n| old.get(*n) == row.get(*n)) {
+            let old = decode_newest_columns(table, (id, &bytes), |n| unread.contains(&n), cx).await?;
+            let mut row = row.to_vec();
+            unread.iter().for_each(|n| row[*n] = old[*n].clone());
+            return Ok(error.row_detail(table.oid, failing(table, &row)));
+        }
+    }
+    Ok(error)
+}
+
+/// Cuts a value to the length that PostgreSQL shows of it in an error.
+fn shortened(text: String) -> String {
+    const SHOWN_BYTES: usize = 64;
+    if text.len() <= SHOWN_BYTES {
+        text
+    } else {
+        format!("{}...", &text[..text.floor_char_boundary(SHOWN_BYTES)])
+    }
+}
+
 fn failing(table: &TableInfo, row: &[Datum]) -> String {
     let values: Vec<String> = table
         .live_columns()
         .map(|(n, c)| match &row[n] {
             Datum::Null => "null".to_owned(),
-            value => to_text(value, c.ty, &FormatContext::default()),
+            value => shortened(to_text(value, c.ty, &FormatContext::default())),
         })
         .collect();
     format!("Failing row contains ({}).", values.join(", "))

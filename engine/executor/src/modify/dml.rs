@@ -406,7 +406,10 @@ impl ModifyTable {
         }
         Box::pin(async {
             let mut row = self.leaf_tables.get(to).to_target_layout(new);
-            check_views(&self.table, &self.view_checks, &row, cx).await?;
+            let checked = check_views(&self.table, &self.view_checks, &row, cx).await;
+            if let Err(error) = checked {
+                return Err(super::constraints::with_unread_values(error, &self.table, (id, &row), cx).await?);
+            }
             row.extend_from_slice(beside);
             if let Some(place) = place {
                 // The table's columns are followed by the row id and the partition's OID. Update both, because the row has moved.

@@ -209,7 +209,7 @@ impl TargetLeafTables {
             }
         };
         if from.is_none_or(|(from, _)| from == at) {
-            return self.validate_in_leaf(at, own, policies, cx).await;
+            return self.validate_in_leaf((at, from.map(|(_, id)| id)), own, policies, cx).await;
         }
         // A row that moves is checked after the BEFORE INSERT triggers of its new partition.
         self.all[at].constraints.compute_generated_columns(&mut own, cx).await?;
@@ -219,7 +219,7 @@ impl TargetLeafTables {
     /// Computes generated columns and checks policies and constraints for a row that is already in the layout of leaf `at`.
     pub(crate) async fn validate_in_leaf(
         &self,
-        at: usize,
+        (at, updated): (usize, Option<RowId>),
         mut own: Vec<Datum>,
         policies: &[PolicyCheck],
         cx: &mut ExecCx<'_>,
@@ -229,8 +229,14 @@ impl TargetLeafTables {
         if !policies.is_empty() {
             self.check_policies_in_leaf(at, &own, policies, cx).await?;
         }
-        leaf.constraints.validate_row(&leaf.table, &own, cx).await?;
-        Ok((at, own))
+        let validated = leaf.constraints.validate_row(&leaf.table, &own, cx).await;
+        match (validated, updated) {
+            (Err(error), Some(id)) => {
+                Err(Box::pin(super::constraints::with_unread_values(error, &leaf.table, (id, &own), cx))
+                    .await?)
+            }
+            (validated, _) => validated.map(|()| (at, own)),
+        }
     }
 
     /// Checks the policies for a new row that is in the layout of leaf `at`.
