@@ -3,7 +3,6 @@
 //! The creating transaction writes everything into new trees, which are freed unless it commits. OIDs are preserved, and catalog
 //! rows are copied unchanged except for the root pages of trees.
 
-use std::borrow::Cow;
 use std::collections::HashMap;
 use std::ops::{Bound, ControlFlow};
 use std::sync::Arc;
@@ -11,7 +10,7 @@ use std::sync::Arc;
 use sextant_pages::btree::{Direction, Edit, Resume, Tree};
 use sextant_pages::buffer::StepInterruption;
 use sextant_redo::PageId;
-use sextant_tables::table::{RowBatch, RowBytes, RowId, TableScan};
+use sextant_tables::table::{RowBatch, RowId, TableScan};
 use sextant_tables::txn::{Transaction, TxnError};
 use sextant_tables::yielding;
 use sextant_values::row::has_large_values;
@@ -129,7 +128,7 @@ impl Catalog {
     }
 }
 
-/// Copies rows byte for byte. Only rows with out-of-line values are re-encoded.
+/// Copies rows and their out-of-line values byte for byte.
 async fn copy_rows(txn: &mut Transaction, from: &TableInfo, to: &TableInfo) -> SqlResult<()> {
     let mut scan = TableScan::new(txn.unbounded_snapshot());
     let mut batch = RowBatch::new();
@@ -137,15 +136,11 @@ async fn copy_rows(txn: &mut Transaction, from: &TableInfo, to: &TableInfo) -> S
         let first = to.store.allocate_row_ids(batch.len() as u64).await?;
         let mut rows = Vec::with_capacity(batch.len());
         for (n, (id, bytes)) in batch.iter().enumerate() {
-            rows.push(if has_large_values(bytes) {
-                let row = stored::decode(from, id, bytes, |_| true).await?;
-                let new = RowId(first.0 + n as u64);
-                Cow::Owned(stored::encode_new_row(txn, to, new, &row).await?)
-            } else {
-                Cow::Borrowed(bytes)
-            });
+            if has_large_values(bytes) {
+                to.store.copy_values(RowId(first.0 + n as u64), (&from.store, id), &[bytes]).await?;
+            }
+            rows.push(stored::row_bytes(bytes));
         }
-        let rows: Vec<RowBytes<'_>> = rows.iter().map(|bytes| stored::row_bytes(bytes)).collect();
         to.store.insert_many(txn, first, &rows).await?;
         yielding::yield_if_due().await;
     }

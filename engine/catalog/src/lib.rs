@@ -12,6 +12,7 @@ mod broken;
 mod builtin;
 mod cache_slot;
 mod change;
+mod column_storage;
 mod copy;
 pub mod deferred;
 mod dependency;
@@ -255,6 +256,7 @@ impl Catalog {
         let sequences = Sequences::open(system.shared_pool(), own).await?;
         system.set_database_oid(view.current_database_oid());
         let state = State::new(view, &system);
+        system.set_catalog(Arc::<State>::downgrade(&state));
         joint.register(&state, next_oid);
         let (others, has_objects) = (OnceLock::new(), AtomicBool::new(false));
         Ok(Catalog {
@@ -301,6 +303,14 @@ impl Catalog {
             Some(overlay) => overlay.read(Arc::clone),
             None if txn.is_some_and(Transaction::reads_durable_catalog) => self.state.durable(),
             None => self.state.committed.read().clone(),
+        }
+    }
+
+    /// Like [`Catalog::view`], for code that writes rows and has only the transaction. Returns `None` before the catalog is open.
+    pub(crate) fn view_of_writer(txn: &Transaction) -> Option<Arc<CatalogSnapshot>> {
+        match txn.attached::<Overlay>() {
+            Some(overlay) => Some(overlay.read(Arc::clone)),
+            None => txn.system().catalog::<State>().map(|state| state.committed.read().clone()),
         }
     }
 

@@ -2,10 +2,10 @@
 
 use sextant_tables::table::{MAX_ROW, RowBytes, RowId};
 use sextant_tables::txn::Transaction;
-use sextant_values::large::{LargeRef, LargeValueLocation};
 use sextant_values::row::has_large_values;
-use sextant_values::{Datum, SqlError, SqlResult, large};
+use sextant_values::{Datum, SqlResult};
 
+use super::column_storage::{LONG_ROW_BYTES, LongRow, can_shorten};
 use super::model::TableInfo;
 
 /// Wraps an encoded row for writing.
@@ -13,12 +13,13 @@ pub(super) fn row_bytes(bytes: &[u8]) -> RowBytes<'_> {
     RowBytes { bytes, large: has_large_values(bytes) }
 }
 
-/// Whether a row fits in a page with all its values inline.
+/// Whether a row is stored with its values as they are.
 pub(super) fn fits(table: &TableInfo, row: &[Datum]) -> bool {
-    table.layout.choose_out_of_line_columns(row, MAX_ROW).is_empty()
+    let size = table.layout.size_bound(row);
+    size <= LONG_ROW_BYTES || size <= MAX_ROW && !can_shorten(table, row)
 }
 
-/// Encodes a new row. If it is too long, its largest values are first written out of line.
+/// Encodes a new row. If it is too long, its largest values are first compressed or written out of line.
 pub async fn encode_new_row(
     txn: &mut Transaction,
     table: &TableInfo,
@@ -27,7 +28,7 @@ pub async fn encode_new_row(
 ) -> SqlResult<Vec<u8>> {
     match encode_whole(table, row)? {
         Some(bytes) => Ok(bytes),
-        None => Box::pin(encode_with(txn, table, id, row, &[])).await,
+        None => Box::pin(LongRow::new(txn, table, id, row).encode()).await,
     }
 }
 
@@ -42,7 +43,7 @@ pub(super) async fn append_new(
     if fits(table, row) {
         return table.layout.encode(row, out);
     }
-    out.extend(Box::pin(encode_with(txn, table, id, row, &[])).await?);
+    out.extend(Box::pin(LongRow::new(txn, table, id, row).encode()).await?);
     Ok(())
 }
 
@@ -67,46 +68,18 @@ async fn encode_keeping(
     old: &[Datum],
     new: &[Datum],
 ) -> SqlResult<Vec<u8>> {
-    let mut kept = Vec::new();
-    if let Some(bytes) = table.store.read_newest_version(id).await?
-        && has_large_values(&bytes)
-    {
-        let places = large::large_columns(&bytes)
-            .ok_or_else(|| SqlError::corrupt("cannot decode a row's out-of-line value references"))?;
-        for (column, place) in places {
-            if let LargeValueLocation::Elsewhere(at) = place
-                && old.get(column) == new.get(column)
-            {
-                kept.push((column, at));
-            }
-        }
+    let version = table.store.read_newest_version(id).await?.filter(|bytes| has_large_values(bytes));
+    let mut row = LongRow::new(txn, table, id, new);
+    if let Some(version) = &version {
+        row.keep_unchanged(version, old).await?;
     }
-    encode_with(txn, table, id, new, &kept).await
+    row.encode().await
 }
 
-async fn encode_with(
-    txn: &mut Transaction,
-    table: &TableInfo,
-    id: RowId,
-    row: &[Datum],
-    kept: &[(usize, LargeRef)],
-) -> SqlResult<Vec<u8>> {
-    let mut row = row.to_vec();
-    for (column, at) in kept {
-        row[*column] = Datum::Large(*at);
-    }
-    for column in table.layout.choose_out_of_line_columns(&row, MAX_ROW) {
-        let value = table.layout.stored_bytes(column, &row[column]);
-        let at = table.store.write_large_value(txn, id, &value).await?;
-        drop(value);
-        row[column] = Datum::Large(at);
-    }
-    encode(table, &row)
-}
-
-/// Encodes a row with all its values inline, or returns `None` if it does not fit in a page.
+/// Encodes a row with its values as they are, or returns `None` if it needs more than that.
 pub(super) fn encode_whole(table: &TableInfo, row: &[Datum]) -> SqlResult<Option<Vec<u8>>> {
-    if fits(table, row) { encode(table, row).map(Some) } else { Ok(None) }
+    let is_ready = fits(table, row) && !row.iter().any(Datum::is_compressed_in_row);
+    if is_ready { encode(table, row).map(Some) } else { Ok(None) }
 }
 
 fn encode(table: &TableInfo, row: &[Datum]) -> SqlResult<Vec<u8>> {

@@ -144,6 +144,7 @@ impl<'a> ExecCx<'a> {
         snapshot: &'a Snapshot,
         routines: &'static dyn Routines,
     ) -> ExecCx<'a> {
+        txn.set_default_compression(ctx.default_compression());
         ExecCx {
             db,
             ctx,

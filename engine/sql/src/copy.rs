@@ -121,6 +121,7 @@ impl CopyIn {
             }
             db.catalog.wait_until_durable().await?;
             txn.begin_statement();
+            txn.set_default_compression(ctx.default_compression());
             let targets = targets(&table, &spec.columns)?;
             let view = db.catalog.view(Some(txn));
             let parts = view.partitions(&table);

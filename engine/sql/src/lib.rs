@@ -63,7 +63,7 @@ pub use sextant_catalog::{
 };
 pub use sextant_executor::{CursorRetention, CursorRows, set_max_processors};
 pub use sextant_session::session::cancel_trap::CancelTrap;
-pub use sextant_session::session::changed_settings::STATEMENT_SETTINGS;
+pub use sextant_session::session::changed_settings::{COMPRESSION_SETTING, STATEMENT_SETTINGS};
 pub use sextant_session::session::date_style::date_style;
 pub use sextant_session::session::planner_switches::Rewrite;
 pub use sextant_session::{

@@ -8,8 +8,8 @@ use sextant_pages::buffer::beyond_size_limit;
 use sextant_parser::ast::TypeName;
 use sextant_sql::catalog::{CatalogSnapshot, NameResolver};
 use sextant_sql::{
-    Column, IsolationLevel, NestedExecute, NotifyChannels, ParsedStatement, PreparedPlan, ReindexObjectKind,
-    STATEMENT_SETTINGS, StatementKind, TransactionModes,
+    COMPRESSION_SETTING, Column, IsolationLevel, NestedExecute, NotifyChannels, ParsedStatement,
+    PreparedPlan, ReindexObjectKind, STATEMENT_SETTINGS, StatementKind, TransactionModes,
 };
 use sextant_values::{
     Datum, FormatContext, SqlError, SqlResult, SqlType, TypeCatalog, cast, decode_text, sqlstate, to_text,
@@ -620,7 +620,7 @@ impl Session {
             }
             session.styles = styles.clone();
             let of = |name: &&str| ((*name).to_owned(), settings.get(name).to_owned());
-            session.settings = STATEMENT_SETTINGS.iter().map(of).collect();
+            session.settings = STATEMENT_SETTINGS.iter().chain(&[COMPRESSION_SETTING]).map(of).collect();
         });
     }
 }

@@ -3,13 +3,19 @@
 //!
 //! ```text
 //! row       the row, with its large columns empty; a header flag marks that the rest follows (`row`)
-//! values    the bytes of the values that were fetched; none on disk
+//! values    the values that are compressed in the row; in memory, also those that were fetched
 //! pointers  18 bytes per large column, in column order: u16 column, u32 length, u32 number, u64 writer, LE
-//!           (writer 0: the value is inline, and `number` is its offset from the row's first byte)
+//!           (writer 0: the value was fetched, and `number` is its offset from the row's first byte)
 //! u16 LE    the number of pointers
 //! ```
 
+mod deferred;
+mod source;
+
 use std::ops::Range;
+
+pub use deferred::{Deferral, DeferredValue, is_deferred, whole_value};
+pub use source::{ByteSource, Compression, LargeSource};
 
 /// The size in bytes of the pointer that a row holds for each out-of-line value.
 pub const POINTER_BYTES: usize = 18;
@@ -28,10 +34,45 @@ pub struct LargeRef {
     pub len: u32,
 }
 
+impl LargeRef {
+    /// The flag in `number` for a value that is stored as blocks with a directory.
+    pub const PACKED: u32 = 1 << 31;
+    /// The flag in `writer` for a value that is compressed in its row. The other bits are then its stored size, and `number` is
+    /// its offset in the row.
+    const INLINE: u64 = 1 << 63;
+
+    /// Whether the value is compressed in its row. Such a pointer is valid only within that version of the row.
+    #[must_use]
+    pub fn is_inline(self) -> bool {
+        self.writer & LargeRef::INLINE != 0
+    }
+
+    #[must_use]
+    pub fn is_packed(self) -> bool {
+        self.is_inline() || self.number & LargeRef::PACKED != 0
+    }
+
+    /// Returns the stored bytes of a value that is compressed in `row`. They are empty for any other or an invalid pointer.
+    #[must_use]
+    pub fn inline_bytes(self, row: &[u8]) -> &[u8] {
+        let rest = row.get(self.number as usize..).filter(|_| self.is_inline());
+        rest.and_then(|rest| rest.get(..(self.writer & !LargeRef::INLINE) as usize)).unwrap_or_default()
+    }
+}
+
+impl crate::Datum {
+    /// Whether this is an unread value that is [compressed in its row](LargeRef::is_inline).
+    #[inline]
+    #[must_use]
+    pub fn is_compressed_in_row(&self) -> bool {
+        matches!(self, crate::Datum::Large(at) if at.is_inline())
+    }
+}
+
 /// The location of a large column's value.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum LargeValueLocation {
-    /// The value is stored out of line, in the table's B+tree.
+    /// The value is stored out of line, in the table's B+tree, or is still [compressed in the row](LargeRef::is_inline).
     Elsewhere(LargeRef),
     /// The value was fetched and appended to the row, at this byte range.
     Here(Range<usize>),
@@ -71,7 +112,7 @@ pub fn large_columns(row: &[u8]) -> Option<Vec<(usize, LargeValueLocation)>> {
 #[must_use]
 pub fn unfetched_refs(row: &[u8]) -> Option<Vec<LargeRef>> {
     let elsewhere = |(_, place)| match place {
-        LargeValueLocation::Elsewhere(at) => Some(at),
+        LargeValueLocation::Elsewhere(at) => (!at.is_inline()).then_some(at),
         LargeValueLocation::Here(_) => None,
     };
     Some(large_columns(row)?.into_iter().filter_map(elsewhere).collect())
@@ -126,6 +167,15 @@ impl LargeValueInliner {
     pub fn record_fetched(&mut self, column: usize, start: usize) {
         if let Some((_, place)) = self.places.iter_mut().find(|(c, _)| *c == column) {
             *place = LargeValueLocation::Here(start..self.buffer_mut.len());
+        }
+    }
+
+    /// Stores the compressed value of a large column in the row. `len` is the value's length before compression.
+    pub fn put_compressed(&mut self, column: usize, stored: &[u8], len: usize) {
+        if let Some((_, place)) = self.places.iter_mut().find(|(c, _)| *c == column) {
+            let (writer, number) = (LargeRef::INLINE | stored.len() as u64, self.buffer_mut.len() as u32);
+            *place = LargeValueLocation::Elsewhere(LargeRef { writer, number, len: len as u32 });
+            self.buffer_mut.extend_from_slice(stored);
         }
     }
 

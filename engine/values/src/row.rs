@@ -11,7 +11,7 @@ use sextant_layout::row::{
     is_null, null_bit,
 };
 
-use super::large::{self, LargeValueLocation, POINTER_BYTES};
+use super::large::{self, Deferral, LargeValueLocation, POINTER_BYTES};
 use super::{
     Datum, FormatContext, Inet, Interval, Jsonb, SqlError, SqlResult, SqlType, TimeTz, TypeCategory,
     UserTypes, decode_binary, encode_binary, nested, oids, text::pad_stored, trim_blanks,
@@ -23,7 +23,10 @@ use crate::{Numeric, TypeCatalog};
 /// The largest column count that the row header can hold. Table creation enforces PostgreSQL's lower limit of 1600.
 const MAX_COLUMNS: usize = !FLAGS_MASK as usize;
 
-/// Whether the row has any out-of-line values.
+/// A shorter jsonb value is cheaper to decode than to defer.
+const DEFERRED_JSON_BYTES_MIN: usize = 256;
+
+/// Whether the row has any out-of-line or compressed values.
 #[inline]
 #[must_use]
 pub fn has_large_values(row: &[u8]) -> bool {
@@ -67,6 +70,8 @@ pub struct RowLayout {
     places: RowOffsets,
     /// The user-defined types that the columns use, including nested ones.
     user_types: Arc<UserTypes>,
+    /// For each column, how one scan returns it. It is empty in the catalog's layouts.
+    deferrals: Vec<Deferral>,
 }
 
 impl RowLayout {
@@ -75,13 +80,52 @@ impl RowLayout {
     pub fn new(columns: impl IntoIterator<Item = (SqlType, Datum)>) -> RowLayout {
         let (types, missing): (Vec<_>, Vec<_>) = columns.into_iter().unzip();
         let places = offsets_of(&types);
-        RowLayout { types, missing, places, user_types: Arc::default() }
+        RowLayout { types, missing, places, user_types: Arc::default(), deferrals: Vec::new() }
     }
 
     /// Returns the layout with the user-defined types needed to decode its columns.
     #[must_use]
     pub fn with_user_types(self, user_types: UserTypes) -> RowLayout {
         RowLayout { user_types: Arc::new(user_types), ..self }
+    }
+
+    /// Makes this the layout of a scan that defers the reading of some columns.
+    pub fn set_deferrals(&mut self, deferrals: Vec<Deferral>) {
+        self.deferrals = deferrals;
+    }
+
+    #[must_use]
+    pub fn deferral(&self, column: usize) -> Deferral {
+        self.deferrals.get(column).copied().unwrap_or_default()
+    }
+
+    /// Decodes the bytes of a variable-length column that is not large.
+    #[inline]
+    fn decode_var(&self, column: usize, stored: &[u8]) -> SqlResult<Datum> {
+        let ty = self.types[column];
+        if ty.oid == oids::JSONB
+            && stored.len() >= DEFERRED_JSON_BYTES_MIN
+            && self.deferral(column) == Deferral::Unread
+        {
+            return Ok(Datum::Bytea(stored.into()));
+        }
+        get_var(stored, ty, &self.user_types)
+    }
+
+    /// Returns an upper bound of the bytes that a value takes in the variable-length part of a row.
+    #[must_use]
+    pub fn value_size_bound(&self, column: usize, datum: &Datum) -> usize {
+        var_size(datum, self.types[column])
+    }
+
+    /// Returns an upper bound of a row's encoded size in bytes.
+    #[must_use]
+    pub fn size_bound(&self, row: &[Datum]) -> usize {
+        let size = |(datum, ty): (&Datum, &SqlType)| match datum {
+            Datum::Large(_) => POINTER_BYTES,
+            _ => var_size(datum, *ty),
+        };
+        2 + self.places.var_data_offset(true) + row.iter().zip(&self.types).map(size).sum::<usize>()
     }
 
     /// Returns the column offsets for rows that have all columns.
@@ -109,9 +153,7 @@ impl RowLayout {
     #[must_use]
     pub fn choose_out_of_line_columns(&self, row: &[Datum], limit: usize) -> Vec<usize> {
         let sizes = || row.iter().zip(&self.types).map(|(datum, ty)| var_size(datum, *ty));
-        let mut total =
-            2 + self.places.end_offsets_start + 4 * self.places.var_column_count + sizes().sum::<usize>();
-        total += POINTER_BYTES * row.iter().filter(|datum| matches!(datum, Datum::Large(_))).count();
+        let mut total = self.size_bound(row);
         if total <= limit {
             return Vec::new();
         }
@@ -275,7 +317,7 @@ impl RowLayout {
                         oids::NUMERIC if let Some(number) = Numeric::from_short_binary(stored) => {
                             fill(place, Datum::Numeric(number))
                         }
-                        _ => fill(place, get_var(stored, *ty, &self.user_types)?),
+                        _ => fill(place, self.decode_var(n, stored)?),
                     }
                 }
             }
@@ -319,10 +361,9 @@ impl RowReader<'_> {
                 get_fixed(self.bytes.get(at..).ok_or_else(corrupt_row_error)?, ty, user_types)
             }
             ColumnLocation::Var { ordinal } => match self.large.iter().find(|(column, _)| *column == n) {
-                None => get_var(
+                None => self.layout.decode_var(
+                    n,
                     places.var_column_bytes(self.bytes, ordinal, self.wide).ok_or_else(corrupt_row_error)?,
-                    ty,
-                    user_types,
                 ),
                 Some((_, LargeValueLocation::Elsewhere(at))) => Ok(Datum::Large(*at)),
                 Some((_, LargeValueLocation::Here(range))) => {

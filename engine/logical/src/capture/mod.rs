@@ -190,6 +190,13 @@ impl Capture<'_> {
                 )
                 .await;
         };
+        // Only an out-of-line value is recorded as unchanged.
+        let mut decompressed = None;
+        if old.iter().any(Datum::is_compressed_in_row) {
+            let stored = read_row(table, id, |n| old.get(n).is_some_and(Datum::is_compressed_in_row)).await?;
+            decompressed = Some((with_values_of(old, &stored), with_values_of(new, &stored)));
+        }
+        let (old, new) = decompressed.as_ref().map_or((old, new), |(old, new)| (&old[..], &new[..]));
         let has_large_key = captured.key.iter().any(|n| matches!(old[*n], Datum::Large(_)));
         let fetched = if has_large_key { Some(read_row(table, id, is_key).await?) } else { None };
         let old = fetched.as_deref().unwrap_or(old);

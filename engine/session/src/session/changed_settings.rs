@@ -51,6 +51,9 @@ pub const STATEMENT_SETTINGS: [&str; 32] = [
     "work_mem",
 ];
 
+/// The setting for the compression of columns that specify none. It is read like [`STATEMENT_SETTINGS`].
+pub const COMPRESSION_SETTING: &str = "default_toast_compression";
+
 /// The settings that PL/pgSQL reads again after a change.
 const PLPGSQL_SETTINGS: [&str; 4] = [
     "plpgsql.check_asserts",
@@ -63,7 +66,7 @@ const PLPGSQL_SETTINGS: [&str; 4] = [
 pub fn tracked_settings() -> impl Iterator<Item = &'static str> {
     FormatSettings::SETTINGS
         .into_iter()
-        .chain([PATH, ROLE, READ_ONLY])
+        .chain([PATH, ROLE, READ_ONLY, COMPRESSION_SETTING])
         .chain(STATEMENT_SETTINGS)
         .chain(PLPGSQL_SETTINGS)
 }
@@ -149,7 +152,7 @@ pub fn apply_setting_changes(ctx: &mut SessionContext, view: &CatalogSnapshot) -
             READ_ONLY => ctx.update_session_info(|session| session.read_only = value == "on"),
             // A SET clause that has ended leaves the former value, for which all plans remain valid.
             name if ctx.session().settings.get(name) == Some(&value) => {}
-            name if STATEMENT_SETTINGS.contains(&name) => {
+            name if STATEMENT_SETTINGS.contains(&name) || name == COMPRESSION_SETTING => {
                 ctx.update_session_info(|session| _ = session.settings.insert(name.to_owned(), value));
             }
             name if PLPGSQL_SETTINGS.contains(&name) => {}

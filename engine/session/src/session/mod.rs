@@ -33,6 +33,7 @@ use sextant_catalog::{
 use sextant_parser::ast::OnCommit;
 use sextant_redo::Lsn;
 use sextant_tables::txn::SessionLocks;
+use sextant_values::large::Compression;
 use sextant_values::{
     EnumType, FormatContext, FormatSettings, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, now_micros,
     sqlstate,
@@ -82,6 +83,7 @@ pub struct SessionContext {
     execution_paths: ExecutionPaths,
     /// The parsed values of `work_mem`, in bytes, and of `hash_mem_multiplier`.
     work_memory: (usize, f64),
+    default_compression: Compression,
     cursors: Arc<[CursorInfo]>,
     /// Whether the running statement may end its transaction and continue in a new one.
     may_end_transaction: bool,
@@ -244,6 +246,7 @@ impl SessionContext {
             }),
             execution_paths: ExecutionPaths::default(),
             work_memory: (WORK_MEM, HASH_MEM_MULTIPLIER),
+            default_compression: Compression::default(),
             catalog_snapshot: None,
             catalog_at_snapshot: None,
             cursors: Arc::default(),
@@ -526,6 +529,12 @@ impl SessionContext {
         self.execution_paths
     }
 
+    /// Returns `default_toast_compression`.
+    #[inline]
+    pub fn default_compression(&self) -> Compression {
+        self.default_compression
+    }
+
     /// Returns `work_mem` in bytes, the memory limit of one operator.
     pub fn work_memory(&self) -> usize {
         self.work_memory.0
@@ -547,6 +556,10 @@ impl SessionContext {
         let session = Arc::make_mut(&mut self.session);
         change(session);
         self.execution_paths = ExecutionPaths::from_settings(&session.settings);
+        self.default_compression = match session.settings.get(changed_settings::COMPRESSION_SETTING) {
+            Some(name) if name == Compression::Lz4.sql_name() => Compression::Lz4,
+            _ => Compression::default(),
+        };
         self.work_memory = (
             session.memory_setting_kb("work_mem").map_or(WORK_MEM, |kb| kb << 10),
             session.numeric_setting("hash_mem_multiplier").unwrap_or(HASH_MEM_MULTIPLIER),

@@ -24,6 +24,7 @@ pub struct RoutineIdentity {
     role_name: Option<Arc<str>>,
     execution_paths: ExecutionPaths,
     work_memory: (usize, f64),
+    default_compression: super::Compression,
     /// Present if the routine sets nothing but styles and the search path.
     styles: Option<RoutineStyles>,
 }
@@ -99,6 +100,7 @@ impl SessionContext {
             role_name: self.switched_role_name.clone(),
             execution_paths: self.execution_paths,
             work_memory: self.work_memory,
+            default_compression: self.default_compression,
         }
     }
 
@@ -124,6 +126,7 @@ impl SessionContext {
     pub fn assume_identity(&mut self, identity: &RoutineIdentity) {
         self.session = identity.session.clone();
         (self.execution_paths, self.work_memory) = (identity.execution_paths, identity.work_memory);
+        self.default_compression = identity.default_compression;
         self.routine_path = identity.path.clone().map(|path| (self.applied_setting_changes, path));
         self.switched_role_name.clone_from(&identity.role_name);
     }

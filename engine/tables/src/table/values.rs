@@ -15,24 +15,27 @@
 //!   `sweep` removes it under the row's lock. Like an index entry, an unreferenced value is harmless garbage, so neither a
 //!   rollback nor a crash needs to undo anything.
 
+mod chunks;
+mod packed;
+mod reader;
+
 use std::borrow::Cow;
 use std::collections::HashSet;
 use std::ops::{Bound, ControlFlow};
 
-use sextant_pages::btree::{Direction, Resume, RunEntry, Tree};
-use sextant_pages::buffer::{BufferPool, Step, StepInterruption, StorageError};
+use sextant_pages::btree::{Direction, Resume, Tree};
+use sextant_pages::buffer::{Step, StorageError};
 use sextant_values::large;
-use sextant_values::large::{LargeRef, LargeValueInliner};
+use sextant_values::large::{DeferredValue, LargeRef, LargeValueInliner};
 
+use self::chunks::{CHUNKS_AT_ONCE, ChunkRead, PACKED_CHUNK_BYTES, chunk_bytes};
+pub use self::packed::PackedValue;
+use self::packed::{HEADER_BYTES, Header};
+pub use self::reader::ValueReader;
 use super::garbage::{Candidate, GarbageKind};
-use super::prefetch::leaves_from;
-use super::run::put_run;
 use super::{Index, RowId, Table};
 use crate::txn::{Transaction, TxId, TxnError};
-use crate::yielding;
 
-/// The size of a chunk in bytes. Two chunks fit in a leaf, even if 10% of the leaf is kept free.
-const CHUNK: usize = 3600;
 /// The first key of the large values in a table's tree. All smaller keys belong to rows.
 const FIRST: u64 = sextant_redo::excerpt::ROWS_END;
 /// The maximum size, in bytes, of a value from which an index method computes keys.
@@ -87,73 +90,23 @@ pub(super) fn damaged_list(tree: &Tree) -> StorageError {
     damaged(tree, "a row has an invalid list of large values")
 }
 
-/// The state of reading one large value.
-struct Reading<'v> {
-    tree: Tree,
-    row: RowId,
-    at: LargeRef,
-    into: &'v mut Vec<u8>,
-    start: usize,
-    /// The key at which to look for the next chunk.
-    from: Vec<u8>,
-}
-
-impl<'v> Reading<'v> {
-    fn new(tree: Tree, row: RowId, at: LargeRef, into: &'v mut Vec<u8>) -> Reading<'v> {
-        let from = chunk_key(row, at.writer, at.number, 0).to_vec();
-        let start = into.len();
-        Reading { tree, row, at, into, start, from }
-    }
-
-    fn done(&self) -> usize {
-        self.into.len() - self.start
-    }
-
-    fn is_whole(&self) -> bool {
-        self.done() == self.at.len as usize
-    }
-
-    /// Starts to read the next leaves of the value, so that a step is not repeated for each of them.
-    fn prefetch(&self, table: &Table) {
-        let (from, end) = (
-            Bound::Included(self.from.clone()),
-            chunk_key(self.row, self.at.writer, self.at.number, u32::MAX),
-        );
-        let leaves = leaves_from(&table.system, &self.tree, (&from, Some(&end)), usize::MAX);
-        table.system.shared_pool().prefetch(&leaves.pages, 0);
-    }
-
-    /// Reads the value's chunks from one leaf.
-    fn step(&mut self, pool: &BufferPool) -> Step<()> {
-        let LargeRef { writer, number, len } = self.at;
-        let from = Bound::Included(&self.from[..]);
-        let mut fits = true;
-        let resume = self.tree.scan_leaf(pool, from, Direction::Forward, &mut |found, bytes| {
-            let done = self.into.len() - self.start;
-            let expected = CHUNK.min(len as usize - done);
-            if found != chunk_key(self.row, writer, number, (done / CHUNK) as u32) || bytes.len() != expected
-            {
-                fits = false;
-                return ControlFlow::Break(());
-            }
-            self.into.extend_from_slice(bytes);
-            if done + expected == len as usize { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
-        })?;
-        match resume {
-            _ if fits && self.is_whole() => Ok(()),
-            Resume::Continue(Bound::Included(next)) if fits => {
-                self.from = next;
-                Ok(())
-            }
-            _ => {
-                let what = "a chunk of a large value is missing or has the wrong length";
-                Err(StepInterruption::Failed(damaged(&self.tree, what)))
-            }
-        }
-    }
+fn damaged_value(tree: &Tree) -> StorageError {
+    damaged(tree, "a large value has an invalid header, offset or compressed block")
 }
 
 impl Table {
+    /// Whether every engine that may use the volume can read a [`PackedValue`].
+    #[must_use]
+    pub fn can_pack_values(&self) -> bool {
+        self.system.pool().has_aging_format()
+    }
+
+    /// Returns what a [`ValueReader`] needs to read a large value of the row version `bytes`.
+    #[must_use]
+    pub fn deferred_value<'b>(&self, (row, bytes): (RowId, &'b [u8]), at: LargeRef) -> DeferredValue<'b> {
+        DeferredValue { at, root: self.tree.root.0, row: row.0, inline: at.inline_bytes(bytes), value: None }
+    }
+
     /// Writes a large value for a row that the transaction is about to insert or update. Unless the row references it, the value
     /// becomes garbage.
     ///
@@ -165,34 +118,45 @@ impl Table {
         row: RowId,
         value: &[u8],
     ) -> Result<LargeRef, TxnError> {
-        if value.len() > large::MAX_VALUE_BYTES {
-            let (len, limit) = (value.len(), large::MAX_VALUE_BYTES);
-            return Err(StorageError::ValueTooLarge { len, limit }.into());
+        if value.len() > PACKED_CHUNK_BYTES && self.can_pack_values() {
+            return self.write_packed_value(txn, row, &PackedValue::uncompressed(value).await).await;
         }
-        let by = txn.id_for_write().await?;
-        let at = LargeRef { writer: by.0, number: txn.next_large_value_number(), len: value.len() as u32 };
-        self.shared.garbage.add(Candidate { by, row, what: GarbageKind::Values });
-        self.put_chunks(row, at, value).await?;
+        let at = self.new_value(txn, row, value.len()).await?;
+        self.put_chunks((row, at), 0, (&[], value)).await?;
         Ok(at)
     }
 
-    async fn put_chunks(&self, row: RowId, at: LargeRef, value: &[u8]) -> Result<(), TxnError> {
-        // Write in groups, to bound the memory for keys.
-        for (n, part) in value.chunks(CHUNK * 256).enumerate() {
-            let keys: Vec<[u8; KEY]> = (0..part.len().div_ceil(CHUNK))
-                .map(|m| chunk_key(row, at.writer, at.number, (n * 256 + m) as u32))
-                .collect();
-            let run: Vec<RunEntry<'_>> =
-                keys.iter().zip(part.chunks(CHUNK)).map(|(key, chunk)| (&key[..], chunk)).collect();
-            self.system.check_size_limit(self.oid).await?;
-            put_run(self.system.pool(), &self.tree, &run).await?;
+    /// Like [`Table::write_large_value`]. It requires [`Table::can_pack_values`].
+    pub async fn write_packed_value(
+        &self,
+        txn: &mut Transaction,
+        row: RowId,
+        value: &PackedValue<'_>,
+    ) -> Result<LargeRef, TxnError> {
+        let mut at = self.new_value(txn, row, value.value_len).await?;
+        at.number |= LargeRef::PACKED;
+        self.put_chunks((row, at), 0, (&value.head[..], &value.blocks[..])).await?;
+        Ok(at)
+    }
+
+    /// Names a value of `len` bytes whose chunks are about to be written.
+    async fn new_value(&self, txn: &mut Transaction, row: RowId, len: usize) -> Result<LargeRef, TxnError> {
+        if len > large::MAX_VALUE_BYTES {
+            return Err(StorageError::ValueTooLarge { len, limit: large::MAX_VALUE_BYTES }.into());
         }
-        Ok(())
+        let by = txn.id_for_write().await?;
+        self.shared.garbage.add(Candidate { by, row, what: GarbageKind::Values });
+        // Numbers may wrap around, because they need only differ within a row.
+        Ok(LargeRef {
+            writer: by.0,
+            number: txn.next_large_value_number() & !LargeRef::PACKED,
+            len: len as u32,
+        })
     }
 
     /// Copies the large values that the given row versions reference from another table. Each value keeps its writer id and
     /// number.
-    pub(super) async fn copy_values(
+    pub async fn copy_values(
         &self,
         row: RowId,
         (source, from): (&Table, RowId),
@@ -200,13 +164,16 @@ impl Table {
     ) -> Result<(), TxnError> {
         let mut copied = HashSet::new();
         for bytes in versions {
-            for (_, at) in
-                LargeValueInliner::new(bytes).ok_or_else(|| damaged_list(&source.tree))?.unfetched_columns()
-            {
-                if copied.insert((at.writer, at.number)) {
-                    let mut value = Vec::new();
-                    source.read_value(from, at, &mut value).await?;
-                    self.put_chunks(row, at, &value).await?;
+            for at in large::unfetched_refs(bytes).ok_or_else(|| damaged_list(&source.tree))? {
+                if !copied.insert((at.writer, at.number)) {
+                    continue;
+                }
+                let mut reader = ValueReader::new(source.system.pool(), source.tree, from, at, &[]);
+                let len = reader.header().await?.map_or(at.len as usize, Header::stored_len);
+                let piece = chunk_bytes(at) * CHUNKS_AT_ONCE;
+                for start in (0..len).step_by(piece) {
+                    let stored = reader.stored(start..len.min(start + piece)).await?;
+                    self.put_chunks((row, at), start / chunk_bytes(at), (&[], stored)).await?;
                 }
             }
         }
@@ -224,26 +191,46 @@ impl Table {
         for (column, at) in filling.unfetched_columns() {
             if wanted(column) {
                 let start = filling.buffer_mut().len();
-                self.read_value(row, at, filling.buffer_mut()).await?;
+                self.read_value((row, bytes), at, filling.buffer_mut()).await?;
                 filling.record_fetched(column, start);
             }
         }
         Ok(filling.finish())
     }
 
-    async fn read_value(&self, row: RowId, at: LargeRef, into: &mut Vec<u8>) -> Result<(), TxnError> {
+    /// Appends a large value of the row version `bytes`.
+    async fn read_value(
+        &self,
+        (row, bytes): (RowId, &[u8]),
+        at: LargeRef,
+        into: &mut Vec<u8>,
+    ) -> Result<(), TxnError> {
         let end = into.len().saturating_add(at.len as usize);
         if u32::try_from(end).is_err() {
             let (len, limit) = (end, u32::MAX as usize);
             return Err(StorageError::ValueTooLarge { len, limit }.into());
         }
         into.reserve(SET_ASIDE.min(at.len as usize));
-        let mut reading = Reading::new(self.tree, row, at, into);
-        while !reading.is_whole() {
-            yielding::yield_if_due_amortized().await;
-            self.system.pool().run(|| reading.step(self.system.pool())).await?;
+        ValueReader::new(self.system.pool(), self.tree, row, at, at.inline_bytes(bytes))
+            .read(0..at.len as usize, into)
+            .await
+    }
+
+    /// The synchronous form of [`Table::read_value`].
+    fn read_value_step(&self, (row, bytes): (RowId, &[u8]), at: LargeRef, into: &mut Vec<u8>) -> Step<()> {
+        let len = at.len as usize;
+        if !at.is_packed() {
+            return ChunkRead::new(self.tree, row, at, 0..len).finish(self, into);
         }
-        Ok(())
+        let mut stored = at.inline_bytes(bytes).to_vec();
+        if !at.is_inline() {
+            ChunkRead::new(self.tree, row, at, 0..HEADER_BYTES).finish(self, &mut stored)?;
+            let end = Header::decode(&stored, len).ok_or(damaged_value(&self.tree))?.stored_len();
+            if stored.len() < end {
+                ChunkRead::new(self.tree, row, at, PACKED_CHUNK_BYTES..end).finish(self, &mut stored)?;
+            }
+        }
+        Ok(packed::unpack(&stored, len, into).ok_or(damaged_value(&self.tree))?)
     }
 
     /// The synchronous form of [`Table::inline_large_values`], used to compute index keys in code that cannot
@@ -272,10 +259,7 @@ impl Table {
             }
             let into = filling.buffer_mut();
             let start = into.len();
-            let mut reading = Reading::new(self.tree, row, at, into);
-            while !reading.is_whole() {
-                reading.step(self.system.pool()).inspect_err(|_| reading.prefetch(self))?;
-            }
+            self.read_value_step((row, bytes), at, into)?;
             filling.record_fetched(column, start);
         }
         Ok(filling.finish().into())

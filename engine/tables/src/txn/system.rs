@@ -1,5 +1,6 @@
 //! The transaction system: the state shared by all transactions of an engine, and the state of each database.
 
+use std::any::Any;
 use std::collections::{BTreeMap, HashMap};
 use std::hash::BuildHasher;
 use std::ops::Deref;
@@ -46,6 +47,8 @@ pub struct TransactionSystem {
     pub(super) exports: Exports,
     stats: Arc<DatabaseStats>,
     pub(crate) spill: Arc<Spill>,
+    /// The database's catalog, whose type belongs to a higher layer.
+    catalog: Mutex<Option<std::sync::Weak<dyn Any + Send + Sync>>>,
 }
 
 /// The transaction state shared by all databases of a volume.
@@ -178,6 +181,7 @@ impl TransactionSystem {
             number: DatabaseNumber::FIRST,
             serializable: SsiManager::new(),
             exports: Exports::default(),
+            catalog: Mutex::default(),
             spill: spill.for_database(&stats),
             stats,
         }))
@@ -194,7 +198,15 @@ impl TransactionSystem {
         let (exports, stats) = (Exports::default(), DatabaseStats::new());
         self.all_stats.lock().insert(number, stats.clone());
         let spill = self.all_spill.for_database(&stats);
-        Some(Arc::new(TransactionSystem { common, number, serializable, exports, stats, spill }))
+        Some(Arc::new(TransactionSystem {
+            common,
+            number,
+            serializable,
+            exports,
+            catalog: Mutex::default(),
+            stats,
+            spill,
+        }))
     }
 
     /// Returns the temporary storage of this database.
@@ -225,6 +237,19 @@ impl TransactionSystem {
 
     pub(super) fn new_owner(&self) -> LockOwner {
         LockOwner(self.next_owner.fetch_add(1, Ordering::Relaxed))
+    }
+
+    /// Makes the database's catalog available to code that has only a transaction, unless another is still open.
+    pub fn set_catalog<T: Any + Send + Sync>(&self, catalog: std::sync::Weak<T>) {
+        let mut current = self.catalog.lock();
+        if current.as_ref().is_none_or(|open| open.strong_count() == 0) {
+            *current = Some(catalog);
+        }
+    }
+
+    #[must_use]
+    pub fn catalog<T: Any + Send + Sync>(&self) -> Option<Arc<T>> {
+        self.catalog.lock().as_ref()?.upgrade()?.downcast().ok()
     }
 
     /// Sets the OID of the database that this system serves.

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use sextant_pages::btree::Tree;
 use sextant_redo::Lsn;
+use sextant_values::large::Compression;
 use sextant_volume_interface::OpenTransaction;
 
 use super::active::{ActiveTxn, CommitLogStatus};
@@ -68,6 +69,7 @@ pub struct Transaction {
     pub(super) attached: Vec<Box<dyn TransactionAttachment>>,
     /// The number of large values written so far.
     values: u32,
+    default_compression: Compression,
     /// The number of transactions that the current statement ended before this one, for example by COMMIT in
     /// a procedure.
     successions: u32,
@@ -113,6 +115,7 @@ impl Transaction {
             fresh: None,
             attached: Vec::new(),
             values: 0,
+            default_compression: Compression::default(),
             successions: 0,
         }
     }
@@ -150,6 +153,17 @@ impl Transaction {
     #[must_use]
     pub fn id(&self) -> Option<TxId> {
         self.active.as_ref().map(|a| a.id)
+    }
+
+    /// Sets the method for the large values that are written next to columns that specify none.
+    #[inline]
+    pub fn set_default_compression(&mut self, method: Compression) {
+        self.default_compression = method;
+    }
+
+    #[must_use]
+    pub fn default_compression(&self) -> Compression {
+        self.default_compression
     }
 
     /// Sets the maximum time to wait for a lock. `None` means no limit.
@@ -532,7 +546,7 @@ impl Transaction {
 
     /// Returns a number for a new large value that is unique within this transaction.
     pub(crate) fn next_large_value_number(&mut self) -> u32 {
-        self.values += 1;
+        self.values = self.values.wrapping_add(1);
         self.values
     }
 

@@ -26,12 +26,8 @@ fn hex(bytes: &[u8]) -> String {
 }
 
 fn substring(of: &[u8], start: i64, len: Option<i64>) -> SqlResult<Datum> {
-    if len.is_some_and(|len| len < 0) {
-        return Err(SqlError::new("22011", "negative substring length not allowed"));
-    }
-    let end = len.map_or(i64::MAX, |len| start.saturating_add(len));
-    let place = |n: i64| (n.max(1) - 1).min(of.len() as i64) as usize;
-    Ok(bytea(&of[place(start)..place(end).max(place(start))]))
+    let range = super::strings::substring_range(start, len)?;
+    Ok(bytea(&of[range.start.min(of.len())..range.end.min(of.len())]))
 }
 
 fn overlay(a: &[Datum]) -> SqlResult<Datum> {
@@ -70,7 +66,7 @@ fn trimmed(a: &[Datum], start: bool, end: bool) -> Datum {
 }
 
 /// Checks that a byte or bit index is in range.
-fn index(n: i64, len: usize) -> SqlResult<usize> {
+pub(super) fn index(n: i64, len: usize) -> SqlResult<usize> {
     usize::try_from(n).ok().filter(|n| *n < len).ok_or_else(|| {
         let message = format!("index {n} out of valid range, 0..{}", len as i64 - 1);
         SqlError::new(sqlstate::ARRAY_SUBSCRIPT_ERROR, message)

@@ -30,7 +30,7 @@ fn part(found: Option<Document<'_>>) -> SqlResult<Datum> {
 }
 
 /// Converts an extracted JSON value to text, or to NULL if nothing was found.
-fn text_part(found: Option<Document<'_>>) -> SqlResult<Datum> {
+pub(super) fn text_part(found: Option<Document<'_>>) -> SqlResult<Datum> {
     if let Some(Document::Encoded(Json::Number(Number::Integer(n)))) = found {
         return Ok(Datum::text(itoa::Buffer::new().format(n)));
     }
@@ -74,7 +74,7 @@ fn type_name(a: &[Datum]) -> SqlResult<Datum> {
     }))
 }
 
-fn array_length(a: &[Datum]) -> SqlResult<Datum> {
+pub(super) fn array_length(a: &[Datum]) -> SqlResult<Datum> {
     let len = match document(a)? {
         Document::Encoded(Json::Array(items)) => items.len(),
         json => match json.contents()? {

@@ -103,7 +103,7 @@ fn without_element(a: &[Datum]) -> SqlResult<Datum> {
 }
 
 /// Implements `?`: whether the string is an object key, an array element, or the scalar itself.
-fn has(json: Json<'_>, name: &str) -> bool {
+pub(super) fn has(json: Json<'_>, name: &str) -> bool {
     let is_it = |json: Json<'_>| matches!(json, Json::String(text) if text == name);
     match json {
         Json::Object(members) => members.get(name).is_some(),

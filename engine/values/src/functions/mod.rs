@@ -30,6 +30,7 @@ mod math;
 mod money;
 mod network;
 mod numbers;
+pub mod partial;
 mod partitions;
 mod patterns;
 mod ranges;

@@ -57,7 +57,10 @@ fn column_size(value: &Datum, ty: SqlType) -> SqlResult<Datum> {
     if ty.is_fixed_length() {
         return Ok(Datum::Int4(i32::from(ty.len())));
     }
-    let len = row::encode_value(value, ty).len();
+    size_with_header(row::encode_value(value, ty).len())
+}
+
+pub(super) fn size_with_header(len: usize) -> SqlResult<Datum> {
     args::int4_from_usize(len + if len < 127 { 1 } else { 4 })
 }
 
@@ -184,6 +187,8 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
         Ok(Datum::text(size(whole)))
     }),
     function!(stable "pg_column_size", [ANY] -> INT4, |cx, a| column_size(&a[0], cx.types[0])),
+    // A compressed value is described by a partial read, and never gets here.
+    function!(stable "pg_column_compression", [ANY] -> TEXT, |_, _| Ok(Datum::Null)),
     function!("numeric_inc", [NUMERIC] -> NUMERIC, |_, a| {
         numeric(&a[0]).map(|n| Datum::numeric(n.add(&Numeric::from_parts(1, 0))))
     }),

@@ -41,6 +41,12 @@ fn trimmed(s: &str, set: &str, start: bool, end: bool) -> Datum {
 
 /// Implements substring(s from start for len). Positions before the start of the string count toward `len`.
 fn substring(s: &str, start: i64, len: Option<i64>) -> SqlResult<Datum> {
+    let range = substring_range(start, len)?;
+    Ok(Datum::text(split_after(split_after(s, range.start).1, range.len()).0))
+}
+
+/// Returns the 0-based positions that the arguments of `substring` select in a string of unlimited length.
+pub(super) fn substring_range(start: i64, len: Option<i64>) -> SqlResult<std::ops::Range<usize>> {
     let end = match len {
         None => i64::MAX,
         Some(n) if n < 0 => {
@@ -51,7 +57,7 @@ fn substring(s: &str, start: i64, len: Option<i64>) -> SqlResult<Datum> {
     };
     let skip = (start.max(1) - 1) as usize;
     let take = end.saturating_sub(start.max(1)).max(0) as usize;
-    Ok(Datum::text(split_after(split_after(s, skip).1, take).0))
+    Ok(skip..skip + take)
 }
 
 /// Returns the byte offset of `what` in `s`. Unlike `str::find`, it prepares no tables for a short search.

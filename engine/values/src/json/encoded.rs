@@ -50,6 +50,12 @@ impl Jsonb {
         &self.0
     }
 
+    /// Whether one value is a clone of the other.
+    #[must_use]
+    pub fn is_same_object(&self, other: &Jsonb) -> bool {
+        Arc::ptr_eq(&self.0, &other.0)
+    }
+
     /// Returns a view of the top-level value.
     #[must_use]
     pub fn root(&self) -> Json<'_> {

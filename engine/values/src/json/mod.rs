@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | `scan`, `string` | the streaming JSON parser and its errors |
 //! | `encoded` | the binary jsonb format, with random access to members and elements |
+//! | `locate` | the same access to a value that is not in memory |
 //! | `node` | a tree for building jsonb values |
 //! | `write`, `order` | jsonb output, comparison and sort keys |
 //! | `edit` | changes at a path |
@@ -18,6 +19,7 @@ mod document;
 mod edit;
 mod encoded;
 mod from_sql;
+mod locate;
 mod node;
 mod order;
 mod scan;
@@ -33,6 +35,7 @@ pub(crate) use edit::{Change, Step, concatenated, set_path, without_nulls};
 pub use encoded::{Elements, Json, Jsonb, Members, Number};
 pub use from_sql::{append_json, json_key};
 pub(crate) use from_sql::{append_json_with_newlines, datum_to_node};
+pub(crate) use locate::Located;
 pub(crate) use node::Node;
 pub(crate) use order::{compare, compare_numbers, contains, encode_key};
 pub(crate) use scan::{Event, Scanner, validate_json};

@@ -90,6 +90,7 @@ impl Ddl<'_> {
         self.retype_expressions(table, &mut changed)?;
         for new in all {
             self.refuse_key_types(&changed, new.n)?;
+            self.reset_storage(table.oid, new.n).await?;
         }
         let changed = self.convert_columns(table, changed, &values).await?;
         self.forget_redundant_collations(&changed).await?;
@@ -99,7 +100,6 @@ impl Ddl<'_> {
                 self.change_sequence(&sequence, &Options::of_type(column.ty)).await?;
             }
             self.revalidate_foreign_keys(&changed, *n).await?;
-            self.reset_storage(table.oid, *n).await?;
         }
         Ok(())
     }
