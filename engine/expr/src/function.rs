@@ -61,6 +61,11 @@ impl Call {
         cx: &EvalCx<'a>,
         entry: &mut impl Entry,
     ) -> Step<Value<'a>> {
+        if let Some(source) = self.deferred_source(row)
+            && let Some(chain) = self.read_chain()
+        {
+            return crate::partial_read::run(source, chain, row, cx, entry);
+        }
         if self.expands_variadic || matches!(self.function.run, FunctionImpl::Waiting(_)) {
             return self.run_rare(row, cx, entry);
         }

@@ -9,6 +9,7 @@
 //! | `eval`, `context`, `operators` | the evaluator, what it can read, and operators and casts |
 //! | `suspend` | waiting in the middle of an evaluation |
 //! | `routine`, `sequence`, `large_object`, `subquery_result` | calls that may wait |
+//! | `partial_read` | calls that read only a part of a stored value |
 //! | `constant_calls` | the results of IMMUTABLE routines with constant arguments |
 //! | `scan_keys` | the values that a scan computes before it starts |
 //! | `domain`, `in_list`, `quantified`, `subscripts`, `switch` | the evaluation of single constructs |
@@ -33,6 +34,7 @@ mod index_meaning;
 mod large_object;
 mod operators;
 mod overloads;
+mod partial_read;
 mod patterns;
 mod pure_call;
 mod quantified;
@@ -64,6 +66,7 @@ pub use index_meaning::{
 };
 pub use large_object::LargeObjectOp;
 pub use overloads::{has_extension_type, of_extensions, of_values, resolve_overload};
+pub use partial_read::ColumnUse;
 pub use patterns::{ILIKE, LIKE, MATCH, MATCH_ANY_CASE};
 pub use pure_call::pure_part;
 pub use routine::{

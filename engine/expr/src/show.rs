@@ -80,6 +80,7 @@ impl Expr {
             Expr::Domain(a, rules) if rules.display_name.is_empty() => a.to_text(names),
             Expr::Domain(a, rules) => format!("({})::{}", a.to_text(names), rules.display_name),
             Expr::Call(call) => match (call.function.name, &call.args[..]) {
+                (name, [column]) if name == crate::partial_read::WHOLE_VALUE.name => column.to_text(names),
                 ("array", items) => format!("ARRAY[{}]", list(items, ", ")),
                 ("subscript", [of, at @ ..]) => format!("({})[{}]", of.to_text(names), list(at, "][")),
                 (name, [one]) if call.function.is_operator() => format!("({name} {})", one.to_text(names)),

@@ -13,6 +13,7 @@ mod apply;
 mod correlated;
 mod cte;
 mod decorrelate_aggregate;
+mod deferral;
 mod deprecated;
 mod effects;
 mod estimate;
@@ -321,10 +322,10 @@ impl Request {
 
 /// Plans a query.
 pub fn plan(rel: Rel, rewrites: RewriteMode) -> Plan {
-    match rewrites {
+    deferral::defer_partial_reads(match rewrites {
         RewriteMode::On(switches) => with_switches(switches, || whole(rel)),
         RewriteMode::Off => unoptimized::build(rel),
-    }
+    })
 }
 
 /// Plans a relation with all of its rows and columns.
@@ -334,12 +335,12 @@ fn whole(rel: Rel) -> Plan {
 
 /// Plans a query of which only the `needed` columns are used.
 pub fn plan_for_needed_columns(rel: Rel, needed: Vec<bool>, rewrites: RewriteMode) -> Plan {
-    match rewrites {
+    deferral::defer_partial_reads(match rewrites {
         RewriteMode::On(switches) => {
             with_switches(switches, || build(rel, Request::new(Vec::new(), &needed)))
         }
         RewriteMode::Off => unoptimized::build(rel),
-    }
+    })
 }
 
 /// Plans the hashed form of a correlated EXISTS subquery, if it has one.

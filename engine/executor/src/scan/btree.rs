@@ -7,6 +7,7 @@ use sextant_planner::{AccessPath, IndexAccess, Scan};
 use sextant_tables::stats::RelationCounter;
 use sextant_tables::table::{EntryValues, IndexScan, RowId};
 use sextant_tables::{table, yielding};
+use sextant_values::large::whole_value;
 use sextant_values::row::has_large_values;
 use sextant_values::{Datum, SqlResult};
 
@@ -221,7 +222,8 @@ impl IndexState {
             else {
                 return Ok(None);
             };
-            if has_key(out.row(out.len() - 1))? {
+            let row: Vec<Datum> = out.row(out.len() - 1).iter().map(whole_value).cloned().collect();
+            if has_key(&row)? {
                 return Ok(Some((id, len)));
             }
             out.pop();

@@ -1,9 +1,12 @@
 //! Decodes stored rows for a scan and applies its filter.
 
+use std::borrow::Cow;
+
 use sextant_catalog::{RowBatch, stored};
-use sextant_expr::Expr;
+use sextant_expr::{ColumnUse, Expr};
 use sextant_planner::Scan;
 use sextant_tables::table::RowId;
+use sextant_values::large::{Deferral, DeferredValue, LargeValueLocation, large_columns};
 use sextant_values::row::has_large_values;
 use sextant_values::{Datum, SqlResult};
 
@@ -35,7 +38,7 @@ pub(super) async fn decode(
     Ok(keep_last_if!(cx, &cx.eval_context(), filter, out).then_some(0))
 }
 
-/// Like [`decode`], for a row with out-of-line values. Those that the scan's filter does not read are fetched
+/// Like [`decode`], for a row with large values. Those that the scan's filter does not read whole are fetched
 /// only if the row passes.
 pub(super) async fn decode_large(
     scan: &Scan,
@@ -45,18 +48,58 @@ pub(super) async fn decode_large(
     cx: &mut ExecCx<'_>,
     out: &mut RowBatch,
 ) -> SqlResult<Option<usize>> {
-    let (table, mut asked) = (&scan.table.store, Vec::new());
-    scan.filter.iter().for_each(|filter| filter.collect_columns(&mut asked));
-    let row = table.inline_large_values(id, bytes, |n| asked.contains(&n)).await?;
-    out.push_with(|data| decode_any(scan, id, &row, data))?;
-    if !keep_last_if!(cx, &cx.eval_context(), filter, out) {
-        return Ok(None);
+    let (table, layout) = (&scan.table.store, &scan.table.layout);
+    let mut uses = vec![ColumnUse::default(); scan.width()];
+    scan.filter.iter().for_each(|filter| filter.for_each_column_use(&mut |n, used| uses[n].include(used)));
+    let is_tested = |n: usize| uses.get(n).is_some_and(|used| used.whole || used.parts);
+    let mut row = Cow::Borrowed(bytes);
+    if let Some(filter) = filter {
+        let deferral = |n: usize| uses[n].deferral(layout.column_type(n));
+        row = table
+            .inline_large_values(id, bytes, |n| is_tested(n) && deferral(n) != Deferral::Unread)
+            .await?
+            .into();
+        out.push_with(|data| decode_deferring(scan, (id, bytes), &row, &deferral, data))?;
+        let mut filter = Cow::Borrowed(filter);
+        if uses.iter().any(|used| used.whole && used.storage.is_some()) {
+            filter.to_mut().unwrap_whole_values(&|n| uses[n].storage);
+        }
+        let passes = cx.is_true(&filter, out.row(out.len() - 1)).await;
+        out.pop();
+        if !passes? {
+            return Ok(None);
+        }
     }
-    out.pop();
-    let fetched = |n: usize| scan.detoasted_columns.get(n).copied().unwrap_or(false);
-    let row = table.inline_large_values(id, &row, fetched).await?;
-    out.push_with(|data| decode_any(scan, id, &row, data))?;
+    let is_fetched = |n: usize| {
+        (is_tested(n) || scan.detoasted_columns.get(n) == Some(&true))
+            && layout.deferral(n) != Deferral::Unread
+    };
+    let row = table.inline_large_values(id, &row, is_fetched).await?;
+    out.push_with(|data| decode_deferring(scan, (id, bytes), &row, &|n| layout.deferral(n), data))?;
     Ok(Some(row.len()))
+}
+
+/// Decodes `fetched`, which is the row `stored` with some of its large values, and defers the columns that `deferral` selects.
+fn decode_deferring(
+    scan: &Scan,
+    (id, stored): (RowId, &[u8]),
+    fetched: &[u8],
+    deferral: &dyn Fn(usize) -> Deferral,
+    data: &mut Vec<Datum>,
+) -> SqlResult<bool> {
+    let start = data.len();
+    decode_any(scan, id, fetched, data)?;
+    for (column, place) in large_columns(stored).unwrap_or_default() {
+        if let LargeValueLocation::Elsewhere(at) = place
+            && scan.needed_columns.get(column) == Some(&true)
+            && deferral(column) != Deferral::None
+        {
+            let value = (deferral(column) == Deferral::WithValue).then_some(&data[start + column]);
+            data[start + column] =
+                DeferredValue { value, ..scan.table.store.deferred_value((id, stored), at) }.to_datum();
+        }
+    }
+    Ok(true)
 }
 
 /// Appends a row version that may be newer than the statement's type definitions, if it passes the filter.

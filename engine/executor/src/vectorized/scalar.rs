@@ -5,8 +5,10 @@ use std::borrow::Cow;
 
 use sextant_expr::{Call, EvalCx, Expr, FunctionImpl};
 use sextant_session::SessionContext;
+use sextant_values::functions::partial::read_inline_json;
 use sextant_values::functions::{CallContext, ScalarBody};
-use sextant_values::{Datum, SqlResult, SqlType};
+use sextant_values::large::is_deferred;
+use sextant_values::{Datum, SqlError, SqlResult, SqlType};
 
 use super::code::{Typed, VectorExpr};
 use super::compile::Compiler;
@@ -80,6 +82,15 @@ impl Compiler<'_> {
     fn direct_call(&self, call: &Call) -> Option<(Body, Vec<Typed>)> {
         let FunctionImpl::Values(run) = call.function.run else { return None };
         if call.expands_variadic || call.args.len() != call.arg_types.len() {
+            return None;
+        }
+        // The row executor follows a chain such as `doc -> 'a' ->> 'b'` without building the values in between.
+        if let Some(Expr::Call(inner)) = call.args.first()
+            && call
+                .partial_read()
+                .zip(inner.partial_read())
+                .is_some_and(|(read, inner)| read.can_follow(inner))
+        {
             return None;
         }
         let constants: Vec<Option<Datum>> = call.args.iter().map(|arg| self.fixed(arg)).collect();
@@ -161,7 +172,16 @@ impl Scalar {
                     result: call.result_type,
                     declared: None,
                 };
+                let partial_read = call.partial_read();
                 self.each(inputs, rows, constants, |args| {
+                    if let Some(read) = partial_read.filter(|_| is_deferred(&args[0], call.arg_types[0])) {
+                        return match &args[0] {
+                            Datum::Bytea(stored) => {
+                                read_inline_json(stored, &[(read, args.len() - 1)], &args[1..])
+                            }
+                            _ => Err(SqlError::internal("only the row executor reads large values")),
+                        };
+                    }
                     match call.function.strict && args.iter().any(Datum::is_null) {
                         true => Ok(Datum::Null),
                         false => run(&cx, args)?.checked_size(),
