@@ -17,9 +17,11 @@ use sextant_pages::btree::Tree;
 use sextant_pages::buffer::{Step, StorageError};
 use sextant_redo::{Lsn, PageId};
 
+use super::index::entry_key;
 use super::visibility_map::{CHUNK_WORDS, IndexId, RowSet};
-use super::{RowBatch, RowId, Table};
-use crate::txn::{TransactionSystem, TxnError};
+use super::{CoveringIndex, RowBatch, RowId, Table};
+use crate::txn::visibility::split;
+use crate::txn::{Outcome, Snapshot, TransactionSystem, TxnError};
 
 /// The first byte of a chunk's key, and of the key that names an index's table.
 const CHUNK: u8 = 0;
@@ -198,6 +200,41 @@ impl Table {
             rest = later;
         }
         Ok(())
+    }
+
+    /// Whether the stored map of an index has a row that has changed since the map was built, or whose entry has
+    /// other INCLUDE columns. That is corruption.
+    pub async fn is_wrongly_trusted(
+        &self,
+        snapshot: &Snapshot,
+        CoveringIndex { index, included_values }: &CoveringIndex,
+        row: RowId,
+    ) -> Result<bool, TxnError> {
+        if !self.may_have_stored_map(index.tree.root) {
+            return Ok(false);
+        }
+        // The row is read before the map, which a change leaves before it commits.
+        let Some(stored) = self.stored(row).await? else { return Ok(false) };
+        let (pool, (chunk, word, bit)) = (self.system.pool(), RowSet::position(row));
+        let step = || {
+            let (header, bytes) = split(&self.tree, &stored)?;
+            let Outcome::Committed(commit) = self.system.outcome(header.txid)? else { return Ok(false) };
+            let mut differs = false;
+            if let Some(value) = included_values.as_ref().and_then(|encode| encode(bytes))
+                && let Some(key) = index.key(self, row, &header, bytes)?
+            {
+                let entry = entry_key(&key.bytes, row);
+                differs =
+                    index.tree.lookup(pool, &entry, |found| found.is_some_and(|found| found != value))?;
+            }
+            let is_wrong = |value: &[u8]| {
+                let built_at = Lsn(number_at(value, 0));
+                built_at <= snapshot.lsn && word_of(value, word) & bit != 0 && (differs || commit > built_at)
+            };
+            let key = chunk_key(self.tree.root, chunk, (index.oid, index.tree.root));
+            Ok(self.system.visibility.tree.get(pool, &key, is_wrong)? == Some(true))
+        };
+        Ok(pool.run(step).await?)
     }
 
     /// Whether an index may have a stored map, as far as cached pages show.
