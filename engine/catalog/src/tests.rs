@@ -137,6 +137,20 @@ fn new_index(name: &str) -> NewIndex {
     }
 }
 
+fn new_sequence(name: &str) -> NewSequence {
+    NewSequence {
+        namespace: PUBLIC_NAMESPACE,
+        name: name.into(),
+        ty: SqlType::INT4,
+        start: 1,
+        increment: 1,
+        min: 1,
+        max: i64::from(i32::MAX),
+        cycle: false,
+        cache: 1,
+    }
+}
+
 async fn create(catalog: &Catalog, txn: &mut Transaction, name: &str) -> Arc<TableInfo> {
     let table = catalog.create_table(txn, new_table(name)).await.unwrap();
     catalog.create_index(txn, &table, new_index(&format!("{name}_pkey")), 1 << 20).await.unwrap()
@@ -233,18 +247,7 @@ async fn sequences_go_on_after_a_crash_and_do_not_roll_back() {
     let store = MemoryStore::new();
     let catalog = open(store.clone()).await;
     let mut txn = begin(&catalog);
-    let new = NewSequence {
-        namespace: PUBLIC_NAMESPACE,
-        name: "s".into(),
-        ty: SqlType::INT4,
-        start: 1,
-        increment: 1,
-        min: 1,
-        max: i64::from(i32::MAX),
-        cycle: false,
-        cache: 1,
-    };
-    let sequence = catalog.create_sequence(&mut txn, new).await.unwrap();
+    let sequence = catalog.create_sequence(&mut txn, new_sequence("s")).await.unwrap();
     txn.commit().await.unwrap();
     let mut values = Vec::new();
     for _ in 0..40 {
@@ -257,6 +260,46 @@ async fn sequences_go_on_after_a_crash_and_do_not_roll_back() {
     again.sequences.restart_at(&sequence, Some(i64::from(i32::MAX))).await.unwrap();
     assert_eq!(next(&again, &sequence).await.unwrap(), i64::from(i32::MAX));
     assert_eq!(next(&again, &sequence).await.unwrap_err().sqlstate, sqlstate::SEQUENCE_LIMIT);
+}
+
+#[tokio::test]
+async fn oids_wrap_around_and_skip_those_in_use() {
+    let store = MemoryStore::new();
+    let catalog = open(store.clone()).await;
+    let mut txn = begin(&catalog);
+    let mut tables = vec![create(&catalog, &mut txn, "old").await];
+    txn.commit().await.unwrap();
+    let store = store.crash();
+    let catalog = open(store.clone()).await;
+    let mut uncommitted = begin(&catalog);
+    tables.push(create(&catalog, &mut uncommitted, "uncommitted").await);
+    let last = sextant_values::types::FIRST_USER_RANGE_OID - 1;
+    catalog.shared.oids.avoid_below(last);
+    let mut txn = begin(&catalog);
+    tables.push(create(&catalog, &mut txn, "across").await);
+    txn.commit().await.unwrap();
+    uncommitted.commit().await.unwrap();
+    let catalog = open(store.crash()).await;
+    assert_eq!(catalog.view(None).table(last).unwrap().indexes.len(), 1);
+    tables.push(create(&catalog, &mut begin(&catalog), "after").await);
+    let oids: Vec<u32> = tables.iter().flat_map(|table| [table.oid, table.indexes[0].oid]).collect();
+    assert_eq!(oids, [0, 1, 2, 3, last - oids[0], 4, 5, 6].map(|n| oids[0] + n));
+}
+
+#[tokio::test]
+async fn only_the_counters_of_vanished_sequences_are_removed() {
+    let catalog = open(MemoryStore::new()).await;
+    let [mut committed, mut aborted, mut running] = [(); 3].map(|()| begin(&catalog));
+    let kept = catalog.create_sequence(&mut committed, new_sequence("a")).await.unwrap();
+    catalog.create_sequence(&mut aborted, new_sequence("b")).await.unwrap();
+    let pending = catalog.create_sequence(&mut running, new_sequence("c")).await.unwrap();
+    committed.commit().await.unwrap();
+    aborted.rollback();
+    catalog.remove_leftovers().await.unwrap();
+    running.commit().await.unwrap();
+    assert_eq!(catalog.sequences.files().await.unwrap().len(), 3);
+    catalog.remove_leftovers().await.unwrap();
+    assert_eq!(catalog.sequences.files().await.unwrap(), [kept.file, pending.file].into());
 }
 
 /// Removes a system table's entry from the catalog.

@@ -141,11 +141,11 @@ async fn a_rebuilt_index_does_not_use_the_old_map() {
 }
 
 #[tokio::test]
-async fn scans_after_a_restart_cause_a_map_to_be_built() {
+async fn a_map_survives_a_restart_and_scans_cause_it_to_be_built_again() {
     let store = prepared_store();
     table(&store).await.sql("update t set note = 'new' where id < 10").await;
     let mut c = open(&store.branch()).await;
-    for (scans, fetched) in [(1, 100), (20, 0)] {
+    for (scans, fetched) in [(1, 63), (40, 0)] {
         for _ in 0..scans {
             c.sql(RANGE).await;
         }

@@ -14,7 +14,9 @@ mod redo_size;
 mod sampling;
 mod savepoints;
 mod several;
+mod stored_visibility;
 mod stress;
+mod truncation;
 mod waiting;
 
 use std::sync::Arc;
