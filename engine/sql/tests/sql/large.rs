@@ -61,6 +61,7 @@ async fn a_value_is_read_only_when_somebody_looks_at_it() {
     let mut c = open(&store).await;
     c.run(&[
         "create table t (id int primary key, n int, body text)",
+        "alter table t alter body set storage external",
         "insert into t select n, n * 10, repeat(n::text, 1000000) from generate_series(1, 9) n",
     ])
     .await;
@@ -76,9 +77,55 @@ async fn a_value_is_read_only_when_somebody_looks_at_it() {
         let (read, _) = pages_read(&store, warm, sql).await;
         assert!(read < 40, "{sql} read {read} pages");
     }
-    let (read, result) = pages_read(&store, warm, "select length(body) from t where id = 5").await;
+    let (read, result) = pages_read(&store, warm, "select length(upper(body)) from t where id = 5").await;
     assert_eq!(result, "1000000");
-    assert!((130..170).contains(&read), "one value lies in {read} pages");
+    assert!((120..150).contains(&read), "one value lies in {read} pages");
+}
+
+#[tokio::test]
+async fn a_part_of_a_value_is_read_without_the_rest() {
+    for storage in ["external", "extended"] {
+        let store = prepared_store();
+        let mut c = open(&store).await;
+        c.run(&[
+            "create table t (id int primary key, body text, doc jsonb)",
+            &format!("alter table t alter body set storage {storage}, alter doc set storage {storage}"),
+            "insert into t select 1, string_agg(v, ''), jsonb_build_object('all', jsonb_agg(v), 'owner', '{\"id\": 7}'::jsonb) \
+             from (select encode(sha512(g::text::bytea), 'hex') || 'éü' v from generate_series(1, 10000) g) made",
+        ])
+        .await;
+        let warm = "select id from t";
+        assert!(pages_read(&store, warm, "select md5(body) from t").await.0 > 70);
+        for (sql, expected) in [
+            ("select length(body), octet_length(body), body is null from t", "1300000|1320000|f"),
+            ("select substr(body, 650129, 2), right(body, 1) from t order by id", "éü|ü"),
+            ("select max(substr(body, 130 * g, 1)) from t join generate_series(1, 3) g on g >= id", "ü"),
+            ("select right(doc -> 'all' ->> 5000, 1), doc['owner']['id'] from t where doc ? 'all'", "ü|7"),
+            ("delete from t where doc #>> '{owner,id}' = '8'", "DELETE 0"),
+        ] {
+            let (read, result) = pages_read(&store, warm, sql).await;
+            assert_eq!(result, expected, "{storage}: {sql}");
+            assert!(read < 30, "{storage}: {sql} read {read} pages");
+        }
+    }
+}
+
+#[tokio::test]
+async fn values_are_compressed_or_fill_their_pages() {
+    let mut c = fresh().await;
+    for (storage, len, percent_max) in
+        [("extended", 3000, 10), ("external", 3000, 140), ("external", 100_000, 110)]
+    {
+        c.run(&[
+            "create table t (body text)",
+            &format!("alter table t alter body set storage {storage}"),
+            &format!("insert into t select repeat('x', {len}) from generate_series(1, 1200000 / {len})"),
+        ])
+        .await;
+        let percent: u32 = c.sql("select pg_table_size('t') / 12000").await.parse().unwrap();
+        assert!(percent <= percent_max, "{storage} values of {len} bytes take {percent}% of their length");
+        c.sql("drop table t").await;
+    }
 }
 
 #[tokio::test]
@@ -90,6 +137,7 @@ async fn what_an_update_leaves_alone_is_not_written_again() {
     reader.begin(Isolation::RepeatableRead);
     reader.sql("select 1").await;
     c.sql("create table t (id int primary key, n int, body text, more text, check (length(body) > 5))").await;
+    c.sql("alter table t alter body set storage external, alter more set storage external").await;
     let limits = [
         ("update t set n = 2", 1_000),
         ("update t set n = 3 returning *", 1_000),
