@@ -17,8 +17,12 @@ use crate::{Catalog, Property, rows};
 
 /// The size above which a row is shortened, and the default of `toast_tuple_target`.
 pub(crate) const LONG_ROW_BYTES: usize = 2032;
-/// A value of at most this size is never compressed, and leaves its row only if the row would not fit in a page.
+/// A value of at most this size is never compressed, and leaves its row only where wide rows cannot be stored.
 const SHORT_VALUE_BYTES: usize = 128;
+/// The most out-of-line values of a row. The stub of a wide row must have room for their pointers.
+const OUT_OF_LINE_MAX: usize = 200;
+/// Stands for a value that is packed in its row, until `encode` completes the pointer.
+const UNPLACED: Datum = Datum::Large(LargeRef { writer: 0, number: 0, len: 0 });
 
 /// Whether a long row that fits in a page has a value worth compressing or moving.
 pub(crate) fn can_shorten(table: &TableInfo, row: &[Datum]) -> bool {
@@ -154,8 +158,7 @@ impl<'a> LongRow<'a> {
                 break;
             }
             if let Some(packed) = self.try_compress(column).await {
-                // `encode` completes the pointer.
-                self.row[column] = Datum::Large(LargeRef { writer: 0, number: 0, len: 0 });
+                self.row[column] = UNPLACED;
                 self.compressed.insert(column, packed);
             }
             if self.saving(column) > limit {
@@ -182,6 +185,16 @@ impl<'a> LongRow<'a> {
 
     async fn move_out(&mut self, column: usize) -> SqlResult<()> {
         let TableInfo { store, layout, .. } = self.table;
+        let large = self.row.iter().filter(|datum| matches!(datum, Datum::Large(_))).count();
+        if large >= OUT_OF_LINE_MAX + self.compressed.len() && is_configurable(self.table) {
+            // The value stays in the row. It still gets a pointer, from which index methods learn its length.
+            if !matches!(self.row[column], Datum::Large(_)) {
+                let value = std::mem::replace(&mut self.row[column], UNPLACED);
+                let packed = PackedValue::copy_of(&layout.stored_bytes(column, &value)).await;
+                self.compressed.insert(column, packed);
+            }
+            return Ok(());
+        }
         let at = match self.compressed.remove(&column) {
             Some(packed) => store.write_packed_value(self.txn, self.id, &packed).await?,
             None => {
@@ -201,8 +214,10 @@ impl<'a> LongRow<'a> {
             self.compress_until(Storage::Movable, target, target).await?;
             self.move_until(Storage::Movable, target, SHORT_VALUE_BYTES).await?;
             self.compress_until(Storage::Main, target, MAX_ROW).await?;
+            // Many short values are cheaper to store together, as a wide row.
+            let least = if is_configurable(self.table) { SHORT_VALUE_BYTES } else { 0 };
             for storage in [Storage::Movable, Storage::Main, Storage::Plain] {
-                self.move_until(storage, MAX_ROW, 0).await?;
+                self.move_until(storage, MAX_ROW, least).await?;
             }
         }
         let is_lost =
@@ -212,14 +227,17 @@ impl<'a> LongRow<'a> {
         }
         let mut bytes = Vec::new();
         self.table.layout.encode(&self.row, &mut bytes)?;
-        if self.compressed.is_empty() {
-            return Ok(bytes);
+        if !self.compressed.is_empty() {
+            let mut filling = LargeValueInliner::new(&bytes).ok_or_else(invalid_pointers)?;
+            for (column, packed) in &self.compressed {
+                filling.put_compressed(*column, &packed.to_bytes(), packed.value_len());
+            }
+            bytes = filling.finish();
         }
-        let mut filling = LargeValueInliner::new(&bytes).ok_or_else(invalid_pointers)?;
-        for (column, packed) in &self.compressed {
-            filling.put_compressed(*column, &packed.to_bytes(), packed.value_len());
+        if bytes.len() > MAX_ROW && is_configurable(self.table) {
+            return Ok(self.table.store.store_wide_row(self.txn, self.id, bytes).await?);
         }
-        Ok(filling.finish())
+        Ok(bytes)
     }
 }
 

@@ -69,6 +69,10 @@ async fn encode_keeping(
     new: &[Datum],
 ) -> SqlResult<Vec<u8>> {
     let version = table.store.read_newest_version(id).await?.filter(|bytes| has_large_values(bytes));
+    let version = match &version {
+        Some(bytes) => Some(table.store.resolve_stub(id, bytes).await?),
+        None => None,
+    };
     let mut row = LongRow::new(txn, table, id, new);
     if let Some(version) = &version {
         row.keep_unchanged(version, old).await?;

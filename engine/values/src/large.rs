@@ -11,6 +11,7 @@
 
 mod deferred;
 mod source;
+pub mod stub;
 
 use std::ops::Range;
 

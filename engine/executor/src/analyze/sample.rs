@@ -45,6 +45,7 @@ async fn draw(table: &TableInfo, snapshot: Snapshot) -> SqlResult<(Vec<(RowId, V
             if place >= places {
                 continue;
             }
+            let bytes = table.store.resolve_stub(id, bytes).await?;
             held += bytes.len();
             match kept.get_mut(place) {
                 Some(old) => held -= std::mem::replace(old, (id, bytes.to_vec())).1.len(),

@@ -49,6 +49,7 @@ pub(super) async fn decode_large(
     out: &mut RowBatch,
 ) -> SqlResult<Option<usize>> {
     let (table, layout) = (&scan.table.store, &scan.table.layout);
+    let bytes = &*table.resolve_stub(id, bytes).await?;
     let mut uses = vec![ColumnUse::default(); scan.width()];
     scan.filter.iter().for_each(|filter| filter.for_each_column_use(&mut |n, used| uses[n].include(used)));
     let is_tested = |n: usize| uses.get(n).is_some_and(|used| used.whole || used.parts);

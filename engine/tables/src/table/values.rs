@@ -18,6 +18,7 @@
 mod chunks;
 mod packed;
 mod reader;
+mod wide_row;
 
 use std::borrow::Cow;
 use std::collections::HashSet;
@@ -187,6 +188,7 @@ impl Table {
         bytes: &[u8],
         wanted: impl Fn(usize) -> bool,
     ) -> Result<Vec<u8>, TxnError> {
+        let bytes = &*self.resolve_stub(row, bytes).await?;
         let mut filling = LargeValueInliner::new(bytes).ok_or_else(|| damaged_list(&self.tree))?;
         for (column, at) in filling.unfetched_columns() {
             if wanted(column) {
@@ -241,11 +243,13 @@ impl Table {
         bytes: &'b [u8],
         index: &Index,
     ) -> Step<Cow<'b, [u8]>> {
+        let resolved = self.resolve_stub_step(row, bytes)?;
+        let bytes = &*resolved;
         let mut filling = LargeValueInliner::new(bytes).ok_or_else(|| damaged_list(&self.tree))?;
         let mut missing = filling.unfetched_columns();
         missing.retain(|(column, _)| index.reads.contains(column));
         if missing.is_empty() {
-            return Ok(bytes.into());
+            return Ok(resolved);
         }
         // A B-tree has no key that stands for a value too long to read. Its limit only ensures that the step's pages fit in the cache.
         let limit = match index.method() {

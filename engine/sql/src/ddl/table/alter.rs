@@ -274,8 +274,9 @@ impl Ddl<'_> {
         let mut scan = TableScan::new(snapshot);
         let mut batch = RowBatch::new();
         while !unproven.is_empty() && scan.next_batch(&table.store, &mut batch).await? {
-            for (_, bytes) in batch.iter() {
-                let row = table.layout.read(bytes)?;
+            for (id, bytes) in batch.iter() {
+                let bytes = table.store.resolve_stub(id, bytes).await?;
+                let row = table.layout.read(&bytes)?;
                 for n in &unproven {
                     if row.get(*n)?.is_null() {
                         return Err(contains_nulls_error(&table, *n));

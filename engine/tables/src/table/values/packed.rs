@@ -126,6 +126,12 @@ impl<'a> PackedValue<'a> {
         PackedValue { head: head(None, entries), blocks: value.into(), value_len: value.len() }
     }
 
+    /// Packs a copy of a value without compressing it.
+    pub async fn copy_of(value: &[u8]) -> PackedValue<'a> {
+        let PackedValue { head, blocks, value_len } = PackedValue::uncompressed(value).await;
+        PackedValue { head, blocks: blocks.into_owned().into(), value_len }
+    }
+
     /// Wraps the result of [`PackedValue::to_bytes`].
     #[must_use]
     pub fn from_bytes(stored: &'a [u8], value_len: usize) -> PackedValue<'a> {
