@@ -402,6 +402,32 @@ async fn a_long_call_does_not_stall_the_sessions_of_its_thread() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn triggers_and_deferred_checks_keep_a_tight_memory_limit() {
+    let mut volume = Volume::started();
+    let client = volume.connect().await;
+    // Each queue holds 40 MB.
+    let setup = "CREATE TABLE parent (id int PRIMARY KEY);
+        CREATE TABLE child (id int PRIMARY KEY REFERENCES parent ON DELETE CASCADE INITIALLY DEFERRED, body text);
+        CREATE SEQUENCE calls; CREATE TABLE totals (bytes bigint);
+        CREATE FUNCTION counts() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM nextval('calls'); RETURN NULL; END $$;
+        CREATE FUNCTION sums() RETURNS trigger LANGUAGE plpgsql AS $$
+            BEGIN INSERT INTO totals SELECT sum(length(body)) FROM gone; RETURN NULL; END $$;
+        CREATE CONSTRAINT TRIGGER a AFTER INSERT OR DELETE ON child INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION counts();
+        CREATE TRIGGER b AFTER DELETE ON child REFERENCING OLD TABLE AS gone EXECUTE FUNCTION sums();
+        INSERT INTO parent SELECT generate_series(1, 4000)";
+    client.batch_execute(setup).await.unwrap();
+    let steps = [
+        ("SET sextant.session_memory_limit = '24MB'", ""),
+        ("INSERT INTO child SELECT id, repeat(md5(id::text), 320) FROM parent", ""),
+        ("DELETE FROM parent", ""),
+        ("SELECT currval('calls')", "8000"),
+        ("SELECT bytes FROM totals", "40960000"),
+    ];
+    expect(&client, &steps).await;
+    volume.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn distinct_counts_of_long_texts_keep_a_tight_memory_limit() {
     let mut volume = Volume::started();
     let client = volume.connect().await;

@@ -474,3 +474,22 @@ async fn faulty_index_function_is_no_reason_to_delete_rows() {
     let findings = c.findings("sextant_check_rows('t', 0, 100)").await;
     assert_eq!(findings.iter().map(|one| &one["repair"]).collect::<Vec<_>>(), ["REINDEX INDEX public.i;"]);
 }
+
+#[tokio::test]
+async fn long_keys_of_wide_rows_are_checked_exactly() {
+    let mut c = fresh().await;
+    let columns: String = (0..600).map(|n| format!(", c{n} float8 default random()")).collect();
+    c.run(&[
+        &format!("create table t (body text unique{columns})"),
+        "insert into t select repeat('x', 5000) || n from generate_series(1, 20) n",
+        "update t set body = body || 'y' where body like '%0'",
+        "vacuum t",
+    ])
+    .await;
+    let call = "sextant_check_rows('t', 0, 100)";
+    c.repair(call, &[]).await;
+    for (n, kind) in [(21, "missing_index_entry"), (7, "duplicate_key")] {
+        c.smuggle("t", &format!("repeat('x', 5000) || {n}{}", ", 0::float8".repeat(600)), false).await;
+        c.repair(call, &[kind]).await;
+    }
+}

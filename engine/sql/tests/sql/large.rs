@@ -191,21 +191,6 @@ async fn rows_of_many_middling_values_fit_too() {
 }
 
 #[tokio::test]
-async fn a_key_has_a_limit_and_says_so() {
-    let mut c = fresh().await;
-    c.run(&["create table t (id int, body text)", "create index by_body on t (body)"]).await;
-    let error = c.err("insert into t values (1, repeat('x', 5000))").await;
-    assert_eq!(error.sqlstate, sqlstate::PROGRAM_LIMIT);
-    assert!(error.message.starts_with("index row size 50"), "{error}");
-    assert!(error.message.ends_with("for index \"by_body\""), "{error}");
-    c.run(&["drop index by_body", "insert into t values (1, repeat('x', 5000))"]).await;
-    assert_eq!(c.err("create index on t (body)").await.sqlstate, sqlstate::PROGRAM_LIMIT);
-    c.sql("insert into t values (2, repeat('x', 500000))").await;
-    assert_eq!(c.err("create index on t (body)").await.sqlstate, sqlstate::PROGRAM_LIMIT);
-    assert_eq!(c.sql("select id, length(body) from t order by id").await, "1|5000\n2|500000");
-}
-
-#[tokio::test]
 async fn savepoints_crashes_and_copy_with_large_values() {
     let store = prepared_store();
     let mut c = open(&store).await;

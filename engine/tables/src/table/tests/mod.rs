@@ -8,6 +8,7 @@ mod drops;
 mod indexes;
 mod large;
 mod large_failing;
+mod long_keys;
 mod model;
 mod no_replay;
 mod redo_size;
