@@ -479,7 +479,6 @@ impl CopyIn {
                     .record_row_change(&self.foreign_key_graph, leaf.table.oid, None, Some(row), &mut cx)
                     .await?;
             }
-            self.keys.spill_if_needed(&self.db, &self.ctx).await?;
         }
         Ok(())
     }

@@ -239,7 +239,8 @@ async fn write_rows(
         loading.failed = Some(number);
         return Err(error);
     }
-    let is_much = loading.held() >= most.min(KeyBuffer::BYTES_MAX);
+    let is_much =
+        loading.held() >= most.min(KeyBuffer::BYTES_MAX).min(sextant_resources::operator_limit() / 2);
     relation::insert_method_entries(txn, table, first, rows).await?;
     if is_much { Box::pin(enter_all(txn)).await } else { Ok(()) }
 }

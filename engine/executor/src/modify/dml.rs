@@ -266,7 +266,6 @@ impl ModifyTable {
                 let Some(at) = *id else { continue };
                 self.change_row(rows, (at, seen), &mut bytes, cx, changed).await?;
             }
-            changed.keys.spill_if_needed(cx.db, cx.ctx).await?;
         }
         Ok(())
     }
@@ -500,7 +499,6 @@ impl ModifyTable {
             changed.keys.row_id = ids.next().map(RowId);
             self.note(leaf, changed, None, Some(row), cx).await?;
         }
-        changed.keys.spill_if_needed(cx.db, cx.ctx).await?;
         for row in rows.rows().filter(|_| !self.view_checks.is_empty()) {
             let row = self.leaf_tables.get(leaf).to_target_layout(row.to_vec());
             check_views(&self.table, &self.view_checks, &row, cx).await?;

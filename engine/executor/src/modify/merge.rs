@@ -156,7 +156,6 @@ impl ModifyTable {
                     self.merge_missing(values, seen, cx, changed).await?;
                 }
             }
-            changed.keys.spill_if_needed(cx.db, cx.ctx).await?;
         }
         Ok(())
     }

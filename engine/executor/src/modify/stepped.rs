@@ -78,7 +78,6 @@ impl State {
                 }
                 if let Some((Some(at), seen)) = self.found.pop_front() {
                     Box::pin(change.change_row(rows, (at, &seen[..]), &mut Vec::new(), cx, changed)).await?;
-                    changed.keys.spill_if_needed(cx.db, cx.ctx).await?;
                 }
             }
             _ => return Err(SqlError::internal("only INSERT and UPDATE run one row at a time")),
