@@ -261,3 +261,18 @@ async fn an_unnamed_statement_on_a_replica_uses_the_search_path_of_its_bind() {
     assert!(answer.contains("current path"), "{answer:?}");
     volume.stop();
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_scans_of_a_replica_get_it_a_visibility_map() {
+    let volume = Volume::with_replicas(1, &[]);
+    let (writer, replica) = (volume.connect().await, any_engine(volume.port() + 1).await);
+    run(&writer, "create table t (id int primary key); insert into t select generate_series(1, 2000)").await;
+    let query = "select count(*) from t where id between 1 and 100";
+    eventually_ok("the replica fetches no rows", async || {
+        let plan = text(&replica, &format!("explain (analyze, format json) {query}")).await;
+        if plan.contains("\"Heap Fetches\": 0") { Ok(()) } else { Err(plan) }
+    })
+    .await;
+    run(&writer, "delete from t where id = 7").await;
+    until(&replica, query, "99").await;
+}
