@@ -36,6 +36,8 @@ impl Catalog {
     /// bytes.
     pub async fn copy_database(&self, txn: &mut Transaction, memory: usize) -> SqlResult<CopiedDatabase> {
         let view = self.view(None);
+        // The transaction belongs to another database, so its snapshots keep no undo records of this one.
+        let _snapshot = self.system.begin(txn.isolation()).snapshot();
         let mut roots = HashMap::new();
         for relation in view.relations() {
             if let Relation::Table(table) = relation

@@ -123,6 +123,8 @@ impl RootSlots {
     pub const CHANGE_LOG: usize = 11;
     /// The slot for the list of prepared transactions, which is created with the first one.
     pub const PREPARED: usize = 12;
+    /// The slots for the position of the pass that removes the garbage of earlier formats.
+    pub const OLD_GARBAGE: [usize; 3] = [13, 14, 15];
     /// The slot for the transaction id below which the commit table is truncated.
     pub const COMMIT_WATERMARK: usize = 16;
     /// The slot for the tree of the aborted transactions below that watermark.

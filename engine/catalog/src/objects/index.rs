@@ -377,13 +377,18 @@ pub(crate) fn store(
     Index { oid, tree: Tree { root }, unique, key_of, reads }
 }
 
+/// Discards an error in the computation of a stored row's key, and tells purge that the key is unknown.
+pub(super) fn reporting_failure<T, E>(result: Result<T, E>) -> Option<T> {
+    result.inspect_err(|_| sextant_tables::table::report_key_failure()).ok()
+}
+
 fn of_columns(parts: Vec<IndexColumn>, plain: Vec<usize>, columns: &[ColumnInfo]) -> OneKeyOf {
     let layout = TableInfo::row_layout_for(columns);
     Arc::new(move |row| {
-        let row = layout.read(row).ok()?;
+        let row = reporting_failure(layout.read(row))?;
         let mut key = IndexKey { bytes: Vec::with_capacity(16), distinct: true };
         for (part, column) in parts.iter().zip(&plain) {
-            let datum = row.get(*column).ok()?;
+            let datum = reporting_failure(row.get(*column))?;
             key.distinct &= !datum.is_null();
             key::encode(&datum, part.ty, part.order, &mut key.bytes);
         }
@@ -401,7 +406,7 @@ pub(super) fn input_decoder(
     let wanted: Vec<bool> = (0..columns.len()).map(|n| inputs.contains(&n)).collect();
     move |bytes| {
         let mut row = Vec::with_capacity(wanted.len());
-        layout.decode_into(bytes, &wanted, &mut row).ok().map(|()| row)
+        reporting_failure(layout.decode_into(bytes, &wanted, &mut row)).map(|()| row)
     }
 }
 
@@ -416,7 +421,7 @@ fn of_expressions(
     Arc::new(move |bytes| {
         let row = decode(bytes)?;
         let mut bytes = Vec::with_capacity(16);
-        let has_null = key_of_row(&parts, predicate.as_deref(), &row, &mut bytes).ok()??;
+        let has_null = reporting_failure(key_of_row(&parts, predicate.as_deref(), &row, &mut bytes))??;
         Some(IndexKey { bytes, distinct: !has_null })
     })
 }

@@ -15,7 +15,7 @@ use sextant_values::{Datum, SqlResult, sqlstate};
 use sextant_volume_interface::BoxFuture;
 
 use super::access_method::{AccessMethod, IndexEntryKind};
-use super::index::{IndexColumn, IndexInfo, input_decoder};
+use super::index::{IndexColumn, IndexInfo, input_decoder, reporting_failure};
 use crate::model::{ColumnInfo, TableInfo};
 use crate::{Catalog, IndexClauses, IndexExpr, OperatorClass};
 
@@ -125,7 +125,8 @@ pub(crate) fn key_extractor(
     let own = method.clone();
     let keys_of = move |bytes: Option<&[u8]>| {
         let Some(bytes) = bytes else { return own.keys(None) };
-        let keys = decode(bytes).and_then(|row| keys_of_row(&*own, &parts, predicate.as_deref(), &row).ok());
+        let keys = decode(bytes)
+            .and_then(|row| reporting_failure(keys_of_row(&*own, &parts, predicate.as_deref(), &row)));
         keys.unwrap_or_default()
     };
     KeyExtractor::Method(Arc::new(keys_of), method)

@@ -18,7 +18,7 @@ use sextant_pages::buffer::BufferPool;
 use sextant_pages::space;
 use sextant_redo::{FeatureLevel, Lsn};
 use sextant_tables::spill::Spill;
-use sextant_tables::table::CleanupTarget;
+use sextant_tables::table::{CleanupTarget, TableLookup};
 use sextant_tables::txn::{TransactionSystem, TxnError};
 use sextant_values::{SqlError, SqlResult, now_micros, sqlstate};
 use sextant_volume_interface::BoxFuture;
@@ -97,6 +97,8 @@ impl OpenDatabase {
         }
         if database.catalog.view(None).has_database_list() {
             tokio::spawn(OpenDatabase::open_all(Arc::downgrade(&database)));
+        } else {
+            database.txns.declare_all_tables_open();
         }
         Ok(database)
     }
@@ -157,7 +159,7 @@ impl OpenDatabase {
         Ok(opened)
     }
 
-    /// Recovers prepared transactions, removes objects left over from earlier sessions, logs unusable definitions, and starts subscriptions and background vacuum.
+    /// Recovers prepared transactions, removes objects left over from earlier sessions, logs unusable definitions, and starts subscriptions and purge.
     async fn clean_up(self: &Arc<OpenDatabase>) -> SqlResult<()> {
         self.recover_prepared()?;
         (self.on_open)(self).await?;
@@ -167,8 +169,9 @@ impl OpenDatabase {
             self.changes.log.workers.request(self.subscription_key(subscription.oid));
         }
         let weak = Arc::downgrade(self);
-        let tables = move || weak.upgrade().map(|database| database.cleanable()).unwrap_or_default();
-        self.txns.clean_in_background(Box::new(tables));
+        self.txns.purge_in_background(move |oid| {
+            weak.upgrade().map_or(TableLookup::Unknown, |database| database.table_to_purge(oid))
+        });
         Ok(())
     }
 
@@ -339,15 +342,15 @@ impl OpenDatabase {
         })
     }
 
-    /// Returns the committed tables that have dead row versions to vacuum, with their indexes.
-    fn cleanable(&self) -> Vec<CleanupTarget> {
+    fn table_to_purge(&self, oid: u32) -> TableLookup {
         if self.is_dropped() {
-            return Vec::new();
+            return TableLookup::Unknown;
         }
-        let view = self.catalog.view(None);
-        view.tables_for_maintenance()
-            .filter(|table| table.store.has_garbage())
-            .map(|table| CleanupTarget { table: table.store.clone(), indexes: table.indexes_to_vacuum() })
-            .collect()
+        self.catalog.view(None).table(oid).map_or(TableLookup::Absent, |table| {
+            TableLookup::Found(CleanupTarget {
+                table: table.store.clone(),
+                indexes: table.indexes_to_vacuum(),
+            })
+        })
     }
 }

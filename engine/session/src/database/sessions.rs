@@ -24,6 +24,8 @@ use crate::OpenDatabase;
 
 /// How long to wait for a database's sessions to end before reporting it as in use, as in PostgreSQL.
 const SESSION_EXIT_TIMEOUT: Duration = Duration::from_secs(5);
+/// The pause before another attempt to open the databases that failed to open.
+const REOPEN_PAUSE: Duration = Duration::from_secs(60);
 
 const NOT_IN_STATE: &str = "55000";
 const TOO_MANY_CONNECTIONS: &str = "53300";
@@ -205,20 +207,31 @@ impl OpenDatabase {
         all
     }
 
-    /// Opens all databases one by one, which cleans up the leftovers of earlier sessions in each.
+    /// Opens all databases one by one, which cleans up the leftovers of earlier sessions in each and starts its purge.
     pub(crate) async fn open_all(first: Weak<OpenDatabase>) {
         let listed = |database: &Arc<OpenDatabase>| -> Vec<Arc<DatabaseInfo>> {
             database.catalog.view(None).databases().cloned().collect()
         };
-        let all = first.upgrade().map(|first| listed(&first)).unwrap_or_default();
-        for database in all {
-            let Some(first) = first.upgrade() else { return };
-            // The database may have been dropped in the meantime.
-            if let Err(error) = first.open_sibling(&database).await
-                && first.catalog.view(None).database(database.oid).is_some()
-            {
-                tracing::warn!(%error, database = database.name, "a database cannot be opened");
+        let mut closed = first.upgrade().map(|first| listed(&first)).unwrap_or_default();
+        loop {
+            for database in std::mem::take(&mut closed) {
+                let Some(first) = first.upgrade() else { return };
+                let exists = || first.catalog.view(None).database(database.oid).is_some();
+                if exists()
+                    && let Err(error) = first.open_sibling(&database).await
+                    && exists()
+                {
+                    tracing::warn!(%error, database = database.name, "a database cannot be opened");
+                    closed.push(database.clone());
+                }
             }
+            if closed.is_empty() {
+                break;
+            }
+            tokio::time::sleep(REOPEN_PAUSE).await;
+        }
+        if let Some(first) = first.upgrade() {
+            first.txns.declare_all_tables_open();
         }
     }
 

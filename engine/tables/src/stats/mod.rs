@@ -37,7 +37,7 @@ pub enum RelationCounter {
     LastPartitionedAnalyze,
     /// The time of the last VACUUM in microseconds since 2000-01-01 UTC, or 0.
     LastVacuum,
-    /// The time of the last background cleanup.
+    /// The time of the last purge.
     LastAutoVacuum,
 }
 
@@ -144,7 +144,7 @@ impl TableStats {
         }
     }
 
-    /// Records a finished VACUUM, or a finished pass of the background cleaner.
+    /// Records a finished VACUUM, or a finished batch of purge.
     pub fn record_vacuum(&self, is_automatic: bool) {
         use RelationCounter as C;
         let (count, last) =

@@ -55,9 +55,9 @@ impl Table {
         let (by, own, command) = (txn.id_for_write().await?, txn.own_ids().clone(), txn.command_id());
         while let Some((first, bytes)) = rows.first() {
             yielding::yield_if_due_amortized().await;
-            let (slot, mut count) = (txn.undo_slot().await?, 0);
-            // Only a single change starts a reused undo page, or reorganizes a leaf.
-            if rows.len() > 1 && !slot.is_reused() {
+            let (slot, mut count) = (txn.undo_slot(self).await?, 0);
+            // Only a single change moves on to another undo page, or reorganizes a leaf.
+            if rows.len() > 1 {
                 let step = |mtr: &mut MiniTxn<'_>| self.change_in_leaf(mtr, (by, &own, command), rows, slot);
                 count = self.system.pool().write_with_reservation(LEAF_LOG_BYTES, step).await?.0;
             }
@@ -66,7 +66,7 @@ impl Table {
             }
             for (row, new) in &rows[..count] {
                 self.remove_from_visibility_maps(*row).await?;
-                self.record_change(by, *row, new.is_none(), false);
+                self.count_change(new.is_none());
                 txn.on_row_change(&self.tree, row.0);
             }
             for (row, _) in &rows[..count] {
@@ -97,7 +97,8 @@ impl Table {
             }
             let ((row, bytes), start) = (&rows[n], undo.len());
             let (deleted, bytes) = (bytes.is_none(), bytes.as_deref().unwrap_or(old_bytes));
-            let newer = NewerVersion { writer: by, root: self.tree.root, row: row.0, bytes };
+            let newer =
+                NewerVersion { writer: by, root: self.tree.root, row: row.0, bytes, is_deletion: deleted };
             encode(newer, &old, old_bytes, &mut undo);
             let Some(at) = next_location(mtr, slot, start..undo.len())? else {
                 undo.truncate(start);

@@ -1,6 +1,7 @@
 //! Builds an index over the existing rows of a table.
 
 use std::ops::{Bound, ControlFlow};
+use std::sync::atomic::Ordering;
 
 use sextant_pages::btree::{Direction, Resume, RunEntry};
 use sextant_values::row::has_large_values;
@@ -13,7 +14,7 @@ use super::prefetch::TreePrefetch;
 use super::run::put_run;
 use super::scan::row_of;
 use super::values::is_value;
-use super::{Index, KeyBuffer, KeyExtractor, RowBatch, RowId, Table, TableScan};
+use super::{Index, IndexKey, KeyBuffer, KeyExtractor, RowBatch, RowId, Table, TableScan};
 use crate::spill::{Budget, Payload, SortedReader, Sorter};
 use crate::stats::progress::{self, Command};
 use crate::txn::version::Header;
@@ -35,7 +36,7 @@ struct Entry {
 const WRITE_BATCH_ENTRIES: usize = 4096;
 
 /// The sort payload of an index entry: whether its key takes part in the uniqueness check.
-pub(super) struct NeedsUniqueCheck(bool);
+pub(super) struct NeedsUniqueCheck(pub(super) bool);
 
 impl Payload for NeedsUniqueCheck {
     fn held(&self) -> usize {
@@ -85,6 +86,27 @@ impl Index {
         txn.pinned();
         let command = Command::CreateIndex { index: self.oid, is_concurrent: false };
         let _reporting = progress::begin(command, table.system.database_oid(), table.oid, SCANNING);
+        self.without_purge(txn, table, self.build_alone(table, memory)).await
+    }
+
+    /// Runs a build while purge is paused. If it has indexed keys of older row versions, which no purge note names, it asks for
+    /// a vacuum of the index.
+    async fn without_purge<T, E: From<TxnError>>(
+        &self,
+        txn: &mut Transaction,
+        table: &Table,
+        build: impl Future<Output = Result<T, E>>,
+    ) -> Result<T, E> {
+        let _pause = table.pause_purge().await;
+        let before = table.shared.old_keys_indexed.load(Ordering::Relaxed);
+        let built = build.await?;
+        if table.shared.old_keys_indexed.load(Ordering::Relaxed) != before {
+            txn.write_notes(table, |notes| notes.stale_entries(self.tree.root)).await?;
+        }
+        Ok(built)
+    }
+
+    async fn build_alone(&self, table: &Table, memory: usize) -> Result<u64, BuildError> {
         if let Some(method) = self.method() {
             return method
                 .build(IndexStorage { index: self, table }, BuildOptions { memory, is_concurrent: false })
@@ -139,7 +161,7 @@ impl Index {
     /// index.
     pub async fn build_concurrently(&self, txn: &mut Transaction, table: &Table) -> Result<(), TxnError> {
         txn.pinned();
-        self.build_by_insertion(table).await.map(drop)
+        self.without_purge(txn, table, self.build_by_insertion(table)).await.map(drop)
     }
 
     /// Like [`Index::build_concurrently`], but reports its progress, and lets an index method use `memory` bytes.
@@ -154,10 +176,9 @@ impl Index {
         let _reporting = progress::begin(command, table.system.database_oid(), table.oid, SCANNING);
         let Some(method) = self.method() else { return Ok(self.build_concurrently(txn, table).await?) };
         txn.pinned();
-        method
-            .build(IndexStorage { index: self, table }, BuildOptions { memory, is_concurrent: true })
-            .await
-            .map(drop)
+        let build =
+            method.build(IndexStorage { index: self, table }, BuildOptions { memory, is_concurrent: true });
+        self.without_purge(txn, table, build).await.map(drop)
     }
 
     /// Inserts the keys of the rows as writers do, and returns their number.
@@ -295,13 +316,21 @@ impl Index {
             .system
             .pool()
             .run(|| {
-                let mut found = Vec::new();
+                let mut found: Vec<Entry> = Vec::new();
                 let (mut newest, mut writer) = (true, None);
                 table.system.each_version(&table.tree, row.0, value, |header, outcome, bytes| {
                     let keys = match header.deleted {
                         true => Vec::new(),
                         false => self.keys_to_write(table, row, header, bytes)?,
                     };
+                    let is_known = |(n, key): (usize, &IndexKey)| {
+                        found
+                            .get(n)
+                            .is_some_and(|known| split_entry(&known.key) == Some((&key.bytes[..], row)))
+                    };
+                    if !newest && !keys.iter().enumerate().all(is_known) {
+                        table.shared.old_keys_indexed.fetch_add(1, Ordering::Relaxed);
+                    }
                     for key in keys {
                         found.push(Entry { key: entry_key(&key.bytes, row), claims: newest && key.distinct });
                     }

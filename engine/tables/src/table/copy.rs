@@ -13,6 +13,7 @@ use sextant_values::row::has_large_values;
 
 use super::leaves::copy_rows;
 use super::modify::Change;
+use super::purge::PurgePause;
 use super::run::put_run;
 use super::scan::row_of;
 use super::{RowBytes, RowId, Table, row_key};
@@ -40,11 +41,12 @@ impl RowVersions {
 pub struct RowVersionScan {
     /// The key at which the next leaf starts, or `None` after the last leaf.
     from: Option<Bound<Vec<u8>>>,
+    pause: Option<PurgePause>,
 }
 
 impl Default for RowVersionScan {
     fn default() -> RowVersionScan {
-        RowVersionScan { from: Some(Bound::Unbounded) }
+        RowVersionScan { from: Some(Bound::Unbounded), pause: None }
     }
 }
 
@@ -52,6 +54,9 @@ impl RowVersionScan {
     /// Returns the next leaf's rows with their versions, skipping leaves that have none. Returns `None` at
     /// the end of the table.
     pub async fn next_batch(&mut self, table: &Table) -> Result<Option<Vec<RowVersions>>, TxnError> {
+        if self.pause.is_none() {
+            self.pause = Some(table.pause_purge().await);
+        }
         while let Some(start) = self.from.take() {
             let (rows, next) = copy_rows(table.system.pool(), &table.tree, start).await?;
             self.from = next;
@@ -91,6 +96,7 @@ impl Table {
         rows: &[RowId],
     ) -> Result<(), TxnError> {
         txn.pinned();
+        let _pause = source.pause_purge().await;
         let mut histories = Vec::with_capacity(rows.len());
         for row in rows {
             if let Some(value) = source.stored(*row).await? {

@@ -9,10 +9,10 @@ use sextant_pages::btree::{Edit, max_value};
 use sextant_pages::mtr::MiniTxn;
 
 use super::index::split_entry;
-use super::sweep::Sweep;
+use super::purge::{LeafWalk, Sweep};
 use super::{Index, RowId, Table, VacuumReport};
 use crate::txn::visibility::split;
-use crate::txn::{Isolation, Outcome, TxnError};
+use crate::txn::{Outcome, TxnError};
 
 /// Encodes the INCLUDE columns of a row. Returns `None` if they are too long for an index entry.
 pub type IncludedValuesFn = Arc<dyn Fn(&[u8]) -> Option<Vec<u8>> + Send + Sync>;
@@ -28,11 +28,9 @@ pub struct CoveringIndex {
 impl Table {
     /// Vacuums one index and builds its visibility map. The caller must hold the same lock as for [`Table::vacuum`].
     pub async fn build_visibility_map(&self, covering: &CoveringIndex) -> Result<(), TxnError> {
-        let mut txn = self.system.begin(Isolation::RepeatableRead);
-        txn.begin_statement();
-        let sweep = Sweep { table: self, owner: txn.owner(), horizon: self.system.horizon() };
+        let sweep = Sweep::begin(self).await?;
         let mut report = VacuumReport::default();
-        sweep.index(&covering.index, Some(covering), &mut report).await?;
+        sweep.index(&covering.index, LeafWalk::new(covering.index.tree), Some(covering), &mut report).await?;
         report.count();
         Ok(())
     }

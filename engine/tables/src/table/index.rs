@@ -7,7 +7,6 @@ use sextant_pages::btree::{Edit, Tree};
 use sextant_pages::buffer::Step;
 use tokio::sync::MutexGuard;
 
-use super::garbage::{Candidate, GarbageKind};
 use super::long_key::{shorten_in_place, stored_key};
 use super::method::{Gin, IndexMethod, IndexStorage};
 use super::unique::Conflict;
@@ -95,13 +94,9 @@ impl Index {
         }
     }
 
-    /// Removes a key of a locked row. Returns whether it existed.
-    pub(super) async fn remove_key(&self, table: &Table, key: &[u8], row: RowId) -> Result<bool, TxnError> {
-        let at = IndexStorage { index: self, table };
-        match self.method() {
-            Some(method) => method.remove(at, row, key).await,
-            None => at.delete(&entry_key(key, row)).await,
-        }
+    /// Whether the index's tree holds nothing but keys followed by row ids.
+    pub(super) fn has_plain_entries(&self) -> bool {
+        self.method().is_none_or(|method| method.has_plain_entries())
     }
 
     /// Whether a search of the index finds the entry of a row's key.
@@ -186,8 +181,9 @@ impl Index {
         let key = &*table.key_to_write(key)?;
         let entry = entry_key(key, row);
         if !txn.is_newly_inserted(&table.tree, row.0) {
-            Box::pin(self.note_obsolete(txn, table, key, row)).await?;
+            Box::pin(self.note_key_change(txn, table, Some(key), row)).await?;
         }
+        table.shared.claims.wait(self, row, key).await;
         if !(self.unique && unique_check) {
             self.put_entry(table, &entry).await?;
         } else if !self.put_if_alone(table, key, &entry).await? {
@@ -233,8 +229,9 @@ impl Index {
         let key = &*table.key_to_write(key)?;
         let entry = entry_key(key, row);
         if !txn.is_newly_inserted(&table.tree, row.0) {
-            Box::pin(self.note_obsolete(txn, table, key, row)).await?;
+            Box::pin(self.note_key_change(txn, table, Some(key), row)).await?;
         }
+        table.shared.claims.wait(self, row, key).await;
         let _gate = table.system.lock_unique_key(self.oid, key).await;
         let before = table.system.runs.mark();
         let mut conflict = Box::pin(self.unique_conflict(txn, table, key, row)).await?;
@@ -277,6 +274,7 @@ impl Index {
     ) -> Result<bool, TxnError> {
         let key = &*table.key_to_write(key)?;
         let entry = entry_key(key, row);
+        table.shared.claims.wait(self, row, key).await;
         if self.put_if_alone(table, key, &entry).await? {
             return txn.record_write(self.oid, || KeyRange::key(&entry)).map(|()| true);
         }
@@ -344,49 +342,34 @@ impl Index {
         table: &Table,
         row: RowId,
     ) -> Result<(), TxnError> {
-        // Pass an empty key as the new key. It differs from every real key, so the old entry is always queued
-        // for cleanup.
-        Box::pin(self.note_obsolete(txn, table, &[], row)).await
+        Box::pin(self.note_key_change(txn, table, None, row)).await
     }
 
-    /// Queues the entry of the row's previous key for cleanup, after an update changed it to `key`.
-    async fn note_obsolete(
+    /// Logs the purge notes for the previous and the new key of a row, if it has been updated.
+    async fn note_key_change(
         &self,
         txn: &mut Transaction,
         table: &Table,
-        key: &[u8],
+        key: Option<&[u8]>,
         row: RowId,
     ) -> Result<(), TxnError> {
-        if txn.id().is_none() {
-            return Ok(());
-        }
-        let by = txn.id_for_write().await?;
-        let Some(value) = table.stored(row).await? else {
-            return Ok(());
+        let Some(value) = table.stored(row).await? else { return Ok(()) };
+        let own = txn.own_ids();
+        let previous_key = || {
+            let (header, bytes) = split(&table.tree, &value)?;
+            if !own.contains(header.txid) {
+                return Ok(None);
+            }
+            let mut before = bytes.to_vec();
+            let older = table.system.previous_version(&table.tree, row.0, &header, &mut before)?;
+            older.map(|older| self.key(table, row, &older, &before)).transpose()
         };
-        let had = table
-            .system
-            .pool()
-            .run(|| {
-                let (header, bytes) = split(&table.tree, &value)?;
-                let mut before = bytes.to_vec();
-                let older = match header.txid == by {
-                    true => table.system.previous_version(&table.tree, row.0, &header, &mut before)?,
-                    false => None,
-                };
-                match older {
-                    Some(older) if !older.deleted => self.key(table, row, &older, &before),
-                    _ => Ok(None),
-                }
-            })
-            .await?;
-        if let Some(had) = had
-            && had.bytes != key
-        {
-            let what = GarbageKind::Entry(self.oid, had.bytes);
-            table.shared.garbage.add(Candidate { by, row, what });
-        }
-        Ok(())
+        let Some(had) = table.system.pool().run(previous_key).await? else { return Ok(()) };
+        txn.write_notes(table, |notes| {
+            notes.lost_keys(self.tree.root, row.0, had.as_ref().map(|had| had.bytes.as_slice()));
+            notes.gained_keys(self.tree.root, row.0, key);
+        })
+        .await
     }
 
     pub(super) async fn put_entry(&self, table: &Table, entry: &[u8]) -> Result<(), TxnError> {

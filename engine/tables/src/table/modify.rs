@@ -9,7 +9,6 @@ use sextant_pages::buffer::{Step, StorageError};
 use sextant_pages::mtr::MiniTxn;
 use sextant_redo::Lsn;
 
-use super::garbage::{Candidate, GarbageKind};
 use super::{RowBytes, RowId, Table, row_key};
 use crate::stats::RelationCounter;
 use crate::txn::undo::{NewerVersion, UndoSlot, append, encode};
@@ -41,7 +40,7 @@ enum Head {
 
 /// The result of one attempt to write a new row version.
 enum Changed {
-    Done { was_large: bool },
+    Done,
     PageFull,
     Busy(TxId),
     Gone,
@@ -290,22 +289,16 @@ impl Table {
         yielding::yield_if_due_amortized().await;
         let mut undo = Vec::with_capacity(128);
         loop {
-            let slot = txn.undo_slot().await?;
-            let (changed, _) = self
-                .system
-                .pool()
-                .write_with_lsn_callback(
-                    |mtr| self.change_step(mtr, &change, slot, &mut undo),
-                    |_| slot.appended(),
-                )
-                .await?;
+            let slot = txn.undo_slot(self).await?;
+            let (changed, _) =
+                self.system.pool().write(|mtr| self.change_step(mtr, &change, slot, &mut undo)).await?;
             self.remove_from_visibility_maps(row).await?;
             match changed {
-                Changed::Done { was_large } => {
-                    self.record_change(change.by, row, new.is_none(), was_large);
+                Changed::Done => {
+                    self.count_change(new.is_none());
                     return txn.record_write(self.oid, || KeyRange::numbers(row.0..row.0 + 1));
                 }
-                Changed::PageFull => txn.seal_undo(),
+                Changed::PageFull => txn.seal_undo(self),
                 Changed::Busy(by) => {
                     return Err(TxnError::NotLocked { table: self.oid, row: row.0, by });
                 }
@@ -316,17 +309,12 @@ impl Table {
         }
     }
 
-    /// Counts a written version, and tells the cleaner what it has made obsolete.
-    pub(super) fn record_change(&self, by: TxId, row: RowId, is_deletion: bool, was_large: bool) {
+    pub(super) fn count_change(&self, is_deletion: bool) {
         if is_deletion {
             self.stats.table.add(RelationCounter::Deleted, 1);
             self.shared.recent_deletions.fetch_add(1, Ordering::Relaxed);
-            self.shared.garbage.add(Candidate { by, row, what: GarbageKind::Row });
-            return;
-        }
-        self.stats.table.add(RelationCounter::Updated, 1);
-        if was_large {
-            self.shared.garbage.add(Candidate { by, row, what: GarbageKind::Values });
+        } else {
+            self.stats.table.add(RelationCounter::Updated, 1);
         }
     }
 
@@ -356,6 +344,7 @@ impl Table {
                 root: self.tree.root,
                 row: change.row.0,
                 bytes: change.new.map_or(&*current.row, |new| new.bytes),
+                is_deletion: change.new.is_none(),
             };
             undo.clear();
             encode(newer, &current.header, &current.row, undo);
@@ -369,8 +358,7 @@ impl Table {
                 txid: change.by,
                 undo: Some(at),
             };
-            let done = Changed::Done { was_large: current.header.large };
-            Ok((Edit::Put(header.encode_with_row(newer.bytes)), done))
+            Ok((Edit::Put(header.encode_with_row(newer.bytes)), Changed::Done))
         })
     }
 }

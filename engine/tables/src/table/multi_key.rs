@@ -3,22 +3,20 @@
 //! All invariants of ordinary indexes apply. A row may have thousands of keys, so this code avoids rereading the row for each key.
 
 use std::borrow::Cow;
-use std::collections::BTreeSet;
-use std::ops::Bound;
 
+use sextant_pages::btree::PositionHint;
 use sextant_pages::buffer::{Step, StepInterruption, StorageError};
 
 use super::build::{BuildError, NeedsUniqueCheck};
-use super::garbage::{Candidate, GarbageKind};
 use super::index::{entry_key, split_entry};
-use super::leaves::copy_leaf;
 use super::method::IndexStorage;
-use super::prefetch::TreePrefetch;
-use super::sweep::{Sweep, SweepOutcome};
+use super::purge::{LeafWalk, Sweep};
+use super::scan::row_of;
 use super::{Index, RowId, Table, VacuumReport};
-use crate::spill::SortedReader;
+use crate::spill::{Budget, SortedReader, Sorter};
 use crate::txn::version::Header;
-use crate::txn::{KeyRange, Outcome, Transaction, TxnError};
+use crate::txn::{KeyRange, Transaction, TxnError};
+use crate::yielding;
 
 /// The memory limit, in bytes, for vacuum's sort of the entries that an index should have.
 const MEMORY: usize = 16 << 20;
@@ -50,6 +48,19 @@ impl Index {
     ) -> Result<(), TxnError> {
         let keys: Vec<(RowId, Vec<u8>)> = keys.into_iter().collect();
         let Some(method) = self.method().filter(|_| !keys.is_empty()) else { return Ok(()) };
+        let of_rows: Vec<&[(RowId, Vec<u8>)]> = keys.chunk_by(|a, b| a.0 == b.0).collect();
+        for of_row in of_rows {
+            let row = of_row[0].0;
+            if !txn.is_newly_inserted(&table.tree, row.0) {
+                txn.write_notes(table, |notes| {
+                    notes.gained_keys(self.tree.root, row.0, of_row.iter().map(|(_, key)| key.as_slice()))
+                })
+                .await?;
+            }
+            for (_, key) in of_row {
+                table.shared.claims.wait(self, row, key).await;
+            }
+        }
         method.insert(IndexStorage { index: self, table }, &keys).await?;
         keys.iter()
             .try_for_each(|(row, key)| txn.record_write(self.oid, || KeyRange::key(&entry_key(key, *row))))
@@ -63,55 +74,32 @@ impl Index {
         row: RowId,
         keys: Vec<Vec<u8>>,
     ) -> Result<(), TxnError> {
-        let by = txn.id_for_write().await?;
-        table.shared.garbage.add(Candidate { by, row, what: GarbageKind::Entries(self.oid, keys) });
-        Ok(())
+        txn.write_notes(table, |notes| notes.lost_keys(self.tree.root, row.0, keys.iter().map(Vec::as_slice)))
+            .await
     }
 }
 
 impl Sweep<'_> {
-    /// Removes the row's index entries for `keys`, except for keys that occur in a row version that a
-    /// snapshot may still see.
-    pub(super) async fn entries(
-        &self,
-        index: &Index,
-        keys: &[Vec<u8>],
-        row: RowId,
-    ) -> Result<SweepOutcome, TxnError> {
-        let Some(_held) = self.lock(row).await else {
-            return Ok(SweepOutcome::Busy);
-        };
-        let needed = match self.table.stored(row).await? {
-            Some(value) => self.needed_keys(index, row, &value).await?,
-            None => BTreeSet::new(),
-        };
-        let mut report = VacuumReport::default();
-        for key in keys.iter().filter(|key| !needed.contains(*key)) {
-            let removed = index.remove_key(self.table, key, row).await?;
-            report.entries_removed += u64::from(removed);
-        }
-        Ok(if report.entries_removed > 0 { SweepOutcome::Removed(report) } else { SweepOutcome::Kept })
-    }
-
-    /// Returns the keys of all row versions that a snapshot may still see.
-    async fn needed_keys(
-        &self,
-        index: &Index,
-        row: RowId,
-        value: &[u8],
-    ) -> Result<BTreeSet<Vec<u8>>, TxnError> {
-        let step = || {
-            let mut needed = BTreeSet::new();
-            self.table.system.each_version(&self.table.tree, row.0, value, |header, outcome, bytes| {
-                if !header.deleted {
-                    let keys = index.keys(self.table, row, header, bytes)?;
-                    needed.extend(keys.into_iter().map(|key| key.bytes));
+    /// Returns the sorted entries that the rows need.
+    async fn required_entries(&self, index: &Index) -> Result<SortedReader<NeedsUniqueCheck>, BuildError> {
+        let mut sorter = Sorter::new(Budget::new(&self.table.system.spill, MEMORY), usize::MAX);
+        let (mut walk, mut near) = (LeafWalk::new(self.table.tree), PositionHint::default());
+        while let Some(rows) = walk.next(self).await? {
+            for (key, _) in rows {
+                let Some(row) = row_of(&key) else { continue };
+                yielding::yield_if_due().await;
+                let needed = self.pool().run(|| self.needed_keys(index, row, &mut near)).await;
+                for key in needed.map_err(TxnError::from)?.unwrap_or_default() {
+                    if sorter.push(entry_key(&key, row), NeedsUniqueCheck(false)) {
+                        sorter.prune_or_spill().await?;
+                    }
                 }
-                Ok(!matches!(outcome, Outcome::Committed(lsn) if lsn <= self.horizon))
-            })?;
-            Ok(needed)
-        };
-        Ok(self.pool().run(step).await?)
+            }
+        }
+        self.end_turn();
+        let sorted = sorter.finish().await;
+        self.next_turn().await?;
+        Ok(sorted?)
     }
 
     /// Vacuums a multi-key index. The entries that the rows require are sorted and merged with the existing ones, and only the
@@ -122,24 +110,20 @@ impl Sweep<'_> {
         first_byte_max: u8,
         report: &mut VacuumReport,
     ) -> Result<(), TxnError> {
-        let mut wanted = RequiredEntries::new(index.sorted_entries(self.table, MEMORY).await)?;
-        let (mut from, mut ahead) = (Some(Bound::Unbounded), TreePrefetch::default());
-        while let Some(start) = from {
-            ahead.next(&self.table.system, &index.tree, &start);
-            let (entries, next) = copy_leaf(self.pool(), &index.tree, start).await?;
+        let mut wanted = RequiredEntries::new(self.required_entries(index).await)?;
+        let mut walk = LeafWalk::new(index.tree);
+        while let Some(entries) = walk.next(self).await? {
+            let mut surplus = Vec::new();
             for (entry, _) in entries {
                 if entry.first().is_some_and(|first| *first > first_byte_max) {
-                    return Ok(());
+                    break;
                 }
                 report.entries_seen += 1;
-                if !wanted.has(&entry).await?
-                    && let Some((key, row)) = split_entry(&entry)
-                {
-                    report.take(&self.entry(index, key, row).await?);
+                if !wanted.has(&entry).await? {
+                    surplus.extend(split_entry(&entry).map(|(key, row)| (row, key.to_vec())));
                 }
             }
-            from = next;
-            tokio::task::yield_now().await;
+            report.entries_removed += self.entries(index, surplus).await?;
         }
         Ok(())
     }

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use std::ops::Bound;
 
 use sextant_pages::btree::{Tree, UpcomingLeaves};
-use sextant_pages::buffer::{BufferPool, FrameLocation, Step};
+use sextant_pages::buffer::{BufferPool, FrameLocation, Step, StepInterruption};
 
 use super::Table;
 use crate::txn::{TransactionSystem, TxnError};
@@ -128,5 +128,39 @@ impl TreePrefetch {
             self.until_next = pages.len().clamp(1, REQUEST);
         }
         self.until_next -= 1;
+    }
+}
+
+/// Prefetches for a pass over ascending keys. It costs nothing while their leaves are cached.
+pub(crate) struct SortedPrefetch<'a> {
+    system: &'a TransactionSystem,
+    tree: Tree,
+    /// The number of keys at the end whose leaves have not been requested.
+    unrequested: usize,
+}
+
+impl<'a> SortedPrefetch<'a> {
+    pub(crate) fn new(system: &'a TransactionSystem, tree: Tree) -> SortedPrefetch<'a> {
+        SortedPrefetch { system, tree, unrequested: usize::MAX }
+    }
+
+    /// Passes on the result of a step for the first of `rest`. If the step missed a page, requests the leaves of the next keys.
+    pub(crate) fn on_miss<T>(&mut self, result: Step<T>, rest: &[impl AsRef<[u8]>]) -> Step<T> {
+        if !matches!(result, Err(StepInterruption::Missing(_))) || rest.len() > self.unrequested {
+            return result;
+        }
+        let (mut leaves, mut count) = (Vec::new(), 0);
+        while leaves.len() < REQUEST
+            && let Some(key) = rest.get(count)
+            && let Ok(found) = self.tree.leaves_from(self.system.pool(), (key.as_ref(), None), 1)
+        {
+            if found.pages.first() != leaves.last() {
+                leaves.extend(found.pages);
+            }
+            count += 1;
+        }
+        self.unrequested = rest.len() - count;
+        self.system.shared_pool().prefetch(&leaves, 0);
+        result
     }
 }

@@ -10,6 +10,7 @@ use sextant_pages::mtr::MiniTxn;
 use super::run::put_run;
 use super::{RowBytes, RowId, Table, row_key};
 use crate::stats::RelationCounter;
+use crate::txn::undo::{Notes, append};
 use crate::txn::version::{HEADER_SIZE, Header};
 use crate::txn::visibility::VisibilityResult;
 use crate::txn::{KeyRange, Outcome, Snapshot, Transaction, TxId, TxnError};
@@ -54,7 +55,7 @@ impl Table {
         row: RowBytes<'_>,
     ) -> Result<(), TxnError> {
         let header = self.first_version(txn, row).await?;
-        self.put_new(id, &header.encode_with_row(row.bytes)).await?;
+        self.put_new(txn, header.txid, id, &header.encode_with_row(row.bytes)).await?;
         self.record_insertion(txn, id..id + 1)
     }
 
@@ -97,20 +98,41 @@ impl Table {
             run.push((key, value));
             left = behind;
         }
+        if let Some(noted) = txn.rows_to_note(self, header.txid, first..first + count) {
+            txn.write_notes(self, |notes| notes.inserted(&noted)).await?;
+            txn.record_noted_rows(self, header.txid, noted);
+        }
         put_run(self.system.pool(), &self.tree, &run).await?;
         self.record_insertion(txn, first..first + count)
     }
 
-    async fn put_new(&self, id: u64, value: &[u8]) -> Result<(), TxnError> {
+    /// Writes a new row, together with its purge note if no earlier one covers it.
+    async fn put_new(&self, txn: &mut Transaction, by: TxId, id: u64, value: &[u8]) -> Result<(), TxnError> {
         yielding::yield_if_due_amortized().await;
-        let key = row_key(id);
-        let step = |mtr: &mut MiniTxn<'_>| {
-            self.tree.edit(mtr, &key, |old, _| {
-                debug_assert!(old.is_none(), "a row id must not be assigned twice");
-                Ok((Edit::Put(value.to_vec()), ()))
-            })
-        };
-        self.system.pool().write(step).await?;
+        let (key, noted) = (row_key(id), txn.rows_to_note(self, by, id..id + 1));
+        let mut notes = Notes::new(by, self.tree.root);
+        noted.iter().for_each(|rows| notes.inserted(rows));
+        loop {
+            let slot = if noted.is_some() { Some(txn.undo_slot(self).await?) } else { None };
+            let step = |mtr: &mut MiniTxn<'_>| {
+                self.tree.edit(mtr, &key, |old, mtr| {
+                    debug_assert!(old.is_none(), "a row id must not be assigned twice");
+                    if let Some(slot) = slot
+                        && append(mtr, slot, &notes.bytes)?.is_none()
+                    {
+                        return Ok((Edit::Keep, false));
+                    }
+                    Ok((Edit::Put(value.to_vec()), true))
+                })
+            };
+            if self.system.pool().write(step).await?.0 {
+                break;
+            }
+            txn.seal_undo(self);
+        }
+        if let Some(rows) = noted {
+            txn.record_noted_rows(self, by, rows);
+        }
         Ok(())
     }
 

@@ -205,6 +205,12 @@ impl Index {
         keys.sort().await;
         let (pool, mut left) = (table.system.pool(), Vec::new());
         for part in keys.places.chunks(AT_ONCE) {
+            if !table.shared.claims.is_empty() {
+                for place in part {
+                    let Some((key, row)) = split_entry(keys.entry(place)) else { continue };
+                    table.shared.claims.wait(self, row, key).await;
+                }
+            }
             let entries = |distinct: bool| -> Vec<RunEntry<'_>> {
                 let meant = part.iter().filter(|place| (self.unique && place.distinct) == distinct);
                 meant.map(|place| (keys.entry(place), &[][..])).collect()

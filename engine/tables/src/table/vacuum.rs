@@ -1,22 +1,18 @@
-//! Vacuum, which removes dead rows, stale index entries and unreferenced large values.
-//!
-//! Index entries are removed first, then rows, then values. Whatever a crash leaves behind is removed by the next pass.
+//! Vacuum, which reads a whole table and its indexes. It removes all garbage, whether or not the undo log names it, and merges
+//! sparse pages.
 
 use std::ops::Bound;
 
 use sextant_pages::buffer::PrefetchWindow;
 
 use super::index::split_entry;
-use super::leaves::{copy_leaf, copy_rows};
 use super::method::{IndexStorage, Vacuum};
-use super::prefetch::TreePrefetch;
+use super::purge::{LeafWalk, Sweep};
 use super::scan::row_of;
-use super::sweep::{Sweep, SweepOutcome};
 use super::values::{end_of_rows, last_of_row};
 use super::{CoveringIndex, Index, Table};
 use crate::stats::progress::{self, Command};
-use crate::txn::version::Header;
-use crate::txn::{Isolation, METRICS, Outcome, TxnError};
+use crate::txn::{METRICS, TxnError};
 
 /// The counts from one vacuum or cleanup pass.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
@@ -34,14 +30,6 @@ pub struct VacuumReport {
 }
 
 impl VacuumReport {
-    pub(super) fn take(&mut self, swept: &SweepOutcome) {
-        if let SweepOutcome::Removed(more) = swept {
-            self.rows_removed += more.rows_removed;
-            self.entries_removed += more.entries_removed;
-            self.values_removed += more.values_removed;
-        }
-    }
-
     pub(super) fn count(&self) {
         METRICS.vacuumed_rows.inc_by(self.rows_removed);
         METRICS.vacuumed_index_entries.inc_by(self.entries_removed);
@@ -65,30 +53,17 @@ impl Table {
         let _reporting =
             progress::begin(Command::Vacuum, self.system.database_oid(), self.oid, "vacuuming indexes");
         self.shared.visibility.retain(indexes);
-        let mut txn = self.system.begin(Isolation::RepeatableRead);
-        txn.begin_statement();
-        let lost = self.shared.garbage.overflow_count();
-        let sweep = Sweep { table: self, owner: txn.owner(), horizon: self.system.horizon() };
-        let mut report = VacuumReport::default();
+        let (sweep, mut report) = (Sweep::begin(self).await?, VacuumReport::default());
+        sweep.backlog(indexes, &mut report).await?;
+        (report.rows_seen, report.entries_seen) = (report.rows_removed, report.entries_removed);
         for index in indexes {
             let covering = covering.iter().find(|one| one.index.oid == index.oid);
-            match index.method() {
-                None => sweep.index(index, covering, &mut report).await?,
-                Some(method) => {
-                    method
-                        .vacuum(
-                            IndexStorage { index, table: self },
-                            Vacuum { sweep: &sweep, report: &mut report },
-                        )
-                        .await?
-                }
-            }
+            sweep.index(index, LeafWalk::new(index.tree), covering, &mut report).await?;
         }
         self.begin_reported_scan("scanning heap").await?;
-        sweep.table(indexes, &mut report).await?;
+        sweep.all_rows(LeafWalk::new(self.tree), indexes, &mut report).await?;
         progress::enter_phase("performing final cleanup");
         sweep.all_values(&mut report).await?;
-        self.shared.garbage.clear_overflow(lost);
         report.count();
         Ok(report)
     }
@@ -99,15 +74,19 @@ impl Sweep<'_> {
     pub(super) async fn index(
         &self,
         index: &Index,
+        mut walk: LeafWalk,
         covering: Option<&CoveringIndex>,
         report: &mut VacuumReport,
     ) -> Result<(), TxnError> {
+        if let Some(method) = index.method() {
+            return method
+                .vacuum(IndexStorage { index, table: self.table }, Vacuum { sweep: self, report })
+                .await;
+        }
         let mut build = covering.map(|covering| (covering, self.table.shared.visibility.begin_build(index)));
-        let (mut from, mut ahead) = (Some(Bound::Unbounded), TreePrefetch::default());
         let mut row_prefetch = PrefetchWindow::default();
-        while let Some(start) = from {
-            ahead.next(&self.table.system, &index.tree, &start);
-            let (entries, next) = copy_leaf(self.pool(), &index.tree, start).await?;
+        while let Some(entries) = walk.next(self).await? {
+            let mut stale = Vec::new();
             for (at, (entry, value)) in entries.iter().enumerate() {
                 if let Some(upcoming) = row_prefetch.advance(at..entries.len()) {
                     let rows: Vec<_> = entries[upcoming]
@@ -122,18 +101,17 @@ impl Sweep<'_> {
                     && self.prepare_entry(covering, entry, value).await?
                 {
                     map.passed.insert(row);
-                    continue;
-                }
-                let swept = self.entry(index, key, row).await?;
-                report.take(&swept);
-                if let Some((_, map)) = &mut build
-                    && !matches!(swept, SweepOutcome::Removed(_))
-                {
+                } else if !self.is_entry_needed(index, key, row).await? {
+                    stale.push((row, key.to_vec()));
+                } else if let Some((_, map)) = &mut build {
                     map.failed.insert(row);
                 }
             }
-            from = next;
-            tokio::task::yield_now().await;
+            let removed = self.entries(index, stale.clone()).await?;
+            report.entries_removed += removed;
+            if let Some((_, map)) = build.as_mut().filter(|_| removed < stale.len() as u64) {
+                stale.iter().for_each(|(row, _)| map.failed.insert(*row));
+            }
         }
         if let Some((_, map)) = build {
             map.finish(self.table, self.horizon).await?;
@@ -141,40 +119,32 @@ impl Sweep<'_> {
         Ok(())
     }
 
-    /// Whether a row's newest version is known, without reading a page, to be neither deleted nor rolled back.
-    fn is_alive(&self, value: &[u8]) -> bool {
-        let is_there = |id| !matches!(self.table.system.cached_outcome(id), None | Some(Outcome::Aborted));
-        Header::split(value).is_some_and(|(header, _)| !header.deleted && is_there(header.txid))
-    }
-
-    async fn table(&self, indexes: &[Index], report: &mut VacuumReport) -> Result<(), TxnError> {
-        let (mut from, mut ahead) = (Some(Bound::Unbounded), TreePrefetch::default());
-        while let Some(start) = from {
-            ahead.next(&self.table.system, &self.table.tree, &start);
-            let (rows, next) = copy_rows(self.pool(), &self.table.tree, start).await?;
+    /// Removes the dead rows.
+    pub(super) async fn all_rows(
+        &self,
+        mut walk: LeafWalk,
+        indexes: &[Index],
+        report: &mut VacuumReport,
+    ) -> Result<(), TxnError> {
+        while let Some(rows) = walk.next(self).await? {
             self.table.report_leaf(rows.iter().filter_map(|(key, _)| row_of(key)));
-            for (key, value) in rows {
-                report.rows_seen += 1;
-                if self.is_alive(&value) {
-                    continue;
-                }
-                if let Some(row) = row_of(&key) {
-                    report.take(&self.row(row, indexes).await?);
-                }
-            }
-            from = next;
-            tokio::task::yield_now().await;
+            report.rows_seen += rows.len() as u64;
+            let suspects: Vec<[u8; 8]> = rows
+                .iter()
+                .filter(|(_, value)| !self.is_alive(value))
+                .filter_map(|(key, _)| key.first_chunk().copied())
+                .collect();
+            self.rows(&suspects, indexes, report).await?;
         }
         Ok(())
     }
 
     /// Removes unreferenced large values, visiting each row that has any without reading their contents.
-    async fn all_values(&self, report: &mut VacuumReport) -> Result<(), TxnError> {
+    pub(super) async fn all_values(&self, report: &mut VacuumReport) -> Result<(), TxnError> {
         let mut from = Bound::Included(end_of_rows().to_vec());
         while let Some(row) = self.table.next_with_values(from).await? {
-            report.take(&self.values(row).await?);
+            report.values_removed += self.values(row).await?;
             from = Bound::Excluded(last_of_row(row));
-            tokio::task::yield_now().await;
         }
         Ok(())
     }

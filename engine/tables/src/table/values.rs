@@ -12,7 +12,7 @@
 //! - A value is immutable. It is written before the row that references it, under a name that is unique within that row: its
 //!   writer's transaction id and a number.
 //! - A value stays while a possibly visible version of its row references it, or while its writer is in progress. Otherwise
-//!   `sweep` removes it under the row's lock. Like an index entry, an unreferenced value is harmless garbage, so neither a
+//!   purge removes it. Like an index entry, an unreferenced value is harmless garbage, so neither a
 //!   rollback nor a crash needs to undo anything.
 
 mod chunks;
@@ -33,7 +33,6 @@ use self::chunks::{CHUNKS_AT_ONCE, ChunkRead, PACKED_CHUNK_BYTES, chunk_bytes};
 pub use self::packed::PackedValue;
 use self::packed::{HEADER_BYTES, Header};
 pub use self::reader::ValueReader;
-use super::garbage::{Candidate, GarbageKind};
 use super::{Index, RowId, Table};
 use crate::txn::{Transaction, TxId, TxnError};
 
@@ -146,7 +145,7 @@ impl Table {
             return Err(StorageError::ValueTooLarge { len, limit: large::MAX_VALUE_BYTES }.into());
         }
         let by = txn.id_for_write().await?;
-        self.shared.garbage.add(Candidate { by, row, what: GarbageKind::Values });
+        txn.write_notes(self, |notes| notes.large_value(row.0)).await?;
         // Numbers may wrap around, because they need only differ within a row.
         Ok(LargeRef {
             writer: by.0,

@@ -1,25 +1,25 @@
-//! The background tasks of the transaction system. One reclaims undo pages, repairs rows whose newest version was rolled
-//! back, and logs the current time. One frees dropped trees, one deallocates free pages, and one reports the
+//! The background tasks of the transaction system. One reclaims undo pages and repairs rows whose newest version was rolled
+//! back. One logs the current time, one frees dropped trees, one deallocates free pages, and one reports the
 //! minimum read point to storage. They block neither statements nor each other.
 
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use sextant_pages::buffer::StorageError;
+use sextant_pages::buffer::{StorageError, using_reserve};
 use sextant_redo::Lsn;
 
 use super::TransactionSystem;
 use super::clock::log_current_second;
 use super::metrics::METRICS;
-use super::undo::ReclaimReport;
+use crate::table::Purge;
 
 const INTERVAL: Duration = Duration::from_millis(250);
-/// If one pass reclaims this many pages, the next pass starts almost at once.
-const MUCH: usize = 256;
 
 /// Starts the background tasks, which run until the transaction system is dropped.
 pub(super) fn spawn(system: &Arc<TransactionSystem>) {
     tokio::spawn(tidy(Arc::downgrade(system)));
+    tokio::spawn(reclaim(Arc::downgrade(system)));
+    Purge::spawn(system);
     tokio::spawn(free(Arc::downgrade(system)));
     tokio::spawn(super::deallocator::run(Arc::downgrade(system)));
     tokio::spawn(super::commit_table::truncate::run(Arc::downgrade(system)));
@@ -42,9 +42,9 @@ async fn advance_read_floor(system: Weak<TransactionSystem>) {
 }
 
 async fn tidy(system: Weak<TransactionSystem>) {
-    let (mut pause, mut clock) = (INTERVAL, None);
+    let mut clock = None;
     loop {
-        tokio::time::sleep(pause).await;
+        tokio::time::sleep(INTERVAL).await;
         let Some(system) = system.upgrade() else {
             return;
         };
@@ -53,13 +53,30 @@ async fn tidy(system: Weak<TransactionSystem>) {
         {
             return;
         }
-        match system.run_maintenance().await {
-            // The pass reclaimed many pages, so more are probably waiting.
-            Ok(report) if report.reclaimed >= MUCH => pause = INTERVAL / 50,
-            Ok(_) => pause = INTERVAL,
-            Err(error) if ends(&error, "undo reclamation") => return,
-            Err(_) => {}
+        if let Err(error) = system.observe().await
+            && ends(&error, "maintenance")
+        {
+            return;
         }
+    }
+}
+
+async fn reclaim(system: Weak<TransactionSystem>) {
+    let (mut pause, mut has_failed) = (INTERVAL, false);
+    loop {
+        tokio::time::sleep(std::mem::replace(&mut pause, INTERVAL)).await;
+        let Some(system) = system.upgrade() else { return };
+        let result = using_reserve(system.reclaim_undo()).await;
+        match &result {
+            Ok(report) if report.has_more => pause = Duration::ZERO,
+            Ok(_) => {}
+            Err(StorageError::Volume(error)) if !error.is_retryable() => return,
+            Err(_) if has_failed => METRICS.purge_failures.inc(),
+            Err(error) => {
+                tracing::warn!(%error, "could not reclaim some undo pages, which keep their space; will retry")
+            }
+        }
+        has_failed = result.is_err();
     }
 }
 
@@ -94,9 +111,15 @@ pub(super) fn ends(error: &StorageError, what: &str) -> bool {
 }
 
 impl TransactionSystem {
-    /// Runs one maintenance pass, which updates the metrics and reclaims undo pages.
-    pub(crate) async fn run_maintenance(&self) -> Result<ReclaimReport, StorageError> {
-        let _one = self.tidying.lock().await;
+    /// Runs one pass of the tasks that update the metrics and reclaim undo pages.
+    #[cfg(test)]
+    pub(crate) async fn run_maintenance(&self) -> Result<super::undo::ReclaimReport, StorageError> {
+        self.observe().await?;
+        self.reclaim_undo().await
+    }
+
+    /// Updates the metrics, and forgets what no snapshot needs.
+    async fn observe(&self) -> Result<(), StorageError> {
         let horizon = self.horizon();
         let store = self.pool().store();
         METRICS.oldest_snapshot_lag.set(i64::try_from(store.vdl().bytes_since(horizon)).unwrap_or(i64::MAX));
@@ -106,7 +129,6 @@ impl TransactionSystem {
         METRICS.oldest_snapshot_age.set(age.as_secs_f64());
         METRICS.waiting.set(i64::try_from(self.waiter_count()).unwrap_or(i64::MAX));
         self.report_size().await;
-        self.forget_moves().await?;
-        self.reclaim_undo().await
+        self.forget_moves().await
     }
 }

@@ -26,6 +26,7 @@ impl Transaction {
     /// Exports the transaction's current snapshot until the transaction ends, and returns its identifier.
     pub fn export_snapshot(&mut self) -> String {
         let pin = Arc::clone(self.pinned());
+        pin.share();
         let mut exports = self.system.exports.0.lock();
         exports.retain(|other| other.pin.strong_count() > 0);
         // The identifier uses the same characters as PostgreSQL's.

@@ -21,7 +21,10 @@ pub(crate) struct Metrics {
     pub(crate) vacuumed_rows: IntCounter,
     pub(crate) vacuumed_index_entries: IntCounter,
     pub(crate) vacuumed_values: IntCounter,
-    pub(crate) garbage_lost: IntCounter,
+    pub(crate) purge_backlog: IntGauge,
+    pub(crate) purge_failures: IntCounter,
+    pub(crate) purge_delays: IntCounter,
+    pub(crate) tables_to_sweep: IntGauge,
     pub(crate) commit_table_ids: IntGauge,
     pub(crate) receipt_pages: IntGauge,
     pub(crate) aborted_set_ids: IntGauge,
@@ -41,6 +44,7 @@ fn gauge(name: &str, help: &str) -> IntGauge {
 
 impl Metrics {
     fn new() -> Metrics {
+        counter("sextant_engine_garbage_lost_total", "Always 0, because purge works from the undo log");
         Metrics {
             commits: counter("sextant_engine_commits_total", "Committed transactions that wrote data"),
             rollbacks: counter(
@@ -87,9 +91,21 @@ impl Metrics {
                 "sextant_engine_vacuumed_values_total",
                 "Large values removed because no row references them any more",
             ),
-            garbage_lost: counter(
-                "sextant_engine_garbage_lost_total",
-                "Dead rows, index entries and large values left for a vacuum of the whole table because the background cleaner's queue was full",
+            purge_backlog: gauge(
+                "sextant_engine_purge_backlog_rows",
+                "Dead rows, and rows with obsolete index entries or large values, that await purge",
+            ),
+            purge_failures: counter(
+                "sextant_engine_purge_failures_total",
+                "Failed attempts to purge a table or to reclaim undo pages",
+            ),
+            purge_delays: counter(
+                "sextant_engine_purge_delays_total",
+                "Pauses of writers because the purge of their table kept falling behind",
+            ),
+            tables_to_sweep: gauge(
+                "sextant_engine_tables_to_sweep",
+                "Tables that remain in the pass that removes the garbage from before format 25",
             ),
             commit_table_ids: gauge(
                 "sextant_engine_commit_table_ids",

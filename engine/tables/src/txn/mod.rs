@@ -9,11 +9,11 @@
 //! | `id`, `error` | transaction ids, isolation levels, errors |
 //! | `states`, `active`, `lookaside`, `commit_table` | transaction outcomes: recent ones in memory, older ones in pages, the oldest as a set of aborted ids |
 //! | `system_tree` | small trees of unversioned facts |
-//! | `snapshot`, `ages` | snapshots in use, and the horizon below which no snapshot reads |
+//! | `snapshot`, `horizons`, `ages` | snapshots in use, and the horizon below which no snapshot reads |
 //! | `exported` | exporting and importing snapshots |
 //! | `running` | the transactions that a snapshot does not see |
 //! | [`version`] | the header of every stored row version |
-//! | `undo` | older versions as deltas in undo pages, and their reclamation |
+//! | `undo` | the undo log: older versions, and the backlog of purge |
 //! | `followers` | what the replicas of this writer may still read |
 //! | `visibility` | which version a reader sees |
 //! | `ssi` | serializable snapshot isolation |
@@ -52,6 +52,7 @@ pub(crate) mod drops;
 mod error;
 mod exported;
 mod followers;
+mod horizons;
 mod id;
 mod in_flight;
 mod lock;
@@ -83,6 +84,7 @@ pub use advisory::{AdvisoryLockRequest, Scope, SessionLocks};
 pub use attached::TransactionAttachment;
 pub use error::TxnError;
 pub use followers::{ReplicaRegistration, ReplicaRegistry};
+pub(crate) use horizons::{Readers, TreeOwner};
 pub use id::{FIRST_USER_OID, Isolation, LockOwner, TxId};
 pub use in_flight::poll_with_commit_lsn;
 pub(crate) use lock::{DatabaseNumber, LockKey};
@@ -94,6 +96,7 @@ pub use prepared::{PREPARED_TRANSACTIONS_MAX, PreparedInfo, PreparedState, Prepa
 pub use receipt::Receipt;
 pub(crate) use row_locks::VersionLocks;
 pub use running::RunningTransactions;
+pub(crate) use snapshot::Pin;
 pub use snapshot::Snapshot;
 pub(crate) use ssi::{KeyRange, SsiHandle};
 pub use states::Outcome;

@@ -62,6 +62,13 @@ impl TransactionSystem {
         }
     }
 
+    /// Returns an id below which all transactions have ended and released their resources.
+    pub(crate) fn ended_below(&self) -> TxId {
+        self.note_ended();
+        let decided = TxId(self.ended.lock().0.back().map_or(0, |(_, id)| *id));
+        self.commits.active.ids().into_iter().fold(decided, TxId::min)
+    }
+
     /// Returns the transactions that a snapshot sees as in progress. Not for use on replicas, which assign no ids.
     pub async fn running_transactions(&self, snapshot: &Snapshot) -> Result<RunningTransactions, TxnError> {
         let begun = self.commits.next_id_synchronized();

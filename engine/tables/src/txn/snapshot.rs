@@ -10,7 +10,8 @@ use parking_lot::Mutex;
 use sextant_redo::Lsn;
 use sextant_volume_interface::LogStore;
 
-use super::{OwnTxIds, SsiHandle};
+use super::horizons::SessionKey;
+use super::{DatabaseNumber, OwnTxIds, Readers, SsiHandle};
 
 /// An MVCC snapshot, which determines the rows that a statement sees. It is cheap to clone; keep a clone for as long as anything
 /// reads with it.
@@ -36,11 +37,18 @@ impl Snapshot {
     }
 }
 
+#[derive(Debug)]
+struct Registration {
+    lsn: Lsn,
+    database: DatabaseNumber,
+    session: Option<SessionKey>,
+}
+
 #[derive(Debug, Default)]
 struct Registered {
     next: u64,
     /// Maps registration numbers to LSNs. Both only increase, so the first entry is the oldest by either measure.
-    in_use: BTreeMap<u64, Lsn>,
+    in_use: BTreeMap<u64, Registration>,
 }
 
 /// The registry of snapshots in use.
@@ -57,6 +65,15 @@ pub(crate) struct Pin {
     owner: Arc<Snapshots>,
 }
 
+impl Pin {
+    /// Makes the snapshot count for the temporary tables of all sessions.
+    pub(super) fn share(&self) {
+        if let Some(registration) = self.owner.registered.lock().in_use.get_mut(&self.number) {
+            registration.session = None;
+        }
+    }
+}
+
 impl Drop for Pin {
     fn drop(&mut self) {
         self.owner.registered.lock().in_use.remove(&self.number);
@@ -65,24 +82,30 @@ impl Drop for Pin {
 
 impl Snapshots {
     /// Registers a snapshot at the current VDL.
-    pub(crate) fn take(self: &Arc<Self>, store: &dyn LogStore) -> Arc<Pin> {
+    pub(crate) fn take(
+        self: &Arc<Self>,
+        store: &dyn LogStore,
+        database: DatabaseNumber,
+        session: Option<SessionKey>,
+    ) -> Arc<Pin> {
         let mut registered = self.registered.lock();
         let lsn = store.vdl();
         let number = registered.next;
         registered.next += 1;
-        registered.in_use.insert(number, lsn);
+        registered.in_use.insert(number, Registration { lsn, database, session });
         Arc::new(Pin { lsn, number, owner: self.clone() })
     }
 
-    /// Returns the LSN at or below which all commits are visible to every current and future snapshot.
-    pub(crate) fn horizon(&self, store: &dyn LogStore) -> Lsn {
+    /// Returns the LSN at or below which all commits are visible to every current and future snapshot of `readers`.
+    pub(crate) fn horizon(&self, store: &dyn LogStore, readers: Readers) -> Lsn {
         let registered = self.registered.lock();
-        registered.in_use.first_key_value().map_or_else(|| store.vdl(), |(_, lsn)| *lsn)
+        let oldest = registered.in_use.values().find(|one| readers.include(one.database, one.session));
+        oldest.map_or_else(|| store.vdl(), |one| one.lsn)
     }
 
     /// Returns the LSN of the oldest snapshot in use.
     pub(crate) fn oldest(&self) -> Option<Lsn> {
-        self.registered.lock().in_use.first_key_value().map(|(_, lsn)| *lsn)
+        self.registered.lock().in_use.first_key_value().map(|(_, one)| one.lsn)
     }
 
     /// Returns the number of the oldest registration in use, and the next number to be assigned.
@@ -110,17 +133,18 @@ mod tests {
             store.append(space, &mut mtr, &mut |_| {})
         };
         let snapshots = Arc::new(Snapshots::default());
+        let take = || snapshots.take(&*store, DatabaseNumber::FIRST, None);
         let before = log();
-        let (first, second) = (snapshots.take(&*store), snapshots.take(&*store));
+        let (first, second) = (take(), take());
         let after = log();
-        let third = snapshots.take(&*store);
+        let third = take();
         drop(first);
-        assert_eq!(snapshots.horizon(&*store), before);
+        assert_eq!(snapshots.horizon(&*store, Readers::Volume), before);
         drop(second);
-        assert_eq!(snapshots.horizon(&*store), after);
+        assert_eq!(snapshots.horizon(&*store, Readers::Volume), after);
         log();
-        assert_eq!(snapshots.horizon(&*store), after);
+        assert_eq!(snapshots.horizon(&*store, Readers::Volume), after);
         drop(third);
-        assert_eq!(snapshots.horizon(&*store), store.vdl());
+        assert_eq!(snapshots.horizon(&*store, Readers::Volume), store.vdl());
     }
 }

@@ -17,8 +17,9 @@ use tokio::sync::MutexGuard;
 use super::ages::SnapshotAges;
 use super::bulk_inserts::BulkInserts;
 use super::commit_table::CommitTable;
-use super::drops::PendingDrops;
+use super::drops::{PendingDrops, Visitors};
 use super::exported::Exports;
+use super::horizons::{Readers, SessionKey, TreeOwner};
 use super::lock::LockManager;
 use super::moves::Moves;
 use super::prepared::PreparedTransactions;
@@ -26,11 +27,11 @@ use super::redefined::RedefinedRelations;
 use super::running::XminHistory;
 use super::snapshot::{Pin, Snapshots};
 use super::ssi::{SsiHandle, SsiManager};
-use super::undo::UndoSpace;
+use super::undo::{Backlog, UndoSpace};
 use super::{DatabaseNumber, Isolation, LockOwner, ReplicaRegistry, SessionLocks, Transaction, TxnError};
 use crate::spill::{PageFile, Spill};
 use crate::stats::DatabaseStats;
-use crate::table::{Shared, Table, VolumeVisibility};
+use crate::table::{Purge, Shared, Table, VolumeVisibility};
 
 /// The number of striped mutexes that serialize unique checks.
 const UNIQUE_CHECK_STRIPES: usize = 256;
@@ -59,7 +60,10 @@ pub struct SharedTxnState {
     pub(crate) commits: CommitTable,
     pub(crate) locks: LockManager,
     pub(crate) undo: UndoSpace,
-    snapshots: Arc<Snapshots>,
+    pub(crate) backlog: Backlog,
+    pub(crate) purge: Purge,
+    pub(crate) visitors: Visitors,
+    pub(super) snapshots: Arc<Snapshots>,
     /// Maps the number of each open database to its OID.
     pub(super) databases: Mutex<BTreeMap<DatabaseNumber, u32>>,
     /// The statistics of each open database.
@@ -117,6 +121,7 @@ impl TransactionSystem {
         let commits = CommitTable::open(&pool).await?;
         let system = TransactionSystem::with(pool, spill, commits, false).await?;
         system.pool.attach_local_page_file(Box::new(PageFile::new(&system.spill))).await?;
+        Purge::open(&system).await?;
         super::background::spawn(&system);
         Ok(system)
     }
@@ -155,6 +160,9 @@ impl TransactionSystem {
             commits,
             locks: LockManager::new(),
             undo,
+            backlog: Backlog::default(),
+            purge: Purge::default(),
+            visitors: Visitors::default(),
             snapshots: Arc::default(),
             databases: Mutex::new(BTreeMap::from([(DatabaseNumber::FIRST, 0)])),
             all_stats: Mutex::new(BTreeMap::from([(DatabaseNumber::FIRST, stats.clone())])),
@@ -294,10 +302,11 @@ impl TransactionSystem {
         txn
     }
 
-    /// Returns a handle to a table. This is cheap, and all handles of a tree share its row id counter and cleanup queue.
+    /// Returns a handle to a table. This is cheap, and all handles of a tree share its row id counter.
     #[must_use]
     pub fn table(self: &Arc<Self>, oid: u32, tree: Tree) -> Table {
         let shared = self.tables.lock().entry(tree.root).or_default().clone();
+        shared.owner.lock().set(self.number, oid);
         Table { oid, tree, system: self.clone(), shared, stats: self.stats.table(oid), frozen_as: None }
     }
 
@@ -306,10 +315,20 @@ impl TransactionSystem {
         self.tables.lock().get(&root).cloned()
     }
 
+    pub(crate) fn tree_owner(&self, root: PageId) -> Option<TreeOwner> {
+        self.tables.lock().get(&root).map(|shared| *shared.owner.lock())
+    }
+
+    /// Returns the roots of all tables that have had a handle and are not freed.
+    pub(crate) fn table_roots(&self) -> Vec<PageId> {
+        self.tables.lock().keys().copied().collect()
+    }
+
     /// Discards the shared state of a tree's handles. Call this before freeing its root, because a new tree on that page needs its
     /// own row ids.
     pub(super) fn forget_table(&self, tree: Tree) {
         self.tables.lock().remove(&tree.root);
+        self.backlog.forget(tree.root);
     }
 
     /// Ensures that later snapshots miss no commit that a newer writer of the volume has acknowledged. While this engine's lease
@@ -333,24 +352,32 @@ impl TransactionSystem {
         self.unlocked.fetch_max(commit.0, Ordering::Release);
     }
 
-    pub(super) fn pin(&self) -> Arc<Pin> {
-        self.snapshots.take(&**self.pool.store())
+    pub(crate) fn pin(&self) -> Arc<Pin> {
+        self.pin_in(None)
+    }
+
+    pub(super) fn pin_in(&self, session: Option<SessionKey>) -> Arc<Pin> {
+        self.snapshots.take(&**self.pool.store(), self.number, session)
     }
 
     /// Takes the snapshot of a serializable transaction and registers the transaction with SSI.
-    pub(super) fn pin_serializable(&self, read_only: bool) -> (Arc<Pin>, Option<Arc<SsiHandle>>) {
+    pub(super) fn pin_serializable(
+        &self,
+        session: Option<SessionKey>,
+        read_only: bool,
+    ) -> (Arc<Pin>, Option<Arc<SsiHandle>>) {
         self.serializable.begin(read_only, || {
-            let pin = self.pin();
+            let pin = self.pin_in(session);
             (pin.lsn, pin)
         })
     }
 
     /// Waits for a safe snapshot for a SERIALIZABLE READ ONLY DEFERRABLE transaction, which then needs no tracking.
-    pub(super) async fn pin_safe(&self) -> Result<Arc<Pin>, TxnError> {
+    pub(super) async fn pin_safe(&self, session: Option<SessionKey>) -> Result<Arc<Pin>, TxnError> {
         let store = self.pool.store();
         loop {
             let judged = self.serializable.wait_for_safe_snapshot(|| {
-                let pin = self.pin();
+                let pin = self.pin_in(session);
                 (pin.lsn, pin)
             });
             match judged.await {
@@ -371,7 +398,7 @@ impl TransactionSystem {
     /// Returns the LSN at or below which all commits are visible to every current and future snapshot, here and on replicas.
     #[must_use]
     pub fn horizon(&self) -> Lsn {
-        self.followers.horizon(self.snapshots.horizon(&**self.pool.store()))
+        self.horizon_for(Readers::Volume)
     }
 
     /// Returns the registry of this writer's replicas.

@@ -16,7 +16,7 @@ use super::lock::{AcquiredLock, HeldLocks, Mode};
 use super::recent_tables::RecentTables;
 use super::savepoint::Savepoint;
 use super::snapshot::Pin;
-use super::undo::UndoSlot;
+use super::undo::UndoWriter;
 use super::{
     Isolation, KeyRange, LockKey, LockOwner, LockWait, METRICS, OwnTxIds, Receipt, SessionLocks, Snapshot,
     SsiHandle, TableLock, TransactionAttachment, TransactionSystem, TxId, TxnError,
@@ -58,7 +58,7 @@ pub struct Transaction {
     pub(super) tracked: Option<Arc<SsiHandle>>,
     pub(super) locks: HeldLocks,
     pub(super) recent_tables: RecentTables,
-    pub(super) undo: Option<UndoSlot>,
+    pub(super) undo: UndoWriter,
     /// The LSN of the newest commit that this transaction depends on or whose data it returned. That commit
     /// may not be durable yet.
     observed: Lsn,
@@ -109,7 +109,7 @@ impl Transaction {
             tracked: None,
             locks: HeldLocks::default(),
             recent_tables: RecentTables::default(),
-            undo: None,
+            undo: UndoWriter::default(),
             observed: Lsn::ZERO,
             lock_timeout: None,
             fresh: None,
@@ -265,7 +265,7 @@ impl Transaction {
             && self.read_only
             && self.isolation == Isolation::Serializable
         {
-            self.pin = Some(self.system.pin_safe().await?);
+            self.pin = Some(self.system.pin_safe(self.session_key()).await?);
         }
         if self.isolation.uses_transaction_snapshot() {
             self.pinned();
@@ -285,7 +285,7 @@ impl Transaction {
             (Some(pin), _) => pin,
             (None, Isolation::ReadCommitted | Isolation::RepeatableRead) => self.take_snapshot(),
             (None, Isolation::Serializable) => {
-                let (pin, begun) = self.system.pin_serializable(self.read_only);
+                let (pin, begun) = self.system.pin_serializable(self.session_key(), self.read_only);
                 self.tracked = begun;
                 pin
             }
@@ -297,7 +297,7 @@ impl Transaction {
     /// every commit that has released its locks, durable or not. Its own commit follows those in the log.
     fn take_snapshot(&mut self) -> Arc<Pin> {
         let current = self.pin.take().filter(|pin| pin.lsn == self.system.pool().store().vdl());
-        let pin = current.unwrap_or_else(|| self.system.pin());
+        let pin = current.unwrap_or_else(|| self.system.pin_in(self.session_key()));
         self.visible_lsn =
             if self.sees_logged_commits() { self.system.last_unlocked_commit() } else { Lsn::ZERO };
         self.record_read_dependency(self.visible_lsn);
@@ -330,10 +330,6 @@ impl Transaction {
     /// Returns the ids of this transaction and its live subtransactions.
     pub(crate) fn own_ids(&self) -> &OwnTxIds {
         &self.own_ids
-    }
-
-    pub(crate) fn owner(&self) -> LockOwner {
-        self.owner
     }
 
     /// Returns the number of the latest command, which may be that of a nested statement.
@@ -430,21 +426,6 @@ impl Transaction {
     fn writes_as(&self, id: TxId) {
         if let Some(tracked) = &self.tracked {
             tracked.writes_as(id);
-        }
-    }
-
-    /// Returns the undo page to append to, and acquires one if necessary.
-    pub(crate) async fn undo_slot(&mut self) -> Result<&UndoSlot, TxnError> {
-        if self.undo.is_none() {
-            self.undo = Some(Box::pin(self.system.undo.take(self.system.pool())).await?);
-        }
-        Ok(self.undo.as_ref().expect("the value was set just above"))
-    }
-
-    /// Gives up the current undo page because it is full.
-    pub(crate) fn seal_undo(&mut self) {
-        if let Some(slot) = self.undo.take() {
-            self.system.undo.seal(slot);
         }
     }
 
@@ -674,9 +655,7 @@ impl Transaction {
     pub(super) fn finish(&mut self) {
         let system = &self.system;
         self.open = OpenTransaction::default();
-        if let Some(slot) = self.undo.take() {
-            system.undo.give_back(slot);
-        }
+        self.undo.give_back(&system.undo);
         let commit = self.active.as_ref().and_then(|a| a.commit_lsn());
         if let Some(lsn) = commit {
             system.note_unlocked_commit(lsn);

@@ -92,6 +92,10 @@ impl IndexMethod for Gin {
         Box::pin(async move { at.insert_row_keys(keys).await.map(drop) })
     }
 
+    fn has_plain_entries(&self) -> bool {
+        true
+    }
+
     fn remove<'a>(&'a self, at: IndexStorage<'a>, row: RowId, key: &'a [u8]) -> Pending<'a, bool> {
         Box::pin(async move { at.delete(&entry_key(key, row)).await })
     }

@@ -28,7 +28,7 @@ pub use self::gist::Gist;
 pub use self::hnsw::Hnsw;
 pub use self::ivfflat::IvfFlat;
 pub use self::storage::IndexStorage;
-use super::sweep::Sweep;
+use super::purge::Sweep;
 use super::{BuildError, RowId, VacuumReport};
 use crate::txn::{Snapshot, TxnError};
 
@@ -51,7 +51,12 @@ pub trait IndexMethod: Send + Sync {
     /// Adds keys, some of which may exist.
     fn insert<'a>(&'a self, at: IndexStorage<'a>, keys: &'a [(RowId, Vec<u8>)]) -> Pending<'a, ()>;
 
-    /// Removes a key of a locked row. Returns whether it existed.
+    /// Whether the tree holds nothing but keys followed by row ids, so that purge can remove them in bulk.
+    fn has_plain_entries(&self) -> bool {
+        false
+    }
+
+    /// Removes a key that no writer inserts meanwhile. Returns whether it existed.
     fn remove<'a>(&'a self, at: IndexStorage<'a>, row: RowId, key: &'a [u8]) -> Pending<'a, bool>;
 
     /// Whether a scan can find this key of a row.

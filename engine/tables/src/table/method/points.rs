@@ -214,14 +214,14 @@ impl PointSet<'_> {
         {
             vacuum.report.entries_seen += 1;
             let tag = &id.to_be_bytes()[8 - TAG_BYTES..];
-            if let Ok(_locked) = vacuum.sweep.lock_if_obsolete(self.at.index, tag, row_of(id)).await? {
+            if let Some(_claim) = vacuum.sweep.claim_if_obsolete(self.at.index, tag, row_of(id)).await? {
                 unlink(id).await?;
                 self.remove(id).await?;
                 vacuum.report.entries_removed += 1;
             }
             let (last, len) = self.key(id, u8::MAX.into());
             from = last[..len].to_vec();
-            crate::yielding::yield_if_due().await;
+            vacuum.sweep.step().await?;
         }
         Ok(())
     }

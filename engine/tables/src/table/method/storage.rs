@@ -67,8 +67,10 @@ impl<'a> IndexStorage<'a> {
             .await
     }
 
-    pub(in crate::table) async fn delete(self, key: &[u8]) -> Result<bool, TxnError> {
-        self.edit(key, |found| if found.is_some() { Edit::Remove } else { Edit::Keep }).await
+    pub(super) async fn delete(self, key: &[u8]) -> Result<bool, TxnError> {
+        let existed = self.edit(key, |found| if found.is_some() { Edit::Remove } else { Edit::Keep }).await?;
+        self.index.tree.merge_sparse(self.pool(), key, key).await?;
+        Ok(existed)
     }
 
     /// Inserts entries in ascending order, leaving existing ones unchanged. Those at the end of the tree are logged as whole pages.

@@ -142,7 +142,7 @@ async fn rolled_back_heads_are_repaired_and_their_undo_pages_used_again() {
     drop(reader);
     let report = bed.system.run_maintenance().await.unwrap();
     assert!(report.reclaimed >= 10, "{report:?}");
-    let pages = bed.system.undo.counts();
+    let before = bed.system.bytes_in_use().await.unwrap();
     // Repeating the workload reuses the reclaimed undo pages.
     for _ in 0..40u8 {
         let mut txn = bed.begin();
@@ -152,8 +152,8 @@ async fn rolled_back_heads_are_repaired_and_their_undo_pages_used_again() {
         txn.commit().await.unwrap();
         bed.system.run_maintenance().await.unwrap();
     }
-    let after = bed.system.undo.counts();
-    assert!(after.0 + after.1 <= pages.0 + pages.1 + 2, "{pages:?} then {after:?}");
+    let after = bed.system.bytes_in_use().await.unwrap();
+    assert!(after <= before, "{before} then {after}");
     let rows = bed.scan(&bed.now()).await;
     assert!(rows.iter().all(|(_, row)| row == &[7; 200]) && rows.len() == 50);
 }

@@ -6,7 +6,7 @@ use sextant_pages::btree::Tree;
 use sextant_pages::buffer::{StepInterruption, StorageError};
 use sextant_pages::mtr::MiniTxn;
 use sextant_pages::space::is_local;
-use sextant_redo::Lsn;
+use sextant_redo::{Lsn, PageId};
 
 use super::list::{DropAction, Entry};
 use super::pace::Pace;
@@ -21,8 +21,15 @@ impl TransactionSystem {
         let mut from = Some(Bound::Unbounded);
         while let Some(start) = from {
             let (entries, next) = self.drops.list.read(self.pool(), start).await?;
-            for entry in entries {
-                waiting += i64::from(self.settle_drop(&entry, horizon).await?);
+            let mut fates = Vec::with_capacity(entries.len());
+            for entry in &entries {
+                fates.push(self.decide_drop(entry, horizon).await?);
+            }
+            if fates.contains(&DropAction::Free) {
+                self.visitors.wait().await;
+            }
+            for (entry, fate) in entries.iter().zip(fates) {
+                waiting += i64::from(self.settle_drop(entry, fate).await?);
             }
             from = next;
         }
@@ -48,11 +55,37 @@ impl TransactionSystem {
         Ok(limit)
     }
 
-    /// Processes one entry of the list. Returns true if its tree is due to be freed but has not been freed yet.
-    async fn settle_drop(&self, entry: &Entry, horizon: Lsn) -> Result<bool, StorageError> {
+    pub(in crate::txn) async fn is_on_drop_list(&self, root: PageId) -> Result<bool, StorageError> {
+        let mut from = Some(Bound::Included(root.0.to_be_bytes().to_vec()));
+        while let Some(start) = from {
+            let (entries, next) = self.drops.list.read(self.pool(), start).await?;
+            if let Some(first) = entries.first() {
+                return Ok(first.root == root);
+            }
+            from = next;
+        }
+        Ok(false)
+    }
+
+    /// Decides what to do with an entry. From then on, background work cannot find a tree that is to be freed.
+    async fn decide_drop(&self, entry: &Entry, horizon: Lsn) -> Result<DropAction, StorageError> {
+        // The catalog lists a dropped tree until the transaction has ended, although its commit may be durable.
+        if self.commits.active.get(entry.by).is_some() {
+            return Ok(DropAction::Undecided);
+        }
         // Only the session that dropped a temporary table could read it, so no snapshot keeps it.
         let horizon = if is_local(entry.root) { self.pool().store().vdl() } else { horizon };
         let fate = self.pool().run(|| Ok(entry.fate(self.outcome(entry.by)?, horizon))).await?;
+        if fate == DropAction::Free {
+            let tree = Tree { root: entry.root };
+            self.remove_visibility_maps(tree).await?;
+            self.forget_table(tree);
+        }
+        Ok(fate)
+    }
+
+    /// Processes one entry of the list. Returns true if its tree is due to be freed but has not been freed yet.
+    async fn settle_drop(&self, entry: &Entry, fate: DropAction) -> Result<bool, StorageError> {
         match fate {
             DropAction::Undecided => Ok(false),
             DropAction::InUse => Ok(true),
@@ -79,8 +112,6 @@ impl TransactionSystem {
     /// frees the rest.
     async fn free_tree(&self, entry: &Entry) -> Result<(), StorageError> {
         let tree = Tree { root: entry.root };
-        self.remove_visibility_maps(tree).await?;
-        self.forget_table(tree);
         if tree.is_local() {
             self.pool().drop_local_tree(tree.root).await;
             return self.pool().write(|mtr| self.drops.list.remove(mtr, entry)).await.map(drop);

@@ -14,6 +14,7 @@
 mod free;
 mod list;
 mod pace;
+mod visitors;
 
 use std::collections::HashSet;
 
@@ -24,6 +25,7 @@ use sextant_pages::mtr::MiniTxn;
 use sextant_redo::PageId;
 
 use self::list::{Entry, List, Reason};
+pub(crate) use self::visitors::{Visit, Visitors};
 use super::{Transaction, TxnError};
 
 /// The pending drop list and the state of its background pass.

@@ -178,9 +178,7 @@ impl PreparedTransaction {
         parts: u32,
     ) -> PreparedTransaction {
         (txn.open, txn.pin) = (OpenTransaction::default(), None);
-        if let Some(slot) = txn.undo.take() {
-            txn.system.undo.give_back(slot);
-        }
+        txn.undo.give_back(&txn.system.undo);
         PreparedTransaction { txn, info, state, parts }
     }
 

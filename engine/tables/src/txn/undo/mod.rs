@@ -1,11 +1,33 @@
-//! Undo storage. Older row versions are stored as undo records in dedicated pages, to which one transaction at a time appends.
+//! The undo log. Its pages hold older row versions, and notes of what becomes garbage if a transaction commits or aborts.
+//!
+//! | module | purpose |
+//! | --- | --- |
+//! | `page`, `record`, `note` | the stored formats |
+//! | `space`, `writer` | the pages, and how a transaction appends to them |
+//! | `survey` | turns the records of ended transactions into tasks |
+//! | `backlog`, `throttle` | the tasks of each table, and back-pressure on its writers |
+//! | `repair` | restores the versions that a rollback left hidden |
+//! | `reclaim` | the background pass, which ends by reusing pages |
+//!
+//! Invariant: a page is emptied only after all its tasks are done. Tasks can be repeated, so a new writer rebuilds everything
+//! that is in memory here by surveying the pages again.
 
+mod backlog;
+mod note;
 mod page;
 mod reclaim;
 mod record;
+mod repair;
 mod space;
+mod survey;
+mod throttle;
+mod writer;
 
+pub(crate) use backlog::{Backlog, Batch, Queue};
+pub(crate) use note::{Garbage, Notes};
 pub(crate) use page::{append, next_location, read_record};
+#[cfg(test)]
 pub(crate) use reclaim::ReclaimReport;
 pub(crate) use record::{NewerVersion, encode};
 pub(crate) use space::{UndoSlot, UndoSpace};
+pub(super) use writer::UndoWriter;

@@ -7,7 +7,7 @@
 //! 32..    records (see [`super::record`])
 //! ```
 //!
-//! Records are immutable. The whole page is reused once no snapshot can need any of its records.
+//! Records are immutable. The whole page is reused once neither a snapshot nor purge needs any of its records.
 
 use std::ops::Range;
 
@@ -22,12 +22,18 @@ use crate::txn::version::UndoRef;
 
 const MARK_AT: usize = PAGE_TYPE;
 const END_AT: usize = 28;
-const START: usize = 32;
+pub(super) const START: usize = 32;
+#[cfg(test)]
+pub(super) const CAPACITY: usize = PAGE_SIZE - START;
 /// The marker of an undo page. Its first byte is the page type.
 const MARK: [u8; 4] = [page_type::FIRST_TXN + 1, b'U', b'N', b'D'];
 
 fn corrupt(page: PageId, what: &'static str) -> StepInterruption {
     StepInterruption::Failed(StorageError::Corrupt { page, what })
+}
+
+pub(super) fn undecodable(page: PageId) -> StorageError {
+    StorageError::Corrupt { page, what: "an undo record cannot be decoded" }
 }
 
 /// Validates an undo page and returns the end offset of its last record.
@@ -49,28 +55,52 @@ pub(super) fn format(mtr: &mut MiniTxn<'_>, handle: PageHandle) {
     mtr.set_image(handle, &body);
 }
 
+/// Discards the records of a page.
+pub(super) fn clear(mtr: &mut MiniTxn<'_>, page: PageId) -> Step<()> {
+    let handle = mtr.latch(page)?;
+    if end_of(page, mtr.bytes(handle))? != START {
+        mtr.set(handle, END_AT, &(START as u16).to_le_bytes());
+    }
+    Ok(())
+}
+
 /// Returns the location that `part` of the bytes of the next [`append`] will have, if it fits.
 pub(crate) fn next_location(
     mtr: &mut MiniTxn<'_>,
     slot: &UndoSlot,
     part: Range<usize>,
 ) -> Step<Option<UndoRef>> {
-    let handle = mtr.latch(slot.page)?;
-    let at = if slot.is_reused() { START } else { end_of(slot.page, mtr.bytes(handle))? };
-    Ok((at + part.end <= PAGE_SIZE).then_some(UndoRef { page: slot.page, offset: (at + part.start) as u16 }))
+    let handle = mtr.latch(slot.page.id)?;
+    let at = end_of(slot.page.id, mtr.bytes(handle))?;
+    Ok((at + part.end <= PAGE_SIZE)
+        .then_some(UndoRef { page: slot.page.id, offset: (at + part.start) as u16 }))
 }
 
 /// Appends a record and returns its location, or `None` if the page is full.
 pub(crate) fn append(mtr: &mut MiniTxn<'_>, slot: &UndoSlot, record: &[u8]) -> Step<Option<UndoRef>> {
-    let handle = mtr.latch(slot.page)?;
-    let at = if slot.is_reused() { START } else { end_of(slot.page, mtr.bytes(handle))? };
+    let handle = mtr.latch(slot.page.id)?;
+    let at = end_of(slot.page.id, mtr.bytes(handle))?;
     let end = at + record.len();
     if end > PAGE_SIZE {
         return Ok(None);
     }
     mtr.set(handle, at, record);
     mtr.set(handle, END_AT, &(end as u16).to_le_bytes());
-    Ok(Some(UndoRef { page: slot.page, offset: at as u16 }))
+    Ok(Some(UndoRef { page: slot.page.id, offset: at as u16 }))
+}
+
+/// Appends as many of the leading records as fit, and returns their length.
+pub(super) fn append_leading(mtr: &mut MiniTxn<'_>, slot: &UndoSlot, records: &[u8]) -> Step<usize> {
+    let mut len = 0;
+    while let Ok((_, next)) = UndoRecord::decode(&records[len..])
+        && next_location(mtr, slot, len..len + next)?.is_some()
+    {
+        len += next;
+    }
+    if len > 0 {
+        append(mtr, slot, &records[..len])?;
+    }
+    Ok(len)
 }
 
 /// Calls `f` with the undo record at `at`, while holding a shared latch on its page.
@@ -85,21 +115,13 @@ pub(crate) fn read_record<R>(
     if !(START..end).contains(&start) {
         return Err(corrupt(at.page, "an undo pointer leads outside its page's records"));
     }
-    let (record, _) = UndoRecord::decode(&bytes[start..end])
-        .map_err(|_| corrupt(at.page, "an undo record cannot be decoded"))?;
+    let (record, _) = UndoRecord::decode(&bytes[start..end]).map_err(|_| undecodable(at.page))?;
     f(&record).map_err(|what| corrupt(at.page, what))
 }
 
-/// Calls `f` for each record of the page.
-pub(super) fn each_record(pool: &BufferPool, page: PageId, mut f: impl FnMut(&UndoRecord<'_>)) -> Step<()> {
+/// Copies the records in a range of a page, which may reach beyond the last one.
+pub(super) fn copy_records(pool: &BufferPool, page: PageId, range: Range<usize>) -> Step<Vec<u8>> {
     let bytes = pool.read(page)?;
-    let end = end_of(page, &bytes)?;
-    let mut at = START;
-    while at < end {
-        let (record, len) = UndoRecord::decode(&bytes[at..end])
-            .map_err(|_| corrupt(page, "an undo record cannot be decoded"))?;
-        f(&record);
-        at += len;
-    }
-    Ok(())
+    let end = range.end.min(end_of(page, &bytes)?);
+    Ok(bytes.get(range.start..end).ok_or_else(|| undecodable(page))?.to_vec())
 }

@@ -5,14 +5,18 @@
 //! varint  transaction that wrote the newer version
 //! varint  root page of the table's tree      } location of the newer version, used to
 //! varint  row id                             } repair the row after a rollback
-//! varint  flags of the older version: bit 0 deleted, bit 1 has an undo record itself, bit 2 large values
+//! varint  flags of the older version: bit 0 deleted, bit 1 has an undo record itself, bit 2 large values;
+//!         bit 5 the newer version is a deletion, bit 6 the record is a purge note
 //! varint  its command, varint its transaction, [varint undo page, varint offset]
 //! varint  length of the common prefix of both versions
 //! varint  length of the common suffix of both versions
 //! varint  length of the older version's bytes in between, followed by those bytes
 //! ```
+//!
+//! A [purge note](super::note) has zeros after its flags, and its contents in place of the older version's bytes. Builds of earlier
+//! formats ignore bits 5 and 6, and no row points to a note, so they take it for a version that nobody needs.
 
-use sextant_redo::codec::{DecodeError, Reader, put_varint};
+use sextant_redo::codec::{DecodeError, Reader, put_byte_string, put_varint};
 use sextant_redo::{PAGE_SIZE, PageId};
 
 use crate::txn::TxId;
@@ -21,6 +25,8 @@ use crate::txn::version::{Header, UndoRef};
 const DELETED: u64 = 1;
 const HAS_UNDO: u64 = 2;
 const LARGE: u64 = 4;
+const IS_DELETION: u64 = 32;
+const IS_NOTE: u64 = 64;
 
 /// A decoded undo record.
 #[derive(Debug, PartialEq, Eq)]
@@ -33,6 +39,9 @@ pub(crate) struct UndoRecord<'a> {
     pub(crate) row: u64,
     /// The header of the older version.
     pub(crate) old: Header,
+    /// Whether the newer version is a deletion.
+    pub(super) is_deletion: bool,
+    is_note: bool,
     prefix: usize,
     suffix: usize,
     middle: &'a [u8],
@@ -48,6 +57,7 @@ pub(crate) struct NewerVersion<'a> {
     pub(crate) row: u64,
     /// The contents of the new version.
     pub(crate) bytes: &'a [u8],
+    pub(crate) is_deletion: bool,
 }
 
 fn common(a: impl Iterator<Item = u8>, b: impl Iterator<Item = u8>) -> usize {
@@ -63,7 +73,8 @@ pub(crate) fn encode(newer: NewerVersion<'_>, old: &Header, old_bytes: &[u8], ou
     put_varint(out, newer.row);
     let deleted = if old.deleted { DELETED } else { 0 };
     let large = if old.large { LARGE } else { 0 };
-    put_varint(out, deleted | large | if old.undo.is_some() { HAS_UNDO } else { 0 });
+    let deletion = if newer.is_deletion { IS_DELETION } else { 0 };
+    put_varint(out, deletion | deleted | large | if old.undo.is_some() { HAS_UNDO } else { 0 });
     put_varint(out, u64::from(old.command));
     put_varint(out, old.txid.0);
     if let Some(undo) = old.undo {
@@ -79,7 +90,22 @@ pub(crate) fn encode(newer: NewerVersion<'_>, old: &Header, old_bytes: &[u8], ou
     put_varint(out, suffix as u64);
     put_varint(out, middle.len() as u64);
     out.extend_from_slice(middle);
-    let len = u16::try_from(out.len() - start - 2).expect("a row fits a page, and so does its delta");
+    set_length(out, start);
+}
+
+/// Appends a purge note about a row.
+pub(super) fn encode_note((writer, root, row): (TxId, PageId, u64), contents: &[u8], out: &mut Vec<u8>) {
+    let start = out.len();
+    out.reserve(48 + contents.len());
+    out.extend_from_slice(&[0, 0]);
+    [writer.0, root.0, row, IS_NOTE].into_iter().for_each(|number| put_varint(out, number));
+    out.extend_from_slice(&[0; 4]);
+    put_byte_string(out, contents);
+    set_length(out, start);
+}
+
+fn set_length(out: &mut [u8], start: usize) {
+    let len = u16::try_from(out.len() - start - 2).expect("an undo record fits in a page");
     out[start..start + 2].copy_from_slice(&len.to_le_bytes());
 }
 
@@ -109,8 +135,14 @@ impl<'a> UndoRecord<'a> {
         let suffix = reader.varint_at_most(PAGE_SIZE, "undo suffix")?;
         let middle = reader.byte_string(PAGE_SIZE, "undo bytes")?;
         reader.finish()?;
-        let record = UndoRecord { writer, root, row, old, prefix, suffix, middle };
+        let (is_deletion, is_note) = (flags & IS_DELETION != 0, flags & IS_NOTE != 0);
+        let record = UndoRecord { writer, root, row, old, is_deletion, is_note, prefix, suffix, middle };
         Ok((record, len + 2))
+    }
+
+    /// Returns the contents of a purge note, or `None` if the record holds a version.
+    pub(super) fn note(&self) -> Option<&'a [u8]> {
+        self.is_note.then_some(self.middle)
     }
 
     /// Converts the newer version's bytes to the older version's in place. Returns false and changes nothing if the record does
@@ -147,7 +179,13 @@ mod tests {
         let (mut old, mut new) = (vec![7; 100], vec![7; 100]);
         old[50] = 1;
         new[50] = 2;
-        let newer = NewerVersion { writer: TxId(70_100), root: PageId(300), row: 5000, bytes: &new };
+        let newer = NewerVersion {
+            writer: TxId(70_100),
+            root: PageId(300),
+            row: 5000,
+            bytes: &new,
+            is_deletion: false,
+        };
         let mut out = Vec::new();
         encode(newer, &old_header(), &old, &mut out);
         assert!(out.len() <= 32, "{} bytes", out.len());
@@ -166,7 +204,7 @@ mod tests {
             if !has_undo {
                 header.undo = None;
             }
-            let newer = NewerVersion { writer: TxId(9), root: PageId(4), row: 11, bytes: &new };
+            let newer = NewerVersion { writer: TxId(9), root: PageId(4), row: 11, bytes: &new, is_deletion: false };
             let mut out = vec![0xEE];
             encode(newer, &header, &old, &mut out);
             let end = out.len();
@@ -183,6 +221,7 @@ mod tests {
         #[test]
         fn any_bytes_decode_without_panic(bytes in proptest::collection::vec(any::<u8>(), 0..64)) {
             if let Ok((record, _)) = UndoRecord::decode(&bytes) {
+                let _ = (record.garbage(false), record.garbage(true));
                 let _ = record.rebuild(&mut vec![1, 2, 3]);
             }
         }

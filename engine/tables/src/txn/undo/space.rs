@@ -1,161 +1,236 @@
-//! Allocates undo pages and assigns them to transactions.
+//! Allocates undo pages, lends them to transactions, and takes them back.
 //!
-//! Only the directory of all undo pages is durable; it is a tree in root slot [`RootSlots::UNDO`], with the page id (u64 BE) as key
-//! and an empty value. Pages circulate: reusable -> held by a transaction -> open (returned with free space) or sealed (full) ->
-//! reusable once no snapshot needs their records. In steady state, no page is allocated and the directory does not change.
+//! The directory of the volume's undo pages is a tree in root slot [`RootSlots::UNDO`], with the page id (u64 BE) as key and an
+//! empty value. In steady state the pages circulate, and the directory does not change. Temporary tables have local pages, which
+//! are not listed.
 
-use std::collections::{HashSet, VecDeque};
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::ops::{Bound, ControlFlow};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
+use foldhash::{HashMap, HashSet};
 use parking_lot::Mutex;
-use sextant_pages::btree::{Edit, Tree};
+use sextant_pages::btree::{Direction, Edit, Resume, Tree};
 use sextant_pages::buffer::{BufferPool, StorageError};
-use sextant_pages::space::RootSlots;
-use sextant_redo::{Lsn, PageId};
+use sextant_pages::mtr::MiniTxn;
+use sextant_pages::space::{LOCAL_SHARED, RootSlots, is_local};
+use sextant_redo::PageId;
 
 use super::page;
+use crate::txn::DatabaseNumber;
 use crate::txn::commit_table::rooted_tree;
 use crate::txn::metrics::METRICS;
+use crate::yielding;
 
-/// The maximum number of pages retained for reuse. Any others are freed.
-const REUSABLE_MAX: usize = 512;
+/// The limits of the pool of empty pages, whose size follows the recent demand.
+const POOL_MIN: usize = 8;
+const POOL_MAX: usize = 512;
+/// Beyond [`POOL_MIN`] partly filled pages, those that were not used for this many passes are given up.
+const IDLE_PASSES: u64 = 8;
+
+/// An undo page in use. Whatever needs its records holds a reference, and dropping the last one releases the page.
+#[derive(Debug)]
+pub(super) struct UndoPage {
+    pub(super) id: PageId,
+    /// Whether an earlier engine wrote the page.
+    pub(super) is_inherited: bool,
+    /// The offset of the first record that has not been surveyed.
+    pub(super) surveyed: AtomicUsize,
+    /// Whether the page is in [`State::written`].
+    is_listed: AtomicBool,
+    released: Arc<Mutex<Vec<PageId>>>,
+}
+
+impl Drop for UndoPage {
+    fn drop(&mut self) {
+        self.released.lock().push(self.id);
+    }
+}
 
 /// The exclusive right to append to one undo page.
 #[derive(Debug)]
 pub(crate) struct UndoSlot {
-    pub(crate) page: PageId,
-    /// Whether the page's old records are obsolete, so that the first append starts at its beginning.
-    reused: AtomicBool,
+    pub(super) page: Arc<UndoPage>,
+    database: DatabaseNumber,
 }
 
-impl UndoSlot {
-    fn new(page: PageId, reused: bool) -> UndoSlot {
-        let reused = AtomicBool::new(reused);
-        UndoSlot { page, reused }
-    }
-
-    /// Whether the next append starts at the page's beginning.
-    pub(crate) fn is_reused(&self) -> bool {
-        self.reused.load(Ordering::Relaxed)
-    }
-
-    /// Records that an undo record was appended to the page. It is called as soon as the append has an LSN,
-    /// so that it runs even if the statement is then cancelled.
-    pub(crate) fn appended(&self) {
-        self.reused.store(false, Ordering::Relaxed);
-    }
-}
-
-/// A full undo page that waits until its records are no longer needed.
-#[derive(Debug)]
-pub(super) struct Sealed {
-    pub(super) page: PageId,
-    /// The LSN that the oldest snapshot must reach before the page is reused. It is known once all the page's writers have ended.
-    pub(super) until: Option<Lsn>,
-}
+/// Partly filled pages, each with the pass in which it was last used. The last one is the most likely to be cached.
+type OpenPages = Vec<(UndoSlot, u64)>;
 
 #[derive(Debug, Default)]
-pub(super) struct State {
-    /// Pages returned with free space. The last one is reused first, because it is the most likely to be cached.
-    open: Vec<PageId>,
-    pub(super) reusable: Vec<PageId>,
-    pub(super) sealed: VecDeque<Sealed>,
-    /// The pages that this engine allocated before it read the directory.
-    known: HashSet<PageId>,
-    pub(super) loaded: bool,
+struct State {
+    /// The open pages by database and by whether they are local. Databases share none, so that a snapshot retains only its own.
+    open: HashMap<(DatabaseNumber, bool), OpenPages>,
+    empty: Vec<PageId>,
+    /// The pages with records that the survey has not been told of.
+    written: Vec<Arc<UndoPage>>,
+    /// A decaying count of the pages that transactions have started.
+    demand: usize,
+    pass: u64,
+}
+
+impl State {
+    fn list(&mut self, page: &Arc<UndoPage>) {
+        if !page.is_listed.swap(true, Ordering::Relaxed) {
+            self.written.push(page.clone());
+        }
+    }
 }
 
 /// The pool of undo pages.
 pub(crate) struct UndoSpace {
-    pub(super) directory: Tree,
-    pub(super) state: Mutex<State>,
-    /// Keeps new undo pages from being added to the directory while the directory is being loaded.
-    pub(super) loading: tokio::sync::Mutex<()>,
+    directory: Tree,
+    state: Mutex<State>,
+    released: Arc<Mutex<Vec<PageId>>>,
+    /// The pages that this engine has allocated, until it has read the directory.
+    own: Mutex<Option<HashSet<PageId>>>,
 }
 
 impl UndoSpace {
-    /// Opens the undo space. The first background pass reads the directory.
+    /// Opens the undo space. The first survey reads the directory.
     pub(crate) async fn open(pool: &BufferPool) -> Result<UndoSpace, StorageError> {
         Ok(UndoSpace {
             directory: rooted_tree(pool, RootSlots::UNDO).await?,
             state: Mutex::default(),
-            loading: tokio::sync::Mutex::default(),
+            released: Arc::default(),
+            own: Mutex::new(Some(HashSet::default())),
         })
     }
 
-    /// Acquires a page to append to, and allocates one if none is available.
-    pub(crate) async fn take(&self, pool: &BufferPool) -> Result<UndoSlot, StorageError> {
-        {
+    fn in_use(&self, id: PageId, is_inherited: bool) -> Arc<UndoPage> {
+        let (surveyed, is_listed) = (AtomicUsize::new(page::START), AtomicBool::new(false));
+        Arc::new(UndoPage { id, is_inherited, surveyed, is_listed, released: self.released.clone() })
+    }
+
+    /// Acquires a partly filled page.
+    pub(super) fn take_open(&self, database: DatabaseNumber, local: bool) -> Option<UndoSlot> {
+        Some(self.state.lock().open.get_mut(&(database, local))?.pop()?.0)
+    }
+
+    /// Acquires an empty page, and allocates one if necessary.
+    pub(super) async fn take_empty(
+        &self,
+        pool: &BufferPool,
+        database: DatabaseNumber,
+        local: bool,
+    ) -> Result<UndoSlot, StorageError> {
+        if !local {
             let mut state = self.state.lock();
-            if let Some(page) = state.open.pop() {
-                return Ok(UndoSlot::new(page, false));
-            }
-            if let Some(page) = state.reusable.pop() {
-                return Ok(UndoSlot::new(page, true));
+            state.demand += 1;
+            if let Some(id) = state.empty.pop() {
+                return Ok(UndoSlot { page: self.in_use(id, false), database });
             }
         }
-        let step = |mtr: &mut sextant_pages::mtr::MiniTxn<'_>| {
-            let handle = mtr.allocate()?;
+        let step = |mtr: &mut MiniTxn<'_>| {
+            let handle = if local { mtr.allocate_beside(LOCAL_SHARED)? } else { mtr.allocate()? };
             page::format(mtr, handle);
-            let page = mtr.page(handle);
-            self.directory.edit(mtr, &page.0.to_be_bytes(), |_, _| Ok((Edit::Put(Vec::new()), ())))?;
-            Ok(page)
-        };
-        // Until the directory of undo pages is loaded, allocation must not overlap with loading it. Otherwise
-        // `adopt` could mistake the new page for one left by an earlier engine.
-        let loaded = self.state.lock().loaded;
-        let _loading = match loaded {
-            true => None,
-            false => Some(self.loading.lock().await),
-        };
-        let (page, _) = pool.write(step).await?;
-        let mut state = self.state.lock();
-        if !state.loaded {
-            state.known.insert(page);
-        }
-        METRICS.undo_pages.inc();
-        Ok(UndoSlot::new(page, false))
-    }
-
-    /// Returns a transaction's page to the pool when the transaction ends.
-    pub(crate) fn give_back(&self, slot: UndoSlot) {
-        let mut state = self.state.lock();
-        if slot.is_reused() {
-            state.reusable.push(slot.page);
-        } else {
-            state.open.push(slot.page);
-        }
-    }
-
-    /// Queues a full page for reclamation.
-    pub(crate) fn seal(&self, slot: UndoSlot) {
-        self.state.lock().sealed.push_back(Sealed { page: slot.page, until: None });
-    }
-
-    /// Takes over the undo pages that earlier engines left, and queues them for reclamation like full pages.
-    pub(super) fn adopt(&self, pages: Vec<PageId>) {
-        let mut state = self.state.lock();
-        let known = std::mem::take(&mut state.known);
-        for page in pages {
-            if !known.contains(&page) {
-                METRICS.undo_pages.inc();
-                state.sealed.push_back(Sealed { page, until: None });
+            let id = mtr.page(handle);
+            if !local {
+                self.directory.edit(mtr, &id.0.to_be_bytes(), |_, _| Ok((Edit::Put(Vec::new()), ())))?;
+                // The directory's leaf is still latched, so `adopt` cannot see the entry before this.
+                if let Some(own) = &mut *self.own.lock() {
+                    own.insert(id);
+                }
             }
-        }
-        state.loaded = true;
+            Ok(id)
+        };
+        let (id, _) = pool.write(step).await?;
+        METRICS.undo_pages.inc();
+        Ok(UndoSlot { page: self.in_use(id, false), database })
     }
 
-    /// Removes and returns the reusable pages that exceed `REUSABLE_MAX`.
-    pub(super) fn surplus(&self) -> Vec<PageId> {
+    /// Takes back a page that has room for other transactions.
+    pub(super) fn give_back(&self, slot: UndoSlot) {
         let mut state = self.state.lock();
-        let keep = state.reusable.len().min(REUSABLE_MAX);
-        state.reusable.split_off(keep)
+        state.list(&slot.page);
+        let pass = state.pass;
+        state.open.entry((slot.database, is_local(slot.page.id))).or_default().push((slot, pass));
     }
 
-    /// Returns the numbers of sealed and of reusable pages.
-    #[cfg(test)]
-    pub(crate) fn counts(&self) -> (usize, usize) {
-        let state = self.state.lock();
-        (state.sealed.len(), state.reusable.len())
+    /// Takes back a full page.
+    pub(super) fn seal(&self, slot: UndoSlot) {
+        self.state.lock().list(&slot.page);
+    }
+
+    /// Returns the pages that were handed back since the last call.
+    pub(super) fn take_written(&self) -> Vec<Arc<UndoPage>> {
+        let mut state = self.state.lock();
+        state.written.iter().for_each(|page| page.is_listed.store(false, Ordering::Relaxed));
+        std::mem::take(&mut state.written)
+    }
+
+    /// Takes over the pages that earlier engines left, unless that is done.
+    pub(super) async fn adopt(&self, pool: &BufferPool) -> Result<(), StorageError> {
+        if self.own.lock().is_none() {
+            return Ok(());
+        }
+        let (mut listed, mut resume) = (Vec::new(), Resume::Continue(Bound::Unbounded));
+        while let Resume::Continue(from) = resume {
+            let before = listed.len();
+            let step = || {
+                listed.truncate(before);
+                self.directory.scan_leaf(
+                    pool,
+                    from.as_ref().map(Vec::as_slice),
+                    Direction::Forward,
+                    &mut |key, _| {
+                        listed.extend(key.first_chunk().map(|raw| PageId(u64::from_be_bytes(*raw))));
+                        ControlFlow::Continue(())
+                    },
+                )
+            };
+            resume = pool.run(step).await?;
+        }
+        let Some(own) = self.own.lock().take() else { return Ok(()) };
+        for id in listed.into_iter().filter(|id| !own.contains(id)) {
+            METRICS.undo_pages.inc();
+            self.state.lock().list(&self.in_use(id, true));
+        }
+        Ok(())
+    }
+
+    /// Releases the pages that the recent demand does not justify, and returns the number of empty pages to keep.
+    fn shrink(&self) -> usize {
+        let mut state = self.state.lock();
+        let (wanted, pass) = (state.demand.clamp(POOL_MIN, POOL_MAX), state.pass);
+        (state.demand, state.pass) = (wanted * 2 / 3, pass + 1);
+        if state.open.values().map(Vec::len).sum::<usize>() > POOL_MIN {
+            state.open.values_mut().for_each(|pages| pages.retain(|(_, used)| used + IDLE_PASSES > pass));
+        }
+        let keep = wanted.min(state.empty.len());
+        self.released.lock().extend(state.empty.drain(keep..));
+        wanted
+    }
+
+    /// Empties or frees the released pages, and returns their number.
+    pub(super) async fn recycle(&self, pool: &BufferPool) -> Result<usize, StorageError> {
+        // Until the directory has been read, it must not lose pages.
+        if self.own.lock().is_some() {
+            return Ok(0);
+        }
+        let wanted = self.shrink();
+        let count = self.released.lock().len();
+        for _ in 0..count {
+            let Some(id) = self.released.lock().pop() else { break };
+            let is_kept = !is_local(id) && self.state.lock().empty.len() < wanted;
+            let key = id.0.to_be_bytes();
+            let step = |mtr: &mut MiniTxn<'_>| {
+                if is_kept {
+                    return page::clear(mtr, id);
+                }
+                if !is_local(id) {
+                    self.directory.edit(mtr, &key, |_, _| Ok((Edit::Remove, ())))?;
+                }
+                mtr.free(id)
+            };
+            pool.write(step).await.inspect_err(|_| self.released.lock().insert(0, id))?;
+            if is_kept {
+                self.state.lock().empty.push(id);
+            } else {
+                METRICS.undo_pages.dec();
+            }
+            yielding::yield_if_due_amortized().await;
+        }
+        Ok(count)
     }
 }

@@ -123,7 +123,7 @@ impl IndexMethod for Hnsw {
             let graph = self.graph(at);
             graph.without_distance().vacuum(&mut vacuum, |_| std::future::ready(Ok(()))).await?;
             graph.points().vacuum(&mut vacuum, |id| graph.unlink(id)).await?;
-            graph.repair().await
+            vacuum.sweep.between_turns(graph.repair()).await
         })
     }
 

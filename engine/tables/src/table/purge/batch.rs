@@ -1,0 +1,105 @@
+//! Purges what a batch of undo records names.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+use foldhash::{HashMap, HashSet};
+use sextant_redo::PageId;
+
+use super::{LeafWalk, Sweep};
+use crate::table::{Index, RowId, VacuumReport, row_key};
+use crate::txn::TxnError;
+use crate::txn::undo::{Batch, Garbage};
+
+/// The most rows that are examined together.
+const ROWS_AT_ONCE: usize = 16_384;
+
+/// The possible garbage of a batch. Indexes are given by their roots.
+#[derive(Default)]
+struct Suspects {
+    rows: Vec<Range<u64>>,
+    values: BTreeSet<RowId>,
+    entries: HashMap<PageId, Vec<(RowId, Vec<u8>)>>,
+    indexes: HashSet<PageId>,
+}
+
+impl Suspects {
+    fn add(&mut self, row: u64, garbage: Garbage<'_>) {
+        match garbage {
+            Garbage::Rows(count) => self.rows.push(row..row.saturating_add(count)),
+            Garbage::Values => _ = self.values.insert(RowId(row)),
+            Garbage::Keys(index, keys) => {
+                self.entries
+                    .entry(index)
+                    .or_default()
+                    .extend(keys.iter().map(|key| (RowId(row), key.to_vec())));
+            }
+            Garbage::Index(index) => _ = self.indexes.insert(index),
+        }
+    }
+}
+
+impl Sweep<'_> {
+    /// Purges the table's backlog, as far as it is due.
+    pub(in crate::table) async fn backlog(
+        &self,
+        indexes: &[Index],
+        report: &mut VacuumReport,
+    ) -> Result<(), TxnError> {
+        self.end_turn();
+        // The background pass reports an unreadable undo page, which may belong to any table.
+        _ = self.table.system.survey_undo().await;
+        self.next_turn().await?;
+        let Some(queue) = self.table.system.backlog.queue(self.table.tree.root) else { return Ok(()) };
+        for _ in 0..queue.batch_count() {
+            let Some(batch) = queue.take(self.horizon) else { break };
+            self.batch(batch, indexes, report).await?;
+        }
+        Ok(())
+    }
+
+    pub(super) async fn batch(
+        &self,
+        batch: Batch,
+        indexes: &[Index],
+        report: &mut VacuumReport,
+    ) -> Result<(), TxnError> {
+        let mut suspects = Suspects::default();
+        self.table.system.visit_garbage(&batch, |row, garbage| suspects.add(row, garbage)).await?;
+        for index in indexes {
+            let entries = suspects.entries.remove(&index.tree.root).unwrap_or_default();
+            report.entries_removed += self.entries(index, entries).await?;
+        }
+        self.row_ranges(suspects.rows, indexes, report).await?;
+        for row in suspects.values {
+            report.values_removed += self.values(row).await?;
+        }
+        for index in indexes {
+            if suspects.indexes.contains(&index.tree.root) {
+                Box::pin(self.index(index, LeafWalk::new(index.tree), None, report)).await?;
+            }
+        }
+        batch.finish();
+        Ok(())
+    }
+
+    async fn row_ranges(
+        &self,
+        mut ranges: Vec<Range<u64>>,
+        indexes: &[Index],
+        report: &mut VacuumReport,
+    ) -> Result<(), TxnError> {
+        ranges.sort_unstable_by_key(|range| range.start);
+        let (mut keys, mut next) = (Vec::new(), 0);
+        for range in ranges {
+            for row in range.start.max(next)..range.end {
+                keys.push(row_key(row));
+                if keys.len() == ROWS_AT_ONCE {
+                    self.rows(&std::mem::take(&mut keys), indexes, report).await?;
+                }
+            }
+            next = range.end.max(next);
+        }
+        self.rows(&keys, indexes, report).await
+    }
+}

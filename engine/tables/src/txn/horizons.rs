@@ -1,0 +1,85 @@
+//! The horizon of each table. Only snapshots that can read a table keep its old versions.
+
+use std::sync::Arc;
+
+use sextant_pages::btree::Tree;
+use sextant_redo::Lsn;
+
+use super::{DatabaseNumber, LockKey, Transaction, TransactionSystem};
+
+/// Identifies a session while it lasts. Its lock owner would not, because PREPARE TRANSACTION changes that.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) struct SessionKey(usize);
+
+/// A set of snapshots.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) enum Readers {
+    Volume,
+    /// Those of one database, and those of replicas, which report only their oldest.
+    Database(DatabaseNumber),
+    /// Those of one session, and those of its database that belong to no session.
+    Session(DatabaseNumber, SessionKey),
+}
+
+impl Readers {
+    /// Whether the set has the snapshots that are taken in this database and session.
+    pub(super) fn include(self, database: DatabaseNumber, session: Option<SessionKey>) -> bool {
+        match self {
+            Readers::Volume => true,
+            Readers::Database(own) => own == database,
+            Readers::Session(own, key) => own == database && session.is_none_or(|session| session == key),
+        }
+    }
+}
+
+/// The table to which a tree belongs.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct TreeOwner {
+    pub(crate) oid: u32,
+    pub(crate) database: DatabaseNumber,
+    /// The session of a temporary table, once it has written to it.
+    pub(crate) session: Option<SessionKey>,
+}
+
+impl Default for TreeOwner {
+    fn default() -> TreeOwner {
+        TreeOwner { oid: 0, database: DatabaseNumber::SHARED, session: None }
+    }
+}
+
+impl TreeOwner {
+    pub(super) fn set(&mut self, database: DatabaseNumber, oid: u32) {
+        let is_shared = LockKey::table(database, oid) == LockKey::Table(DatabaseNumber::SHARED, oid);
+        (self.oid, self.database) = (oid, if is_shared { DatabaseNumber::SHARED } else { database });
+    }
+
+    pub(crate) fn readers(self) -> Readers {
+        match self.session {
+            _ if self.database == DatabaseNumber::SHARED => Readers::Volume,
+            None => Readers::Database(self.database),
+            Some(session) => Readers::Session(self.database, session),
+        }
+    }
+}
+
+impl Transaction {
+    pub(super) fn session_key(&self) -> Option<SessionKey> {
+        self.session.as_ref().map(|session| SessionKey(Arc::as_ptr(session).addr()))
+    }
+}
+
+impl TransactionSystem {
+    /// Returns the LSN at or below which all commits are visible to every current and future snapshot of `readers`.
+    pub(crate) fn horizon_for(&self, readers: Readers) -> Lsn {
+        let own = self.snapshots.horizon(&**self.pool().store(), readers);
+        match readers {
+            Readers::Volume | Readers::Database(_) => self.replica_registry().horizon(own),
+            Readers::Session(..) => own,
+        }
+    }
+
+    /// Returns the horizon for the snapshots that can read a table's tree.
+    pub(crate) fn horizon_of(&self, tree: &Tree) -> Lsn {
+        self.horizon_for(self.tree_owner(tree.root).map_or(Readers::Volume, TreeOwner::readers))
+    }
+}
