@@ -260,11 +260,20 @@ impl ModifyTable {
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         let mut finder = rows.open_reader(&self.table, watch);
+        let is_delete = matches!(self.kind, ModifyKind::Delete(_));
+        if is_delete {
+            finder.skip_unread_columns();
+        }
         let (mut ids, mut bytes) = (Vec::new(), Vec::new());
         while let Some(found) = finder.next_batch(&self.leaf_tables, cx, &mut ids).await? {
-            for (id, seen) in ids.iter().zip(found.rows()) {
-                let Some(at) = *id else { continue };
-                self.change_row(rows, (at, seen), &mut bytes, cx, changed).await?;
+            if is_delete {
+                Box::pin(self.delete_batch(rows, (&ids[..found.len().min(ids.len())], &found), cx, changed))
+                    .await?;
+            } else {
+                for (id, seen) in ids.iter().zip(found.rows()) {
+                    let Some(at) = *id else { continue };
+                    self.change_row(rows, (at, seen), &mut bytes, cx, changed).await?;
+                }
             }
         }
         Ok(())
@@ -320,7 +329,7 @@ impl ModifyTable {
     }
 
     /// Records that the statement changes a row, if a join or another part of the statement may encounter the row again.
-    fn record_modified(&self, leaf: &LeafTable, id: RowId, cx: &ExecCx<'_>) {
+    pub(super) fn record_modified(&self, leaf: &LeafTable, id: RowId, cx: &ExecCx<'_>) {
         let may_repeat = match &self.kind {
             ModifyKind::Update(rows, _) | ModifyKind::Delete(rows) => rows.may_repeat(),
             ModifyKind::Merge(_) => true,
@@ -439,10 +448,25 @@ impl ModifyTable {
             capture::delete(&leaf.table, id, cx).await?;
         }
         changed.count += 1;
+        self.after_delete((from, id), &old, &own, cx, changed).await
+    }
+
+    /// Queues the foreign key work and triggers of a deleted row, and evaluates RETURNING. `own` is `old` in its leaf's layout.
+    pub(super) async fn after_delete(
+        &self,
+        (from, id): (usize, RowId),
+        old: &[Datum],
+        own: &[Datum],
+        cx: &mut ExecCx<'_>,
+        changed: &mut ModifyProgress,
+    ) -> SqlResult<()> {
         changed.keys.row_id = Some(id);
-        self.note(from, changed, Some(&own), None, cx).await?;
-        drop(own);
-        returned_one(&self.returning, self.with_versions(RowAction::Delete, &[], old), cx, changed).await
+        self.note(from, changed, Some(own), None, cx).await?;
+        if self.returning.is_empty() {
+            return Ok(());
+        }
+        returned_one(&self.returning, self.with_versions(RowAction::Delete, &[], old.to_vec()), cx, changed)
+            .await
     }
 
     /// Puts the versions of a changed row before it, if RETURNING reads them. `before` is the row that an update replaced.

@@ -24,7 +24,7 @@ pub struct LeafTable {
     /// The position in this table of each target column, or `None` if the two layouts are identical.
     columns: Option<Arc<[Option<usize>]>>,
     /// Whether this table has columns that the target table lacks.
-    has_more: bool,
+    pub(super) has_more: bool,
     /// The target's columns that belong to a unique key of this table.
     pub unique_key_columns: Vec<usize>,
 }

@@ -1,6 +1,7 @@
 //! INSERT, UPDATE, DELETE and MERGE, with the constraints, policies and triggers that they run.
 
 mod before_row;
+mod bulk_delete;
 pub mod bulk_insert;
 mod capture;
 pub(crate) mod conflict;

@@ -164,6 +164,15 @@ async fn if_meets(
 }
 
 impl TargetRowReader {
+    /// Lets a scan skip the columns that the statement does not look at, which only an UPDATE needs.
+    pub(super) fn skip_unread_columns(&mut self) {
+        if let TargetRowReader::Scan(scanner, _) = self {
+            let is_read = &scanner.scan().detoasted_columns;
+            let read = (0..is_read.len()).filter(|n| is_read[*n]).collect();
+            scanner.hint_used_columns(read);
+        }
+    }
+
     /// Returns the next batch, and fills `ids` with each row's leaf index and row id. An entry is `None` where an outer join found
     /// no target row.
     pub async fn next_batch(

@@ -12,7 +12,10 @@ const MOVE_COST: usize = 8;
 /// Calls `f` for each range in which the equally long `old` and `new` differ, merging nearby ranges.
 fn differences(old: &[u8], new: &[u8], mut f: impl FnMut(usize, usize)) {
     let mut run: Option<(usize, usize)> = None;
-    for (at, _) in old.iter().zip(new).enumerate().filter(|(_, (a, b))| a != b) {
+    // Most changes leave the end of a value alone, and a deletion all but its header.
+    let chunks = old.as_rchunks::<16>().1.iter().rev().zip(new.as_rchunks::<16>().1.iter().rev());
+    let end = old.len() - 16 * chunks.take_while(|(a, b)| old.len() == new.len() && a == b).count();
+    for (at, _) in old[..end].iter().zip(new).enumerate().filter(|(_, (a, b))| a != b) {
         run = match run {
             Some((from, to)) if at - to <= PATCH_COST => Some((from, at + 1)),
             Some((from, to)) => {

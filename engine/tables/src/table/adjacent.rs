@@ -3,17 +3,49 @@
 use sextant_pages::btree::PositionHint;
 use sextant_pages::buffer::Step;
 use sextant_pages::mtr::MiniTxn;
-use sextant_redo::PAGE_SIZE;
+use sextant_redo::{Lsn, PAGE_SIZE};
 
 use super::{RowBatch, RowBytes, RowId, Table, row_key};
 use crate::stats::RelationCounter;
-use crate::txn::undo::{NewerVersion, UndoSlot, append, encode, next_location};
-use crate::txn::version::{HEADER_SIZE, Header};
-use crate::txn::{KeyRange, Outcome, OwnTxIds, Snapshot, Transaction, TxId, TxnError};
+use crate::txn::undo::{NewerVersion, UndoSlot, append, encode, end_location};
+use crate::txn::version::{HEADER_SIZE, Header, UndoRef};
+use crate::txn::{KeyRange, Outcome, OwnTxIds, Snapshot, Transaction, TxId, TxnError, VersionLocks};
 use crate::yielding;
 
 /// The log bytes that are reserved for the changes to a leaf and an undo page.
 const LEAF_LOG_BYTES: u64 = 2 * PAGE_SIZE as u64;
+
+/// The transaction and command that change the rows of a leaf.
+struct Writer {
+    id: TxId,
+    own: OwnTxIds,
+    command: u32,
+    unlocked: Option<Unlocked>,
+}
+
+/// What a statement needs for changing rows that it has not locked.
+struct Unlocked {
+    locks: VersionLocks,
+    snapshot: Lsn,
+    statement: u32,
+}
+
+/// A row with its new contents, or without any for a deletion.
+trait RowChange: Sync {
+    fn parts(&self) -> (RowId, Option<&[u8]>);
+}
+
+impl RowChange for RowId {
+    fn parts(&self) -> (RowId, Option<&[u8]>) {
+        (*self, None)
+    }
+}
+
+impl RowChange for (RowId, Option<Vec<u8>>) {
+    fn parts(&self) -> (RowId, Option<&[u8]>) {
+        (self.0, self.1.as_deref())
+    }
+}
 
 impl Table {
     /// Puts the first of `rows` in `out`, as far as they follow each other in a cached leaf and the snapshot
@@ -52,66 +84,120 @@ impl Table {
         if rows.iter().any(|(_, new)| new.is_some()) {
             self.system.check_size_limit(self.oid).await?;
         }
-        let (by, own, command) = (txn.id_for_write().await?, txn.own_ids().clone(), txn.command_id());
         while let Some((first, bytes)) = rows.first() {
-            yielding::yield_if_due_amortized().await;
-            let (slot, mut count) = (txn.undo_slot(self).await?, 0);
-            // Only a single change moves on to another undo page, or reorganizes a leaf.
-            if rows.len() > 1 {
-                let step = |mtr: &mut MiniTxn<'_>| self.change_in_leaf(mtr, (by, &own, command), rows, slot);
-                count = self.system.pool().write_with_reservation(LEAF_LOG_BYTES, step).await?.0;
-            }
+            let count = if rows.len() > 1 { self.change_leading(txn, rows, None).await? } else { 0 };
+            // Only a single change reorganizes a leaf.
             if count == 0 {
-                self.change(txn, *first, bytes.as_deref().map(RowBytes::from)).await?;
+                self.change(txn, *first, bytes.as_deref().map(RowBytes::from), false).await?;
             }
             for (row, new) in &rows[..count] {
-                self.remove_from_visibility_maps(*row).await?;
-                self.count_change(new.is_none());
-                txn.on_row_change(&self.tree, row.0);
-            }
-            for (row, _) in &rows[..count] {
-                txn.record_write(self.oid, || KeyRange::numbers(row.0..row.0 + 1))?;
+                txn.leave_lock_to_version(self.oid, &self.tree, row.0, new.is_none());
             }
             rows = &rows[count.max(1)..];
         }
         Ok(())
     }
 
+    /// Locks and deletes the first of `rows` in one step, as far as they share a leaf, are unchanged since the statement began, and no
+    /// other transaction has locked them. Returns their number. If that is 0, as it is in a small transaction, the first row needs
+    /// [`Table::lock_row`].
+    pub async fn delete_uncontended(&self, txn: &mut Transaction, rows: &[RowId]) -> Result<usize, TxnError> {
+        let Some(locks) = rows.first().and_then(|row| txn.lock_by_versions(self.oid, &self.tree, row.0))
+        else {
+            return Ok(0);
+        };
+        let unlocked = Unlocked { locks, snapshot: txn.snapshot_lsn(), statement: txn.statement() };
+        self.change_leading(txn, rows, Some(unlocked)).await
+    }
+
     /// Changes the first of `rows`, as far as they fit in their leaf and the undo page. Returns their number.
-    fn change_in_leaf(
+    async fn change_leading<R: RowChange>(
+        &self,
+        txn: &mut Transaction,
+        rows: &[R],
+        unlocked: Option<Unlocked>,
+    ) -> Result<usize, TxnError> {
+        yielding::yield_if_due_amortized().await;
+        let id = txn.id_for_write().await?;
+        let writer = Writer { id, own: txn.own_ids().clone(), command: txn.command_id(), unlocked };
+        let slot = txn.undo_slot(self).await?;
+        let step = |mtr: &mut MiniTxn<'_>| self.change_in_leaf(mtr, &writer, rows, slot);
+        let (count, is_undo_full) = self.system.pool().write_with_reservation(LEAF_LOG_BYTES, step).await?.0;
+        if is_undo_full {
+            txn.seal_undo(self);
+        }
+        let deleted = rows[..count].iter().filter(|change| change.parts().1.is_none()).count();
+        self.count_changes(true, deleted as u64);
+        self.count_changes(false, (count - deleted) as u64);
+        for change in &rows[..count] {
+            let (row, _) = change.parts();
+            self.remove_from_visibility_maps(row).await?;
+            txn.on_row_change(&self.tree, row.0);
+        }
+        for (row, _) in rows[..count].iter().map(R::parts) {
+            txn.record_write(self.oid, || KeyRange::numbers(row.0..row.0 + 1))?;
+        }
+        Ok(count)
+    }
+
+    fn may_replace(&self, writer: &Writer, row: RowId, old: &Header, outcome: Outcome) -> bool {
+        let is_current = !old.deleted && (outcome != Outcome::InProgress || writer.own.contains(old.txid));
+        let Some(unlocked) = &writer.unlocked else { return is_current };
+        let is_seen = match outcome {
+            Outcome::Committed(lsn) => lsn <= unlocked.snapshot,
+            _ => old.command < unlocked.statement,
+        };
+        is_current && is_seen && unlocked.locks.is_free(&self.system, row.0)
+    }
+
+    /// Returns the number of changed rows, and whether the undo page is full. That page is latched last, because it may hold the
+    /// predecessor of a version that was rolled back.
+    fn change_in_leaf<R: RowChange>(
         &self,
         mtr: &mut MiniTxn<'_>,
-        (by, own, command): (TxId, &OwnTxIds, u32),
-        rows: &[(RowId, Option<Vec<u8>>)],
+        writer: &Writer,
+        rows: &[R],
         slot: &UndoSlot,
-    ) -> Step<usize> {
-        let entries =
-            rows.iter().map(|(row, new)| (row_key(row.0), new.as_ref().map(|new| HEADER_SIZE + new.len())));
-        let mut undo: Vec<u8> = Vec::with_capacity(1024);
-        let count = self.tree.replace_in_leaf(mtr, entries, |n, value, new, mtr| {
-            let Some((old, old_bytes)) = Header::split(value) else { return Ok(false) };
-            let is_current = own.contains(old.txid)
-                || matches!(self.system.cached_outcome(old.txid), Some(Outcome::Committed(_)));
-            if !is_current || old.deleted || old.large {
+    ) -> Step<(usize, bool)> {
+        let entries = rows
+            .iter()
+            .map(R::parts)
+            .map(|(row, new)| (row_key(row.0), new.map(|new| HEADER_SIZE + new.len())));
+        let (first, mut undo) = (end_location(self.system.pool(), slot)?, Vec::<u8>::with_capacity(1024));
+        let mut is_undo_full = false;
+        let count = self.tree.replace_in_leaf(mtr, entries, |n, value, new, _| {
+            let ((row, bytes), start) = (rows[n].parts(), undo.len());
+            let old = match self.system.current(&self.tree, row.0, value) {
+                Ok(Some(old)) if self.may_replace(writer, row, &old.header, old.outcome) => old,
+                Err(interruption) if n == 0 => return Err(interruption),
+                _ => return Ok(false),
+            };
+            let (deleted, bytes) = (bytes.is_none(), bytes.unwrap_or(&old.row[..]));
+            if deleted && HEADER_SIZE + bytes.len() != value.len() {
                 return Ok(false);
             }
-            let ((row, bytes), start) = (&rows[n], undo.len());
-            let (deleted, bytes) = (bytes.is_none(), bytes.as_deref().unwrap_or(old_bytes));
-            let newer =
-                NewerVersion { writer: by, root: self.tree.root, row: row.0, bytes, is_deletion: deleted };
-            encode(newer, &old, old_bytes, &mut undo);
-            let Some(at) = next_location(mtr, slot, start..undo.len())? else {
-                undo.truncate(start);
-                return Ok(false);
+            let newer = NewerVersion {
+                writer: writer.id,
+                root: self.tree.root,
+                row: row.0,
+                bytes,
+                is_deletion: deleted,
             };
-            Header { deleted, large: false, command, txid: by, undo: Some(at) }.encode(new);
+            encode(newer, &old.header, &old.row, &mut undo);
+            if usize::from(first.offset) + undo.len() > PAGE_SIZE {
+                undo.truncate(start);
+                is_undo_full = true;
+                return Ok(false);
+            }
+            let (at, large) =
+                (UndoRef { offset: first.offset + start as u16, ..first }, deleted && old.header.large);
+            Header { deleted, large, command: writer.command, txid: writer.id, undo: Some(at) }.encode(new);
             new.extend_from_slice(bytes);
             Ok(true)
         })?;
         if count > 0 {
-            let appended = append(mtr, slot, &undo)?;
-            assert!(appended.is_some(), "the undo page had room for each record");
+            assert_eq!(append(mtr, slot, &undo)?, Some(first), "only its holder changes an undo page");
         }
-        Ok(count)
+        Ok((count, is_undo_full))
     }
 }

@@ -187,8 +187,14 @@ impl Table {
         for (row, history) in (first..).map(RowId).zip(histories) {
             for (header, bytes) in &history.versions[1..] {
                 let new = (!header.deleted).then_some(RowBytes { bytes, large: header.large });
-                let change =
-                    Change { row, new, by: header.txid, own: txn.own_ids().clone(), command: header.command };
+                let change = Change {
+                    row,
+                    new,
+                    by: header.txid,
+                    own: txn.own_ids().clone(),
+                    command: header.command,
+                    is_move: false,
+                };
                 self.apply(txn, change).await?;
             }
         }

@@ -12,7 +12,7 @@ use sextant_redo::Lsn;
 use super::{RowBytes, RowId, Table, row_key};
 use crate::stats::RelationCounter;
 use crate::txn::undo::{NewerVersion, UndoSlot, append, encode};
-use crate::txn::version::Header;
+use crate::txn::version::{FLAG_MOVED, Header};
 use crate::txn::{KeyRange, LockWait, Outcome, OwnTxIds, RowLock, Transaction, TxId, TxnError};
 use crate::yielding;
 
@@ -54,6 +54,8 @@ pub(super) struct Change<'a> {
     pub(super) by: TxId,
     pub(super) own: OwnTxIds,
     pub(super) command: u32,
+    /// Whether the deletion is flagged as a move to another partition.
+    pub(super) is_move: bool,
 }
 
 impl Table {
@@ -67,7 +69,7 @@ impl Table {
         wait: LockWait,
         out: &mut Vec<u8>,
     ) -> Result<LockOutcome, TxnError> {
-        let mark = txn.lock_mark();
+        let mark = txn.lock_count();
         self.take_row_lock(txn, row, lock, wait).await?;
         self.lock_outcome(txn, row, (lock, wait), mark, out).await
     }
@@ -149,11 +151,13 @@ impl Table {
                         (true, _) if txn.isolation().uses_transaction_snapshot() => {
                             return Err(TxnError::Serialization);
                         }
-                        (_, true) if self.system.moves.contains(by, self.oid, row.0) => {
-                            txn.release_locks_since(mark);
-                            return Err(TxnError::RowMoved);
+                        (_, true) => {
+                            if Box::pin(self.has_moved(row, by)).await? {
+                                txn.release_locks_since(mark);
+                                return Err(TxnError::RowMoved);
+                            }
+                            LockOutcome::Gone
                         }
-                        (_, true) => LockOutcome::Gone,
                         (true, false) => LockOutcome::Updated,
                         (false, false) => LockOutcome::Locked,
                     }
@@ -165,6 +169,12 @@ impl Table {
             txn.release_locks_since(mark);
         }
         Ok(outcome)
+    }
+
+    /// Whether the committed deletion of a row by `by` moved it to another partition.
+    async fn has_moved(&self, row: RowId, by: TxId) -> Result<bool, TxnError> {
+        let flags = self.stored(row).await?.and_then(|value| value.first().copied()).unwrap_or_default();
+        Ok(flags & FLAG_MOVED != 0 || self.system.moves.contains(by, self.oid, row.0))
     }
 
     /// Reads the version in the row's leaf, if that is known to be committed or the transaction's own.
@@ -256,19 +266,22 @@ impl Table {
         new: impl Into<RowBytes<'r>>,
     ) -> Result<(), TxnError> {
         self.system.check_size_limit(self.oid).await?;
-        self.change(txn, row, Some(new.into())).await
+        self.change(txn, row, Some(new.into()), false).await
     }
 
     /// Deletes a row that this transaction has locked ([`RowLock::Update`]).
     pub async fn delete(&self, txn: &mut Transaction, row: RowId) -> Result<(), TxnError> {
-        self.change(txn, row, None).await
+        self.change(txn, row, None, false).await
     }
 
     /// Deletes a locked row that is about to be inserted into another partition.
     pub async fn delete_for_partition_move(&self, txn: &mut Transaction, row: RowId) -> Result<(), TxnError> {
-        let by = txn.id_for_write().await?;
-        self.system.moves.add(by, self.oid, row.0);
-        self.change(txn, row, None).await
+        let is_flagged = self.system.pool().has_aging_format();
+        if !is_flagged {
+            let by = txn.id_for_write().await?;
+            self.system.moves.add(by, self.oid, row.0);
+        }
+        self.change(txn, row, None, is_flagged).await
     }
 
     pub(super) async fn change(
@@ -276,10 +289,13 @@ impl Table {
         txn: &mut Transaction,
         row: RowId,
         new: Option<RowBytes<'_>>,
+        is_move: bool,
     ) -> Result<(), TxnError> {
         let by = txn.id_for_write().await?;
-        let change = Change { row, new, by, own: txn.own_ids().clone(), command: txn.command_id() };
-        self.apply(txn, change).await
+        let change = Change { row, new, by, own: txn.own_ids().clone(), command: txn.command_id(), is_move };
+        self.apply(txn, change).await?;
+        txn.leave_lock_to_version(self.oid, &self.tree, row.0, new.is_none());
+        Ok(())
     }
 
     /// Writes a new version of a row.
@@ -295,7 +311,7 @@ impl Table {
             self.remove_from_visibility_maps(row).await?;
             match changed {
                 Changed::Done => {
-                    self.count_change(new.is_none());
+                    self.count_changes(new.is_none(), 1);
                     return txn.record_write(self.oid, || KeyRange::numbers(row.0..row.0 + 1));
                 }
                 Changed::PageFull => txn.seal_undo(self),
@@ -309,12 +325,12 @@ impl Table {
         }
     }
 
-    pub(super) fn count_change(&self, is_deletion: bool) {
+    pub(super) fn count_changes(&self, is_deletion: bool, count: u64) {
         if is_deletion {
-            self.stats.table.add(RelationCounter::Deleted, 1);
-            self.shared.recent_deletions.fetch_add(1, Ordering::Relaxed);
+            self.stats.table.add(RelationCounter::Deleted, count);
+            self.shared.recent_deletions.fetch_add(count, Ordering::Relaxed);
         } else {
-            self.stats.table.add(RelationCounter::Updated, 1);
+            self.stats.table.add(RelationCounter::Updated, count);
         }
     }
 
@@ -358,7 +374,11 @@ impl Table {
                 txid: change.by,
                 undo: Some(at),
             };
-            Ok((Edit::Put(header.encode_with_row(newer.bytes)), Changed::Done))
+            let mut value = header.encode_with_row(newer.bytes);
+            if change.is_move {
+                value[0] |= FLAG_MOVED;
+            }
+            Ok((Edit::Put(value), Changed::Done))
         })
     }
 }

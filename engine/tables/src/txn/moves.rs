@@ -1,6 +1,7 @@
 //! Rows that were deleted because an UPDATE moved them to another partition.
 //!
-//! A stored deletion does not say why it happened. Only a statement that began before the moving transaction committed needs to
+//! A deletion says so in its header, except in a volume of an earlier format, which needs this module.
+//! Only a statement that began before the moving transaction committed needs to
 //! know, and such a statement runs in this process. Moves are therefore kept in memory until every snapshot sees that commit.
 
 use foldhash::{HashMap, HashSet};

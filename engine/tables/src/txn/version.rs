@@ -9,6 +9,10 @@ use sextant_redo::PageId;
 
 use super::TxId;
 
+/// A flag in the first byte of a deletion: the row has moved to another partition. No version follows a deletion, so undo records and
+/// [`Header`] do without it.
+pub(crate) const FLAG_MOVED: u8 = 4;
+
 /// The location of the undo record that restores a row's previous version.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct UndoRef {

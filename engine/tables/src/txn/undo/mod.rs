@@ -25,7 +25,7 @@ mod writer;
 
 pub(crate) use backlog::{Backlog, Batch, Queue};
 pub(crate) use note::{Garbage, Notes};
-pub(crate) use page::{append, next_location, read_record};
+pub(crate) use page::{append, end_location, read_record};
 #[cfg(test)]
 pub(crate) use reclaim::ReclaimReport;
 pub(crate) use record::{NewerVersion, encode};

@@ -65,15 +65,17 @@ pub(super) fn clear(mtr: &mut MiniTxn<'_>, page: PageId) -> Step<()> {
 }
 
 /// Returns the location that `part` of the bytes of the next [`append`] will have, if it fits.
-pub(crate) fn next_location(
-    mtr: &mut MiniTxn<'_>,
-    slot: &UndoSlot,
-    part: Range<usize>,
-) -> Step<Option<UndoRef>> {
+fn next_location(mtr: &mut MiniTxn<'_>, slot: &UndoSlot, part: Range<usize>) -> Step<Option<UndoRef>> {
     let handle = mtr.latch(slot.page.id)?;
     let at = end_of(slot.page.id, mtr.bytes(handle))?;
     Ok((at + part.end <= PAGE_SIZE)
         .then_some(UndoRef { page: slot.page.id, offset: (at + part.start) as u16 }))
+}
+
+/// Returns the location of the next [`append`], without keeping the page latched. Only the slot's holder can change it.
+pub(crate) fn end_location(pool: &BufferPool, slot: &UndoSlot) -> Step<UndoRef> {
+    let (page, bytes) = (slot.page.id, pool.read(slot.page.id)?);
+    Ok(UndoRef { page, offset: end_of(page, &bytes)? as u16 })
 }
 
 /// Appends a record and returns its location, or `None` if the page is full.

@@ -82,7 +82,8 @@ pub(crate) fn encode(newer: NewerVersion<'_>, old: &Header, old_bytes: &[u8], ou
         put_varint(out, u64::from(undo.offset));
     }
     let new = newer.bytes;
-    let prefix = common(old_bytes.iter().copied(), new.iter().copied());
+    let prefix =
+        if old_bytes == new { new.len() } else { common(old_bytes.iter().copied(), new.iter().copied()) };
     let (old_rest, new_rest) = (&old_bytes[prefix..], &new[prefix..]);
     let suffix = common(old_rest.iter().rev().copied(), new_rest.iter().rev().copied());
     let middle = &old_rest[..old_rest.len() - suffix];
