@@ -82,6 +82,7 @@ mod kept_data;
 mod kept_encodings;
 mod kubernetes_runner;
 mod large_calls;
+mod large_transactions;
 mod logical;
 mod lost_copies;
 mod lost_metadata;

@@ -165,11 +165,15 @@ struct Kind {
     statement: fn(&mut Random) -> String,
     /// The tables that are read at the end.
     tables: &'static [&'static str],
+    /// Whether each transaction first locks so many rows that its further locks are in bitmaps and versions.
+    is_large: bool,
 }
 
-const PLAIN: Kind = Kind { setup: |_| SETUP.map(str::to_owned).to_vec(), statement, tables: &["t"] };
+const PLAIN: Kind =
+    Kind { setup: |_| SETUP.map(str::to_owned).to_vec(), statement, tables: &["t"], is_large: false };
 
-const REFERRING: Kind = Kind { setup: referring_setup, statement: referring_statement, tables: &["p", "c"] };
+const REFERRING: Kind =
+    Kind { setup: referring_setup, statement: referring_statement, tables: &["p", "c"], ..PLAIN };
 
 const WITH_DDL: Kind = Kind { statement: statement_or_ddl, ..PLAIN };
 
@@ -186,16 +190,21 @@ fn schedule(kind: &Kind, seed: u64) -> String {
     for sql in (kind.setup)(&mut random) {
         text.push_str(&format!("    {sql}\n"));
     }
+    let mut begin = "begin isolation level {level}".to_owned();
+    if kind.is_large {
+        text.push_str("    create table ballast as select generate_series(1, 130)\n");
+        begin.push_str("; select count(*) from (select from ballast for key share) locked");
+    }
     text.push_str("steps\n");
     for session in sessions {
-        text.push_str(&format!("    {session}: begin isolation level {{level}}\n"));
+        text.push_str(&format!("    {session}: {begin}\n"));
     }
     for _ in 0..STEPS {
         let session = sessions[random.below(sessions.len() as u64) as usize];
         let sql = (kind.statement)(&mut random);
         text.push_str(&format!("    {session}: {sql}\n"));
         if sql == "commit" || sql == "rollback" {
-            text.push_str(&format!("    {session}: begin isolation level {{level}}\n"));
+            text.push_str(&format!("    {session}: {begin}\n"));
         }
     }
     // Each round of COMMITs unblocks at least one waiting session, so one round per session ends them all.
@@ -284,4 +293,13 @@ async fn random_schedules_with_ddl_come_out_as_in_postgresql() {
 async fn random_schedules_with_partitions_come_out_as_in_postgresql() {
     let Some(all) = compare(&PARTITIONED, "partitioned").await else { return };
     reaches(&all, &["-> waits", "goes on -> ! 40001"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn random_schedules_of_large_transactions_come_out_as_in_postgresql() {
+    for (kind, name) in [(PLAIN, "large"), (REFERRING, "large_referring"), (PARTITIONED, "large_partitioned")]
+    {
+        let Some(all) = compare(&Kind { is_large: true, ..kind }, name).await else { return };
+        reaches(&all, &["-> waits", "goes on"]);
+    }
 }

@@ -9,6 +9,7 @@ mod indexes;
 mod large;
 mod large_failing;
 mod long_keys;
+mod many_locks;
 mod model;
 mod no_replay;
 mod redo_size;

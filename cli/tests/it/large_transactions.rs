@@ -1,0 +1,43 @@
+//! Tests that a transaction needs no memory for each row that it changes or locks.
+
+use sextant_testkit::by_tier;
+use sextant_testkit::cluster::Volume;
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn every_kind_of_change_runs_under_a_small_memory_limit() {
+    let mut volume = Volume::started();
+    let (client, rows) = (volume.connect().await, by_tier(80_000, 80_000, 1_000_000));
+    let setup = format!(
+        "CREATE TABLE parent (id int PRIMARY KEY); INSERT INTO parent VALUES (1);
+         CREATE TABLE t (id int PRIMARY KEY, n int, parent int REFERENCES parent ON DELETE CASCADE);
+         INSERT INTO t SELECT g, 0, 1 FROM generate_series(1, {rows}) g;
+         CREATE TABLE parts (id int, n int) PARTITION BY LIST (n); CREATE TABLE zero PARTITION OF parts FOR VALUES IN (0);
+         CREATE TABLE other PARTITION OF parts DEFAULT; INSERT INTO parts SELECT id, n FROM t;
+         CREATE TABLE exclusive (id int, EXCLUDE (id WITH =));
+         SET work_mem = '1MB'; SET maintenance_work_mem = '1MB'"
+    );
+    client.batch_execute(&setup).await.expect("the tables are loaded");
+    client.batch_execute("SET sextant.session_memory_limit = '10MB'").await.expect("the limit is set");
+    let block_for_each_row = format!(
+        "DO $$ BEGIN FOR i IN 1..{rows} LOOP
+             BEGIN UPDATE t SET n = 1 WHERE id = i; EXCEPTION WHEN check_violation THEN END;
+         END LOOP; END $$"
+    );
+    for (statement, count) in [
+        ("SELECT count(*) FROM (SELECT FROM t FOR UPDATE) locked", 1),
+        (block_for_each_row.as_str(), 0),
+        ("MERGE INTO t USING parts ON parts.id = t.id WHEN MATCHED THEN UPDATE SET n = 2", rows),
+        ("INSERT INTO t SELECT id FROM parts ON CONFLICT (id) DO UPDATE SET n = 3", rows),
+        ("UPDATE t SET id = -t.id FROM parts WHERE parts.id = t.id", rows),
+        ("UPDATE parts SET n = 1", rows),
+        ("INSERT INTO exclusive SELECT id FROM t", rows),
+        ("DELETE FROM parts", rows),
+        ("DELETE FROM parent", 1),
+    ] {
+        let changed =
+            client.execute(statement, &[]).await.unwrap_or_else(|error| panic!("{statement}: {error:?}"));
+        assert_eq!(changed, count, "{statement}");
+    }
+    volume.stop();
+}
