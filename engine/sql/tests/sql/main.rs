@@ -41,6 +41,7 @@ mod plan_files;
 mod plans;
 mod prepared;
 mod privileges;
+mod purge;
 mod queries;
 mod serializable;
 mod spill;

@@ -1,4 +1,4 @@
-//! Tests in which index keys keep changing while the cleaner and vacuum remove dead entries.
+//! Tests in which index keys keep changing while purge and vacuum remove dead entries.
 
 use std::collections::BTreeSet;
 use std::ops::Bound;
@@ -79,7 +79,7 @@ async fn an_index_leads_to_every_live_row_however_keys_move() {
             }
         }));
     }
-    let cleaner = {
+    let purge = {
         let (bed, index, over) = (bed.clone(), index.clone(), over.clone());
         tokio::spawn(async move {
             let mut removed = 0;
@@ -99,7 +99,7 @@ async fn an_index_leads_to_every_live_row_however_keys_move() {
         tokio::time::timeout(Duration::from_secs(60), writer).await.unwrap().unwrap();
     }
     over.store(true, Ordering::Relaxed);
-    assert!(cleaner.await.unwrap() > 0);
+    assert!(purge.await.unwrap() > 0);
     check(&bed, &index).await;
     bed.table.vacuum(std::slice::from_ref(&index)).await.unwrap();
     check(&bed, &index).await;

@@ -275,7 +275,7 @@ async fn an_index_built_in_bulk_has_every_row() {
 }
 
 #[tokio::test]
-async fn the_cleaner_removes_what_writers_leave() {
+async fn purge_removes_what_writers_leave() {
     let bed = Bed::new().await;
     let index = bed.index(true).await;
     let mut ids = Vec::new();

@@ -199,7 +199,7 @@ async fn a_value_stays_as_long_as_a_snapshot_needs_it() {
 }
 
 #[tokio::test]
-async fn what_is_rolled_back_is_freed_by_the_cleaner_and_by_a_vacuum_after_a_crash() {
+async fn what_is_rolled_back_is_freed_by_purge_and_by_a_vacuum_after_a_crash() {
     let bed = Bed::new().await;
     let mut txn = bed.begin();
     let id = insert(&bed, &mut txn, &long(1, 20_000)).await;

@@ -12,6 +12,7 @@ mod long_keys;
 mod many_locks;
 mod model;
 mod no_replay;
+mod purge;
 mod redo_size;
 mod sampling;
 mod savepoints;

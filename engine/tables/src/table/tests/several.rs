@@ -109,7 +109,7 @@ async fn what_no_version_has_goes_and_nothing_else() {
 }
 
 #[tokio::test]
-async fn the_cleaner_removes_what_an_update_left() {
+async fn purge_removes_what_an_update_left() {
     let bed = Bed::new().await;
     let index = index(&bed).await;
     let mut txn = bed.begin();
