@@ -144,7 +144,9 @@ impl Sweep<'_> {
         let mut from = Bound::Included(end_of_rows().to_vec());
         while let Some(row) = self.table.next_with_values(from).await? {
             report.values_removed += self.values(row).await?;
-            from = Bound::Excluded(last_of_row(row));
+            let last = last_of_row(row);
+            self.table.tree.merge_sparse(self.pool(), &last, &last).await?;
+            from = Bound::Excluded(last);
         }
         Ok(())
     }

@@ -7,7 +7,7 @@ use foldhash::{HashMap, HashSet};
 use sextant_redo::PageId;
 
 use super::{LeafWalk, Sweep};
-use crate::table::{Index, RowId, VacuumReport, row_key};
+use crate::table::{Index, RowId, SortedPrefetch, VacuumReport, row_key};
 use crate::txn::TxnError;
 use crate::txn::undo::{Batch, Garbage};
 
@@ -19,6 +19,8 @@ const ROWS_AT_ONCE: usize = 16_384;
 struct Suspects {
     rows: Vec<Range<u64>>,
     values: BTreeSet<RowId>,
+    /// The rows that may have become shorter.
+    shrunk: BTreeSet<RowId>,
     entries: HashMap<PageId, Vec<(RowId, Vec<u8>)>>,
     indexes: HashSet<PageId>,
 }
@@ -28,6 +30,7 @@ impl Suspects {
         match garbage {
             Garbage::Rows(count) => self.rows.push(row..row.saturating_add(count)),
             Garbage::Values => _ = self.values.insert(RowId(row)),
+            Garbage::Leaf => _ = self.shrunk.insert(RowId(row)),
             Garbage::Keys(index, keys) => {
                 self.entries
                     .entry(index)
@@ -71,6 +74,9 @@ impl Sweep<'_> {
             report.entries_removed += self.entries(index, entries).await?;
         }
         self.row_ranges(suspects.rows, indexes, report).await?;
+        let shrunk: Vec<[u8; 8]> =
+            suspects.shrunk.union(&suspects.values).map(|row| row_key(row.0)).collect();
+        self.merge_at(&shrunk).await?;
         for row in suspects.values {
             report.values_removed += self.values(row).await?;
         }
@@ -80,6 +86,18 @@ impl Sweep<'_> {
             }
         }
         batch.finish();
+        Ok(())
+    }
+
+    /// Merges the leaves of the rows with these ascending keys, if they are sparse.
+    async fn merge_at(&self, keys: &[[u8; 8]]) -> Result<(), TxnError> {
+        let (pool, tree) = (self.pool(), self.table.tree);
+        let mut prefetch = SortedPrefetch::new(&self.table.system, tree);
+        for (at, key) in keys.iter().enumerate() {
+            self.step().await?;
+            pool.run(|| prefetch.on_miss(tree.lookup(pool, key, |_| ()), &keys[at..])).await?;
+            tree.merge_sparse(pool, key, key).await?;
+        }
         Ok(())
     }
 

@@ -54,13 +54,13 @@ impl LeafWalk {
         let Some(start) = self.from.take() else { return Ok(None) };
         sweep.step().await?;
         self.prefetch.next(&sweep.table.system, &self.tree, &start);
+        if let Bound::Included(key) | Bound::Excluded(key) = &start {
+            self.passed.1.clone_from(key);
+        }
         let (entries, next) = match self.tree == sweep.table.tree {
             true => copy_rows(sweep.pool(), &self.tree, start).await?,
             false => copy_leaf(sweep.pool(), &self.tree, start).await?,
         };
-        if let Some((key, _)) = entries.last() {
-            self.passed.1.clone_from(key);
-        }
         (self.from, self.leaves) = (next, self.leaves + 1);
         Ok(Some(entries))
     }

@@ -117,6 +117,22 @@ async fn undo_pages_return_to_the_free_list() {
     assert!(bed.system.bytes_in_use().await.unwrap() <= before + (64 << 10));
 }
 
+#[tokio::test]
+async fn a_table_shrinks_with_its_rows() {
+    let bed = Bed::new().await;
+    raise_format(bed.system.pool(), FORMAT_WITH_AGING).await.unwrap();
+    let mut txn = bed.begin();
+    let rows = bed.insert_many(&mut txn, &vec![[1_u8; 1000]; 500]).await;
+    let before = bed.system.tree_size_bytes(bed.table.tree).await.unwrap();
+    txn.begin_statement();
+    for row in rows {
+        bed.update(&mut txn, row, b"done").await.unwrap();
+    }
+    txn.commit().await.unwrap();
+    purge(&bed.table, &[]).await;
+    assert!(bed.system.tree_size_bytes(bed.table.tree).await.unwrap() < before / 10);
+}
+
 /// Inserts and deletes a row in two transactions.
 async fn leave_dead_row(table: &Table, begin: impl Fn() -> Transaction) {
     let mut txn = begin();

@@ -106,8 +106,10 @@ fn body(kind: u8, number: u64) -> Vec<u8> {
 pub(crate) enum Garbage<'a> {
     /// This many rows, from the record's row on.
     Rows(u64),
-    /// The large values of the record's row.
+    /// The large values and the leaf of the record's row.
     Values,
+    /// The leaf of the record's row, which may have become sparse.
+    Leaf,
     /// Keys of the record's row, in the index with this root.
     Keys(PageId, Vec<&'a [u8]>),
     /// The whole index with this root.
@@ -121,7 +123,8 @@ impl<'a> UndoRecord<'a> {
             return Ok(match is_aborted {
                 true => None,
                 false if self.is_deletion => Some(Garbage::Rows(1)),
-                false => self.old.large.then_some(Garbage::Values),
+                false if self.old.large => Some(Garbage::Values),
+                false => self.is_shorter.then_some(Garbage::Leaf),
             });
         };
         let mut reader = Reader::new(note);

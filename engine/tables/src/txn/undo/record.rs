@@ -6,7 +6,7 @@
 //! varint  root page of the table's tree      } location of the newer version, used to
 //! varint  row id                             } repair the row after a rollback
 //! varint  flags of the older version: bit 0 deleted, bit 1 has an undo record itself, bit 2 large values;
-//!         bit 5 the newer version is a deletion, bit 6 the record is a purge note
+//!         bit 4 the newer version is much shorter, bit 5 it is a deletion, bit 6 the record is a purge note
 //! varint  its command, varint its transaction, [varint undo page, varint offset]
 //! varint  length of the common prefix of both versions
 //! varint  length of the common suffix of both versions
@@ -14,7 +14,7 @@
 //! ```
 //!
 //! A [purge note](super::note) has zeros after its flags, and its contents in place of the older version's bytes. Builds of earlier
-//! formats ignore bits 5 and 6, and no row points to a note, so they take it for a version that nobody needs.
+//! formats ignore bits 4 to 6, and no row points to a note, so they take it for a version that nobody needs.
 
 use sextant_redo::codec::{DecodeError, Reader, put_byte_string, put_varint};
 use sextant_redo::{PAGE_SIZE, PageId};
@@ -25,8 +25,12 @@ use crate::txn::version::{Header, UndoRef};
 const DELETED: u64 = 1;
 const HAS_UNDO: u64 = 2;
 const LARGE: u64 = 4;
+const IS_SHORTER: u64 = 16;
 const IS_DELETION: u64 = 32;
 const IS_NOTE: u64 = 64;
+
+/// A version is much shorter than its predecessor if it has lost a third of the length, and this many bytes.
+const LOST_BYTES_MIN: usize = 32;
 
 /// A decoded undo record.
 #[derive(Debug, PartialEq, Eq)]
@@ -41,6 +45,8 @@ pub(crate) struct UndoRecord<'a> {
     pub(crate) old: Header,
     /// Whether the newer version is a deletion.
     pub(super) is_deletion: bool,
+    /// Whether the newer version is much shorter.
+    pub(super) is_shorter: bool,
     is_note: bool,
     prefix: usize,
     suffix: usize,
@@ -74,7 +80,9 @@ pub(crate) fn encode(newer: NewerVersion<'_>, old: &Header, old_bytes: &[u8], ou
     let deleted = if old.deleted { DELETED } else { 0 };
     let large = if old.large { LARGE } else { 0 };
     let deletion = if newer.is_deletion { IS_DELETION } else { 0 };
-    put_varint(out, deletion | deleted | large | if old.undo.is_some() { HAS_UNDO } else { 0 });
+    let lost = old_bytes.len().saturating_sub(newer.bytes.len());
+    let shorter = if lost >= LOST_BYTES_MIN.max(old_bytes.len() / 3) { IS_SHORTER } else { 0 };
+    put_varint(out, shorter | deletion | deleted | large | if old.undo.is_some() { HAS_UNDO } else { 0 });
     put_varint(out, u64::from(old.command));
     put_varint(out, old.txid.0);
     if let Some(undo) = old.undo {
@@ -136,8 +144,10 @@ impl<'a> UndoRecord<'a> {
         let suffix = reader.varint_at_most(PAGE_SIZE, "undo suffix")?;
         let middle = reader.byte_string(PAGE_SIZE, "undo bytes")?;
         reader.finish()?;
-        let (is_deletion, is_note) = (flags & IS_DELETION != 0, flags & IS_NOTE != 0);
-        let record = UndoRecord { writer, root, row, old, is_deletion, is_note, prefix, suffix, middle };
+        let [is_shorter, is_deletion, is_note] =
+            [IS_SHORTER, IS_DELETION, IS_NOTE].map(|flag| flags & flag != 0);
+        let record =
+            UndoRecord { writer, root, row, old, is_deletion, is_shorter, is_note, prefix, suffix, middle };
         Ok((record, len + 2))
     }
 
