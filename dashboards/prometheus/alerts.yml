@@ -213,6 +213,17 @@ groups:
           summary: A transaction on {{ $labels.instance }} has been open for {{ $value | humanizeDuration }}
           runbook: docs/operations.md#an-old-transaction
 
+      - alert: SextantPurgeBehind
+        expr: >-
+          (sextant_engine_purge_backlog_rows > 1e6 and delta(sextant_engine_purge_backlog_rows[10m]) >= 0)
+          or increase(sextant_engine_purge_failures_total[5m]) > 0
+          or increase(sextant_engine_purge_delays_total[5m]) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: Dead rows pile up on {{ $labels.instance }}, so tables grow
+          runbook: docs/operations.md#purge-is-behind
+
       - alert: SextantDamageNotRepaired
         expr: sextant_segment_damaged_log_files > 0 or increase(sextant_segment_repairs_failed_total[10m]) > 0
         for: 10m

@@ -300,3 +300,18 @@ tests:
             exp_annotations:
               summary: "`sextant health` reports disk_hung: see docs/operations.md#a-disk-hangs"
               runbook: docs/operations.md#health-has-a-finding
+
+  - name: a backlog of purge fires unless it is small or shrinks
+    interval: 1m
+    input_series:
+      - {series: 'sextant_engine_purge_backlog_rows{instance="stuck"}', values: 2000000x40}
+      - {series: 'sextant_engine_purge_backlog_rows{instance="shrinking"}', values: 9000000-100000x40}
+      - {series: 'sextant_engine_purge_backlog_rows{instance="small"}', values: 0+100x40}
+    alert_rule_test:
+      - alertname: SextantPurgeBehind
+        eval_time: 35m
+        exp_alerts:
+          - exp_labels: {instance: stuck, severity: warning}
+            exp_annotations:
+              summary: Dead rows pile up on stuck, so tables grow
+              runbook: docs/operations.md#purge-is-behind
