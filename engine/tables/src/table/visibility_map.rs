@@ -310,6 +310,14 @@ impl Table {
 }
 
 impl TransactionSystem {
+    /// Keeps rows whose rolled-back versions are about to be overwritten out of the maps that are being built. Such
+    /// a version may be older than a build, and its index entry in a leaf that the build had already passed.
+    pub(crate) fn exclude_from_map_builds(&self, table: PageId, rows: impl Iterator<Item = u64>) {
+        if let Some(shared) = self.shared_state_of(table) {
+            rows.for_each(|row| shared.visibility.remove(RowId(row)));
+        }
+    }
+
     /// On a replica, returns what index-only scans have fetched since the last call: each index's table root, OID
     /// and root, and the number of rows. There is nothing while the writer may be too old to understand it.
     #[must_use]

@@ -96,3 +96,16 @@ async fn an_older_format_has_its_maps_in_memory() {
     let next = bed.crash().await;
     assert_eq!(fetched(&next, &next.now(), &covering.index).await.len(), ROWS);
 }
+
+#[tokio::test]
+async fn a_row_that_is_repaired_during_a_build_stays_out_of_the_map() {
+    let bed = aging_bed().await;
+    let (index, mut txn) = (filled(&bed).await.index, bed.begin());
+    bed.update(&mut txn, RowId(70), b"0").await.unwrap();
+    let mut build = bed.table.shared.visibility.begin_build(&index);
+    txn.rollback();
+    bed.system.run_maintenance().await.unwrap();
+    (1..=ROWS as u64).for_each(|row| build.passed.insert(RowId(row)));
+    build.finish(&bed.table, bed.system.horizon()).await.unwrap();
+    assert_eq!(fetched(&bed, &bed.now(), &index).await, [70]);
+}

@@ -84,6 +84,7 @@ impl TransactionSystem {
 
     /// Writes repairs leaf by leaf, except to rows that have changed meanwhile.
     async fn write_repairs(&self, tree: Tree, mut rest: &[Repair]) -> Result<(), StorageError> {
+        self.exclude_from_map_builds(tree.root, rest.iter().map(|repair| u64::from_be_bytes(repair.key)));
         while let Some(first) = rest.first() {
             let in_place = |mtr: &mut MiniTxn<'_>| {
                 let entries = rest.iter().map(|repair| (repair.key, Some(repair.restored.len())));
