@@ -149,7 +149,8 @@ impl Node {
                 if let Node::ProjectSet(sets) = input.bare_mut() {
                     sets.set_select_list(exprs);
                 }
-                return Node::Project(Box::new(Projection::new(input, exprs.clone())));
+                let seen = watch.map(|watch| watch.node_statistics(shown_node(plan).node_id()));
+                return Node::Project(Box::new(Projection::new(input, exprs.clone(), seen)));
             }
             Plan::Join(left, right, join) => {
                 Node::Join(Box::new(JoinNode::new(new(left), new(right), join.clone(), watch)))
@@ -570,4 +571,12 @@ async fn values(
     }
     *at += out.len();
     Ok((!out.is_empty()).then_some(out))
+}
+
+/// Returns the node whose line in EXPLAIN stands for `plan`.
+fn shown_node(plan: &Plan) -> &Plan {
+    match plan {
+        Plan::Project(input, _) | Plan::Copied(input, _) => shown_node(input),
+        other => other,
+    }
 }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
 use sextant_expr::{EvalCx, Expr, Interrupt};
+use sextant_planner::{NodeStatistics, Work};
 use sextant_tables::yielding;
 use sextant_tables::yielding::YieldCheck;
 use sextant_values::{Datum, SqlError, SqlResult};
@@ -30,6 +31,8 @@ pub struct Projection {
     is_costly: Option<bool>,
     /// The error of the next row, which the consumer has not asked for yet.
     postponed: Option<SqlError>,
+    /// The statistics in which EXPLAIN ANALYZE includes the projection's work, such as reading parts of large values.
+    seen: Option<Arc<NodeStatistics>>,
 }
 
 impl Projection {
@@ -42,7 +45,7 @@ impl Projection {
         &mut self.input
     }
 
-    pub(super) fn new(input: Node, exprs: Arc<Vec<Expr>>) -> Projection {
+    pub(super) fn new(input: Node, exprs: Arc<Vec<Expr>>, seen: Option<Arc<NodeStatistics>>) -> Projection {
         let column = |expr: &Expr| match expr {
             Expr::Column(n) => Some(*n),
             _ => None,
@@ -58,6 +61,7 @@ impl Projection {
             is_on_demand: false,
             is_costly: None,
             postponed: None,
+            seen,
         }
     }
 
@@ -83,7 +87,16 @@ impl Projection {
         }
         let end = if self.batch.len() > 1 && self.is_stepwise(cx) { self.done + 1 } else { self.batch.len() };
         let (start, mut out) = (BatchStart::now(cx), RowBatch::new(self.exprs.len()));
-        let projected = project_into(&mut out, (&self.batch, &mut self.done, end), &self.exprs, cx).await;
+        let rows = (&self.batch, &mut self.done, end);
+        let projected = match &self.seen {
+            None => project_into(&mut out, rows, &self.exprs, cx).await,
+            Some(seen) => {
+                let (projected, work) =
+                    Box::pin(Work::of(project_into(&mut out, rows, &self.exprs, cx))).await;
+                seen.record_call(work, 0);
+                projected
+            }
+        };
         if let Err(error) = projected {
             self.postponed = Some(start.postpone(error, &out, cx)?);
         }

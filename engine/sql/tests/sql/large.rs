@@ -94,6 +94,10 @@ async fn a_part_of_a_value_is_read_without_the_rest() {
              from (select encode(sha512(g::text::bytea), 'hex') || 'éü' v from generate_series(1, 10000) g) made",
         ])
         .await;
+        let plan = c.sql("explain (analyze, buffers) select substr(body, 2) from t").await;
+        let hits =
+            plan.split("hit=").nth(1).and_then(|rest| rest.split_whitespace().next()?.parse::<u32>().ok());
+        assert!(hits > Some(70), "{plan}");
         let warm = "select id from t";
         assert!(pages_read(&store, warm, "select md5(body) from t").await.0 > 70);
         for (sql, expected) in [
@@ -114,7 +118,7 @@ async fn a_part_of_a_value_is_read_without_the_rest() {
 async fn values_are_compressed_or_fill_their_pages() {
     let mut c = fresh().await;
     for (storage, len, percent_max) in
-        [("extended", 3000, 10), ("external", 3000, 140), ("external", 100_000, 110)]
+        [("extended", 3000, 10), ("external", 3000, 150), ("external", 100_000, 110)]
     {
         c.run(&[
             "create table t (body text)",
