@@ -43,12 +43,17 @@ impl Tree {
         let Some((first, _)) = entries.peek().copied() else { return Ok(0) };
         let leaf = self.find_to_change(mtr, Target::At(&first), 0, true)?;
         let (mut old, mut new, mut done, mut next) = (Vec::<u8>::new(), Vec::<u8>::new(), 0, 0);
+        let mut is_layout_unchanged = true;
         for (key, len) in entries {
-            // The staged changes move no key, so the page is copied only if it has a second entry to replace.
+            // The staged changes move no key, so the search need not see them.
             let node = Node(mtr.bytes(leaf));
             let found = if node.has_key(next, &key) { Ok(next) } else { node.search(&key) };
             let Ok(n) = found else { break };
-            mtr.make_staged_visible(leaf);
+            // Values of the same length, in ascending order, do not touch each other and need no copy of the page.
+            is_layout_unchanged &= n >= next && len.is_none_or(|len| len == node.cell(n).value_len);
+            if !is_layout_unchanged {
+                mtr.make_staged_visible(leaf);
+            }
             let node = Node(mtr.bytes(leaf));
             let cell = node.cell(n);
             let len = len.unwrap_or(cell.value_len);

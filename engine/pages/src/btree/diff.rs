@@ -38,11 +38,13 @@ pub(super) fn stage_bytes(mtr: &mut MiniTxn<'_>, h: PageHandle, at: usize, new: 
 /// Stages writing `new` at offset `at`, logging only the bytes that differ from those now at `source`. The caller ensures that
 /// those bytes are at `at` by the time this patch is applied.
 fn stage_diff(mtr: &mut MiniTxn<'_>, h: PageHandle, at: usize, source: usize, new: &[u8]) {
-    // A single range needs no allocation.
-    let (mut earlier, mut last) = (Vec::<(usize, usize)>::new(), None::<(usize, usize)>);
-    let old = &mtr.bytes(h)[source..source + new.len()];
-    differences(old, new, |from, to| earlier.extend(last.replace((from, to))));
-    for (from, to) in earlier.into_iter().chain(last) {
+    // The ranges of a version header and a column or two need no allocation.
+    let (mut first, mut further, mut count) = ([(0usize, 0usize); 4], Vec::new(), 0usize);
+    differences(&mtr.bytes(h)[source..source + new.len()], new, |from, to| match first.get_mut(count) {
+        Some(range) => (*range, count) = ((from, to), count + 1),
+        None => further.push((from, to)),
+    });
+    for &(from, to) in first[..count].iter().chain(&further) {
         mtr.set(h, at + from, &new[from..to]);
     }
 }

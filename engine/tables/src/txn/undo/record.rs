@@ -16,7 +16,7 @@
 //! A [purge note](super::note) has zeros after its flags, and its contents in place of the older version's bytes. Builds of earlier
 //! formats ignore bits 4 to 6, and no row points to a note, so they take it for a version that nobody needs.
 
-use sextant_redo::codec::{DecodeError, Reader, put_byte_string, put_varint};
+use sextant_redo::codec::{DecodeError, Reader, put_byte_string, put_varint, put_varints};
 use sextant_redo::{PAGE_SIZE, PageId};
 
 use crate::txn::TxId;
@@ -74,9 +74,7 @@ fn common(a: impl Iterator<Item = u8>, b: impl Iterator<Item = u8>) -> usize {
 pub(crate) fn encode(newer: NewerVersion<'_>, old: &Header, old_bytes: &[u8], out: &mut Vec<u8>) {
     let start = out.len();
     out.extend_from_slice(&[0, 0]);
-    put_varint(out, newer.writer.0);
-    put_varint(out, newer.root.0);
-    put_varint(out, newer.row);
+    put_varints(out, [newer.writer.0, newer.root.0, newer.row]);
     let deleted = if old.deleted { DELETED } else { 0 };
     let large = if old.large { LARGE } else { 0 };
     let deletion = if newer.is_deletion { IS_DELETION } else { 0 };
