@@ -92,6 +92,14 @@ fn encode(table: &TableInfo, row: &[Datum]) -> SqlResult<Vec<u8>> {
     Ok(bytes)
 }
 
+/// Sets the dropped columns of a row to NULL, so that its next version does not store them.
+#[inline]
+pub fn clear_dropped_columns(table: &TableInfo, row: &mut [Datum]) {
+    for (value, _) in row.iter_mut().zip(&table.columns).filter(|(_, column)| column.dropped) {
+        *value = Datum::Null;
+    }
+}
+
 /// Decodes a stored row. Out-of-line values of unwanted columns are not fetched and remain [`Datum::Large`].
 pub async fn decode(
     table: &TableInfo,

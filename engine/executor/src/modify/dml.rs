@@ -649,6 +649,7 @@ impl ModifyTable {
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<Vec<Datum>> {
         let mut new = old[..self.table.columns.len()].to_vec();
+        sextant_catalog::stored::clear_dropped_columns(&self.table, &mut new);
         for (column, value) in &sets.assignments {
             new[*column] = cx.value(value, old).await?;
         }

@@ -133,6 +133,30 @@ async fn values_are_compressed_or_fill_their_pages() {
 }
 
 #[tokio::test]
+async fn a_dropped_column_leaves_the_rows_that_are_written_again() {
+    for sql in [
+        "vacuum full t",
+        "cluster t using t_pkey",
+        "alter table t alter id type bigint",
+        "update t set id = -id",
+    ] {
+        let mut c = fresh().await;
+        c.run(&[
+            "create table t (id int primary key, gone text, kept text)",
+            "alter table t alter gone set storage external, alter kept set storage external",
+            "insert into t select n, repeat('g', 80000), repeat('k', 3000) from generate_series(1, 10) n",
+            "alter table t drop gone",
+            sql,
+            "vacuum t",
+        ])
+        .await;
+        let left =
+            c.sql("select count(*), pg_table_size('t') < 200000 from t where kept = repeat('k', 3000)").await;
+        assert_eq!(left, "10|t", "{sql}");
+    }
+}
+
+#[tokio::test]
 async fn what_an_update_leaves_alone_is_not_written_again() {
     let store = prepared_store();
     let mut c = open(&store).await;

@@ -30,6 +30,10 @@ pub struct RowVersions {
 }
 
 impl RowVersions {
+    fn is_deleted(&self) -> bool {
+        self.versions.last().is_some_and(|(newest, _)| newest.deleted)
+    }
+
     /// Returns the encoded rows of all versions except deletions.
     pub fn rows_mut(&mut self) -> impl Iterator<Item = &mut Vec<u8>> {
         self.versions.iter_mut().filter(|(header, _)| !header.deleted).map(|(_, bytes)| bytes)
@@ -51,6 +55,20 @@ impl Default for RowVersionScan {
 }
 
 impl RowVersionScan {
+    /// Returns the given rows with their versions, without moving the scan. Their large values stay while the scan exists.
+    pub async fn look_up(&mut self, table: &Table, rows: &[RowId]) -> Result<Vec<RowVersions>, TxnError> {
+        if self.pause.is_none() {
+            self.pause = Some(table.pause_purge().await);
+        }
+        let mut histories = Vec::with_capacity(rows.len());
+        for row in rows {
+            if let Some(value) = table.stored(*row).await? {
+                histories.extend(table.history(*row, &value).await?);
+            }
+        }
+        Ok(histories)
+    }
+
     /// Returns the next leaf's rows with their versions, skipping leaves that have none. Returns `None` at
     /// the end of the table.
     pub async fn next_batch(&mut self, table: &Table) -> Result<Option<Vec<RowVersions>>, TxnError> {
@@ -96,13 +114,8 @@ impl Table {
         rows: &[RowId],
     ) -> Result<(), TxnError> {
         txn.pinned();
-        let _pause = source.pause_purge().await;
-        let mut histories = Vec::with_capacity(rows.len());
-        for row in rows {
-            if let Some(value) = source.stored(*row).await? {
-                histories.extend(source.history(*row, &value).await?);
-            }
-        }
+        let mut scan = RowVersionScan::default();
+        let histories = scan.look_up(source, rows).await?;
         self.copy_histories(txn, source, &histories).await
     }
 
@@ -111,7 +124,7 @@ impl Table {
         txn.pinned();
         let mut scan = RowVersionScan::default();
         while let Some(mut histories) = scan.next_batch(source).await? {
-            histories.retain(|history| history.versions.last().is_some_and(|(newest, _)| newest.deleted));
+            histories.retain(RowVersions::is_deleted);
             self.copy_histories(txn, source, &histories).await?;
         }
         Ok(())

@@ -5,15 +5,15 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use sextant_catalog::{AccessMethod, IndexInfo, KeySource, ObjectAddress, Relation, TableInfo};
+use sextant_catalog::{AccessMethod, IndexInfo, KeySource, ObjectAddress, Relation, TableInfo, stored};
 use sextant_executor::{ExecCx, Node, SubplanCache};
 use sextant_expr::immutable::index_expr_tree;
 use sextant_expr::rel::Rel;
 use sextant_expr::{Expr, SortKey};
 use sextant_parser::ast::{Cluster, ObjectName, SourcePosition};
 use sextant_session::{OpenDatabase, SessionContext};
-use sextant_tables::table::RowId;
-use sextant_tables::txn::TableLock;
+use sextant_tables::table::{RowId, RowVersionScan, RowVersions};
+use sextant_tables::txn::{TableLock, Transaction};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 use sextant_volume_interface::BoxFuture;
 
@@ -39,6 +39,26 @@ pub(crate) fn vacuum_full<'a>(
         Box::pin(db.catalog.reload_changed_objects(&mut txn, first_change)).await?;
         txn.commit().await.map(|_| ()).map_err(SqlError::from)
     })
+}
+
+/// Appends rows of `table` to `copy`, without the values of dropped columns.
+async fn copy_live_columns(
+    txn: &mut Transaction,
+    table: &TableInfo,
+    copy: &TableInfo,
+    mut rows: Vec<RowVersions>,
+) -> SqlResult<()> {
+    let first = copy.store.allocate_row_ids(rows.len() as u64).await?;
+    for (id, versions) in (first.0..).map(RowId).zip(&mut rows) {
+        let old_id = versions.row_id;
+        for bytes in versions.rows_mut() {
+            let is_live = |n: usize| table.columns.get(n).is_some_and(|column| !column.dropped);
+            let mut row = stored::decode(table, old_id, bytes, is_live).await?;
+            stored::clear_dropped_columns(table, &mut row);
+            *bytes = stored::encode_new_row(txn, copy, id, &row).await?;
+        }
+    }
+    Ok(copy.store.insert_reencoded(txn, first, rows).await?)
 }
 
 impl Ddl<'_> {
@@ -140,12 +160,20 @@ impl Ddl<'_> {
         let (snapshot, remembered) = (self.txn.unbounded_snapshot(), SubplanCache::default());
         let plain = plain_cx(self.db, self.ctx, self.txn, &snapshot);
         let mut cx = ExecCx { subplan_cache: Some(&remembered), ..plain };
-        let mut node = Node::new(&plan);
+        let (mut node, mut versions) = (Node::new(&plan), RowVersionScan::default());
+        // A column of fixed size takes its space even as a NULL.
+        let has_dropped = table.columns.iter().any(|column| column.dropped && !column.ty.is_fixed_length());
         while let Some(batch) = node.next_batch(&mut cx).await? {
             let ids = batch.rows().filter_map(|row| row[0].as_i64()).map(|id| RowId(id.cast_unsigned()));
             let ids: Vec<RowId> = ids.collect();
-            copy.store.copy_from(cx.txn, &table.store, &ids).await?;
+            if has_dropped {
+                let rows = versions.look_up(&table.store, &ids).await?;
+                copy_live_columns(cx.txn, table, copy, rows).await?;
+            } else {
+                copy.store.copy_from(cx.txn, &table.store, &ids).await?;
+            }
         }
+        drop(versions);
         Ok(copy.store.copy_deleted_from(cx.txn, &table.store).await?)
     }
 

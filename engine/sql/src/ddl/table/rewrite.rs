@@ -125,6 +125,7 @@ impl Ddl<'_> {
         let mut cx = plain_cx(self.db, self.ctx, self.txn, &snapshot);
         let mut new = old.to_vec();
         new.resize(changed.columns.len(), Datum::Null);
+        stored::clear_dropped_columns(changed, &mut new);
         for (n, value) in values {
             new[*n] = cx.value(value, old).await?;
         }
