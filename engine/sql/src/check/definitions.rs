@@ -38,16 +38,23 @@ pub(super) async fn check(cx: &mut ExecCx<'_>) -> SqlResult<Vec<Datum>> {
     let ctx = cx.ctx.with_catalog(view.clone());
     let mut checker =
         Checker { db: cx.db, ctx: &ctx, view: view.clone(), checked: 0, findings: findings.collect() };
-    let mut relations: Vec<&Relation> = view.relations().filter(|one| one.oid() >= FIRST_USER_OID).collect();
+    // Only its own session can bind the definition of a temporary object.
+    let is_accessible = |schema: u32| !ctx.is_others_temporary_schema(&view, schema);
+    let mut relations: Vec<&Relation> =
+        view.relations().filter(|one| one.oid() >= FIRST_USER_OID && is_accessible(one.name().0)).collect();
     relations.sort_by_key(|relation| relation.oid());
     for relation in relations {
         checker.relation(relation);
         yielding::yield_if_due().await;
     }
-    let mut types: Vec<&Arc<TypeInfo>> = view.types().collect();
+    let mut types: Vec<&Arc<TypeInfo>> = view.types().filter(|info| is_accessible(info.namespace)).collect();
     types.sort_by_key(|info| info.oid);
     types.into_iter().for_each(|info| checker.domain(info));
     let mut routines: Vec<&Arc<RoutineInfo>> = view.routines().collect();
+    routines.retain(|routine| {
+        let ruled = routine.rule().and_then(|rule| view.relation(rule.relation));
+        is_accessible(ruled.map_or(routine.namespace, |relation| relation.name().0))
+    });
     routines.sort_by_key(|routine| routine.oid);
     for routine in routines {
         // Check only SQL-standard bodies. As in PostgreSQL, a body given as a string is resolved at each

@@ -493,3 +493,11 @@ async fn long_keys_of_wide_rows_are_checked_exactly() {
         c.repair(call, &[kind]).await;
     }
 }
+
+#[tokio::test]
+async fn the_temporary_objects_of_other_sessions_are_not_reported() {
+    let mut owner = fresh().await;
+    owner.run(&["create temp table t (id serial)", "create temp view v as table t"]).await;
+    let report = Client::new(&owner.db).sql("select * from sextant_check_definitions()").await;
+    assert!(report.ends_with("|[]"), "{report}");
+}
