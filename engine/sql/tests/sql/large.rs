@@ -17,7 +17,8 @@ async fn documents() -> Client {
 
 /// Reopens the volume with an empty cache. Returns the number of pages that `sql` reads, and its result.
 async fn pages_read(store: &Arc<MemoryStore>, warm: &str, sql: &str) -> (u64, String) {
-    let mut c = open(store).await;
+    let store = store.crash();
+    let mut c = open(&store).await;
     c.sql(warm).await;
     let before = store.page_read_count();
     let result = c.sql(sql).await;

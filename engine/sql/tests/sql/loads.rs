@@ -76,6 +76,7 @@ async fn a_table_that_is_loaded_is_as_one_filled_row_by_row() {
     assert_eq!(answers(&mut c, "quick").await, wanted);
     assert_eq!(answers(&mut c, "little").await, wanted, "keys are entered several times");
     drop(c);
+    let store = store.crash();
     let mut c = open(&store).await;
     assert_eq!(answers(&mut c, "quick").await, wanted, "after another start");
     c.sql("delete from quick where place < 500").await;
@@ -101,11 +102,13 @@ async fn what_a_failed_load_leaves_is_not_seen_and_not_in_the_way() {
     c.rollback();
     drop(c);
     // This transaction is abandoned without commit or rollback.
+    let store = store.crash();
     let mut other = open(&store).await;
     other.begin(Isolation::ReadCommitted);
     other.sql("insert into quick select * from slow").await;
     std::mem::forget(other.txn.take());
     drop(other);
+    let store = store.crash();
     let mut c = open(&store).await;
     assert_eq!(c.sql("select * from quick").await, "100000|100000|1|x");
     c.sql("insert into quick select * from slow").await;

@@ -374,6 +374,7 @@ async fn few_values_of_a_sub_query_are_looked_up() {
         (all, "19990", false),
     ] {
         // Start with an empty cache and no cached row count.
+        let store = store.crash();
         let mut next = open(&store).await;
         let before = store.page_read_count();
         assert_eq!(next.sql(sql).await, wanted, "{sql}");

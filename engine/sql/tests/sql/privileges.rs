@@ -22,6 +22,7 @@ async fn privileges_persist() {
         ])
         .await;
     drop(client);
+    let store = store.crash();
     let mut client = open(&store).await;
     client
         .check(&[

@@ -13,6 +13,7 @@ async fn the_status_of_a_transaction_survives_a_restart() {
     c.begin(Isolation::ReadCommitted);
     let unfinished = c.sql("insert into t values (1) returning txid_current()").await;
     let committed = Client::new(&c.db).sql("insert into t values (2) returning txid_current()").await;
+    let store = store.crash();
     let mut c = open(&store).await;
     let statuses = format!(
         "select txid_status({committed}), txid_status({unfinished}), txid_status({committed} + 5000)"
