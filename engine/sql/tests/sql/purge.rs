@@ -95,3 +95,21 @@ async fn the_records_of_dropped_tables_harm_no_later_table() {
     c.run(&["set enable_seqscan = off"]).await;
     assert_eq!(c.sql("select count(*) from t where id > 0").await, "50");
 }
+
+#[tokio::test]
+async fn a_rolled_back_migration_leaves_no_index_entries() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create table t (id int primary key, s text, tags int[])",
+        "create index on t (s)",
+        "create index on t using gin (tags)",
+        "begin",
+        "alter table t add extra bigint",
+        "insert into t select g, g::text, array[g], g from generate_series(1, 500) g",
+        "insert into t values (0, '', '{0}', 0) on conflict (id) do nothing",
+        "update t set s = s || 'x' where id < 100",
+        "rollback",
+    ])
+    .await;
+    expect_no_garbage(&mut c).await;
+}

@@ -183,7 +183,7 @@ impl Index {
         if !txn.is_newly_inserted(&table.tree, row.0) {
             Box::pin(self.note_key_change(txn, table, Some(key), row)).await?;
         }
-        table.shared.claims.wait(self, row, key).await;
+        self.before_insertion(txn, table, key, row).await?;
         if !(self.unique && unique_check) {
             self.put_entry(table, &entry).await?;
         } else if !self.put_if_alone(table, key, &entry).await? {
@@ -231,7 +231,7 @@ impl Index {
         if !txn.is_newly_inserted(&table.tree, row.0) {
             Box::pin(self.note_key_change(txn, table, Some(key), row)).await?;
         }
-        table.shared.claims.wait(self, row, key).await;
+        self.before_insertion(txn, table, key, row).await?;
         let _gate = table.system.lock_unique_key(self.oid, key).await;
         let before = table.system.runs.mark();
         let mut conflict = Box::pin(self.unique_conflict(txn, table, key, row)).await?;
@@ -274,7 +274,7 @@ impl Index {
     ) -> Result<bool, TxnError> {
         let key = &*table.key_to_write(key)?;
         let entry = entry_key(key, row);
-        table.shared.claims.wait(self, row, key).await;
+        self.before_insertion(txn, table, key, row).await?;
         if self.put_if_alone(table, key, &entry).await? {
             return txn.record_write(self.oid, || KeyRange::key(&entry)).map(|()| true);
         }
@@ -343,6 +343,21 @@ impl Index {
         row: RowId,
     ) -> Result<(), TxnError> {
         Box::pin(self.note_key_change(txn, table, None, row)).await
+    }
+
+    /// Coordinates the insertion of an entry with purge.
+    pub(super) async fn before_insertion(
+        &self,
+        txn: &mut Transaction,
+        table: &Table,
+        key: &[u8],
+        row: RowId,
+    ) -> Result<(), TxnError> {
+        if table.is_widened_by(txn) {
+            Box::pin(txn.write_notes(table, |notes| notes.gained_keys(self.tree.root, row.0, [key]))).await?;
+        }
+        table.shared.claims.wait(self, row, key).await;
+        Ok(())
     }
 
     /// Logs the purge notes for the previous and the new key of a row, if it has been updated.

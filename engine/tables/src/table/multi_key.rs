@@ -58,7 +58,7 @@ impl Index {
                 .await?;
             }
             for (_, key) in of_row {
-                table.shared.claims.wait(self, row, key).await;
+                self.before_insertion(txn, table, key, row).await?;
             }
         }
         method.insert(IndexStorage { index: self, table }, &keys).await?;

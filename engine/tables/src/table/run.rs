@@ -205,10 +205,10 @@ impl Index {
         keys.sort().await;
         let (pool, mut left) = (table.system.pool(), Vec::new());
         for part in keys.places.chunks(AT_ONCE) {
-            if !table.shared.claims.is_empty() {
+            if !table.shared.claims.is_empty() || table.is_widened_by(txn) {
                 for place in part {
                     let Some((key, row)) = split_entry(keys.entry(place)) else { continue };
-                    table.shared.claims.wait(self, row, key).await;
+                    self.before_insertion(txn, table, key, row).await?;
                 }
             }
             let entries = |distinct: bool| -> Vec<RunEntry<'_>> {

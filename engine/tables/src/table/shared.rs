@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 use super::purge::{Claims, Gate};
 use super::visibility_map::VisibilityMaps;
 use super::{RowIds, Table};
-use crate::txn::TreeOwner;
+use crate::txn::{Transaction, TreeOwner, TxId};
 
 #[derive(Debug, Default)]
 pub(crate) struct Shared {
@@ -21,9 +21,21 @@ pub(crate) struct Shared {
     /// The number of times that an index build has found keys that only an older row version has.
     pub(super) old_keys_indexed: AtomicU64,
     pub(super) recent_deletions: AtomicU64,
+    /// The last transaction that added a column, or 0.
+    widened_by: AtomicU64,
 }
 
 impl Table {
+    /// Records that a top-level transaction has added a column. After a rollback no definition could decode its rows, so it
+    /// notes all their index keys for purge.
+    pub fn record_added_column(&self, by: TxId) {
+        self.shared.widened_by.store(by.0, Ordering::Relaxed);
+    }
+
+    pub(super) fn is_widened_by(&self, txn: &Transaction) -> bool {
+        txn.id() == Some(TxId(self.shared.widened_by.load(Ordering::Relaxed)))
+    }
+
     /// Returns the number of rows deleted since [`Table::forget_deletions`], whether or not the deletions have committed.
     #[must_use]
     pub fn recent_deletions(&self) -> u64 {
