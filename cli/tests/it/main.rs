@@ -28,6 +28,7 @@
 //! | [`routing`] | the router's sessions survive a switchover and a killed writer |
 //! | [`scaling`] | replicas are autoscaled without disturbing clients |
 //! | [`healing`] | storage nodes repair missing or damaged data from their peers, without an engine |
+//! | [`kept_aging`] | the data folder of format 25 opens intact, and its garbage is purged |
 //! | [`kept_data`] | data folders of earlier formats open intact |
 //! | [`kept_encodings`] | messages and archive objects keep their encodings |
 //! | [`checking`] | a broken definition affects no others, and `sextant check` shows how to repair it |
@@ -78,6 +79,7 @@ mod faults;
 mod fire;
 mod healing;
 mod health;
+mod kept_aging;
 mod kept_data;
 mod kept_encodings;
 mod kubernetes_runner;
