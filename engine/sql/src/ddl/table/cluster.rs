@@ -181,7 +181,7 @@ impl Ddl<'_> {
     pub(crate) async fn mark_clustered(&mut self, name: &ObjectName, index: Option<&str>) -> SqlResult<()> {
         let table = self.lock(name, TableLock::ShareUpdateExclusive).await?;
         let index = index.map(|index| to_cluster_by(&table, index)).transpose()?;
-        if table.partitioning.is_some() {
+        if index.is_some() && table.partitioning.is_some() {
             let message = "cannot mark index clustered in partitioned table";
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
         }
