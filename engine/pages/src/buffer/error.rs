@@ -41,7 +41,7 @@ pub enum StorageError {
     /// The engine's disk has no space for more local pages.
     #[error(
         "could not extend a temporary table: the engine's disk for temporary files is full. Committed rows are safe; \
-         drop or truncate a temporary table, or set temp_dir to a larger disk"
+         drop a temporary table, free disk space, or set temp_dir to a larger disk"
     )]
     LocalDiskFull,
     /// The local pages have reached the volume's size limit.
