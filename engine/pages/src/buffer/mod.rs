@@ -55,7 +55,7 @@ pub(crate) use frame::Exclusive;
 pub use frame::prefetch_slice;
 pub(crate) use hold::PageHold;
 pub(crate) use local::DIRTY;
-pub use local::{LOCAL_EXTENT_PAGES, LocalPageFile};
+pub use local::LocalPageFile;
 pub use metrics::PoolStats;
 pub(crate) use pool::Wait;
 pub use pool::{BufferPool, FrameLocation, Pin, ReadGuard};

@@ -157,3 +157,16 @@ async fn other_engines_do_not_follow_the_root_of_a_temporary_table() {
     assert_eq!(c.err("select * from t").await.sqlstate, sqlstate::FEATURE_NOT_SUPPORTED);
     assert_eq!(c.sql("select pg_total_relation_size(oid) from pg_class where relname = 't'").await, "0");
 }
+
+#[tokio::test]
+async fn a_truncated_table_keeps_only_the_pages_that_it_used() {
+    let mut c = with_small_cache().await;
+    c.run(&["create temp table t (id int primary key)", "begin"]).await;
+    for _ in 0..50 {
+        c.run(&["truncate t", "insert into t values (1)"]).await;
+    }
+    let bytes = c.db.txns.pool().local_bytes();
+    assert!(bytes <= 50 * 2 * 8192 + LEFT_BYTES_MAX, "{bytes}");
+    c.sql("commit").await;
+    until_space_returns(&c).await;
+}

@@ -14,7 +14,7 @@ use std::sync::{Arc, LazyLock, OnceLock};
 
 use parking_lot::{Condvar, Mutex, MutexGuard};
 use prometheus::{IntCounter, IntGauge, register_int_counter, register_int_gauge};
-use sextant_pages::buffer::{LOCAL_EXTENT_PAGES, LocalPageFile, StorageError};
+use sextant_pages::buffer::{LocalPageFile, StorageError};
 use sextant_redo::{Lsn, PAGE_SIZE, Page, PageId, page};
 use sextant_volume_interface::BoxFuture;
 use tokio::sync::Notify;
@@ -23,11 +23,11 @@ use super::cipher::Cipher;
 use super::file::read_cached;
 use super::{Spill, disk_space};
 
-const SLOT_BYTES: u64 = LOCAL_EXTENT_PAGES * PAGE_SIZE as u64;
+const SLOT_BYTES: u64 = PAGE_SIZE as u64;
 /// The number of slots that get disk space at a time (1 MiB).
-const GROWTH_SLOTS: u32 = 16;
+const GROWTH_SLOTS: u32 = 128;
 /// The number of unused slots that keep their disk space (4 MiB). A file of this size may use the disk's margin.
-const SPARE_SLOTS_MAX: usize = 64;
+const SPARE_SLOTS_MAX: usize = 512;
 /// The number of queued pages at which the users of temporary tables wait.
 const BACKLOG_PAGES: usize = 256;
 /// The number of queued pages at which eviction must find other victims.
@@ -265,11 +265,9 @@ impl LocalPageFile for PageFile {
     }
 
     fn release_slot(&self, slot: u32) {
-        let (mut state, first) = (self.0.state.lock(), u64::from(slot) * LOCAL_EXTENT_PAGES);
-        for position in first..first + LOCAL_EXTENT_PAGES {
-            self.0.dequeue(&mut state, position);
-            state.lost.remove(&position);
-        }
+        let (mut state, position) = (self.0.state.lock(), u64::from(slot));
+        self.0.dequeue(&mut state, position);
+        state.lost.remove(&position);
         state.spare.insert(slot);
         if state.spare.len() > SPARE_SLOTS_MAX {
             self.0.has_work.notify_one();

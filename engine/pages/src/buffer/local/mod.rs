@@ -16,8 +16,7 @@ use sextant_redo::{Lsn, PAGE_SIZE, Page, PageId, page};
 use sextant_resources::unattributed;
 use sextant_volume_interface::BoxFuture;
 
-use self::extents::Extents;
-pub use self::extents::LOCAL_EXTENT_PAGES;
+use self::extents::{Extents, LOCAL_EXTENT_PAGES};
 use super::frame::Claimed;
 use super::pool::Counters;
 use super::{BufferPool, Step, StepInterruption, StorageError, reserve};
@@ -30,8 +29,8 @@ pub(crate) const DIRTY: Lsn = Lsn(1);
 /// The number of extents that are dropped before other tasks may run.
 const EXTENTS_PER_YIELD: usize = 128;
 
-/// The file that receives evicted local pages. It consists of slots of [`LOCAL_EXTENT_PAGES`] pages, and a
-/// position counts pages. Only the asynchronous methods may wait for the disk.
+/// The file that receives evicted local pages. It consists of slots of one page, and a
+/// position is the number of a slot. Only the asynchronous methods may wait for the disk.
 pub trait LocalPageFile: Send + Sync {
     /// Takes a slot that has disk space, or returns `None` if [`LocalPageFile::prepare_slots`] must run first.
     fn take_slot(&self) -> Option<u32>;
@@ -39,7 +38,7 @@ pub trait LocalPageFile: Send + Sync {
     /// Gets disk space for more slots. `uses_reserve` permits the last space on the disk.
     fn prepare_slots(&self, uses_reserve: bool) -> BoxFuture<'_, Result<(), StorageError>>;
 
-    /// Returns a slot and discards its pages.
+    /// Returns a slot and discards its page.
     fn release_slot(&self, slot: u32);
 
     /// Accepts a page, or returns false if too many writes are pending. If the write fails later, reading the
@@ -68,7 +67,7 @@ impl BufferPool {
         Ok(())
     }
 
-    /// Returns the size of the extents of all local pages, whether cached or in the file.
+    /// Returns the size of the slots of all local pages, whether cached or in the file.
     #[must_use]
     pub fn local_bytes(&self) -> u64 {
         self.local.get().map_or(0, |local| local.extents.lock().pages() * PAGE_SIZE as u64)
@@ -86,10 +85,7 @@ impl BufferPool {
         let mut extents = local.extents.lock();
         let owner =
             beside.map(|page| extents.owner_of(page).ok_or(StorageError::LocalTreeGone)).transpose()?;
-        let page = unattributed(|| match owner.and_then(|owner| extents.allocate(owner)) {
-            None => local.file.take_slot().map(|slot| extents.extend(owner, slot)),
-            found => found,
-        });
+        let page = unattributed(|| extents.allocate(owner, || local.file.take_slot()));
         page.ok_or(StepInterruption::NeedLocalPages)
     }
 
@@ -114,7 +110,7 @@ impl BufferPool {
         unattributed(|| {
             let mut extents = local.extents.lock();
             extents.free(page);
-            if let Some(slot) = extents.remove_if_unused(page) {
+            for slot in extents.remove_if_unused(page).unwrap_or_default() {
                 local.file.release_slot(slot);
             }
         });
@@ -130,8 +126,8 @@ impl BufferPool {
         }
         loop {
             for _ in 0..EXTENTS_PER_YIELD {
-                let Some((first, slot)) = local.extents.lock().remove_one_of(root) else { return };
-                local.file.release_slot(slot);
+                let Some((first, slots)) = local.extents.lock().remove_one_of(root) else { return };
+                slots.into_iter().for_each(|slot| local.file.release_slot(slot));
                 (0..LOCAL_EXTENT_PAGES).for_each(|n| self.release_frame_of(PageId(first.0 + n)));
             }
             yield_now().await;
