@@ -63,7 +63,6 @@ fn the_messages_equal_those_of_postgresql() {
         database.sql(&format!("{SCHEMA}{PUBLICATIONS}{}; {}", create("pgoutput"), create("test_decoding")));
         has_wal2json &= database.try_sql(&create("wal2json")).0;
         database.sql(CHANGES);
-        database.sql("vacuum full filtered, parts, whole");
         database.sql("begin; alter table filtered add more int default 7; insert into filtered values (40); alter table filtered drop secret; delete from filtered; commit");
     }
     for names in ["everything", "chosen", "chosen,inserts"] {
@@ -94,6 +93,11 @@ fn the_messages_equal_those_of_postgresql() {
             );
         }
     }
+    // A rewrite changes no rows. It comes last, because PostgreSQL's wal2json reports its empty transactions.
+    for database in &both {
+        database.sql("vacuum full filtered, parts, whole");
+    }
+    assert_same_messages(both.each_ref().map(readable), "after VACUUM FULL");
     volume.stop();
 }
 
