@@ -325,7 +325,7 @@ async fn entries_of_rows_that_left_a_partial_index_are_cleaned_up() {
 
 #[tokio::test]
 async fn few_values_of_a_sub_query_are_looked_up() {
-    let store = prepared_store();
+    let mut store = prepared_store();
     let mut c = open(&store).await;
     c.run(&[
         "create table t (id int primary key, k int, s text)",
@@ -374,7 +374,7 @@ async fn few_values_of_a_sub_query_are_looked_up() {
         (all, "19990", false),
     ] {
         // Start with an empty cache and no cached row count.
-        let store = store.crash();
+        store = store.crash();
         let mut next = open(&store).await;
         let before = store.page_read_count();
         assert_eq!(next.sql(sql).await, wanted, "{sql}");
