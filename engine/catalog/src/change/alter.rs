@@ -66,8 +66,6 @@ impl Catalog {
         }
         if new.store.tree != old.store.tree {
             self.renew_filenode(txn, old.oid).await?;
-        } else if new.columns.len() > old.columns.len() {
-            new.store.record_added_column(txn.assign_id().await?);
         }
         for index in &new.indexes {
             self.put(txn, Relation::Index(index.clone()));

@@ -70,6 +70,7 @@ impl Catalog {
         let n = table.columns.len();
         let mut changed = table.clone();
         changed.columns.push(column);
+        changed.store.record_added_column(txn.assign_id().await?);
         changed.layout = TableInfo::row_layout_for(&changed.columns);
         for index in &mut changed.indexes {
             *index = index.with_root_and_columns(index.store.tree.root, &changed.columns);
