@@ -164,3 +164,7 @@ select relname, indisvalid from files join pg_index on indexrelid = oid where in
 
 select count(*) from t where 1 / a = 1;
 --> 2
+
+-- The view shows OIDs, which a dump does not keep.
+drop view files;
+--> DROP VIEW
