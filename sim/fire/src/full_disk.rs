@@ -103,11 +103,12 @@ pub(crate) async fn fill_log(ports: [u16; 2]) {
     let create = "CREATE TABLE fire_bulk (id int PRIMARY KEY, filler text)";
     // Ignore the error: the table already exists after the first disk-full fault.
     let _ = client.batch_execute(create).await;
-    for id in 0..200 {
+    for id in 0..400 {
         let _ = client.execute("INSERT INTO fire_bulk VALUES ($1, '')", &[&id]).await;
     }
     for round in 0u64.. {
-        let filler = char::from(b'a' + (round % 26) as u8).to_string().repeat(3000);
+        // A row of more than 2 kB would be compressed.
+        let filler = char::from(b'a' + (round % 26) as u8).to_string().repeat(1500);
         let update = async { client.execute("UPDATE fire_bulk SET filler = $1", &[&filler]).await };
         if !matches!(tokio::time::timeout(STATEMENT_LIMIT, update).await, Ok(Ok(_))) {
             return;
