@@ -290,8 +290,10 @@ impl Operator {
         let has_all_copies = before
             .pgs
             .iter()
+            .chain(&after.pgs)
             .all(|pg| pg.replacements.is_empty() && pg.members.iter().all(|member| member.created));
-        if before.epoch != after.epoch && has_all_copies {
+        let has_same_members = before.pgs.iter().zip(&after.pgs).all(|(old, new)| old.members == new.members);
+        if before.epoch != after.epoch && has_all_copies && has_same_members {
             self.report.finding(format!(
                 "cloning changed the source volume's epoch from {} to {}",
                 before.epoch, after.epoch
