@@ -1,6 +1,6 @@
 //! Allocates OIDs. The counter wraps around below the OIDs of range types, and from then on skips those in use.
 //!
-//! Invariant: an OID that a catalog row has is held by its transaction until a committed snapshot has it. Whoever
+//! Invariant: an OID that a catalog row has is held by its transaction until a committed snapshot has it. A session that
 //! collects the OIDs in use therefore reads the held ones first.
 
 use std::collections::{HashSet, VecDeque};

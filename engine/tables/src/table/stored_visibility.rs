@@ -147,7 +147,7 @@ impl Table {
         for chunk in maps.next_unsaved(index, most) {
             crate::yielding::yield_if_due().await;
             let _one = maps.stored.changing.lock().await;
-            // Whoever changes a row after the map has been read must wait for the lock, and then finds the chunk.
+            // A writer that changes a row after the map has been read must wait for the lock, and then finds the chunk.
             maps.stored.is_known_empty.store(false, Ordering::Release);
             maps.stored.summaries.write().remove(&chunk);
             let Some(value) = maps.read_chunk(index, chunk, encode) else { break };

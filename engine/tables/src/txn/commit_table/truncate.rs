@@ -121,7 +121,7 @@ impl TransactionSystem {
         self.pool().run(step).await
     }
 
-    /// Returns the LSN up to which nobody needs to tell commit LSNs apart.
+    /// Returns the LSN up to which no snapshot or slot needs to tell commit LSNs apart.
     async fn commit_order_horizon(&self) -> Result<Lsn, StorageError> {
         let (pool, horizon) = (self.pool(), self.horizon());
         Ok(match pool.run(|| RootSlots::get(pool, RootSlots::CHANGE_LOG)).await? {
@@ -214,7 +214,7 @@ impl TransactionSystem {
     }
 
     /// Takes the receipts that were used late out of the aborted set, and frees their page. Returns false if such
-    /// a use is not durable yet, because whoever reports it must know its LSN.
+    /// a use is not durable yet, because the session that reports it must know its LSN.
     async fn free_commit_page(&self, block: u64, page: PageId) -> Result<bool, StorageError> {
         let (pool, commits) = (self.pool(), &self.commits);
         let (vdl, mut aborted) = (pool.store().vdl(), pool.run(|| commits.settled.read(pool, block)).await?);

@@ -19,7 +19,7 @@ impl Visitors {
         loop {
             let generation = self.0.lock().clone();
             let visit = generation.clone().read_owned().await;
-            // Nobody would wait again for a generation that has been replaced.
+            // No task would wait again for a generation that has been replaced.
             if Arc::ptr_eq(&generation, &self.0.lock()) {
                 return visit;
             }

@@ -1,7 +1,7 @@
 //! Blocking locks on rows and tables.
 //!
 //! A row lock has one of three forms:
-//! - An entry in the row's **queue**, for the first locks of a transaction and for rows that somebody waits for.
+//! - An entry in the row's **queue**, for the first locks of a transaction and for rows that have waiters.
 //! - A bit in a **bitmap**, for the further locks of a large transaction.
 //! - The **version** that a large transaction has written. The lock table knows only the blocks of row ids that have such versions.
 

@@ -80,7 +80,7 @@ impl Backlog {
         queues.values().cloned().collect()
     }
 
-    /// Discards the work for a tree that nobody can read any more.
+    /// Discards the work for a tree that no snapshot can read any more.
     pub(crate) fn forget(&self, root: PageId) {
         let _dropped_after_unlocking = self.queues.lock().remove(&root);
     }

@@ -14,7 +14,7 @@
 //! ```
 //!
 //! A [purge note](super::note) has zeros after its flags, and its contents in place of the older version's bytes. Builds of earlier
-//! formats ignore bits 4 to 6, and no row points to a note, so they take it for a version that nobody needs.
+//! formats ignore bits 4 to 6, and no row points to a note, so they take it for an unreferenced version.
 
 use sextant_redo::codec::{DecodeError, Reader, put_byte_string, put_varint, put_varints};
 use sextant_redo::{PAGE_SIZE, PageId};

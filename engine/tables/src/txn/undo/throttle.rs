@@ -1,6 +1,6 @@
 //! Back-pressure on the writers of a table whose purge falls ever further behind.
 //!
-//! Only tasks that purge could do count. A backlog that waits for a snapshot therefore delays nobody, and neither does a large one
+//! Only tasks that purge could do count. A backlog that waits for a snapshot therefore delays no writer, and neither does a large one
 //! that shrinks.
 
 use std::time::Duration;
