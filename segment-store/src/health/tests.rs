@@ -65,6 +65,8 @@ struct Group {
     images_sent: Cell<usize>,
     /// Requests for changes time out once this many images were sent.
     images_max: Cell<Option<usize>>,
+    /// Requests for log time out.
+    withholds_log: Cell<bool>,
 }
 
 impl Group {
@@ -153,8 +155,11 @@ impl Peers for View {
     fn call(&self, node: NodeId, request: Request) -> LocalFuture<'_, Result<Reply, PeerError>> {
         Box::pin(async move {
             let sent = &self.0.images_sent;
-            let is_stopped = matches!(request, Request::CopyChanges { .. })
-                && self.0.images_max.get().is_some_and(|max| sent.get() >= max);
+            let is_stopped = match request {
+                Request::CopyChanges { .. } => self.0.images_max.get().is_some_and(|max| sent.get() >= max),
+                Request::ReadLog { .. } => self.0.withholds_log.get(),
+                _ => false,
+            };
             if is_stopped || self.0.down.borrow().contains(&node) {
                 return Err(PeerError::TimedOut { node });
             }

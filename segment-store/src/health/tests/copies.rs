@@ -110,6 +110,8 @@ fn log_below_the_copy_point_is_not_retained_for_the_archive() {
             hold.free_to(Duration::ZERO, 1, &node.store(), &node.context.options)
         };
         assert_eq!(free_to(), 1);
+        // Log above the copy point would go into the same file, which would then be retained for it.
+        group.withholds_log.set(true);
         group.images_max.set(Some(1));
         heal(&group, 3);
         let copying = || node.store().segments()[&SEGMENT].segment.copy_in_progress();
