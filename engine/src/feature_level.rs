@@ -23,8 +23,11 @@ pub(crate) async fn for_writer(pool: &BufferPool, meta: &[SocketAddr]) -> SqlRes
     let (format, is_new) = read_control_page(pool).await.map_err(TxnError::from)?;
     // In these two cases no older engine can be reading the volume: a store without a log feed has no
     // replicas, and older builds refuse a volume that already has the new format.
-    if pool.store().feed().is_none() || format >= space::FORMAT_WITH_AGING {
-        return Ok(FeatureLevel::AGING);
+    if pool.store().feed().is_none() {
+        return Ok(FeatureLevel::CURRENT);
+    }
+    if let Some(level) = space::level_of_format(format) {
+        return Ok(level);
     }
     // A failover does not wait for the level, because `follow_cluster` can raise this format online.
     if format >= space::FORMAT_WITH_OBJECT_TABLES {
@@ -43,20 +46,27 @@ pub(crate) async fn for_writer(pool: &BufferPool, meta: &[SocketAddr]) -> SqlRes
     Ok(FeatureLevel::default())
 }
 
-/// Raises the volume's format once the cluster has reached [`FeatureLevel::AGING`]. Never returns.
+/// Raises the volume's format as the cluster's feature level rises. Never returns.
 pub(crate) async fn follow_cluster(pool: &BufferPool, meta: &[SocketAddr]) {
     let client = MetaClient::new(meta.to_vec()).with_call_timeout(META_TIMEOUT);
-    while !pool.has_aging_format() {
-        if client.fetch_cluster_level().await.is_ok_and(|level| level >= FeatureLevel::AGING) {
-            match using_reserve(space::raise_format(pool, space::FORMAT_WITH_AGING)).await {
-                Ok(()) => tracing::info!("the volume now has format 25"),
-                Err(error) => tracing::warn!(%error, "cannot raise the volume to format 25; will retry"),
-            }
+    while !pool.has_online_ddl_format() {
+        if let Some(format) = client.fetch_cluster_level().await.ok().and_then(space::format_for_level)
+            && let Err(error) = raise_format(pool, format).await
+        {
+            tracing::warn!(%error, "cannot raise the volume's format; will retry");
         }
         tokio::time::sleep(POLL_INTERVAL).await;
     }
     drop(client);
     std::future::pending().await
+}
+
+async fn raise_format(pool: &BufferPool, format: u32) -> Result<(), StorageError> {
+    if pool.run(|| space::format_version(pool)).await? < format {
+        using_reserve(space::raise_format(pool, format)).await?;
+        tracing::info!(control_page = format, "raised the volume's format to the cluster's feature level");
+    }
+    Ok(())
 }
 
 /// Returns the volume's format version, and whether it has no catalog yet.

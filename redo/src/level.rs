@@ -149,8 +149,12 @@ impl FeatureLevel {
     /// older engines refuse the volume based on its control page.
     pub const AGING: FeatureLevel = FeatureLevel(35);
 
+    /// Schema changes run beside traffic: the catalog entries of format 26. Only engines read them, and older
+    /// engines refuse the volume based on its control page.
+    pub const ONLINE_DDL: FeatureLevel = FeatureLevel(36);
+
     /// The feature level of this build: the highest level defined in this module.
-    pub const CURRENT: FeatureLevel = FeatureLevel::AGING;
+    pub const CURRENT: FeatureLevel = FeatureLevel::ONLINE_DDL;
 
     /// Whether a build of this level supports `feature`.
     #[must_use]

@@ -7,7 +7,7 @@
 //! These structures change in the MTR that allocates or frees the page, with the control page latched. An MTR that is dropped or
 //! lost in a crash therefore leaks no page. The layouts are in docs/formats/engine-pages.md.
 
-use sextant_redo::{Lsn, PAGE_SIZE, PageId};
+use sextant_redo::{FeatureLevel, Lsn, PAGE_SIZE, PageId};
 
 use crate::buffer::{BufferPool, Step, StorageError};
 use crate::mtr::{MiniTxn, PageHandle};
@@ -69,6 +69,25 @@ pub const FORMAT_WITH_EXTENSIONS: u32 = 10;
 /// The format version of a volume whose commit table may be truncated, and whose values may be compressed. Earlier
 /// builds would misread its rows.
 pub const FORMAT_WITH_AGING: u32 = 11;
+/// The format version of a volume whose partitions may be pending detachment, or use PostgreSQL's hash functions
+/// for all types. Earlier builds would route rows to the wrong partition.
+pub const FORMAT_WITH_ONLINE_DDL: u32 = 12;
+
+/// Returns the format version that a writer gives every volume at a feature level. Earlier versions are adopted
+/// only when their features are used.
+#[must_use]
+pub fn format_for_level(level: FeatureLevel) -> Option<u32> {
+    FORMATS_BY_LEVEL.iter().rfind(|(from, _)| level >= *from).map(|(_, format)| *format)
+}
+
+/// Returns the feature level that the cluster had reached when a volume got this format version.
+#[must_use]
+pub fn level_of_format(format: u32) -> Option<FeatureLevel> {
+    FORMATS_BY_LEVEL.iter().rfind(|(_, from)| format >= *from).map(|(level, _)| *level)
+}
+
+const FORMATS_BY_LEVEL: [(FeatureLevel, u32); 2] =
+    [(FeatureLevel::AGING, FORMAT_WITH_AGING), (FeatureLevel::ONLINE_DDL, FORMAT_WITH_ONLINE_DDL)];
 
 const FORMAT_AT: usize = 28;
 const MAGIC_AT: usize = 32;
@@ -316,8 +335,8 @@ fn check(page: &[u8; PAGE_SIZE]) -> Result<(), StorageError> {
         return corrupt("the first page of the volume is not a control page");
     }
     match format_of(page) {
-        INITIAL_FORMAT_VERSION..=FORMAT_WITH_AGING => Ok(()),
-        found => Err(StorageError::Format { found, known: FORMAT_WITH_AGING }),
+        INITIAL_FORMAT_VERSION..=FORMAT_WITH_ONLINE_DDL => Ok(()),
+        found => Err(StorageError::Format { found, known: FORMAT_WITH_ONLINE_DDL }),
     }
 }
 
@@ -525,10 +544,12 @@ mod tests {
         }
         assert!(!pool.has_aging_format());
         raise_format(&pool, FORMAT_WITH_AGING).await.unwrap();
-        assert!(pool.has_aging_format());
-        raise_format(&pool, FORMAT_WITH_AGING + 1).await.unwrap();
+        assert!(pool.has_aging_format() && !pool.has_online_ddl_format());
+        raise_format(&pool, FORMAT_WITH_ONLINE_DDL).await.unwrap();
+        assert!(pool.has_online_ddl_format());
+        raise_format(&pool, FORMAT_WITH_ONLINE_DDL + 1).await.unwrap();
         let refused = format_if_new(&pool).await.unwrap_err();
-        assert!(matches!(refused, StorageError::Format { found: 12, known: 11 }), "{refused}");
+        assert!(matches!(refused, StorageError::Format { found: 13, known: 12 }), "{refused}");
     }
 
     #[tokio::test]

@@ -201,6 +201,12 @@ impl BufferPool {
         self.format.load(Ordering::Acquire) >= u64::from(crate::space::FORMAT_WITH_AGING)
     }
 
+    /// Like [`Self::has_aging_format`], for [`crate::space::FORMAT_WITH_ONLINE_DDL`].
+    #[must_use]
+    pub fn has_online_ddl_format(&self) -> bool {
+        self.format.load(Ordering::Acquire) >= u64::from(crate::space::FORMAT_WITH_ONLINE_DDL)
+    }
+
     pub(crate) fn note_format(&self, version: u32) {
         self.format.fetch_max(version.into(), Ordering::Release);
     }

@@ -61,8 +61,8 @@ impl OpenDatabase {
         on_open: DatabaseOpenHook,
     ) -> SqlResult<Arc<OpenDatabase>> {
         space::format_if_new(&pool).await.map_err(TxnError::from)?;
-        if level >= FeatureLevel::AGING {
-            space::raise_format(&pool, space::FORMAT_WITH_AGING).await.map_err(TxnError::from)?;
+        if let Some(format) = space::format_for_level(level) {
+            space::raise_format(&pool, format).await.map_err(TxnError::from)?;
         }
         if name::is_new(&pool).await? {
             name::write(&pool, name::DEFAULT).await?;
