@@ -223,6 +223,20 @@ async fn the_archive_of_a_dropped_volume_is_kept_for_its_follower() {
     sextant_testkit::wait_for_ok("the deletion", delete);
 }
 
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn the_archive_of_a_rewound_volume_is_kept_for_a_follower_that_has_not_connected() {
+    let (first, second) = (Cluster::started(), Cluster::started());
+    run(&first.connect().await, "create table t (id int)").await;
+    first.sextant(&["history", "keep", "main", "--name", "early"]).expect("a restore point");
+    let from = first.data();
+    region(&second, &["follow", "copy", "--of", "main", "--from-data", from.to_str().expect("UTF-8")])
+        .expect("a follower without an engine");
+    first.sextant(&["rewind", "main", "--restore-point", "early", "--yes"]).expect("rewound");
+    let kept = first.sextant(&["history", "kept"]).expect("a list");
+    assert!(kept.contains("follower of main."), "{kept}");
+}
+
 /// Copies one cluster's CA and certificate to another cluster.
 fn share_certificates(from: &Path, to: &Path) {
     std::fs::create_dir_all(to).expect("a folder");

@@ -9,6 +9,7 @@ use sextant_meta::{MetaClient, MetaError, VolumeInfo};
 use super::{ArchiveLocation, BranchError};
 use crate::caretaker;
 use crate::notices::Notices;
+use crate::region::keep_archive_of_replaced;
 
 /// How long storage may take to fence a writer.
 const TIMEOUT: Duration = Duration::from_secs(20);
@@ -38,15 +39,16 @@ pub(crate) async fn replace_damaged(
     exchange(client, name, other).await?;
     let exchanged = time.now_micros();
     let volume = client.volume(name).await.ok();
+    let followed =
+        client.vitals(VitalsRequest::Leader).await.map(|vitals| vitals.followed).unwrap_or_default();
+    let is_followed = volume.as_ref().is_some_and(|volume| followed.contains(&volume.id));
     if let Some(ms) = volume.as_ref().and_then(|volume| volume.region.rpo_ms) {
         notices.send(&format!(
             "\"{name}\" keeps its bound of {ms} ms on loss between regions, so its commits wait until another \
              region follows the new volume. Run `sextant region follow --anew` there, or lift the bound with \
              `sextant region bound {name} none`"
 ));
-    } else if let Some(volume) = volume
-        && client.vitals(VitalsRequest::Leader).await.is_ok_and(|vitals| vitals.followed.contains(&volume.id))
-    {
+    } else if is_followed {
         notices.send(&format!(
             "the region that followed \"{name}\" keeps the replaced data. Run `sextant region follow --anew` \
              there, so that it replicates the new volume"
@@ -56,6 +58,9 @@ pub(crate) async fn replace_damaged(
         if let (Some(place), Ok(view)) = (place, client.cluster().await) {
             place.record_name(&view, name, exchanged).await;
             place.record_name(&view, other, exchanged).await;
+            if is_followed && let Some(replaced) = view.volumes.iter().find(|volume| volume.name == other) {
+                keep_archive_of_replaced(client, place, replaced, notices).await;
+            }
         }
     };
     tokio::join!(record, fence(client, other, has_quorum, notices));

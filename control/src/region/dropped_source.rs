@@ -1,4 +1,4 @@
-//! Keeps the archive of a dropped volume for the region that follows it.
+//! Keeps the archive of a dropped or replaced volume for the region that follows it.
 //!
 //! A follower that lags reads the rest of the log from that archive. The metadata forgets the follower with
 //! the volume, so a restore point carries the need on. Nothing deletes an archive that has one.
@@ -37,16 +37,7 @@ pub fn drop_keeping_archive<'a>(
         .await;
         let dropped = client.drop_volume(volume.id).await;
         match (&dropped, kept) {
-            (Ok(()), Ok((_, mark))) => notices.send(&format!(
-                "another region follows \"{}\", so its archive is kept. When that region has been promoted \
-                 or dropped, run `sextant history release '{}'`",
-                volume.name, mark.why
-            )),
-            (Ok(()), Err(error)) => notices.send(&format!(
-                "another region follows \"{}\". Promote or drop it before you delete this volume's archive, \
-                 which could not be marked as needed: {error}",
-                volume.name
-            )),
+            (Ok(()), kept) => announce(volume, kept.map(|(_, mark)| mark), notices),
             // After any other error, the volume may have been dropped. A mark that stays is reused.
             (Err(MetaError::LeaseHeld { .. }), Ok((place, mark))) => {
                 let _ = delete_retention_mark(&place.archive, &mark).await;
@@ -55,6 +46,31 @@ pub fn drop_keeping_archive<'a>(
         }
         dropped
     })
+}
+
+/// Creates the restore point for a volume that has lost its name, and with it the record of its follower.
+pub(crate) async fn keep_archive_of_replaced(
+    client: &MetaClient,
+    place: &ArchiveLocation,
+    volume: &VolumeInfo,
+    notices: &Notices,
+) {
+    announce(volume, keep_end(client, place, volume).await, notices);
+}
+
+fn announce(volume: &VolumeInfo, kept: Result<RetentionMark, BranchError>, notices: &Notices) {
+    notices.send(&match kept {
+        Ok(mark) => format!(
+            "another region follows \"{}\", so its archive is kept. When that region no longer needs it, \
+             run `sextant history release '{}'`",
+            volume.name, mark.why
+        ),
+        Err(error) => format!(
+            "another region follows \"{}\". Promote or drop it before you delete this volume's archive, \
+             which could not be marked as needed: {error}",
+            volume.name
+        ),
+    });
 }
 
 /// Creates the restore point at the end of the volume's archived log, unless it exists.

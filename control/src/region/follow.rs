@@ -63,7 +63,8 @@ pub fn follow<'a>(
     Box::pin(async move {
         let FollowRequest { volume: name, of, starts_anew, is_encrypted, is_dry_run } = *request;
         keys.start_for(&source.archive).await.map_err(BranchError::from)?;
-        let there = MetaClient::new(source.meta.clone()).cluster().await.map_err(RegionError::Other)?;
+        let other = MetaClient::new(source.meta.clone());
+        let there = other.cluster().await.map_err(RegionError::Other)?;
         let unknown = || RegionError::Other(MetaError::UnknownVolume { name: of.to_owned() });
         let wanted = there.volumes.iter().find(|volume| volume.name == of).ok_or_else(unknown)?;
         let here = client.cluster().await?;
@@ -123,6 +124,13 @@ pub fn follow<'a>(
             let encrypted = is_encrypted || there.encryption.volumes.contains(&wanted.id);
             let shape = (wanted.geometry, wanted.segments, encrypted);
             client.create_follower(made, shape, upstream(begin.source.0, Some(begin.point))).await?;
+            // The copy needs the source's archive long before it connects to the source's writer.
+            if let Err(error) = other.record_follower(wanted.id).await {
+                notices.send(&format!(
+                    "the other cluster has not recorded this follower: {error}. Do not delete the archive of \
+                     \"{of}\" before the copy has finished"
+                ));
+            }
             if new.is_some() {
                 exchange(client, name, made).await?;
             }

@@ -5,7 +5,7 @@
 //! | `follow` | starts following, as a new copy or from existing data |
 //! | `promote` | makes a follower the primary, by lossless switchover or by force |
 //! | here | limits the possible data loss, and forgets a lost follower |
-//! | `dropped_source` | keeps the archive of a dropped volume for its follower |
+//! | `dropped_source` | keeps the archive of a dropped or replaced volume for its follower |
 //! | `status` | returns replication state and lag |
 //!
 //! Invariants: the engines carry out the work. An interrupted command either completes by itself or can be run again. Only a drop
@@ -26,6 +26,7 @@ use sextant_node::http_get;
 
 use crate::branch::BranchError;
 pub use dropped_source::drop_keeping_archive;
+pub(crate) use dropped_source::keep_archive_of_replaced;
 pub use follow::{FollowRequest, Follows, Source, follow};
 pub use promote::{Promoted, SwitchoverRequest, promote, switchover};
 pub use status::{ReplicationState, status};

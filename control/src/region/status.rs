@@ -69,7 +69,7 @@ fn lines(volume: &VolumeInfo, engine: &Value, needs_follower: bool) -> Vec<Repli
     let mut lines: Vec<ReplicationState> = followed.collect();
     if lines.is_empty() && (needs_follower || bound_ms.is_some() || volume.region.left.is_some()) {
         let waits = "commits wait: a lag bound is set, and no follower in another region is connected";
-        let lost = needs_follower.then_some("the region that followed it is no longer connected");
+        let lost = needs_follower.then_some("the region that follows it is not yet or no longer connected");
         lines.push(ReplicationState {
             problem: bound_ms.map(|_| waits).or(lost).map(str::to_owned),
             ..line("primary", None, "not followed")

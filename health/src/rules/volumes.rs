@@ -97,7 +97,7 @@ fn follower(who: &str, writer: &Writer) -> Option<Problem> {
         ));
     }
     let gone_s = writer.follower_gone_s.filter(|seconds| *seconds >= STALLED_AFTER_S)?;
-    let what = "the region that followed it is no longer connected";
+    let what = "the region that follows it is not yet or no longer connected";
     Some(Kind::REGION_LAGS.warning(who, what, texts).lasting(Some(gone_s)))
 }
 
