@@ -86,10 +86,11 @@ pub use modify::triggers::{AfterRowEvent, FireTriggers};
 pub use node::Node;
 use sextant_expr::rel::Cte;
 use sextant_expr::{EvalCx, SubplanResults, SubquerySlot};
+use sextant_query::bind::{Binder, LateBound};
 use sextant_session::{OpenDatabase, SessionContext};
 use sextant_tables::spill::Spill;
 use sextant_tables::table::RowId;
-use sextant_tables::txn::{Snapshot, Transaction};
+use sextant_tables::txn::{Snapshot, TableLock, Transaction};
 use sextant_values::{Datum, SqlError, SqlResult};
 pub(crate) use spill::hash_budget;
 pub use subplan_cache::SubplanCache;
@@ -188,6 +189,16 @@ impl<'a> ExecCx<'a> {
             subplan_cache: self.subplan_cache.map(|cache| cache as &dyn SubplanResults),
             ..EvalCx::new(self.db, self.ctx, self.params)
         }
+    }
+
+    /// Calls [`LateBound::get`] for the running statement.
+    pub(crate) async fn lock_and_bind<T: Send + Sync>(
+        &mut self,
+        cell: &LateBound<T>,
+        lock: (u32, TableLock),
+        bind: impl Fn(&mut Binder<'_>) -> SqlResult<T> + Send + Sync,
+    ) -> SqlResult<Arc<T>> {
+        cell.get((&**self.db, self.ctx, &mut *self.txn), lock, bind).await
     }
 
     /// Stores the source of the rows that a data-modifying CTE returns, for the CTE's readers.

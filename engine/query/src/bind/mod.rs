@@ -27,6 +27,7 @@
 //! | `dml`, `merge`, `assign` | UPDATE and DELETE; MERGE; SET lists |
 //! | `assigned_constants` | constants that do not fit their columns |
 //! | `partition` | scans of and writes to partitioned tables |
+//! | `late` | tables that are locked and bound when a row first needs them |
 //! | `trigger`, `system_trigger` | triggers |
 //! | `constraints` | generated columns, CHECK constraints and index expressions |
 //! | `alter` | expressions that ALTER TABLE evaluates for existing rows |
@@ -83,6 +84,7 @@ mod instead_of;
 mod key_body;
 mod key_text;
 mod known_result;
+mod late;
 mod later_columns;
 mod locking;
 mod merge;
@@ -153,6 +155,7 @@ pub use dml::{BoundDelete, BoundUpdate, TargetRowSource};
 pub use foreign_keys::{ForeignKeyGraph, ForeignKeyLink, TableForeignKeys, are_key_compatible};
 pub use insert::{BoundInsert, InsertSource, resolve_column_positions};
 pub use instead_of::BoundInsteadOfDml;
+pub use late::LateBound;
 pub use merge::{BoundMerge, MergeAction, MergeWhenClause, SourcePresence};
 pub use partition::LeafTables;
 pub use policy::{PolicyCheck, RowSecurityChecks};
