@@ -45,7 +45,10 @@ impl TimeZone {
         let is_utc = |zone: &TimeZone| match zone.rule {
             Rule::Fixed(offset) => offset == 0,
             Rule::Named(tz) => {
-                matches!(tz, Tz::UTC | Tz::Etc__UTC | Tz::GMT | Tz::Etc__GMT | Tz::Universal | Tz::Zulu)
+                matches!(
+                    tz.name().trim_start_matches("Etc/"),
+                    "UTC" | "UCT" | "Universal" | "Zulu" | "GMT" | "GMT0" | "GMT+0" | "GMT-0" | "Greenwich"
+                )
             }
             Rule::Abbreviated(_) => false,
         };

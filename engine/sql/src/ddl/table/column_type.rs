@@ -15,6 +15,7 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::foreign_key::check_foreign_key_types;
 use super::partition::refuse_partition_key_column;
+use super::retype::compares_alike;
 use crate::ddl::Ddl;
 use crate::ddl::index::operator_class::check_retyped_class;
 use crate::ddl::index::vectors;
@@ -99,7 +100,9 @@ impl Ddl<'_> {
             if let Some(sequence) = column.identity.and_then(|_| self.sequence_of(table.oid, *n)) {
                 self.change_sequence(&sequence, &Options::of_type(column.ty)).await?;
             }
-            self.revalidate_foreign_keys(&changed, *n).await?;
+            if changed.store.tree != table.store.tree || !compares_alike(table.columns[*n].ty, column.ty) {
+                self.revalidate_foreign_keys(&changed, *n).await?;
+            }
         }
         Ok(())
     }

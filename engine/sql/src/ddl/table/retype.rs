@@ -9,13 +9,20 @@ use sextant_catalog::TableInfo;
 use sextant_catalog::stored_expr::parse_stored_expression;
 use sextant_expr::Expr;
 use sextant_query::bind::Scope;
-use sextant_values::{Datum, SqlResult, SqlType, oids};
+use sextant_values::{Datum, SqlResult, SqlType, TimeZone, oids};
 
 use crate::ddl::Ddl;
 use crate::routines::plain_cx;
 
-/// Time zones, in lower case, that never had an offset from UTC.
-const ALWAYS_UTC: [&str; 6] = ["utc", "etc/utc", "gmt", "etc/gmt", "uct", "zulu"];
+/// Whether the same stored bytes compare in the same way as values of either type.
+pub(super) fn compares_alike(from: SqlType, to: SqlType) -> bool {
+    let comparison = |ty: SqlType| match ty.oid {
+        oids::VARCHAR => (oids::TEXT, ty.text_order()),
+        oids::CIDR => (oids::INET, ty.text_order()),
+        oid => (oid, ty.text_order()),
+    };
+    comparison(from) == comparison(to)
+}
 
 /// Whether every value of one type is stored with the same bytes after a cast to another.
 fn keeps_bytes(from: SqlType, to: SqlType, is_utc: bool) -> bool {
@@ -86,7 +93,7 @@ impl Ddl<'_> {
         let is_padded = |of: &TableInfo, n: usize| {
             of.columns[n].ty.element().unwrap_or(of.columns[n].ty).is_blank_padded()
         };
-        let needed = values.iter().map(|(n, value)| match self.conversion(*n, value) {
+        let needed = values.iter().map(|(n, value)| match self.conversion(table, *n, value) {
             Conversion::Unchanged if is_padded(table, *n) != is_padded(&changed, *n) => Conversion::Reencode,
             conversion => conversion,
         });
@@ -103,11 +110,21 @@ impl Ddl<'_> {
     }
 
     /// Returns the kind of conversion that column `n` needs, given the expression `value` for its new value.
-    fn conversion(&self, n: usize, value: &Expr) -> Conversion {
-        let zone = self.ctx.setting("timezone").unwrap_or_default().to_ascii_lowercase();
+    fn conversion(&self, table: &TableInfo, n: usize, value: &Expr) -> Conversion {
+        let zone = TimeZone::parse(&self.ctx.setting("timezone").unwrap_or_default());
+        let is_utc = zone.is_ok_and(|zone| zone.has_offsets_of(&TimeZone::default()));
         let (mut value, mut conversion) = (value, Conversion::Unchanged);
+        // The values already satisfy the constraints of the column's present domain.
+        let declared = table.columns[n].declared.as_ref().map(|info| info.oid);
+        while let Expr::Domain(checked, rules) = value
+            && (rules.is_empty()
+                || Some(rules.element_constraints.as_ref().filter(|_| rules.oid == 0).unwrap_or(rules).oid)
+                    == declared)
+        {
+            value = checked;
+        }
         while let Expr::Cast(cast) = value {
-            if !keeps_bytes(cast.source_type, cast.target_type, ALWAYS_UTC.contains(&zone.as_str())) {
+            if !keeps_bytes(cast.source_type, cast.target_type, is_utc) {
                 if !is_relabeling(cast.source_type, cast.target_type) {
                     break;
                 }
@@ -149,13 +166,19 @@ impl Ddl<'_> {
             *index = index.with_root_and_columns(index.store.tree.root, &changed.columns);
         }
         // Find the columns that may now compare differently: their constraints and indexes must be checked or rebuilt.
-        let compares =
-            |ty: SqlType| (if ty.oid == oids::VARCHAR { oids::TEXT } else { ty.oid }, ty.text_order());
-        let differs = |n: &usize| compares(table.columns[*n].ty) != compares(changed.columns[*n].ty);
+        let differs = |n: &usize| !compares_alike(table.columns[*n].ty, changed.columns[*n].ty);
         let others: Vec<usize> = values.iter().map(|(n, _)| *n).filter(differs).collect();
-        self.validate_checks_on(&changed, &others).await?;
+        // A cidr value compares as an inet value, but functions such as `abbrev` tell them apart.
+        let was_cidr =
+            |n: &usize| (table.columns[*n].ty.oid, changed.columns[*n].ty.oid) == (oids::CIDR, oids::INET);
+        let computed: Vec<usize> =
+            values.iter().map(|(n, _)| *n).filter(|n| differs(n) || was_cidr(n)).collect();
+        self.validate_checks_on(&changed, &computed).await?;
         let changed = self.db.catalog.alter_table(self.txn, table, changed).await?;
-        let stale = changed.indexes.iter().filter(|index| index.inputs.iter().any(|n| others.contains(n)));
+        let stale = changed.indexes.iter().filter(|index| {
+            let columns = if index.plain_columns().is_some() { &others } else { &computed };
+            index.inputs.iter().any(|n| columns.contains(n))
+        });
         let stale: Vec<u32> = stale.map(|index| index.oid).collect();
         if !stale.is_empty() && changed.partitioning.is_none() {
             self.db
