@@ -132,7 +132,7 @@ impl Table {
     ) -> Result<LockOutcome, TxnError> {
         let seen = txn.snapshot_lsn();
         let outcome = loop {
-            let head = match self.cached_head(txn, row, out) {
+            let (head, flags) = match self.cached_head(txn, row, out) {
                 Some(head) => head,
                 None => Box::pin(self.head(txn, row, lock, out)).await?,
             };
@@ -152,7 +152,7 @@ impl Table {
                             return Err(TxnError::Serialization);
                         }
                         (_, true) => {
-                            if Box::pin(self.has_moved(row, by)).await? {
+                            if self.is_move(row, by, flags) {
                                 txn.release_locks_since(mark);
                                 return Err(TxnError::RowMoved);
                             }
@@ -171,25 +171,24 @@ impl Table {
         Ok(outcome)
     }
 
-    /// Whether the committed deletion of a row by `by` moved it to another partition.
-    async fn has_moved(&self, row: RowId, by: TxId) -> Result<bool, TxnError> {
-        let flags = self.stored(row).await?.and_then(|value| value.first().copied()).unwrap_or_default();
-        Ok(flags & FLAG_MOVED != 0 || self.system.moves.contains(by, self.oid, row.0))
+    /// Whether the committed deletion of a row by `by`, which has these flags, moved it to another partition.
+    pub(super) fn is_move(&self, row: RowId, by: TxId, flags: u8) -> bool {
+        flags & FLAG_MOVED != 0 || self.system.moves.contains(by, self.oid, row.0)
     }
 
-    /// Reads the version in the row's leaf, if that is known to be committed or the transaction's own.
-    fn cached_head(&self, txn: &Transaction, row: RowId, out: &mut Vec<u8>) -> Option<Head> {
+    /// Reads the version in the row's leaf and its flags, if it is known to be committed or the transaction's own.
+    fn cached_head(&self, txn: &Transaction, row: RowId, out: &mut Vec<u8>) -> Option<(Head, u8)> {
         let own = txn.own_ids();
         let header = self.tree.lookup(self.system.pool(), &row_key(row.0), |found| {
             let (header, bytes) = Header::split(found?)?;
             out.clear();
             out.extend_from_slice(bytes);
-            Some(header)
+            Some((header, *found?.first()?))
         });
-        let header = header.ok()??;
+        let (header, flags) = header.ok()??;
         let outcome = self.system.outcome(header.txid).ok()?;
         (matches!(outcome, Outcome::Committed(_)) || own.contains(header.txid))
-            .then(|| Head::of(&header, outcome, own))
+            .then(|| (Head::of(&header, outcome, own), flags))
     }
 
     async fn head(
@@ -198,12 +197,12 @@ impl Table {
         row: RowId,
         lock: RowLock,
         out: &mut Vec<u8>,
-    ) -> Result<Head, TxnError> {
+    ) -> Result<(Head, u8), TxnError> {
         let own = txn.own_ids();
         // FOR KEY SHARE skips other transactions' uncommitted versions. A writer whose lock is compatible
         // with FOR KEY SHARE cannot have changed the keys, so only committed versions matter.
         let passes_over = |txid| lock == RowLock::KeyShare && !own.contains(txid);
-        let head = self.newest_version(row, |header, outcome, bytes| {
+        let head = self.newest_version_and_flags(row, |header, outcome, bytes| {
             if outcome == Outcome::InProgress && passes_over(header.txid) {
                 return Continue(());
             }
@@ -211,7 +210,8 @@ impl Table {
             out.extend_from_slice(bytes);
             Break(Head::of(header, outcome, own))
         });
-        Ok(head.await?.unwrap_or(Head::None))
+        let (head, flags) = head.await?;
+        Ok((head.unwrap_or(Head::None), flags))
     }
 
     /// Waits for another in-progress transaction that has updated or deleted the row, and returns true if there was one. Before
@@ -236,8 +236,17 @@ impl Table {
     pub(super) async fn newest_version<T: Send>(
         &self,
         row: RowId,
-        mut f: impl FnMut(&Header, Outcome, &[u8]) -> ControlFlow<T> + Send,
+        f: impl FnMut(&Header, Outcome, &[u8]) -> ControlFlow<T> + Send,
     ) -> Result<Option<T>, StorageError> {
+        Ok(self.newest_version_and_flags(row, f).await?.0)
+    }
+
+    /// Like [`Table::newest_version`], and also returns the flags of the version in the row's leaf.
+    async fn newest_version_and_flags<T: Send>(
+        &self,
+        row: RowId,
+        mut f: impl FnMut(&Header, Outcome, &[u8]) -> ControlFlow<T> + Send,
+    ) -> Result<(Option<T>, u8), StorageError> {
         let key = row_key(row.0);
         let mut value = Vec::new();
         let step = || {
@@ -253,7 +262,7 @@ impl Table {
                     Ok(answer.is_none())
                 })?;
             }
-            Ok(answer)
+            Ok((answer, value.first().copied().unwrap_or_default()))
         };
         self.system.pool().run(step).await
     }
