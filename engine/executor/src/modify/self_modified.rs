@@ -29,9 +29,26 @@ impl ModifiedRows {
 }
 
 /// Checks that a row which has changed during this statement was changed by the statement itself.
-pub(crate) fn check_own_change(table: &TableInfo, id: RowId, verb: &str, cx: &ExecCx<'_>) -> SqlResult<()> {
-    let is_own = cx.subplan_cache.is_some_and(|cache| cache.modified_rows.contains(table.oid, id));
-    if has_run_others(cx) && !is_own { Err(triggered_change(verb)) } else { Ok(()) }
+pub(crate) async fn check_own_change(
+    table: &TableInfo,
+    id: RowId,
+    verb: &str,
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<()> {
+    if !has_run_others(cx) {
+        return Ok(());
+    }
+    if !cx.subplan_cache.is_some_and(|cache| cache.modified_rows.contains(table.oid, id)) {
+        return Err(triggered_change(verb));
+    }
+    // As in PostgreSQL, the first change decides, unless a concurrent update leads the statement to the newest version. The
+    // statement changes a row once, so any further version is that of a trigger or function.
+    let changes = table.store.recent_changes(cx.txn, id).await?;
+    if changes.others > 0 && changes.own > 1 && !changes.is_deleted {
+        Err(triggered_change(verb))
+    } else {
+        Ok(())
+    }
 }
 
 /// Whether other commands, such as those of a trigger, have run since the statement began.

@@ -8,7 +8,7 @@ use sextant_planner::{Instrumentation, NodeStatistics, Plan, Scan, SemiJoinReche
 use sextant_query::bind::{ForeignKeyGraph, TargetRowSource};
 use sextant_session::session::debug_switches::RewriteMode;
 use sextant_tables::table::{LockOutcome, RowId};
-use sextant_tables::txn::{LockWait, RowLock};
+use sextant_tables::txn::{LockWait, RowLock, TxnError};
 use sextant_values::{Datum, SqlError, SqlResult};
 
 use super::leaves::{LeafTable, TargetLeafTables};
@@ -355,8 +355,11 @@ impl Target<'_> {
         bytes: &mut Vec<u8>,
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<TargetVersion> {
-        let outcome = self.leaf.table.store.lock_row(cx.txn, self.id, lock, LockWait::Block, bytes).await?;
-        Ok(match outcome {
+        let outcome = self.leaf.table.store.lock_row(cx.txn, self.id, lock, LockWait::Block, bytes).await;
+        if matches!(outcome, Err(TxnError::Serialization)) {
+            Box::pin(self.check_not_deleted(cx)).await?;
+        }
+        Ok(match outcome? {
             LockOutcome::Locked => TargetVersion::Seen,
             LockOutcome::Updated => {
                 let newest = Box::pin(self.rows.recheck(self.leaf, (self.id, bytes), self.seen, cx)).await?;
@@ -364,10 +367,20 @@ impl Target<'_> {
             }
             LockOutcome::Gone => TargetVersion::Gone,
             LockOutcome::SelfModified => {
-                check_own_change(&self.leaf.table, self.id, self.verb, cx)?;
+                Box::pin(check_own_change(&self.leaf.table, self.id, self.verb, cx)).await?;
                 TargetVersion::SelfModified
             }
         })
+    }
+
+    /// Fails to serialize if another transaction has deleted the version that the snapshot sees.
+    async fn check_not_deleted(&self, cx: &mut ExecCx<'_>) -> SqlResult<()> {
+        let changes = self.leaf.table.store.recent_changes(cx.txn, self.id).await?;
+        if changes.others == 1 && changes.is_deleted {
+            let message = "could not serialize access due to concurrent delete";
+            return Err(SqlError::new(TxnError::Serialization.sqlstate(), message));
+        }
+        Ok(())
     }
 }
 
