@@ -328,8 +328,14 @@ pub struct VacuumSpec {
     pub analyze: bool,
     /// Whether the tables are rewritten, so that partly empty pages are freed too.
     pub full: bool,
-    /// Whether VACUUM FULL skips a table that is in use, instead of waiting for it.
+    /// Whether a table with a conflicting lock is skipped instead of awaited.
     pub skip_locked: bool,
+    /// Whether the client is told about each table.
+    pub verbose: bool,
+    /// The passes that INDEX_CLEANUP and PROCESS_TOAST select.
+    pub passes: sextant_tables::table::VacuumPasses,
+    /// For each of `tables`, the columns to analyze. An empty list means all columns.
+    pub columns: Vec<Vec<String>>,
     /// The tables as (schema, name) pairs. An empty list means all tables.
     pub tables: Vec<(Option<String>, String)>,
 }

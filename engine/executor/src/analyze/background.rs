@@ -5,12 +5,15 @@ use std::time::Duration;
 
 use sextant_catalog::{TEMP_SCHEMA_PREFIX, TableInfo};
 use sextant_session::OpenDatabase;
+use sextant_tables::txn::Transaction;
 use sextant_values::SqlResult;
 
 use super::{build_due_visibility_maps, compute_statistics, is_analyzable, store_statistics};
 
 /// The interval between checks for tables that need ANALYZE.
 const INTERVAL: Duration = Duration::from_secs(10);
+/// The interval at which background work checks whether a statement waits for its table lock.
+const GIVE_WAY_INTERVAL: Duration = Duration::from_millis(20);
 /// The maximum number of tables whose statistics are stored in one transaction.
 const AT_ONCE: usize = 32;
 /// PostgreSQL's default for `autovacuum_analyze_threshold`.
@@ -59,6 +62,21 @@ pub async fn analyze_due_tables(db: &Arc<OpenDatabase>) -> SqlResult<()> {
         store_statistics(db, &learned).await?;
     }
     Ok(())
+}
+
+/// Runs background work on a table that `txn` has locked. If another session waits for that lock, it cancels the work and returns
+/// `None`, because the application's queries would queue behind that session.
+pub(super) async fn giving_way<F: Future + Unpin>(
+    txn: &mut Transaction,
+    oid: u32,
+    mut work: F,
+) -> Option<F::Output> {
+    while !txn.blocks_table_request(oid) {
+        if let Ok(done) = tokio::time::timeout(GIVE_WAY_INTERVAL, &mut work).await {
+            return Some(done);
+        }
+    }
+    None
 }
 
 /// Whether a table is permanent and does not have `autovacuum_enabled = false`.

@@ -6,12 +6,14 @@
 //! | `sample` | random sampling of rows |
 //! | `column` | column statistics from a sample |
 //! | `joint` | statistics about several columns, for CREATE STATISTICS |
+//! | `row_count` | row counts without column statistics, from VACUUM and for partitioned tables |
 //! | `visibility_maps` | automatic builds of the visibility maps that index-only scans need |
 //! | `background` | automatic ANALYZE of tables that have changed substantially |
 
 mod background;
 mod column;
 mod joint;
+mod row_count;
 mod sample;
 mod visibility_maps;
 
@@ -25,8 +27,10 @@ use sextant_tables::stats::RelationCounter;
 use sextant_tables::txn::{Isolation, LockWait, Snapshot, TableLock, Transaction, TxnError};
 use sextant_values::{SqlError, SqlResult, now_micros};
 
+use self::background::giving_way;
 pub use self::background::{analyze_due_tables, start_auto_analyze};
 use self::column::{Sample, summarize};
+pub use self::row_count::{sample_row_count, store_partitioned_row_count, store_vacuumed_row_count};
 pub use self::visibility_maps::build_due_visibility_maps;
 
 /// Statistics that were computed for a table and are not yet stored in the catalog.
@@ -40,20 +44,21 @@ pub struct ComputedStatistics {
     joint: Vec<JointStatistics>,
 }
 
-/// Whether ANALYZE applies to a table. System tables and partitioned tables have no statistics.
+/// Whether ANALYZE samples a table. System tables and partitioned tables have no column statistics.
 pub fn is_analyzable(table: &TableInfo) -> bool {
     !table.is_system() && table.partitioning.is_none()
 }
 
 /// Computes a table's statistics. Returns `None` if the table was dropped or cannot be locked within the
 /// timeout `max_wait`. If `max_wait` is `None`, as for automatic ANALYZE, the function does not wait for the
-/// lock.
+/// lock, and gives up if another session waits for it.
 pub async fn compute_statistics(
     db: &Arc<OpenDatabase>,
     oid: u32,
     max_wait: Option<Duration>,
 ) -> SqlResult<Option<ComputedStatistics>> {
     let mut txn = db.txns.begin(Isolation::RepeatableRead);
+    txn.exempt_from_snapshot_waits();
     txn.set_lock_timeout(max_wait);
     let wait = if max_wait.is_some() { LockWait::Block } else { LockWait::NoWait };
     match txn.lock_table(oid, TableLock::ShareUpdateExclusive, wait).await {
@@ -64,7 +69,10 @@ pub async fn compute_statistics(
     let view = db.catalog.view(None);
     let Some(table) = view.table(oid).filter(|table| is_analyzable(table)).cloned() else { return Ok(None) };
     let objects = view.statistics_objects_to_analyze(&table);
-    let seen = TableSample::of(table, txn.snapshot()).await?;
+    let sampling = Box::pin(TableSample::of(table, txn.snapshot()));
+    let seen =
+        if max_wait.is_some() { Some(sampling.await) } else { giving_way(&mut txn, oid, sampling).await };
+    let Some(seen) = seen.transpose()? else { return Ok(None) };
     txn.rollback();
     seen.learned(objects, max_wait.is_none()).await.map(Some)
 }
@@ -118,14 +126,47 @@ impl TableSample {
 /// transaction.
 pub async fn analyze_in_transaction(db: &OpenDatabase, txn: &mut Transaction, oid: u32) -> SqlResult<()> {
     txn.lock_table(oid, TableLock::ShareUpdateExclusive, LockWait::Block).await?;
-    txn.begin_statement();
     let view = db.catalog.view(Some(txn));
-    let Some(table) = view.table(oid).filter(|table| is_analyzable(table)).cloned() else { return Ok(()) };
-    let objects = view.statistics_objects_to_analyze(&table);
-    let learned = TableSample::of(table.clone(), txn.snapshot()).await?.learned(objects, false).await?;
-    db.catalog.put_statistics(txn, &table, &learned.statistics, &learned.joint).await?;
-    forget_analyzed_changes(&table, learned.changes);
-    Ok(())
+    let Some(table) = view.table(oid).filter(|table| is_analyzable(table)) else { return Ok(()) };
+    analyze_columns(db, txn, table, &[]).await.map(drop)
+}
+
+/// Analyzes a table that `txn` has locked, and returns its estimated number of rows. If `columns` is not empty, the other columns
+/// keep their statistics.
+pub async fn analyze_columns(
+    db: &OpenDatabase,
+    txn: &mut Transaction,
+    table: &Arc<TableInfo>,
+    columns: &[usize],
+) -> SqlResult<f64> {
+    txn.begin_statement();
+    let objects = db.catalog.view(Some(txn)).statistics_objects_to_analyze(table);
+    let ComputedStatistics { changes, mut statistics, mut joint, .. } =
+        TableSample::of(table.clone(), txn.snapshot()).await?.learned(objects, false).await?;
+    if !columns.is_empty() {
+        statistics.columns.retain(|of| columns.contains(&of.column));
+        let others = (0..table.columns.len()).filter(|column| !columns.contains(column));
+        statistics.columns.extend(others.filter_map(|column| table.column_statistics(column)).cloned());
+        statistics.columns.sort_by_key(|of| of.column);
+        let is_covered = |of: &JointStatistics| of.columns.iter().all(|(column, _)| columns.contains(column));
+        joint.retain(is_covered);
+        joint.extend(table.joint_statistics().iter().filter(|of| !is_covered(of)).cloned());
+    }
+    db.catalog.put_statistics(txn, table, &statistics, &joint).await?;
+    if columns.is_empty() {
+        forget_analyzed_changes(table, changes);
+    } else {
+        keep_unanalyzed_changes(table, statistics.ids);
+    }
+    Ok(statistics.rows)
+}
+
+/// Notes that the stored row count now covers `ids` row ids. The new rows still count toward the next automatic ANALYZE.
+fn keep_unanalyzed_changes(table: &TableInfo, ids: u64) {
+    let before = table.table_statistics().map_or(0, |then| then.ids);
+    // The ids start again after TRUNCATE.
+    table.activity.record_changes(ids.checked_sub(before).unwrap_or(ids));
+    table.store.forget_deletions();
 }
 
 fn forget_analyzed_changes(table: &TableInfo, changes: u64) {

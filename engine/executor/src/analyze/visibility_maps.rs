@@ -8,7 +8,7 @@ use sextant_session::OpenDatabase;
 use sextant_tables::txn::{Isolation, LockWait, TableLock, TxnError};
 use sextant_values::SqlResult;
 
-use super::background::allows_maintenance;
+use super::background::{allows_maintenance, giving_way};
 
 /// No map is built for fewer fetched rows than this.
 const FETCHED_ROWS_MIN: f64 = 1000.0;
@@ -32,7 +32,8 @@ pub async fn build_due_visibility_maps(db: &Arc<OpenDatabase>) -> SqlResult<()> 
         let Some(table) = db.catalog.view(None).table(oid).cloned() else { continue };
         for index in table.indexes.iter().filter(|index| is_due(&table, index)) {
             if let Some(covering) = table.covering_index(index) {
-                table.store.build_visibility_map(&covering).await?;
+                let build = Box::pin(table.store.build_visibility_map(&covering));
+                giving_way(&mut txn, oid, build).await.transpose()?;
             }
         }
     }

@@ -11,10 +11,11 @@ use sextant_parser::ast::{
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::explain::ExplainOptions;
+use super::vacuum::vacuum_spec;
 use super::{copy, nested_execute, statement, tag};
 use crate::statement::{
     ConstraintSettings, CursorOptions, NestedExecute, ParsedStatement, ReindexObjectKind, ReindexSpec,
-    StatementKind as Kind, VacuumSpec,
+    StatementKind as Kind,
 };
 use crate::transaction_modes::{IsolationLevel, TransactionModes};
 
@@ -279,8 +280,8 @@ fn utility_kind(tree: &Statement) -> SqlResult<Kind> {
             channel: notify.channel.clone(),
             payload: notify.payload.clone().unwrap_or_default(),
         },
-        Statement::Vacuum(vacuum) => Kind::Vacuum(vacuumed(vacuum, true)?),
-        Statement::Analyze(analyze) => Kind::Vacuum(vacuumed(analyze, false)?),
+        Statement::Vacuum(vacuum) => Kind::Vacuum(vacuum_spec(vacuum, true)?),
+        Statement::Analyze(analyze) => Kind::Vacuum(vacuum_spec(analyze, false)?),
         Statement::Reindex(reindex) => Kind::Reindex(reindexed(reindex)?),
         other => return Err(SqlError::unsupported(tag::of(other))),
     })
@@ -362,34 +363,6 @@ fn zone_of_interval(interval: &ast::Expr) -> SqlResult<String> {
     let offset = parts[..=last].iter().map(|part| format!("{part:02}")).collect::<Vec<_>>().join(":");
     let (east, posix) = if west { ('-', '+') } else { ('+', '-') };
     Ok(format!("<{east}{offset}>{posix}{offset}"))
-}
-
-/// Parses VACUUM or ANALYZE. Options that [`VacuumSpec`] lacks are ignored, because they do not affect correctness.
-fn vacuumed(given: &ast::Vacuum, vacuum: bool) -> SqlResult<VacuumSpec> {
-    const OF_ANALYZE: [&str; 2] = ["verbose", "skip_locked"];
-    const OF_VACUUM: [&str; 8] = [
-        "full",
-        "freeze",
-        "analyze",
-        "disable_page_skipping",
-        "index_cleanup",
-        "process_toast",
-        "truncate",
-        "parallel",
-    ];
-    let is_known = |name: &str| OF_ANALYZE.contains(&name) || vacuum && OF_VACUUM.contains(&name);
-    if let Some(option) = given.options.iter().find(|option| !is_known(&option.name)) {
-        let what = if vacuum { "VACUUM" } else { "ANALYZE" };
-        return Err(SqlError::syntax(format!("unrecognized {what} option \"{}\"", option.name)));
-    }
-    let is_on = |name: &str| match given.options.iter().find(|option| option.name == name) {
-        Some(option) => boolean_option(option.value.as_ref())
-            .ok_or_else(|| SqlError::syntax(format!("{name} requires a Boolean value"))),
-        None => Ok(false),
-    };
-    let (analyze, full) = (is_on("analyze")? || !vacuum, is_on("full")?);
-    let tables = given.tables.iter().map(|(name, _)| to_qualified_name(name)).collect();
-    Ok(VacuumSpec { vacuum, analyze, full, skip_locked: is_on("skip_locked")?, tables })
 }
 
 fn reindexed(given: &ast::Reindex) -> SqlResult<ReindexSpec> {

@@ -11,6 +11,7 @@
 //! | `relative_times` | literals such as `'now'` |
 //! | `reserved_names` | the names that only stored definitions may use |
 //! | `tag` | command tags |
+//! | `vacuum` | the options of VACUUM and ANALYZE |
 
 mod column_names;
 mod copy;
@@ -21,6 +22,7 @@ mod passwords;
 mod relative_times;
 mod reserved_names;
 pub mod tag;
+mod vacuum;
 
 use std::sync::Arc;
 

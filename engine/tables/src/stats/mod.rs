@@ -33,7 +33,7 @@ pub enum RelationCounter {
     AutoVacuums,
     Analyzes,
     AutoAnalyzes,
-    /// The time of the last ANALYZE of a partitioned table, which stores no statistics.
+    /// The time of the last ANALYZE of a partitioned table.
     LastPartitionedAnalyze,
     /// The time of the last VACUUM in microseconds since 2000-01-01 UTC, or 0.
     LastVacuum,

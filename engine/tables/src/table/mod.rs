@@ -72,7 +72,7 @@ pub use scan::TableScan;
 use sextant_pages::btree::{Tree, max_value};
 pub use sextant_redo::excerpt;
 pub(crate) use shared::Shared;
-pub use vacuum::VacuumReport;
+pub use vacuum::{VacuumPasses, VacuumReport};
 pub use values::{MAX_INDEXED_VALUE_BYTES, PackedValue, ValueReader};
 pub(crate) use visibility_map::VolumeVisibility;
 

@@ -12,7 +12,17 @@ use super::scan::row_of;
 use super::values::{end_of_rows, last_of_row};
 use super::{CoveringIndex, Index, Table};
 use crate::stats::progress::{self, Command};
-use crate::txn::{METRICS, TxnError};
+use crate::txn::version::Header;
+use crate::txn::{METRICS, Outcome, TxnError};
+
+/// The optional passes of a vacuum. Without them, it still removes the index entries and large values of the dead rows that it finds.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct VacuumPasses {
+    /// Whether every index is read in full.
+    pub indexes: bool,
+    /// Whether all large values are visited.
+    pub large_values: bool,
+}
 
 /// The counts from one vacuum or cleanup pass.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
@@ -50,22 +60,35 @@ impl Table {
         indexes: &[Index],
         covering: &[CoveringIndex],
     ) -> Result<VacuumReport, TxnError> {
+        let passes = VacuumPasses { indexes: true, large_values: true };
+        Ok(self.vacuum_and_count(indexes, covering, passes).await?.0)
+    }
+
+    /// Like [`Table::vacuum_with_visibility_maps`], with the given passes. It also returns the number of live rows.
+    pub async fn vacuum_and_count(
+        &self,
+        indexes: &[Index],
+        covering: &[CoveringIndex],
+        passes: VacuumPasses,
+    ) -> Result<(VacuumReport, u64), TxnError> {
         let _reporting =
             progress::begin(Command::Vacuum, self.system.database_oid(), self.oid, "vacuuming indexes");
         self.shared.visibility.retain(indexes);
         let (sweep, mut report) = (Sweep::begin(self).await?, VacuumReport::default());
         sweep.backlog(indexes, &mut report).await?;
         (report.rows_seen, report.entries_seen) = (report.rows_removed, report.entries_removed);
-        for index in indexes {
+        for index in indexes.iter().filter(|_| passes.indexes) {
             let covering = covering.iter().find(|one| one.index.oid == index.oid);
             sweep.index(index, LeafWalk::new(index.tree), covering, &mut report).await?;
         }
         self.begin_reported_scan("scanning heap").await?;
-        sweep.all_rows(LeafWalk::new(self.tree), indexes, &mut report).await?;
+        let live = sweep.all_rows(LeafWalk::new(self.tree), indexes, &mut report).await?;
         progress::enter_phase("performing final cleanup");
-        sweep.all_values(&mut report).await?;
+        if passes.large_values {
+            sweep.all_values(&mut report).await?;
+        }
         report.count();
-        Ok(report)
+        Ok((report, live))
     }
 }
 
@@ -119,13 +142,14 @@ impl Sweep<'_> {
         Ok(())
     }
 
-    /// Removes the dead rows.
+    /// Removes the dead rows, and returns the number of live ones.
     pub(super) async fn all_rows(
         &self,
         mut walk: LeafWalk,
         indexes: &[Index],
         report: &mut VacuumReport,
-    ) -> Result<(), TxnError> {
+    ) -> Result<u64, TxnError> {
+        let mut live = 0;
         while let Some(rows) = walk.next(self).await? {
             self.table.report_leaf(rows.iter().filter_map(|(key, _)| row_of(key)));
             report.rows_seen += rows.len() as u64;
@@ -135,8 +159,17 @@ impl Sweep<'_> {
                 .filter_map(|(key, _)| key.first_chunk().copied())
                 .collect();
             self.rows(&suspects, indexes, report).await?;
+            live += rows.iter().filter(|(_, value)| self.counts_as_live(value)).count() as u64;
         }
-        Ok(())
+        Ok(live)
+    }
+
+    /// Estimates from a row's newest version whether a new snapshot sees the row.
+    fn counts_as_live(&self, value: &[u8]) -> bool {
+        Header::split(value).is_some_and(|(header, _)| match self.table.system.cached_outcome(header.txid) {
+            Some(Outcome::InProgress | Outcome::Aborted) => header.undo.is_some(),
+            Some(Outcome::Committed(_)) | None => !header.deleted,
+        })
     }
 
     /// Removes unreferenced large values, visiting each row that has any without reading their contents.

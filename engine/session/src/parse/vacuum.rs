@@ -1,0 +1,81 @@
+//! Checks and interprets the options of VACUUM and ANALYZE.
+
+use sextant_catalog::identifiers::to_qualified_name;
+use sextant_parser::ast::{OptionValue, Vacuum};
+use sextant_tables::table::VacuumPasses;
+use sextant_values::{SqlError, SqlResult, sqlstate};
+
+use super::boolean_option;
+use crate::statement::VacuumSpec;
+
+/// PostgreSQL's limit for the option PARALLEL.
+const WORKERS_MAX: i32 = 1024;
+
+/// Interprets VACUUM, or ANALYZE if `vacuum` is false. The last of repeated options counts.
+pub(super) fn vacuum_spec(given: &Vacuum, vacuum: bool) -> SqlResult<VacuumSpec> {
+    let mut spec = VacuumSpec {
+        vacuum,
+        analyze: !vacuum,
+        full: false,
+        skip_locked: false,
+        verbose: false,
+        passes: VacuumPasses { indexes: true, large_values: true },
+        columns: given.tables.iter().map(|(_, columns)| columns.clone()).collect(),
+        tables: given.tables.iter().map(|(name, _)| to_qualified_name(name)).collect(),
+    };
+    // A vacuum always reads every page, and one task stays within any limit on workers.
+    let (mut reads_all_pages, mut workers) = (false, 0);
+    for option in &given.options {
+        let (name, value) = (option.name.as_str(), option.value.as_ref());
+        let is_on = || {
+            boolean_option(value).ok_or_else(|| SqlError::syntax(format!("{name} requires a Boolean value")))
+        };
+        match name {
+            "verbose" => spec.verbose = is_on()?,
+            "skip_locked" => spec.skip_locked = is_on()?,
+            _ if !vacuum => return Err(SqlError::syntax(format!("unrecognized ANALYZE option \"{name}\""))),
+            "analyze" => spec.analyze = is_on()?,
+            "full" => spec.full = is_on()?,
+            "index_cleanup" => {
+                let is_auto =
+                    value.and_then(OptionValue::text).is_some_and(|text| text.eq_ignore_ascii_case("auto"));
+                spec.passes.indexes = is_auto || is_on()?;
+            }
+            "process_toast" => spec.passes.large_values = is_on()?,
+            "disable_page_skipping" => reads_all_pages = is_on()?,
+            "parallel" => workers = worker_count(value)?,
+            // Transaction ids do not wrap around, and a table has no file to shorten.
+            "freeze" | "truncate" => _ = is_on()?,
+            _ => return Err(SqlError::syntax(format!("unrecognized VACUUM option \"{name}\""))),
+        }
+    }
+    let conflict = match () {
+        () if spec.full && workers > 0 => "VACUUM FULL cannot be performed in parallel",
+        () if !spec.analyze && spec.columns.iter().any(|columns| !columns.is_empty()) => {
+            "ANALYZE option must be specified when a column list is provided"
+        }
+        () if spec.full && reads_all_pages => "VACUUM option DISABLE_PAGE_SKIPPING cannot be used with FULL",
+        () if spec.full && !spec.passes.large_values => "PROCESS_TOAST required with VACUUM FULL",
+        () => return Ok(spec),
+    };
+    Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, conflict))
+}
+
+fn worker_count(value: Option<&OptionValue>) -> SqlResult<i32> {
+    let count: Option<i32> = match value {
+        Some(OptionValue::Number(digits)) => digits.parse().ok(),
+        Some(_) => None,
+        None => {
+            return Err(SqlError::syntax(format!(
+                "parallel option requires a value between 0 and {WORKERS_MAX}"
+            )));
+        }
+    };
+    match count {
+        Some(count @ 0..=WORKERS_MAX) => Ok(count),
+        Some(_) => {
+            Err(SqlError::syntax(format!("parallel workers for vacuum must be between 0 and {WORKERS_MAX}")))
+        }
+        None => Err(SqlError::syntax("parallel requires an integer value")),
+    }
+}
