@@ -10,10 +10,11 @@ use sextant_executor::{ExecCx, Node, SubplanCache};
 use sextant_expr::immutable::index_expr_tree;
 use sextant_expr::rel::Rel;
 use sextant_expr::{Expr, SortKey};
-use sextant_parser::ast::{Cluster, ObjectName, SourcePosition};
-use sextant_session::{OpenDatabase, SessionContext};
+use sextant_parser::ast::{Cluster, ObjectName};
+use sextant_session::parse::boolean_option;
+use sextant_session::{Notice, OpenDatabase, SessionContext};
 use sextant_tables::table::{RowId, RowVersionScan, RowVersions};
-use sextant_tables::txn::{TableLock, Transaction};
+use sextant_tables::txn::{Isolation, TableLock, Transaction};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 use sextant_volume_interface::BoxFuture;
 
@@ -62,32 +63,50 @@ async fn copy_live_columns(
 }
 
 impl Ddl<'_> {
-    /// Executes CLUSTER. Without a table name, reclusters all previously clustered tables that the current role owns.
+    /// Executes CLUSTER. Without a table name, reclusters all previously clustered tables that the current role owns. Outside a
+    /// transaction block, each of several tables or partitions has a transaction of its own, so only one is locked at a time.
     pub(crate) async fn cluster(&mut self, cluster: &Cluster) -> SqlResult<()> {
-        if let Some(name) = &cluster.table {
-            return self.cluster_table(name, cluster.index.as_deref()).await;
-        }
-        let (view, ctx, role) = (self.view(), self.ctx, self.ctx.role());
-        let is_meant = |table: &&Arc<TableInfo>| {
-            marked(table).is_some()
-                && view.may_maintain(role, ObjectAddress::Relation(table.oid, 0))
-                && !ctx.is_others_temporary_schema(&view, table.namespace)
+        let (db, ctx, verbose) = (self.db, self.ctx, is_verbose(cluster)?);
+        let is_one_table = match &cluster.table {
+            Some(name) => {
+                !matches!(self.find(name)?, Some(Relation::Table(table)) if table.partitioning.is_some())
+            }
+            None => false,
         };
-        let tables = view.relations().filter_map(|relation| match relation {
-            Relation::Table(table) => Some(table),
-            _ => None,
-        });
-        for table in tables.filter(is_meant) {
-            let parts = vec![table.schema.clone(), table.name.clone()];
-            self.cluster_table(&ObjectName { parts, at: SourcePosition(0) }, None).await?;
+        if is_one_table || ctx.is_in_block || ctx.is_in_routine() || self.txn.id().is_some() {
+            for index in self.indexes_to_cluster_by(cluster).await? {
+                self.cluster_by(&index, verbose).await?;
+            }
+            return Ok(());
+        }
+        let mut listing = self.txn.begin_inner(Isolation::ReadCommitted);
+        let indexes = Ddl::new(db, ctx, &mut listing, self.notices).indexes_to_cluster_by(cluster).await?;
+        listing.rollback();
+        self.txn.end_statement();
+        for index in indexes {
+            let mut txn = self.txn.begin_inner(Isolation::ReadCommitted);
+            let first_change = db.catalog.change_count(&txn);
+            Ddl::new(db, ctx, &mut txn, self.notices).cluster_by(&index, verbose).await?;
+            Box::pin(db.catalog.reload_changed_objects(&mut txn, first_change)).await?;
+            txn.commit().await?;
         }
         Ok(())
     }
 
-    async fn cluster_table(&mut self, name: &ObjectName, index: Option<&str>) -> SqlResult<()> {
+    /// Returns an index for each table that the statement rewrites. It locks only the table that the statement names.
+    async fn indexes_to_cluster_by(&mut self, cluster: &Cluster) -> SqlResult<Vec<Arc<IndexInfo>>> {
+        let Some(name) = &cluster.table else {
+            let view = self.view();
+            let indexes = view.relations().filter_map(|relation| match relation {
+                Relation::Table(table) if !self.ctx.is_others_temporary_schema(&view, table.namespace) => {
+                    marked(table)
+                }
+                _ => None,
+            });
+            return Ok(indexes.cloned().collect());
+        };
         let table = self.lock_to_maintain(name, TableLock::AccessExclusive).await?;
-        self.refuse_pending("CLUSTER", &table).await?;
-        let index = match index {
+        let index = match &cluster.index {
             Some(index) => to_cluster_by(&table, index)?,
             None => marked(&table).cloned().ok_or_else(|| {
                 let message = format!("there is no previously clustered index for table \"{}\"", table.name);
@@ -97,25 +116,39 @@ impl Ddl<'_> {
         if table.partitioning.is_some() {
             self.refuse_in_block("CLUSTER")?;
         }
-        let mut pending = vec![(table.oid, index.oid)];
-        while let Some((table, index)) = pending.pop() {
-            self.lock_oid(table, TableLock::AccessExclusive).await?;
-            let view = self.view();
-            let (Some(table), Some(Relation::Index(index))) = (view.table(table), view.relation(index))
-            else {
+        let (view, mut pending, mut leaves) = (self.view(), vec![index], Vec::new());
+        while let Some(index) = pending.pop() {
+            if !view.is_partitioned(index.table) {
+                leaves.push(index);
                 continue;
-            };
-            if table.partitioning.is_some() {
-                for part in view.direct_partitions(table.oid) {
-                    let own =
-                        part.indexes.iter().find(|own| view.partition_parent(own.oid) == Some(index.oid));
-                    pending.extend(own.map(|own| (part.oid, own.oid)));
-                }
-            } else if view.may_maintain(self.ctx.role(), ObjectAddress::Relation(table.oid, 0)) {
-                self.replace_by_copy(table, with_mark(table, Some(index.oid)), Some(&**index)).await?;
+            }
+            for part in view.direct_partitions(index.table).iter().rev() {
+                let own = part.indexes.iter().find(|own| view.partition_parent(own.oid) == Some(index.oid));
+                pending.extend(own.cloned());
             }
         }
-        Ok(())
+        Ok(leaves)
+    }
+
+    /// Rewrites the table of an index, unless the index is gone or the role may not. Such a table is not awaited either.
+    async fn cluster_by(&mut self, index: &IndexInfo, verbose: bool) -> SqlResult<()> {
+        let (role, on) = (self.ctx.role(), ObjectAddress::Relation(index.table, 0));
+        if !self.view().may_maintain(role, on) {
+            return Ok(());
+        }
+        self.lock_oid(index.table, TableLock::AccessExclusive).await?;
+        let view = self.view();
+        let table = view.table(index.table).filter(|_| view.may_maintain(role, on));
+        let (Some(table), Some(Relation::Index(index))) = (table, view.relation(index.oid)) else {
+            return Ok(());
+        };
+        self.refuse_pending("CLUSTER", table).await?;
+        if verbose {
+            let message =
+                format!("clustering \"{}.{}\" by index \"{}\"", table.schema, table.name, index.name);
+            self.notices.push(Notice { severity: "INFO", fields: SqlError::new("00000", message) });
+        }
+        self.replace_by_copy(table, with_mark(table, Some(index.oid)), Some(&**index)).await
     }
 
     /// Copies a locked table into new trees with the definition `changed`, in the order of `index` if given.
@@ -188,6 +221,14 @@ impl Ddl<'_> {
         let changed = with_mark(&table, index.map(|index| index.oid));
         self.db.catalog.alter_table(self.txn, &table, changed).await.map(|_| ())
     }
+}
+
+fn is_verbose(cluster: &Cluster) -> SqlResult<bool> {
+    cluster.options.iter().try_fold(false, |_, option| match option.name.as_str() {
+        "verbose" => boolean_option(option.value.as_ref())
+            .ok_or_else(|| SqlError::syntax("verbose requires a Boolean value")),
+        name => Err(SqlError::syntax(format!("unrecognized CLUSTER option \"{name}\""))),
+    })
 }
 
 /// Returns the index that is marked as the table's clustering index.
