@@ -116,7 +116,6 @@ pub use objects::types::{TypeInfo, TypeKind};
 pub use objects::view::{MaterializedViewState, ViewDefinition, ViewInfo, ViewReference};
 use parking_lot::{Mutex, RwLock};
 pub use partition::bound::UnreadableBound;
-pub use partition::hash::{fold_int8_for_hash, hash_bytes_extended};
 pub use partition::{
     PartitionBound, PartitionColumnMap, PartitionEntry, PartitionOf, Partitioning, Partitions, RangeLimit,
     Strategy, compare_range_bounds, compare_to_range_bound, is_identity_mapping,
@@ -138,10 +137,12 @@ use sextant_pages::buffer::using_reserve;
 use sextant_redo::{FeatureLevel, Lsn};
 use sextant_tables::txn::{Transaction, TransactionSystem, TxnError};
 use sextant_values::SqlResult;
+pub use sextant_values::hash::{fold_int8_for_hash, hash_bytes_extended};
 use sextant_volume_interface::LogStore;
 use shared::SharedCatalog;
 pub use snapshot::{LookupRecorder, PlanValidity};
 use snapshot::{Overlay, RecentCommits};
+use transaction_snapshot::CatalogAtSnapshot;
 
 /// The catalog of one database.
 pub struct Catalog {
@@ -299,6 +300,11 @@ impl Catalog {
         if let Some(pinned) = self.pinned_on_replica(txn) {
             return pinned;
         }
+        let latest = self.latest_for(txn);
+        CatalogAtSnapshot::replacement(txn, latest.version, || latest.clone()).unwrap_or(latest)
+    }
+
+    fn latest_for(&self, txn: Option<&Transaction>) -> Arc<CatalogSnapshot> {
         match txn.and_then(Transaction::attached::<Overlay>) {
             Some(overlay) => overlay.read(Arc::clone),
             None if txn.is_some_and(Transaction::reads_durable_catalog) => self.state.durable(),
@@ -320,7 +326,7 @@ impl Catalog {
         if let Some(pinned) = self.pinned_on_replica(txn) {
             return pinned.version;
         }
-        match txn.and_then(Transaction::attached::<Overlay>) {
+        let version = match txn.and_then(Transaction::attached::<Overlay>) {
             Some(overlay) => overlay.read(|view| view.version),
             None => {
                 let latest = self.state.version.load(Ordering::Acquire);
@@ -328,7 +334,9 @@ impl Catalog {
                     txn.is_some_and(Transaction::reads_durable_catalog) && !self.state.is_durable();
                 if is_behind { self.state.durable().version } else { latest }
             }
-        }
+        };
+        CatalogAtSnapshot::replacement(txn, version, || self.latest_for(txn))
+            .map_or(version, |view| view.version)
     }
 
     /// Returns the number of changes applied, objects listed by scans, and stored rows read since the catalog was opened. Tests use

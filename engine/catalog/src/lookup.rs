@@ -9,7 +9,7 @@ use sextant_values::textsearch::{Configuration, Dictionary};
 use sextant_values::types::ARRAY_TYPE_OID_OFFSET;
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{
-    EnumType, GrantedPrivilege, PartitionMember, RowField, RowShape, SqlError, SqlResult, SqlType,
+    Datum, EnumType, GrantedPrivilege, PartitionMember, RowField, RowShape, SqlError, SqlResult, SqlType,
     TypeCatalog, oids, sqlstate,
 };
 
@@ -524,7 +524,13 @@ impl TypeCatalog for NameResolver<'_> {
     }
 
     fn partition_line(&self, oid: u32) -> Vec<u32> {
-        self.view.map_or_else(Vec::new, |view| view.partition_ancestors(oid))
+        self.view.map_or_else(Vec::new, |view| view.attached_ancestors(oid))
+    }
+
+    fn partition_key_hash(&self, table: u32, key: &[Datum], types: &[SqlType]) -> SqlResult<u64> {
+        let view =
+            self.view.ok_or_else(|| SqlError::unsupported("satisfies_hash_partition in this context"))?;
+        view.partition_key_hash(table, key, types)
     }
 
     fn partition_tree(&self, oid: u32) -> Vec<PartitionMember> {

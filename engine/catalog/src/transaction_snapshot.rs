@@ -21,11 +21,32 @@ struct Pinned {
     view: Arc<CatalogSnapshot>,
     /// The version of the committed catalog whose privileges `view` applies.
     privileges_version: u64,
+    /// The version of the last catalog that a statement used, and its replacement if that hides partitions which `view` has.
+    replaced: (u64, Option<Arc<CatalogSnapshot>>),
 }
 
 impl CatalogAtSnapshot {
     pub(crate) fn new(view: Arc<CatalogSnapshot>) -> CatalogAtSnapshot {
-        CatalogAtSnapshot(Mutex::new(Pinned { privileges_version: view.version, view }))
+        CatalogAtSnapshot(Mutex::new(Pinned {
+            privileges_version: view.version,
+            replaced: (view.version, None),
+            view,
+        }))
+    }
+
+    /// Returns the catalog to use instead of `latest`, which has this version, if a detach has begun since the snapshot.
+    pub(crate) fn replacement(
+        txn: Option<&Transaction>,
+        version: u64,
+        latest: impl FnOnce() -> Arc<CatalogSnapshot>,
+    ) -> Option<Arc<CatalogSnapshot>> {
+        let txn = txn.filter(|txn| txn.isolation().uses_transaction_snapshot())?;
+        let mut pinned = txn.attached::<CatalogAtSnapshot>()?.0.lock();
+        if pinned.replaced.0 != version {
+            let latest = latest();
+            pinned.replaced = (latest.version, latest.with_partitions_as_of(&pinned.view));
+        }
+        pinned.replaced.1.clone()
     }
 
     /// Returns the definitions as of the snapshot, restricted by the latest privileges of `catalog`.

@@ -15,7 +15,7 @@ use sextant_values::{SqlType, TypeCategory, extensions, oids};
 pub const FIRST_OID: u32 = 10_000;
 
 /// The functions that are numbered after all others, in this order, so that they do not move the OIDs of release 0.3.0.
-const APPENDED: &[&str] = &["pg_isolation_test_session_is_blocked"];
+const APPENDED: &[&str] = &["pg_isolation_test_session_is_blocked", "satisfies_hash_partition"];
 
 /// The name prefixes of the selectivity estimators, such as `eqsel` and `eqjoinsel`. Operators can name them, but nothing calls them.
 const ESTIMATORS: &str = "area arraycont cont eq iclike icnlike icregexeq icregexne like matching neq network nlike \

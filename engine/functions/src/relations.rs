@@ -17,7 +17,7 @@ fn oid(d: &Datum) -> u32 {
 fn partition_root(cx: &EvalCx<'_>, relation: u32) -> SqlResult<Datum> {
     Ok(cx
         .catalog_snapshot()?
-        .partition_ancestors(relation)
+        .attached_ancestors(relation)
         .last()
         .map_or(Datum::Null, |root| Datum::Oid(*root)))
 }

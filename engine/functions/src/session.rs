@@ -137,7 +137,7 @@ fn export_snapshot() -> Step<Datum> {
 /// Returns the OID of the leaf partition that a row belongs to.
 fn table_of_row(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let view = cx.catalog_snapshot()?;
-    let partitions = view.table(oid(&a[0])).and_then(|table| view.partitions(table));
+    let partitions = view.table(oid(&a[0])).and_then(|table| view.partitions_with_pending(table));
     partitions.map_or(Ok(Datum::Null), |partitions| Ok(Datum::Oid(partitions.leaf_for_row(&a[1..])?.oid)))
 }
 

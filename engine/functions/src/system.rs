@@ -76,11 +76,10 @@ fn partition_key(cx: &EvalCx<'_>, table: u32) -> SqlResult<Datum> {
         Strategy::Hash => "HASH",
     };
     let clauses = view.partition_key_clauses(table);
-    let keys = by
-        .keys
-        .iter()
-        .enumerate()
-        .map(|(n, part)| key_with_clauses(cx, &view, table, (part, clauses.for_key_column(n)), false));
+    let keys = by.keys.iter().enumerate().map(|(n, part)| {
+        let unordered = sextant_catalog::IndexColumn { order: Default::default(), ..part.clone() };
+        key_with_clauses(cx, &view, table, (&unordered, clauses.for_key_column(n)), false)
+    });
     let keys: Vec<String> = keys.collect::<SqlResult<_>>()?;
     Ok(Datum::text(format!("{way} ({})", keys.join(", "))))
 }

@@ -621,6 +621,11 @@ fn indexes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
 /// Computes `pg_inherits`, including the indexes of partitions as children of their parent indexes.
 fn inheritance(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let mut rows = stored(relation, seen)?;
+    for row in &mut rows {
+        if matches!(row[0], Datum::Oid(oid) if seen.view.is_detach_pending(oid)) {
+            put(relation, row, "inhdetachpending", Datum::Bool(true));
+        }
+    }
     for of in seen.relations() {
         if let (Relation::Index(index), Some(parent)) = (of, seen.view.partition_parent(of.oid())) {
             rows.push(relation.row(&[
@@ -638,6 +643,9 @@ fn partitioned_tables(relation: &SystemRelation, seen: &SystemScanContext<'_>) -
     let mut rows = stored(relation, seen)?;
     for row in &mut rows {
         let Datum::Oid(oid) = row[0] else { continue };
+        if let Some(by) = seen.view.table(oid).and_then(|table| table.partitioning.as_ref()) {
+            put(relation, row, "partstrat", Datum::text(by.strategy.letter()));
+        }
         let is_default = |part: &TableInfo| {
             part.partition_of.as_ref().is_some_and(|of| matches!(of.bound, PartitionBound::Default))
         };

@@ -6,7 +6,7 @@ use sextant_resources::Lazy;
 
 use crate::textsearch::{Configuration, Dictionary};
 use crate::xml::XmlOption;
-use crate::{EnumType, RowShape, SqlError, SqlResult, SqlType, TimeZone, now_micros, sqlstate};
+use crate::{Datum, EnumType, RowShape, SqlError, SqlResult, SqlType, TimeZone, now_micros, sqlstate};
 
 /// The output format part of `DateStyle`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -199,6 +199,11 @@ pub trait TypeCatalog: Sync {
     /// Returns a partition or partitioned table followed by its ancestors, nearest first. Empty for other relations.
     fn partition_line(&self, _oid: u32) -> Vec<u32> {
         Vec::new()
+    }
+
+    /// Returns the hash by which a hash-partitioned table routes a key whose values have these types.
+    fn partition_key_hash(&self, _table: u32, _key: &[Datum], _types: &[SqlType]) -> SqlResult<u64> {
+        Err(SqlError::unsupported("satisfies_hash_partition in this context"))
     }
 
     /// Returns a partition or partitioned table with all its descendants. Empty for other relations.

@@ -16,6 +16,7 @@
 //! | `compare`, [`key`], [`order_key`], [`collation`] | comparison and sort keys |
 //! | [`inverted`], [`gist`] | the operator classes of GIN and GiST indexes |
 //! | [`row`], `nested`, [`large`] | the storage format of rows, nested values and out-of-line values |
+//! | [`hash`] | the hashes of partition keys |
 //! | [`cast`] | casts |
 //! | [`operators`], `like`, `regular`, `patterns`, [`functions`] | built-in operators and functions |
 //! | [`password`], [`crypt`] | role password verifiers, and pgcrypto's password hashing |
@@ -46,6 +47,7 @@ mod formatting;
 pub mod functions;
 pub mod geometry;
 pub mod gist;
+pub mod hash;
 pub mod hstore;
 pub mod inverted;
 pub mod json;

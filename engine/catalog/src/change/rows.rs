@@ -118,7 +118,7 @@ pub fn table_rows(table: &TableInfo) -> Vec<CatalogRow> {
 fn of_partitioning(table: &TableInfo, by: &Partitioning) -> CatalogRow {
     let row = system_tables::PG_PARTITIONED_TABLE.build_row(&[
         ("partrelid", Datum::Oid(table.oid)),
-        ("partstrat", Datum::text(by.strategy.letter())),
+        ("partstrat", Datum::text(by.stored_letter())),
         ("partnatts", Datum::Int2(by.keys.len() as i16)),
         ("partattrs", vector(by.keys.iter().map(|key| key.column().map_or(0, |n| n as i64 + 1)))),
         ("partexprs", key_expressions(&by.keys)),

@@ -11,7 +11,7 @@ use super::value_types::ValueTypes;
 use crate::broken::DefinitionId;
 use crate::long_names::ShortNames;
 use crate::model::{CatalogSnapshot, ColumnInfo};
-use crate::partition::{PartitionBound, PartitionOf, Partitioning, Strategy, bound};
+use crate::partition::{PartitionBound, PartitionOf, Partitioning, bound};
 use crate::system_tables;
 use crate::system_tables::SystemRow;
 
@@ -42,8 +42,8 @@ pub(super) fn partitionings(
             loader.bind_index_expr(DefinitionId::PartitionKey(oid), text, (&name, of_table), view)
         };
         let keys = key_columns((&attributes, &plain), &row.text("partexprs"), of_table, &bind);
-        let strategy = Strategy::from_letter(&row.text("partstrat")).ok_or_else(damaged)?;
-        found.insert(oid, Arc::new(Partitioning { strategy, keys: keys.ok_or_else(damaged)? }));
+        let by = keys.and_then(|keys| Partitioning::from_stored(&row.text("partstrat"), keys));
+        found.insert(oid, Arc::new(by.ok_or_else(damaged)?));
     }
     Ok(found)
 }

@@ -9,7 +9,8 @@ use crate::Catalog;
 use crate::model::CatalogSnapshot;
 use crate::object_tables::PROPERTIES;
 
-/// A kind of property. The numbers are stored, and formats before 16 have room for those up to 15. File numbers use 13.
+/// A kind of property. The numbers are stored, and formats before 16 have room for those up to 15. Pending detaches use 12,
+/// and file numbers 13.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Property {
     /// The `relpersistence` letter of an UNLOGGED table or sequence.

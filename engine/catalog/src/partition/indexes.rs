@@ -211,7 +211,7 @@ impl CatalogSnapshot {
         let mut members = Vec::new();
         let mut level = match self.partition_ancestors(relation).is_empty() {
             true => Vec::new(),
-            false => vec![(relation, self.partition_parent(relation))],
+            false => vec![(relation, self.attached_ancestors(relation).get(1).copied())],
         };
         for depth in 0.. {
             let mut below = Vec::new();
@@ -222,7 +222,11 @@ impl CatalogSnapshot {
                     is_leaf: !self.is_partitioned(oid),
                     level: depth,
                 });
-                below.extend(self.partition_children(oid).into_iter().map(|child| (child, Some(oid))));
+                let children = self
+                    .partition_children(oid)
+                    .into_iter()
+                    .filter(|child| !self.is_hidden_by_detach(*child));
+                below.extend(children.map(|child| (child, Some(oid))));
             }
             if below.is_empty() {
                 return members;

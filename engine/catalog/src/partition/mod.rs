@@ -1,6 +1,7 @@
 //! Partitioned tables: partition keys, bounds, and the routing of rows to partitions.
 
 pub(crate) mod bound;
+pub(crate) mod detach;
 pub(crate) mod hash;
 pub(crate) mod indexes;
 pub(crate) mod inherit;
@@ -10,7 +11,6 @@ use std::cmp::Ordering;
 use std::sync::Arc;
 
 use bound::UnreadableBound;
-use hash::hash_row;
 use sextant_values::{Datum, FormatContext, SqlError, SqlResult, SqlType, compare, sqlstate, to_text};
 
 use super::broken::DefinitionId;
@@ -184,7 +184,7 @@ impl PartitionBound {
                     && compare_to_range_bound(key, to, &by.keys).is_lt()
             }
             PartitionBound::Hash { modulus, remainder } => {
-                hash_row(key, &by.keys) % u64::from(*modulus) == u64::from(*remainder)
+                by.hash_of(key) % u64::from(*modulus) == u64::from(*remainder)
             }
         }
     }
@@ -334,12 +334,23 @@ impl Partitions {
 }
 
 impl CatalogSnapshot {
-    /// Returns a table's partition hierarchy, or `None` if the table is not partitioned.
+    /// Returns a table's partition hierarchy, or `None` if the table is not partitioned. It lacks the partitions that a pending
+    /// detach hides.
     pub fn partitions(&self, table: &Arc<TableInfo>) -> Option<Arc<Partitions>> {
+        self.build_partitions(table, false)
+    }
+
+    /// Like [`CatalogSnapshot::partitions`], but includes the partitions whose detach is pending.
+    pub fn partitions_with_pending(&self, table: &Arc<TableInfo>) -> Option<Arc<Partitions>> {
+        self.build_partitions(table, true)
+    }
+
+    fn build_partitions(&self, table: &Arc<TableInfo>, with_pending: bool) -> Option<Arc<Partitions>> {
         let partitioning = table.partitioning.clone()?;
         let mut parts: Vec<PartitionEntry> = self
             .direct_partitions(table.oid)
             .into_iter()
+            .filter(|part| with_pending || !self.is_hidden_by_detach(part.oid))
             .filter_map(|part| {
                 let bound = part.partition_of.as_ref()?.bound.clone();
                 let place = |column: &super::ColumnInfo| {
@@ -347,7 +358,7 @@ impl CatalogSnapshot {
                 };
                 let columns = table.columns.iter().map(place).collect();
                 Some(PartitionEntry {
-                    subpartitions: self.partitions(&part),
+                    subpartitions: self.build_partitions(&part, with_pending),
                     table: part,
                     bound,
                     column_map: columns,

@@ -14,6 +14,7 @@ use crate::object_tables::{
 use crate::objects::database::DatabaseChange;
 use crate::objects::object_row::RowKey;
 use crate::objects::text_search::{PG_TS_CONFIG, PG_TS_DICT, UserTextSearch};
+use crate::partition::detach::PENDING_KIND;
 use crate::privileges::ownership::OwnershipChange;
 use crate::privileges::role::RoleChange;
 use crate::system_tables::{PG_CLASS, SystemRow};
@@ -214,6 +215,9 @@ impl CatalogSnapshot {
             let row = row.map(|row| SystemRow { table: &PROPERTIES, row: &row[..] });
             let is_nested = row.is_some_and(|row| row.text("propvalue") == Property::NESTED_ARRAYS);
             self.links.set((LinkKind::NestedArrays, first, first), is_nested);
+        } else if key.table == PROPERTIES.oid && third == u32::from(PENDING_KIND) {
+            self.links.set((LinkKind::DetachPending, first, first), row.is_some());
+            self.stamps.touch(Lookup::Everything);
         } else if key.table == TABLE_STATISTICS.oid {
             self.refresh_statistics(first);
         } else if key.table == crate::PG_PUBLICATION {

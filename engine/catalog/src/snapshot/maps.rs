@@ -43,6 +43,10 @@ pub(crate) enum LinkKind {
     StatisticsTable,
     /// From a domain with nested arrays to itself. Keys are bound with the links, but without properties.
     NestedArrays,
+    /// From a partition whose detach is pending to itself.
+    DetachPending,
+    /// From such a partition to itself, in the catalog of a transaction whose snapshot is older than the detach.
+    StillAttached,
 }
 
 pub(crate) type Link = (LinkKind, u32, u32);

@@ -184,6 +184,7 @@ pub fn all() -> impl Iterator<Item = &'static Function<ScalarBody>> {
         money::ALL,
         network::ALL,
         numbers::ALL,
+        partitions::ALL,
         patterns::ALL,
         ranges::ALL,
         ranges::CONSTRUCTORS,
