@@ -13,7 +13,7 @@
 //! | `constant_calls` | the results of IMMUTABLE routines with constant arguments |
 //! | `scan_keys` | the values that a scan computes before it starts |
 //! | `domain`, `in_list`, `quantified`, `subscripts`, `switch` | the evaluation of single constructs |
-//! | `walk`, `clone`, `implies`, `index_meaning`, `show` | traversal, analysis and printing |
+//! | `walk`, `clone`, `implies`, `row_facts`, `index_meaning`, `show` | traversal, analysis and printing |
 //! | `immutable` | evaluation without a session |
 //! | `row_codec`, `sort_key` | the encoding and order of rows |
 //! | `spilled_rows` | scans of transition tables that are on disk |
@@ -41,6 +41,7 @@ mod quantified;
 pub mod rel;
 mod routine;
 pub mod row_codec;
+mod row_facts;
 mod scan_keys;
 mod sequence;
 mod set_returning;
@@ -73,6 +74,7 @@ pub use routine::{
     CallOutcome, Callee, CompiledRoutine, CompiledSlot, ExecutePrivilege, InputCollation, RoutineCall,
 };
 pub use row_codec::encode_values;
+pub use row_facts::RowFacts;
 pub use scan_keys::{KeyCx, WaitingKeys};
 pub use sequence::next_value;
 pub use set_returning::{ColumnMapping, FunctionScanItem, RowsSource, SetReturningCall};

@@ -127,7 +127,7 @@ impl Ddl<'_> {
         let Some(part) = self.view().direct_partitions(table).into_iter().find(is_default) else {
             return Ok(None);
         };
-        self.lock_tree(part.oid, TableLock::AccessExclusive).await?;
+        self.lock_oid(part.oid, TableLock::AccessExclusive).await?;
         Ok(self.view().table(part.oid).cloned())
     }
 

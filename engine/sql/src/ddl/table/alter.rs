@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::{Relation, TableInfo};
-use sextant_expr::Expr;
+use sextant_expr::{Expr, RowFacts};
 use sextant_parser::ast::{
     AlterTable, AlterTableAction as Action, ObjectKind, ObjectName, TableConstraint, TableConstraintKind,
 };
@@ -269,7 +269,8 @@ impl Ddl<'_> {
         if columns.is_empty() {
             return Ok(table);
         }
-        let unproven = self.without_null_check(&table, &columns)?;
+        let (facts, mut unproven) = (self.row_facts(&table)?, columns.clone());
+        unproven.retain(|n| !facts.prove(&RowFacts::null_test(&Expr::Column(*n), false)));
         let snapshot = self.txn.unbounded_snapshot();
         let mut scan = TableScan::new(snapshot);
         let mut batch = RowBatch::new();
@@ -285,18 +286,6 @@ impl Ddl<'_> {
             }
         }
         self.db.catalog.set_not_null(self.txn, &table, &columns, true).await
-    }
-
-    /// Returns those of `columns` for which no valid CHECK constraint requires IS NOT NULL.
-    fn without_null_check(&mut self, table: &TableInfo, columns: &[usize]) -> SqlResult<Vec<usize>> {
-        let (mut binder, mut conditions) = (self.binder()?, Vec::new());
-        // A constraint that cannot be bound proves nothing.
-        let valid = table.checks.iter().filter(|check| check.valid);
-        for condition in valid.filter_map(|check| binder.bind_stored_check(table, check).ok()) {
-            condition.collect_conjuncts(&mut conditions);
-        }
-        let is_checked = |n: usize| conditions.contains(&Expr::IsNull(true, Box::new(Expr::Column(n))));
-        Ok(columns.iter().copied().filter(|n| !is_checked(*n)).collect())
     }
 
     async fn validate_constraint(&mut self, table: &ObjectName, name: &str) -> SqlResult<()> {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use sextant_catalog::{ObjectId, TableInfo, identifiers, stored};
 use sextant_executor::enforce_check_constraints;
+use sextant_expr::RowFacts;
 use sextant_parser::ast;
 use sextant_query::bind::BoundCheck;
 use sextant_session::Notice;
@@ -42,6 +43,17 @@ impl Ddl<'_> {
         }
         let text = self.binder()?.stored_expr_text(condition)?;
         self.db.catalog.add_check(self.txn, &table, (check.name, text), (valid, alone)).await
+    }
+
+    /// Returns what the NOT NULL and valid CHECK constraints of a locked table prove about its rows.
+    pub(super) fn row_facts(&mut self, table: &TableInfo) -> SqlResult<RowFacts> {
+        let mut binder = self.binder()?;
+        let valid = table.checks.iter().filter(|check| check.valid);
+        // A constraint that cannot be bound proves nothing.
+        let checks: Vec<_> = valid.filter_map(|check| binder.bind_stored_check(table, check).ok()).collect();
+        let not_null: Vec<_> =
+            table.live_columns().filter(|(_, column)| column.not_null).map(|(n, _)| n).collect();
+        Ok(RowFacts::new(&checks, &not_null))
     }
 
     /// Validates the existing rows against the table's CHECK constraint called `name`.

@@ -20,6 +20,7 @@ pub(crate) mod options;
 pub(crate) mod partition;
 pub(crate) mod partition_index;
 pub(crate) mod partition_repair;
+mod partition_rows;
 pub(crate) mod properties;
 pub(crate) mod retype;
 pub(crate) mod rewrite;

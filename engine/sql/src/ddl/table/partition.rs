@@ -275,6 +275,9 @@ impl Ddl<'_> {
     ) -> SqlResult<Arc<TableInfo>> {
         let bound = self.bound(by, bound).await?;
         self.refuse_overlap(parent, by, &table.name, &bound)?;
+        if table.partitioning.is_some() || table.store.row_count_upper_bound().await? > 0 {
+            self.check_attached_rows((parent, by), &table, &bound).await?;
+        }
         if bound != PartitionBound::Default {
             self.check_default_partition(parent, by, &bound).await?;
         }
@@ -293,27 +296,6 @@ impl Ddl<'_> {
             table = self.foreign_key_like(parent, key, table).await?;
         }
         Ok(table)
-    }
-
-    /// Fails if the default partition contains rows that belong in the new partition, because they are not moved.
-    async fn check_default_partition(
-        &mut self,
-        parent: &TableInfo,
-        by: &Partitioning,
-        bound: &PartitionBound,
-    ) -> SqlResult<()> {
-        let Some(part) = self.lock_default_partition(parent.oid).await? else { return Ok(()) };
-        if let Some(part) = self
-            .find_leaf_with_row(parent, &part, &|row| Ok(bound.contains(&by.key_values(row)?, by)))
-            .await?
-        {
-            let message = format!(
-                "updated partition constraint for default partition \"{}\" would be violated by some row",
-                part.name
-            );
-            return Err(SqlError::new(sqlstate::CHECK_VIOLATION, message));
-        }
-        Ok(())
     }
 
     /// Returns the first leaf partition of `table`, or `table` itself, that has a row satisfying `test`. Rows are passed in the
@@ -480,23 +462,6 @@ impl Ddl<'_> {
         self.refuse_duplicate_triggers(&parent, &table)?;
         self.refuse_transitions(&table, ("a partition", "on partitions"))?;
         self.refuse_mixed_persistence(&parent.name, (table.namespace, parent.namespace), "attach")?;
-        let meant = self.bound(&by, bound).await?;
-        let others = self.view().partitions(&parent);
-        let fits = |key: &[Datum]| match (&meant, &others) {
-            (PartitionBound::Default, Some(others)) => others.partition_for_key(key).is_none(),
-            (bound, _) => bound.contains(key, &by),
-        };
-        // The rows must also satisfy the partition bounds of all ancestors.
-        let above = self.binder()?.partition_constraint(&parent);
-        let is_outside = |row: &[Datum]| {
-            Ok(!fits(&by.key_values(row)?)
-                || !above.as_ref().map_or(Ok(true), |above| above.is_satisfied_by(row))?)
-        };
-        if let Some(table) = self.find_leaf_with_row(&parent, &table, &is_outside).await? {
-            let message =
-                format!("partition constraint of relation \"{}\" is violated by some row", table.name);
-            return Err(SqlError::new(sqlstate::CHECK_VIOLATION, message));
-        }
         self.make_partition_of((&parent, &by), table, bound).await.map(|_| ())
     }
 
