@@ -101,16 +101,19 @@ impl Tree {
             done += self.extend(mtr, leaf, &run[done..], admit)?;
         }
         if done == 0 {
-            self.split_for(mtr, leaf, run[0])?;
+            self.split_for(mtr, leaf, run)?;
             done = 1;
         }
         Ok(done)
     }
 
-    fn split_for(&self, mtr: &mut MiniTxn<'_>, leaf: PageHandle, (key, value): RunEntry<'_>) -> Step<()> {
-        let at = Node(mtr.bytes(leaf)).search(key).unwrap_or_else(|at| at);
+    /// Splits a leaf to insert the first entry of a run.
+    fn split_for(&self, mtr: &mut MiniTxn<'_>, leaf: PageHandle, run: &[RunEntry<'_>]) -> Step<()> {
+        let (node, (key, value)) = (Node(mtr.bytes(leaf)), run[0]);
+        let at = node.search(key).unwrap_or_else(|at| at);
+        let separator = if at < node.count() { separator_for_run(node, run) } else { None };
         let incoming = Incoming { at, replaces: false, key: key.to_vec(), value: value.to_vec() };
-        self.split(mtr, leaf, incoming)
+        self.split_at(mtr, leaf, incoming, separator)
     }
 
     /// Appends the first entries of a run to the tree in new leaves. The caller has found that the first entry does not fit in
@@ -172,6 +175,28 @@ impl Tree {
         insert_all(mtr, parent, at, entries);
         Ok(leaves.last().map_or(0, |last| last.to))
     }
+}
+
+/// Returns the separator that leaves a full leaf nine tenths full once the run has been merged into it. Returns `None` if the run
+/// has too few entries for the leaf to fill a good part of the right side too.
+fn separator_for_run(node: Node<'_>, run: &[RunEntry<'_>]) -> Option<Vec<u8>> {
+    let (count, prefix) = (node.count(), node.prefix());
+    let mut new = run.iter().take_while(|entry| is_legal(entry) && holds(node, entry.0)).map(|(key, _)| *key);
+    new.clone().nth(count / 2)?;
+    let (mut next, mut at) = (new.next(), 0);
+    let mut merged = std::iter::from_fn(|| match next.and_then(|key| key.strip_prefix(prefix)) {
+        Some(suffix) if suffix < node.suffix(at) => {
+            next = new.next();
+            Some(suffix)
+        }
+        _ => {
+            at += 1;
+            Some(node.suffix(at - 1))
+        }
+    });
+    // At most `count` keys are taken, so `at` stays inside the node.
+    let (last, first) = (merged.nth((count * 9 / 10).checked_sub(1)?)?, merged.next()?);
+    Some([prefix, first.get(..=common_prefix(last, first)).unwrap_or(first)].concat())
 }
 
 fn check_size(key: &[u8], value: &[u8]) -> Result<(), StorageError> {

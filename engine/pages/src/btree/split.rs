@@ -6,7 +6,7 @@
 //!
 //! A node is normally split in the middle by bytes. If the new entry goes at its end or start, it is split there instead, so that
 //! ascending or descending insertions produce full nodes. Ascending insertions at the end of the tree leave a tenth free
-//! ([`super::node::Node::room_at`]).
+//! ([`super::node::Node::room_at`]). A long sorted run chooses its own split points, for the same purpose.
 
 use sextant_redo::PageId;
 
@@ -56,7 +56,7 @@ impl<'a> Overfull<'a> {
     }
 
     /// Returns the number of entries that stay in the left node, and the separator. Returns `None` if no split point works.
-    fn decide(&self) -> Option<(usize, Vec<u8>)> {
+    fn decide(&self, preferred: Option<Vec<u8>>) -> Option<(usize, Vec<u8>)> {
         let count = self.count();
         let prefix = self.node.prefix_len();
         let sizes: Vec<usize> = (0..count)
@@ -67,10 +67,17 @@ impl<'a> Overfull<'a> {
             .collect();
         let total: usize = sizes.iter().sum();
         let (low, high) = (self.node.low().len(), self.node.high().map_or(0, <[u8]>::len));
-        let fits = |left: usize, bytes: usize| {
-            let separator = self.separator(left).len();
+        let fits_with = |separator: usize, bytes: usize| {
             low + separator + bytes <= CAPACITY && separator + high + total - bytes <= CAPACITY
         };
+        let fits = |left: usize, bytes: usize| fits_with(self.separator(left).len(), bytes);
+        if let Some(separator) = preferred {
+            let left = self.node.search(&separator).unwrap_or_else(|at| at)
+                + usize::from(self.incoming.key < separator);
+            if (1..count).contains(&left) && fits_with(separator.len(), sizes[..left].iter().sum()) {
+                return Some((left, separator));
+            }
+        }
         // If the new entry is the node's first or last, split next to it. The fallback split point is one
         // entry closer to the middle, in case the first leaves no room for the new fence key.
         let at_edge = match self.incoming.at {
@@ -116,7 +123,18 @@ struct ParentInsertion {
 impl Tree {
     /// Splits the node `h` to make room for the incoming entry.
     pub(super) fn split(&self, mtr: &mut MiniTxn<'_>, h: PageHandle, incoming: Incoming) -> Step<()> {
-        let (cuts, parent) = self.latch_and_decide(mtr, h, incoming)?;
+        self.split_at(mtr, h, incoming, None)
+    }
+
+    /// Like [`Tree::split`], for a leaf and an entry that replaces none. It uses the `preferred` separator if both sides then fit.
+    pub(super) fn split_at(
+        &self,
+        mtr: &mut MiniTxn<'_>,
+        h: PageHandle,
+        incoming: Incoming,
+        preferred: Option<Vec<u8>>,
+    ) -> Step<()> {
+        let (cuts, parent) = self.latch_and_decide(mtr, h, incoming, preferred)?;
         let mut rights = Vec::with_capacity(cuts.len());
         for _ in &cuts {
             rights.push(mtr.allocate_beside(self.root)?);
@@ -151,6 +169,7 @@ impl Tree {
         mtr: &mut MiniTxn<'_>,
         h: PageHandle,
         incoming: Incoming,
+        mut preferred: Option<Vec<u8>>,
     ) -> Step<(Vec<PlannedSplit>, Option<ParentInsertion>)> {
         let (mut h, mut incoming) = (h, incoming);
         let mut cuts = Vec::new();
@@ -158,7 +177,8 @@ impl Tree {
             let node = Node(mtr.bytes(h));
             let level = node.level();
             let overfull = Overfull { node, incoming: &incoming };
-            let (left, separator) = overfull.decide().ok_or_else(|| unsplittable_error(&incoming))?;
+            let (left, separator) =
+                overfull.decide(preferred.take()).ok_or_else(|| unsplittable_error(&incoming))?;
             cuts.push(PlannedSplit { h, incoming, left, separator: separator.clone() });
             if mtr.page(h) == self.root {
                 return Ok((cuts, None));

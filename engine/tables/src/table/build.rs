@@ -4,7 +4,6 @@ use std::ops::{Bound, ControlFlow};
 use std::sync::atomic::Ordering;
 
 use sextant_pages::btree::{Direction, Resume, RunEntry};
-use sextant_values::row::has_large_values;
 use sextant_values::{SqlError, SqlResult};
 
 use super::index::{entry_key, split_entry};
@@ -14,7 +13,7 @@ use super::prefetch::TreePrefetch;
 use super::run::put_run;
 use super::scan::row_of;
 use super::values::is_value;
-use super::{Index, IndexKey, KeyBuffer, KeyExtractor, RowBatch, RowId, Table, TableScan};
+use super::{Index, IndexKey, KeyBuffer, KeyExtractor, RowId, Table};
 use crate::spill::{Budget, Payload, SortedReader, Sorter};
 use crate::stats::progress::{self, Command};
 use crate::txn::version::Header;
@@ -86,7 +85,12 @@ impl Index {
         txn.pinned();
         let command = Command::CreateIndex { index: self.oid, is_concurrent: false };
         let _reporting = progress::begin(command, table.system.database_oid(), table.oid, SCANNING);
-        self.without_purge(txn, table, self.build_alone(table, memory)).await
+        self.without_purge(
+            txn,
+            table,
+            self.build_in_bulk(table, BuildOptions { memory, is_concurrent: false }),
+        )
+        .await
     }
 
     /// Runs a build while purge is paused. If it has indexed keys of older row versions, which no purge note names, it asks for
@@ -106,12 +110,11 @@ impl Index {
         Ok(built)
     }
 
-    async fn build_alone(&self, table: &Table, memory: usize) -> Result<u64, BuildError> {
+    async fn build_in_bulk(&self, table: &Table, options: BuildOptions) -> Result<u64, BuildError> {
         if let Some(method) = self.method() {
-            return method
-                .build(IndexStorage { index: self, table }, BuildOptions { memory, is_concurrent: false })
-                .await;
+            return method.build(IndexStorage { index: self, table }, options).await;
         }
+        let memory = options.memory;
         match self.build_in_memory(table, memory).await? {
             Some(count) => Ok(count),
             None => self.build_by_sorting(table, memory).await,
@@ -158,13 +161,14 @@ impl Index {
     }
 
     /// Inserts an entry for every row version that may still be visible, one at a time, while concurrent writers maintain the
-    /// index.
+    /// index. [`Index::build_beside_writers`] is much faster.
     pub async fn build_concurrently(&self, txn: &mut Transaction, table: &Table) -> Result<(), TxnError> {
         txn.pinned();
         self.without_purge(txn, table, self.build_by_insertion(table)).await.map(drop)
     }
 
-    /// Like [`Index::build_concurrently`], but reports its progress, and lets an index method use `memory` bytes.
+    /// Like [`Index::build`], while writers maintain the index: the sorted entries are merged with theirs. A unique index
+    /// needs [`Index::validate_uniqueness`] afterwards.
     pub async fn build_beside_writers(
         &self,
         txn: &mut Transaction,
@@ -174,15 +178,15 @@ impl Index {
         table.system.check_size_limit(table.oid).await?;
         let command = Command::CreateIndex { index: self.oid, is_concurrent: true };
         let _reporting = progress::begin(command, table.system.database_oid(), table.oid, SCANNING);
-        let Some(method) = self.method() else { return Ok(self.build_concurrently(txn, table).await?) };
         txn.pinned();
-        let build =
-            method.build(IndexStorage { index: self, table }, BuildOptions { memory, is_concurrent: true });
+        // Rows are read at different times, so two of them may show a key that they never had at once.
+        let unchecked = Index { unique: false, ..self.clone() };
+        let build = unchecked.build_in_bulk(table, BuildOptions { memory, is_concurrent: true });
         self.without_purge(txn, table, build).await.map(drop)
     }
 
     /// Inserts the keys of the rows as writers do, and returns their number.
-    pub(super) async fn build_by_insertion(&self, table: &Table) -> Result<u64, TxnError> {
+    async fn build_by_insertion(&self, table: &Table) -> Result<u64, TxnError> {
         let at = IndexStorage { index: self, table };
         let (mut scan, mut count) = (KeyScan::new(at).await?, 0);
         while let Some(keys) = scan.next().await? {
@@ -197,29 +201,6 @@ impl Index {
             }
         }
         Ok(count)
-    }
-
-    /// Checks every row for a duplicate key in a unique index that already has entries for all rows.
-    pub async fn validate_uniqueness(&self, txn: &mut Transaction, table: &Table) -> Result<(), TxnError> {
-        let mut scan = TableScan::new(txn.unbounded_snapshot());
-        let mut batch = RowBatch::new();
-        while scan.next_batch(table, &mut batch).await? {
-            for (row, bytes) in batch.iter() {
-                yielding::yield_if_due().await;
-                let KeyExtractor::One(key_of) = &self.key_of else { return Ok(()) };
-                let key = match has_large_values(bytes) {
-                    true => {
-                        let step = || table.with_key_values(row, bytes, self);
-                        key_of(&table.system.pool().run(step).await?)
-                    }
-                    false => key_of(bytes),
-                };
-                if let Some(key) = key.filter(|key| key.distinct) {
-                    self.check_unique(txn, table, &key.bytes, row).await?;
-                }
-            }
-        }
-        Ok(())
     }
 
     /// Builds the index without temporary files, and returns the number of entries. Returns `None` if that needs more than

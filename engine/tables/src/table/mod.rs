@@ -43,6 +43,7 @@ mod stored_visibility;
 mod uncommitted;
 mod unique;
 mod vacuum;
+mod validate;
 mod values;
 mod visibility_map;
 

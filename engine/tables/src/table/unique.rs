@@ -7,7 +7,7 @@ use sextant_redo::Lsn;
 
 use super::index::split_entry;
 use super::{Index, RowId, Table};
-use crate::txn::{Outcome, OwnTxIds, Transaction, TxId, TxnError};
+use crate::txn::{Outcome, OwnTxIds, Snapshot, Transaction, TxId, TxnError};
 
 /// A conflict with another row that has the same unique key.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -118,7 +118,9 @@ impl Index {
                 })
                 .await?;
             match verdict.conflict {
-                None if txn.is_tracked() && self.sees_key(txn, table, other, &value, key).await? => {
+                None if txn.is_tracked()
+                    && self.sees_key(&txn.snapshot(), table, other, &value, key).await? =>
+                {
                     return Err(TxnError::Serialization);
                 }
                 None => {}
@@ -132,16 +134,16 @@ impl Index {
         Ok(None)
     }
 
-    /// Whether a row has the key in the transaction's snapshot, including all of the transaction's own changes.
-    async fn sees_key(
+    /// Whether a row has the key in a snapshot, including all of its transaction's own changes.
+    pub(super) async fn sees_key(
         &self,
-        txn: &mut Transaction,
+        snapshot: &Snapshot,
         table: &Table,
         row: RowId,
         value: &[u8],
         key: &[u8],
     ) -> Result<bool, TxnError> {
-        let mut snapshot = txn.snapshot();
+        let mut snapshot = snapshot.clone();
         snapshot.command = u32::MAX;
         let mut bytes = Vec::new();
         let step = || match table.system.visible(&snapshot, &table.tree, row.0, value, &mut bytes)?.visible {

@@ -80,12 +80,7 @@ impl IndexMethod for Gin {
         at: IndexStorage<'a>,
         options: BuildOptions,
     ) -> BoxFuture<'a, Result<u64, BuildError>> {
-        Box::pin(async move {
-            match options.is_concurrent {
-                true => Ok(at.index.build_by_insertion(at.table).await?),
-                false => at.index.build_by_sorting(at.table, options.memory).await,
-            }
-        })
+        Box::pin(at.index.build_by_sorting(at.table, options.memory))
     }
 
     fn insert<'a>(&'a self, at: IndexStorage<'a>, keys: &'a [(RowId, Vec<u8>)]) -> Pending<'a, ()> {

@@ -82,7 +82,7 @@ impl IndexMethod for Gist {
     ) -> BoxFuture<'a, Result<u64, BuildError>> {
         Box::pin(async move {
             if options.is_concurrent {
-                return Ok(at.index.build_by_insertion(at.table).await?);
+                return summaries::load_beside_writers(at, options.memory).await;
             }
             let count = at.index.build_by_sorting(at.table, options.memory).await?;
             summaries::build(at).await?;

@@ -11,13 +11,16 @@ use sextant_values::gist::union_into;
 use super::super::IndexStorage;
 use super::super::storage::Entry;
 use super::{ENTRIES, TOP, split_entry};
+use crate::stats::progress;
+use crate::table::BuildError;
+use crate::table::build::LOADING;
 use crate::txn::TxnError;
 
 /// The number of keys above which a block is split.
 const BLOCK_MAX: usize = 60;
 /// The sizes that the first part of a split block may have.
 const PART_SIZES: std::ops::RangeInclusive<usize> = 24..=44;
-/// The number of summaries that a build writes at a time.
+/// The number of summaries, or of entries beside writers, that a build writes at a time.
 const WRITTEN_AT_ONCE: usize = 1024;
 
 fn key_of(level: u8, boundary: &[u8]) -> Vec<u8> {
@@ -148,6 +151,43 @@ pub(super) async fn build(at: IndexStorage<'_>) -> Result<(), TxnError> {
             at.insert_sorted(&std::mem::take(&mut cutter.summaries)).await?;
         }
         at.insert_sorted(&cutter.finish()).await?;
+    }
+    Ok(())
+}
+
+/// Merges the sorted entries of all rows into an index that writers maintain, and returns their number. Each batch is summarized
+/// at once, so that no writer meets a huge block.
+pub(super) async fn load_beside_writers(at: IndexStorage<'_>, memory: usize) -> Result<u64, BuildError> {
+    let mut sorted = at.index.sorted_entries(at.table, memory).await?;
+    progress::enter_phase(LOADING);
+    let (mut count, mut has_more) = (0, true);
+    while has_more {
+        let mut batch: Vec<Entry> = Vec::new();
+        while batch.len() < WRITTEN_AT_ONCE
+            && let Some((key, _)) = sorted.next().await?
+        {
+            batch.push((key, Vec::new()));
+        }
+        has_more = batch.len() == WRITTEN_AT_ONCE;
+        batch.dedup();
+        count += batch.len() as u64;
+        at.table.system.check_size_limit(at.table.oid).await?;
+        at.insert_sorted(&batch).await?;
+        summarize(at, &batch).await?;
+    }
+    Ok(count)
+}
+
+/// Recomputes all summaries above some sorted entries.
+async fn summarize(at: IndexStorage<'_>, entries: &[Entry]) -> Result<(), TxnError> {
+    for level in 1..=TOP {
+        let mut rest = entries;
+        while let Some(((first, _), later)) = rest.split_first() {
+            let _exclusive = at.structure().write().await;
+            let [_, end] = block_at(at, level, &first[1..]).await?;
+            recompute(at, level, &first[1..]).await?;
+            rest = &later[later.partition_point(|(key, _)| key_of(level - 1, &key[1..]) < end)..];
+        }
     }
     Ok(())
 }
