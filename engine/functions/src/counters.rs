@@ -52,6 +52,10 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "pg_stat_get_tuples_deleted", [OID] -> INT8, |cx, a| sum(cx, a, &[R::Deleted])),
     function!(stable "pg_stat_get_blocks_fetched", [OID] -> INT8, |cx, a| sum(cx, a, &[R::BlocksHit, R::BlocksRead])),
     function!(stable "pg_stat_get_blocks_hit", [OID] -> INT8, |cx, a| sum(cx, a, &[R::BlocksHit])),
+    function!(stable "pg_stat_get_vacuum_count", [OID] -> INT8, |cx, a| sum(cx, a, &[R::Vacuums])),
+    function!(stable "pg_stat_get_autovacuum_count", [OID] -> INT8, |cx, a| sum(cx, a, &[R::AutoVacuums])),
+    function!(stable "pg_stat_get_analyze_count", [OID] -> INT8, |cx, a| sum(cx, a, &[R::Analyzes])),
+    function!(stable "pg_stat_get_autoanalyze_count", [OID] -> INT8, |cx, a| sum(cx, a, &[R::AutoAnalyzes])),
     function!(volatile "pg_stat_reset", [] -> VOID, |cx, _| {
         require_execute(cx, "pg_stat_reset")?;
         cx.db()?.txns.stats().reset();

@@ -15,7 +15,14 @@ use sextant_values::{SqlType, TypeCategory, extensions, oids};
 pub const FIRST_OID: u32 = 10_000;
 
 /// The functions that are numbered after all others, in this order, so that they do not move the OIDs of release 0.3.0.
-const APPENDED: &[&str] = &["pg_isolation_test_session_is_blocked", "satisfies_hash_partition"];
+const APPENDED: &[&str] = &[
+    "pg_isolation_test_session_is_blocked",
+    "satisfies_hash_partition",
+    "pg_stat_get_vacuum_count",
+    "pg_stat_get_autovacuum_count",
+    "pg_stat_get_analyze_count",
+    "pg_stat_get_autoanalyze_count",
+];
 
 /// The name prefixes of the selectivity estimators, such as `eqsel` and `eqjoinsel`. Operators can name them, but nothing calls them.
 const ESTIMATORS: &str = "area arraycont cont eq iclike icnlike icregexeq icregexne like matching neq network nlike \
