@@ -66,7 +66,7 @@ pub async fn analyze_due_tables(db: &Arc<OpenDatabase>) -> SqlResult<()> {
 
 /// Runs background work on a table that `txn` has locked. If another session waits for that lock, it cancels the work and returns
 /// `None`, because the application's queries would queue behind that session.
-pub(super) async fn giving_way<F: Future + Unpin>(
+pub async fn giving_way<F: Future + Unpin>(
     txn: &mut Transaction,
     oid: u32,
     mut work: F,

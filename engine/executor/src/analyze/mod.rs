@@ -27,8 +27,7 @@ use sextant_tables::stats::RelationCounter;
 use sextant_tables::txn::{Isolation, LockWait, Snapshot, TableLock, Transaction, TxnError};
 use sextant_values::{SqlError, SqlResult, now_micros};
 
-use self::background::giving_way;
-pub use self::background::{analyze_due_tables, start_auto_analyze};
+pub use self::background::{analyze_due_tables, giving_way, start_auto_analyze};
 use self::column::{Sample, summarize};
 pub use self::row_count::{sample_row_count, store_partitioned_row_count, store_vacuumed_row_count};
 pub use self::visibility_maps::build_due_visibility_maps;

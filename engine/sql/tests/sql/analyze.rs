@@ -1,5 +1,8 @@
 //! Tests that ANALYZE statistics are stored, are visible, and influence plans.
 
+use sextant_executor::analyze::giving_way;
+use sextant_tables::txn::{LockWait, TableLock};
+
 use super::*;
 
 async fn tables(store: &Arc<MemoryStore>) -> Client {
@@ -187,4 +190,32 @@ async fn it_finds_the_rows_among_billions_of_unused_row_ids() {
         c.ctx.update_session_info(|session| drop(session.settings.insert(switch.into(), "force".into())));
     }
     assert_eq!(c.sql("select count(*), sum(n) from aged").await, "50|25");
+}
+
+#[tokio::test]
+async fn background_work_gives_way_to_ddl_but_not_to_writes() {
+    let mut c = tables(&prepared_store()).await;
+    let oid: u32 = c.sql("select 't'::regclass::oid").await.parse().unwrap();
+    let mut txn = c.db.txns.begin(Isolation::ReadCommitted);
+    txn.lock_table(oid, TableLock::ShareUpdateExclusive, LockWait::NoWait).await.unwrap();
+    let written = giving_way(&mut txn, oid, Box::pin(c.sql("delete from t where id = 1"))).await;
+    assert_eq!(written.as_deref(), Some("DELETE 1"));
+    let ddl = tokio::spawn(async move { c.sql("alter table t add x int").await });
+    assert_eq!(giving_way(&mut txn, oid, std::future::pending::<()>()).await, None);
+    txn.rollback();
+    assert_eq!(ddl.await.unwrap(), "ALTER TABLE");
+}
+
+#[tokio::test]
+async fn verbose_vacuum_shows_that_index_cleanup_off_reads_no_index() {
+    let mut c = tables(&prepared_store()).await;
+    for (cleanup, examined) in [("off", 0), ("on", 12_000)] {
+        c.sql(&format!("vacuum (verbose, index_cleanup {cleanup}) t")).await;
+        c.notices.extend(c.ctx.take_notices().into_iter().map(|notice| notice.fields.message.clone()));
+        let report = c.notices.last().unwrap();
+        assert!(
+            report.contains(" 4000 live") && report.contains(&format!(" {examined} examined")),
+            "{report}"
+        );
+    }
 }
