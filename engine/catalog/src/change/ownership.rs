@@ -98,6 +98,11 @@ impl Catalog {
         lock_owner(txn, on, RowLock::KeyShare).await
     }
 
+    /// Keeps other transactions from changing the owner or privileges of an object and its columns until this one ends.
+    pub async fn lock_privileges(&self, txn: &mut Transaction, on: ObjectAddress) -> SqlResult<()> {
+        lock_owner(txn, on, RowLock::NoKeyUpdate).await
+    }
+
     /// Changes an object's owner. The new owner also replaces the old one in the ACLs of the object and its columns.
     pub async fn set_owner(&self, txn: &mut Transaction, on: ObjectAddress, owner: u32) -> SqlResult<()> {
         lock_owner(txn, on, RowLock::Update).await?;

@@ -150,9 +150,13 @@ impl Ddl<'_> {
                 // only alter.
                 let owner = owner_lock(&catalog, object).filter(|_| !is_refused);
                 let own = own_lock(&catalog, object).map(|oid| (oid, TableLock::AccessExclusive));
-                // A trigger also fires on the partitions of its table, so lock them too.
+                // A row trigger also fires on the partitions of its table, so lock them too.
                 let partitions = match object {
-                    ObjectId::Trigger(table, _) if owner.is_some() && catalog.is_partitioned(table) => {
+                    ObjectId::Trigger(table, oid)
+                        if owner.is_some()
+                            && catalog.is_partitioned(table)
+                            && catalog.trigger(oid).is_some_and(|one| one.each_row) =>
+                    {
                         catalog.table_and_descendants(table)
                     }
                     _ => Vec::new(),

@@ -4,6 +4,7 @@ use sextant_catalog::{ObjectAddress, Relation};
 use sextant_parser::ast::{Comment, ObjectKind, ObjectName, ObjectReference};
 use sextant_query::bind::{find_collation, find_type, undefined_table, undefined_type};
 use sextant_session::Notice;
+use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::Ddl;
@@ -57,7 +58,7 @@ impl Ddl<'_> {
                 self.policy_commented(name, relation)?
             }
             (ObjectReference::On { name, relation }, ObjectKind::Rule) => {
-                ObjectAddress::Routine(self.rule_on(name, relation).await?.oid)
+                ObjectAddress::Routine(self.rule_on(name, relation, TableLock::AccessShare).await?.oid)
             }
             (ObjectReference::On { name, relation }, ObjectKind::Trigger) => {
                 let found = self.find(relation)?.ok_or_else(|| undefined_table(relation))?;

@@ -88,9 +88,10 @@ impl Ddl<'_> {
                 .trigger_on(name, relation)
                 .await
                 .map(|trigger| ObjectId::Trigger(trigger.relation, trigger.oid))),
-            (K::Rule, R::On { name, relation }) => {
-                Ok(self.rule_on(name, relation).await.map(|rule| ObjectId::from_routine(&rule)))
-            }
+            (K::Rule, R::On { name, relation }) => Ok(self
+                .rule_on(name, relation, TableLock::AccessExclusive)
+                .await
+                .map(|rule| ObjectId::from_routine(&rule))),
             (K::Policy, R::On { name, relation }) => self.policy_to_drop(name, relation).await,
             (K::EventTrigger, R::Name(name)) => match self.event_trigger(name.name()) {
                 Err(error) if error.sqlstate != sqlstate::UNDEFINED_OBJECT => Err(error),

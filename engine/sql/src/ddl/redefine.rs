@@ -20,6 +20,10 @@ use sextant_values::{Datum, SqlError, SqlResult, SqlType};
 use super::Ddl;
 use crate::routines::apply_routine_search_path;
 
+/// An edit keeps the meaning of a definition, so it excludes only other DDL. A stronger lock on a view would
+/// deadlock with a query that has locked the view and waits for the altered table.
+const EDIT_LOCK: TableLock = TableLock::ShareUpdateExclusive;
+
 /// A definition whose text has been edited.
 enum Rewritten {
     Table(Box<TableInfo>),
@@ -148,7 +152,7 @@ impl<'a> Ddl<'a> {
     ) -> SqlResult<DefinitionEditor<'a>> {
         let mut edit = DefinitionEditor::new(self.db, self.ctx, self.view(), edit);
         for one in rewritten(&edit, &users(&edit.catalog_before_edit), after)? {
-            self.lock_oid(one.lock_target(), TableLock::AccessExclusive).await?;
+            self.lock_oid(one.lock_target(), EDIT_LOCK).await?;
         }
         edit.catalog_before_edit = self.view();
         Ok(edit)
@@ -259,7 +263,7 @@ impl<'a> Ddl<'a> {
 
     async fn store_all(&mut self, all: Vec<Rewritten>) -> SqlResult<()> {
         for one in all {
-            self.lock_oid(one.lock_target(), TableLock::AccessExclusive).await?;
+            self.lock_oid(one.lock_target(), EDIT_LOCK).await?;
             self.store_rewritten(one).await?;
         }
         Ok(())

@@ -10,6 +10,7 @@ use sextant_parser::ast::{CreateRule, Expr, ExprKind, FiringState, ObjectName, S
 use sextant_parser::{Node, walk_expression, walk_statement};
 use sextant_query::bind::{Binder, rule_variables};
 use sextant_query::rewrite::expand_rule_stars;
+use sextant_tables::txn::TableLock;
 use sextant_values::functions::Volatility;
 use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
@@ -82,7 +83,7 @@ impl Ddl<'_> {
             "delete" => TriggerEventSet::DELETE,
             _ => return Err(SqlError::unsupported("CREATE RULE ON SELECT").hint("Use CREATE VIEW.")),
         };
-        let relation = self.lock_trigger_relation(&create.table, false).await?;
+        let relation = self.lock_trigger_relation(&create.table, false, TableLock::ShareRowExclusive).await?;
         if self.view().table(relation.oid()).is_some_and(|table| table.materialized.is_some()) {
             return Err(SqlError::new(
                 sqlstate::FEATURE_NOT_SUPPORTED,
@@ -190,8 +191,13 @@ impl Ddl<'_> {
     }
 
     /// Returns the named rule of a relation. Fails with 42704 if it does not exist.
-    pub(super) async fn rule_on(&mut self, name: &str, on: &ObjectName) -> SqlResult<Arc<RoutineInfo>> {
-        let relation = self.lock_trigger_relation(on, false).await?;
+    pub(super) async fn rule_on(
+        &mut self,
+        name: &str,
+        on: &ObjectName,
+        mode: TableLock,
+    ) -> SqlResult<Arc<RoutineInfo>> {
+        let relation = self.lock_trigger_relation(on, false, mode).await?;
         let found = self.view().rules_on(relation.oid()).iter().find(|one| one.rule_name() == name).cloned();
         found.ok_or_else(|| {
             let message = format!("rule \"{name}\" for relation \"{}\" does not exist", relation.name().1);
@@ -205,7 +211,7 @@ impl Ddl<'_> {
         if is_view && name == OF_VIEWS {
             return Err(invalid("renaming an ON SELECT rule is not allowed"));
         }
-        let old = self.rule_on(name, on).await?;
+        let old = self.rule_on(name, on, TableLock::ShareRowExclusive).await?;
         let Some(rule) = old.rule() else { return Ok(()) };
         let mut others = self.view().rules_on(rule.relation).to_vec().into_iter();
         if is_view && to == OF_VIEWS || others.any(|other| other.rule_name() == to) {
@@ -223,7 +229,7 @@ impl Ddl<'_> {
         name: &str,
         state: FiringState,
     ) -> SqlResult<()> {
-        let old = self.rule_on(name, on).await?;
+        let old = self.rule_on(name, on, TableLock::ShareRowExclusive).await?;
         let Some(rule) = old.rule() else { return Ok(()) };
         let rule = RuleInfo { state: super::trigger::firing_state_code(state).to_owned(), ..rule.clone() };
         let new = RoutineInfo { body: RoutineBody::Rule(Box::new(rule)), ..RoutineInfo::clone(&old) };

@@ -222,6 +222,8 @@ impl Ddl<'_> {
         if !options.change_values() {
             return self.db.catalog.alter_sequence(self.txn, sequence, changed).await;
         }
+        // ALTER TABLE has locked only the table of an identity column. No value may be drawn after the position is read.
+        self.lock_oid(sequence.oid, TableLock::AccessExclusive).await?;
         let at = match options.restart {
             Some(restart) => (restart.unwrap_or(start), false),
             None => self.db.catalog.sequence_position(sequence).await?,

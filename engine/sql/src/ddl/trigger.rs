@@ -27,6 +27,7 @@ impl Ddl<'_> {
         &mut self,
         name: &ObjectName,
         is_new: bool,
+        mode: TableLock,
     ) -> SqlResult<Relation> {
         loop {
             let found = self.find(name)?.ok_or_else(|| undefined_table(name))?;
@@ -43,7 +44,7 @@ impl Ddl<'_> {
                 }
                 false => self.must_own(ObjectAddress::Relation(found.oid(), 1))?,
             }
-            self.lock_with_partitions(found.oid(), TableLock::ShareRowExclusive).await?;
+            self.lock_oid(found.oid(), mode).await?;
             // Look the relation up again now that the lock is held.
             match self.find(name)? {
                 Some(again) if again.oid() == found.oid() => return Ok(again),
@@ -53,7 +54,12 @@ impl Ddl<'_> {
     }
 
     pub(super) async fn create_trigger(&mut self, create: &CreateTrigger) -> SqlResult<()> {
-        let relation = self.lock_trigger_relation(&create.table, true).await?;
+        let relation = self.lock_trigger_relation(&create.table, true, TableLock::ShareRowExclusive).await?;
+        // The trigger that is replaced may be a row trigger.
+        let is_replaced = |old: &Arc<TriggerInfo>| old.name == create.name && old.each_row;
+        if create.each_row || self.view().triggers_on(relation.oid()).iter().any(is_replaced) {
+            self.lock_with_partitions(relation.oid(), TableLock::ShareRowExclusive).await?;
+        }
         // A row trigger also fires on the partitions.
         let mut others = if create.each_row { self.partitions_below(relation.oid()) } else { Vec::new() };
         if let Some(from) = &create.from {
@@ -185,13 +191,16 @@ impl Ddl<'_> {
 
     /// Returns the named trigger of a relation. Fails with 42704 if it does not exist.
     pub(super) async fn trigger_on(&mut self, name: &str, on: &ObjectName) -> SqlResult<Arc<TriggerInfo>> {
-        let relation = self.lock_trigger_relation(on, false).await?;
+        let relation = self.lock_trigger_relation(on, false, TableLock::ShareRowExclusive).await?;
         let found = self.view().triggers_on(relation.oid()).iter().find(|one| one.name == name).cloned();
         found.ok_or_else(|| missing(name, relation.name().1))
     }
 
     pub(super) async fn rename_trigger(&mut self, name: &str, on: &ObjectName, to: &str) -> SqlResult<()> {
         let old = self.trigger_on(name, on).await?;
+        if old.each_row {
+            self.lock_with_partitions(old.relation, TableLock::ShareRowExclusive).await?;
+        }
         let view = self.view();
         let mut others = view.triggers_on(old.relation).iter().chain(view.inherited_triggers(old.relation));
         if others.any(|other| other.name == to) {

@@ -17,20 +17,29 @@ impl Ddl<'_> {
         which: &TriggerSelection,
         state: FiringState,
     ) -> SqlResult<()> {
-        let (relation, state) = (self.lock_trigger_relation(on, false).await?, firing_state_code(state));
+        let (relation, state) = (
+            self.lock_trigger_relation(on, false, TableLock::ShareRowExclusive).await?,
+            firing_state_code(state),
+        );
         let oid = relation.oid();
-        let below = self.lock_partitions(oid).await?;
         let view = self.view();
         let mut all: Vec<_> = view.triggers_on(oid).iter().chain(view.inherited_triggers(oid)).collect();
-        match (which, view.table(oid)) {
-            (TriggerSelection::Name(name), _) => {
-                all.retain(|one| one.name == *name);
-                if all.is_empty() {
-                    return Err(missing(name, relation.name().1));
-                }
+        if let TriggerSelection::Name(name) = which {
+            all.retain(|one| one.name == *name);
+            if all.is_empty() {
+                return Err(missing(name, relation.name().1));
             }
-            (TriggerSelection::All, Some(table)) => self.set_keys(table, &below, state).await?,
-            _ => {}
+        }
+        let with_keys = view.table(oid).filter(|table| {
+            matches!(which, TriggerSelection::All)
+                && !(table.foreign_keys.is_empty() && view.referencing_foreign_keys(oid).is_empty())
+        });
+        let below = match with_keys.is_some() || all.iter().any(|one| one.each_row) {
+            true => self.lock_partitions(oid).await?,
+            false => Vec::new(),
+        };
+        if let Some(table) = with_keys {
+            self.set_keys(table, &below, state).await?;
         }
         for trigger in all {
             self.set_trigger(trigger, oid, &below, state).await?;
@@ -59,10 +68,12 @@ impl Ddl<'_> {
 
     /// Locks and returns a table's partitions at all levels, each listed after its parent.
     async fn lock_partitions(&mut self, table: u32) -> SqlResult<Vec<u32>> {
+        // With ONLY, the partitions just record the states that they have, which does not concern their writers.
+        let mode = if self.only { TableLock::ShareUpdateExclusive } else { TableLock::ShareRowExclusive };
         let (mut all, mut next) = (vec![table], 0);
         while let Some(above) = all.get(next).copied() {
             for part in self.view().direct_partitions(above) {
-                self.lock_oid(part.oid, TableLock::ShareRowExclusive).await?;
+                self.lock_oid(part.oid, mode).await?;
                 all.push(part.oid);
             }
             next += 1;

@@ -37,8 +37,15 @@ impl Ddl<'_> {
             let mut binder = self.binder()?;
             binder.describe_only = true;
             let bound = sextant_resources::interruptible(|| binder.bind_view_query(&query))?;
-            let tables: Vec<(u32, TableLock)> =
-                binder.table_locks.iter().filter(|(oid, _)| *oid >= FIRST_USER_OID).copied().collect();
+            // The new view depends on the relations that it names, not on their partitions or base tables.
+            let is_named =
+                |oid: u32| bound.as_ref().map_or(true, |(_, meant)| meant.iter().any(|one| one.oid == oid));
+            let tables: Vec<(u32, TableLock)> = binder
+                .table_locks
+                .iter()
+                .filter(|(oid, _)| *oid >= FIRST_USER_OID && is_named(*oid))
+                .copied()
+                .collect();
             let old = view.find_relation(namespace, &name).cloned();
             lock_tables(self.txn, &tables).await?;
             if let Some(old) = old.as_ref().filter(|_| create.or_replace) {

@@ -177,7 +177,10 @@ impl Ddl<'_> {
             for on in targets.iter().filter(|on| may_grant_anything(&view, role, **on)) {
                 match on {
                     ObjectAddress::Database(oid) => self.db.catalog.lock_database(self.txn, *oid).await?,
-                    _ => self.lock_oid(on.object_key().1, TableLock::ShareUpdateExclusive).await?,
+                    _ => {
+                        self.lock_oid(on.object_key().1, TableLock::AccessShare).await?;
+                        self.db.catalog.lock_privileges(self.txn, *on).await?;
+                    }
                 }
             }
             self.txn.begin_statement();

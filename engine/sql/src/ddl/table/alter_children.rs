@@ -354,6 +354,13 @@ impl Ddl<'_> {
             Action::DropConstraint { name, .. }
             | Action::ValidateConstraint { name }
             | Action::AlterConstraint { name, .. } => Ok(!table.has_constraint(name)),
+            // No lock is needed if the parent had the constraint already, because the partition cannot lose it.
+            Action::SetNotNull { column } if table.partition_of.is_some() => {
+                let is_not_null =
+                    |of: &TableInfo| of.column_position(column).is_some_and(|n| of.columns[n].not_null);
+                let committed = self.db.catalog.view(None);
+                Ok(is_not_null(table) && committed.parents_of(table).iter().any(|parent| is_not_null(parent)))
+            }
             Action::DropExpression { column, .. } => {
                 Ok(table.column_position(column).is_none_or(|n| !table.columns[n].generated))
             }

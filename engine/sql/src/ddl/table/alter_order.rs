@@ -61,9 +61,41 @@ fn pass_of(action: &Action, table: &TableInfo, read: &[String]) -> Pass {
     }
 }
 
+/// Returns the lock that an action takes on the named table.
+fn lock_of(action: &Action) -> TableLock {
+    match action {
+        Action::SetWithoutOids | Action::SetTablespace(_) | Action::SetAccessMethod(_) => {
+            TableLock::AccessShare
+        }
+        Action::SetStatistics { .. }
+        | Action::SetColumnOptions { .. }
+        | Action::ResetColumnOptions { .. }
+        | Action::SetOptions(_)
+        | Action::ResetOptions(_)
+        | Action::ClusterOn(_)
+        | Action::SetWithoutCluster
+        | Action::ValidateConstraint { .. }
+        | Action::AttachPartition { .. } => TableLock::ShareUpdateExclusive,
+        Action::AddConstraint(ast::TableConstraint {
+            kind: ast::TableConstraintKind::ForeignKey { .. },
+            ..
+        })
+        | Action::SetTrigger { .. }
+        | Action::SetRule { .. } => TableLock::ShareRowExclusive,
+        _ => TableLock::AccessExclusive,
+    }
+}
+
 impl Ddl<'_> {
     /// Runs all actions in pass order, on the named table and its descendants.
     pub(crate) async fn alter_in_order(&mut self, name: &ObjectName, actions: &[Action]) -> SqlResult<()> {
+        // The strongest lock is taken first, because upgrading a lock can deadlock.
+        if actions.len() > 1
+            && let Some(strongest) = actions.iter().map(lock_of).max()
+            && matches!(self.find(name)?, Some(Relation::Table(_)))
+        {
+            self.lock(name, strongest).await?;
+        }
         let mut read = Vec::new();
         for action in actions {
             if let Action::SetType { using: Some(using), .. } = action {

@@ -145,7 +145,16 @@ impl Ddl<'_> {
         name: &ObjectName,
         column: &str,
     ) -> SqlResult<(Arc<TableInfo>, usize)> {
-        let table = self.lock(name, TableLock::AccessExclusive).await?;
+        self.lock_column_in(name, column, TableLock::AccessExclusive).await
+    }
+
+    pub(super) async fn lock_column_in(
+        &mut self,
+        name: &ObjectName,
+        column: &str,
+        mode: TableLock,
+    ) -> SqlResult<(Arc<TableInfo>, usize)> {
+        let table = self.lock(name, mode).await?;
         match table.column_position(column) {
             Some(n) => Ok((table, n)),
             None => {
@@ -222,16 +231,15 @@ impl Ddl<'_> {
             };
             return self.rewrite(&table, changed, &[(n, value)]).await;
         }
-        let has_rows = self.has_rows(&table).await?;
         // For a domain column of an empty table, do not evaluate the default: no row receives it, so it must not cause a domain
         // violation.
-        if has_rows || column.domain().is_none() {
+        if column.domain().is_none() || self.has_rows(&table).await? {
             self.binder()?.require_calls(&value)?;
             let snapshot = self.txn.snapshot();
             let mut cx = plain_cx(self.db, self.ctx, self.txn, &snapshot);
             column.missing = cx.value(&value, &[]).await?;
         }
-        if column.not_null && column.missing.is_null() && has_rows {
+        if column.not_null && column.missing.is_null() && self.has_rows(&table).await? {
             let mut changed = (*table).clone();
             changed.columns.push(column);
             return Err(contains_nulls_error(&changed, n));

@@ -275,9 +275,7 @@ impl Ddl<'_> {
     ) -> SqlResult<Arc<TableInfo>> {
         let bound = self.bound(by, bound).await?;
         self.refuse_overlap(parent, by, &table.name, &bound)?;
-        if table.partitioning.is_some() || table.store.row_count_upper_bound().await? > 0 {
-            self.check_attached_rows((parent, by), &table, &bound).await?;
-        }
+        self.check_attached_rows((parent, by), &table, &bound).await?;
         if bound != PartitionBound::Default {
             self.check_default_partition(parent, by, &bound).await?;
         }

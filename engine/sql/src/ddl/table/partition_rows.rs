@@ -24,10 +24,11 @@ impl Ddl<'_> {
     ) -> SqlResult<()> {
         let view = self.view();
         let leaves = self.unproven_leaves(table.oid, &|part| belongs_in(&view, parent, bound, part)).await?;
-        let others = view.partitions_with_pending(parent);
-        let fits = |key: &[Datum]| match (bound, &others) {
-            (PartitionBound::Default, Some(others)) => others.partition_for_key(key).is_none(),
-            _ => bound.contains(key, by),
+        let others =
+            if *bound == PartitionBound::Default { view.partitions_with_pending(parent) } else { None };
+        let fits = |key: &[Datum]| match &others {
+            Some(others) => others.partition_for_key(key).is_none(),
+            None => bound.contains(key, by),
         };
         // The rows must also satisfy the partition bounds of all ancestors.
         let above = self.binder()?.partition_constraint(parent);

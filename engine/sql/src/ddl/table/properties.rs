@@ -157,7 +157,7 @@ impl Ddl<'_> {
         target: i32,
     ) -> SqlResult<()> {
         let value = self.statistics_target(target)?;
-        let (table, n) = self.lock_column(name, column).await?;
+        let (table, n) = self.lock_column_in(name, column, TableLock::ShareUpdateExclusive).await?;
         self.db.catalog.set_property(self.txn, (table.oid, n + 1), Property::StatisticsTarget, &value).await
     }
 
@@ -224,7 +224,7 @@ impl Ddl<'_> {
         set: &[DefinitionOption],
         reset: &[String],
     ) -> SqlResult<()> {
-        let (table, n) = self.lock_column(name, column).await?;
+        let (table, n) = self.lock_column_in(name, column, TableLock::ShareUpdateExclusive).await?;
         let before = self.view().property_list(table.oid, n + 1, Property::Options);
         let options = without_options(merge_storage_options(before, set, ParameterOwner::Column)?, reset);
         self.db

@@ -114,9 +114,12 @@ impl Ddl<'_> {
         Ok(DomainCheck { oid: self.db.catalog.allocate_type_member_oid(), name, condition, valid })
     }
 
-    /// Locks a domain. This waits for transactions that are creating tables with the domain, whose values must be validated too.
-    async fn lock_domain(&mut self, name: &ObjectName) -> SqlResult<(Arc<TypeInfo>, DomainInfo)> {
-        let info = self.lock_own_type(name, TableLock::AccessExclusive).await?;
+    async fn lock_domain(
+        &mut self,
+        name: &ObjectName,
+        mode: TableLock,
+    ) -> SqlResult<(Arc<TypeInfo>, DomainInfo)> {
+        let info = self.lock_own_type(name, mode).await?;
         let info = info.ok_or_else(|| undefined_type(name.schema(), name.name()))?;
         let Some(domain) = info.domain() else {
             let message = format!("{} is not a domain", info.name);
@@ -138,18 +141,27 @@ impl Ddl<'_> {
         from: &str,
         to: &str,
     ) -> SqlResult<()> {
-        let (info, mut changed) = self.lock_domain(name).await?;
+        let (info, mut changed) = self.lock_domain(name, TableLock::ShareUpdateExclusive).await?;
         rename_check(&info, &mut changed, from, to)?;
         self.change_domain(&info, changed).await
     }
 
     pub(crate) async fn alter_domain(&mut self, alter: &AlterDomain) -> SqlResult<()> {
-        let (info, mut changed) = self.lock_domain(&alter.name).await?;
+        let mode = match &alter.change {
+            // These wait for transactions that are creating tables with the domain, whose values must be validated too.
+            DomainChange::SetNotNull | DomainChange::ValidateConstraint(_) => TableLock::AccessExclusive,
+            DomainChange::AddConstraint(constraint) if !constraint.timing.not_valid => {
+                TableLock::AccessExclusive
+            }
+            _ => TableLock::ShareUpdateExclusive,
+        };
+        let (info, mut changed) = self.lock_domain(&alter.name, mode).await?;
         match &alter.change {
             DomainChange::SetDefault(value) => {
                 changed.default = Some(self.domain_default(&info.name, &changed, value)?);
             }
             DomainChange::DropDefault => changed.default = None,
+            DomainChange::SetNotNull if changed.not_null => {}
             DomainChange::SetNotNull => {
                 changed.not_null = true;
                 self.validate_domain_values(&info, None).await?;
