@@ -33,7 +33,7 @@ impl EarlierCatalogs {
         // Concurrent commits can be published in another order than they were logged.
         for (_, view) in self.before.range_mut(at..) {
             let view = Arc::make_mut(view);
-            changes.iter().for_each(|change| view.apply(change));
+            changes.iter().for_each(|change| view.apply_written(change));
             view.version = fresh_version();
         }
         self.before.insert(at, (commit, own));

@@ -110,7 +110,9 @@ impl Catalog {
             committed.query_layer()?,
         )
         .await?;
-        let changes = stored.changes_seen_by(&self.system, observer).await?;
+        let mut changes = stored.changes_seen_by(&self.system, observer).await?;
+        // A table keeps an index that is removed only after the table's own change.
+        changes.sort_by_key(|change| !matches!(change, Change::Remove(_)));
         // The objects that were loaded along with the changed ones are not locked, so others may be changing them.
         for change in changes.into_iter().filter(|change| subjects.contains(&change.subject())) {
             self.change(prepared.transaction(), with_runtime_state(change, &committed));

@@ -81,7 +81,7 @@ impl State {
     fn publish<'a>(&self, changes: impl Iterator<Item = &'a Change>, lsn: Lsn) {
         let mut view = CatalogSnapshot::clone(&self.committed.read());
         let changes: Vec<Change> = changes.map(Change::as_committed).collect();
-        changes.iter().for_each(|change| view.apply(change));
+        changes.iter().for_each(|change| view.apply_written(change));
         let version = super::fresh_version();
         let (mut earlier, latest) = (self.earlier.lock(), self.committed.read().clone());
         earlier.record(lsn, &changes, latest, self.store.vdl());

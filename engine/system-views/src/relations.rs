@@ -214,6 +214,7 @@ fn classes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
                         if table.partitioning.is_some() { -1 } else { known.estimated_page_count() as i32 };
                     put(relation, row, "relpages", Datum::Int4(pages));
                 }
+                put(relation, row, "relhasindex", Datum::Bool(!table.indexes.is_empty()));
                 let has_triggers = !table.foreign_keys.is_empty()
                     || !seen.view.triggers_on(oid).is_empty()
                     || seen.view.inherited_triggers(oid).next().is_some()

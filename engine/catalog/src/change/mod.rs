@@ -24,7 +24,7 @@ pub use databases::is_template;
 pub use foreign::NewForeignKey;
 use rows::CatalogRow;
 use sextant_tables::table::{BuildError, RowBatch, RowId, TableScan};
-use sextant_tables::txn::{Transaction, TxnError};
+use sextant_tables::txn::{LockWait, RowLock, Transaction, TxnError};
 use sextant_tables::yielding;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 
@@ -361,12 +361,25 @@ impl Catalog {
         changed.indexes.push(index.clone());
         changed.indexes.sort_by_key(|i| (!i.primary, i.oid));
         let changed = Arc::new(changed);
-        if table.indexes.is_empty() {
+        if table.indexes.is_empty() && !self.is_gaining_first_index(txn, table.oid).await? {
             self.replace(txn, 0, &[Datum::Oid(table.oid)], rows::table_pg_class_row(&changed)).await?;
         }
         self.put(txn, Relation::Index(index));
         self.put(txn, Relation::Table(changed.clone()));
         Ok(changed)
+    }
+
+    /// Whether another open transaction has set `relhasindex` in a table's stored row. If it rolls back, the flag
+    /// stays unset, which only the builds that show the stored flag in `pg_class` would notice.
+    async fn is_gaining_first_index(&self, txn: &mut Transaction, table: u32) -> SqlResult<bool> {
+        let (classes, found) = self.find_rows(txn, &system_tables::PG_CLASS, 0, &[Datum::Oid(table)]).await?;
+        let Some((id, _)) = found.first() else { return Ok(false) };
+        let wait =
+            if self.system.pool().has_online_ddl_format() { LockWait::NoWait } else { LockWait::Block };
+        match txn.lock_row_id(classes.oid, id.0, RowLock::Update, wait).await {
+            Err(TxnError::LockNotAvailable) => Ok(true),
+            locked => Ok(locked.map(|()| false)?),
+        }
     }
 
     /// Fails with 42501 if a new index would call functions for existing rows that the table's owner may not call.

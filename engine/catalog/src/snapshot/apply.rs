@@ -92,6 +92,25 @@ impl Change {
 }
 
 impl CatalogSnapshot {
+    /// Applies a change that a transaction wrote against a snapshot that may be older than this one. Several
+    /// transactions can index a table at once, so the table keeps each index that has not been removed.
+    pub(crate) fn apply_written(&mut self, change: &Change) {
+        let Change::Put(Relation::Table(written)) = change else { return self.apply(change) };
+        let mut merged = written.clone();
+        if let Some(Relation::Table(current)) = self.relations.get(&written.oid) {
+            for index in &current.indexes {
+                if written.indexes.iter().all(|own| own.oid != index.oid)
+                    && self.relations.get(&index.oid).is_some()
+                {
+                    let indexes = &mut Arc::make_mut(&mut merged).indexes;
+                    indexes.push(index.clone());
+                    indexes.sort_by_key(|index| (!index.primary, index.oid));
+                }
+            }
+        }
+        self.apply(&Change::Put(Relation::Table(merged)));
+    }
+
     pub(crate) fn apply(&mut self, change: &Change) {
         self.count_work(1);
         self.stamp_change(change);

@@ -55,7 +55,7 @@ impl Checkpoint {
 
     fn apply<'a>(&mut self, changes: impl IntoIterator<Item = &'a Change>) {
         let view = Arc::make_mut(&mut self.view);
-        changes.into_iter().for_each(|change| view.apply(change));
+        changes.into_iter().for_each(|change| view.apply_written(change));
         view.version = fresh_version();
     }
 }

@@ -462,12 +462,10 @@ impl Ddl<'_> {
     }
 
     pub(super) async fn create_index(&mut self, create: &ast::CreateIndex) -> SqlResult<()> {
-        // PostgreSQL takes a SHARE lock, which two sessions can hold at once. Sextant needs a self-conflicting lock, because
-        // otherwise the session that stores the table definition last would overwrite the other session's new index.
-        let table = self.lock(&create.table.name, TableLock::ShareRowExclusive).await?;
+        let table = self.lock(&create.table.name, TableLock::Share).await?;
         if !self.only {
             self.require_create_for_index(&table)?;
-            self.lock_with_partitions(table.oid, TableLock::ShareRowExclusive).await?;
+            self.lock_with_partitions(table.oid, TableLock::Share).await?;
         }
         let Some(index) = self.index_definition(&table, create)? else { return Ok(()) };
         self.make_index(&table, index).await?;

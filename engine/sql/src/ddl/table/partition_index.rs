@@ -40,7 +40,9 @@ impl Ddl<'_> {
         if self.only {
             return self.set_validity(&table, index.oid, false).await;
         }
-        self.lock_tree(table.oid, TableLock::ShareRowExclusive).await?;
+        // Only plain indexes can be added to a table by several transactions at once.
+        let mode = if index.constraint { TableLock::ShareRowExclusive } else { TableLock::Share };
+        self.lock_tree(table.oid, mode).await?;
         for part in self.view().direct_partitions(table.oid) {
             self.copy_index_to_partition(&table, index, part).await?;
         }
