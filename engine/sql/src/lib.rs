@@ -49,7 +49,7 @@ pub use cursors::{
 };
 pub use ddl::{
     connect_to_publisher, drop_temporary_tables, has_temporary_objects, has_temporary_relations, reindex,
-    reindex_all, reindex_concurrently, subscription_target,
+    reindex_all, reindex_concurrently, reindexes_partitions, subscription_target,
 };
 pub use function_call::function_call_query;
 pub use handle::{Database, DatabaseConnection};

@@ -542,13 +542,16 @@ impl Session {
     }
 
     async fn reindex(&mut self, spec: &sextant_sql::ReindexSpec, wire: &mut Wire) -> Result<Tag, Failure> {
-        if let Some(what) = spec.non_transactional_command_name() {
+        // Inside a transaction, where PostgreSQL refuses the statement, all partitions are locked together.
+        let is_alone = self.block.txn.is_none() && !self.block.is_explicit();
+        let by_partition = is_alone && sextant_sql::reindexes_partitions(&self.db, &self.context, spec);
+        if let Some(what) = spec.non_transactional_command_name().or(by_partition.then_some("REINDEX")) {
             if self.block.is_explicit() {
                 return Err(not_in_block(what).into());
             }
             let limit = self.derived.lock_timeout;
             let work = pin!(match spec.of {
-                ReindexObjectKind::Index | ReindexObjectKind::Table => {
+                ReindexObjectKind::Index | ReindexObjectKind::Table if spec.concurrently => {
                     sextant_sql::reindex_concurrently(&self.db, &self.context, spec, limit)
                 }
                 _ => sextant_sql::reindex_all(&self.db, &self.context, spec, limit),

@@ -66,7 +66,7 @@ use std::sync::Arc;
 
 pub(crate) use database::{change_databases, rename_database};
 pub(crate) use index::concurrent::{create_concurrently, drop_concurrently};
-pub use index::reindex::{reindex, reindex_all};
+pub use index::reindex::{reindex, reindex_all, reindexes_partitions};
 pub use index::reindex_concurrently::reindex_concurrently;
 pub(crate) use redefine::bind_old_definitions;
 pub(crate) use routine::body::check_sql_body;

@@ -53,7 +53,46 @@ async fn run(
     Ok(notices)
 }
 
-/// Runs REINDEX of a schema or database, with one transaction per table. Must be called outside a transaction.
+/// Whether REINDEX names a partitioned table or one of its indexes.
+#[must_use]
+pub fn reindexes_partitions(db: &OpenDatabase, ctx: &SessionContext, spec: &ReindexSpec) -> bool {
+    let (view, (schema, name)) = (db.catalog.view(None), &spec.name);
+    match (&spec.of, find_relation(&view, ctx, schema.as_deref(), name)) {
+        (ReindexObjectKind::Table, Ok(Some(Relation::Table(table)))) => table.partitioning.is_some(),
+        (ReindexObjectKind::Index, Ok(Some(Relation::Index(index)))) => view.is_partitioned(index.table),
+        _ => false,
+    }
+}
+
+/// Rebuilds the indexes of one partition at a time, so that the others stay usable.
+async fn run_by_partition(
+    db: &Arc<OpenDatabase>,
+    ctx: &SessionContext,
+    spec: &ReindexSpec,
+    lock_timeout: Option<Duration>,
+) -> SqlResult<Vec<Notice>> {
+    let step = || {
+        let mut txn = ctx.begin_inner(&db.txns, sextant_tables::txn::Isolation::ReadCommitted);
+        txn.set_lock_timeout(lock_timeout);
+        txn.begin_statement();
+        txn
+    };
+    let (mut txn, mut notices) = (step(), Vec::new());
+    let mut ddl = Ddl::new(db, ctx, &mut txn, &mut notices);
+    let targets = ddl.lock_reindex_targets(spec, TableLock::AccessShare).await?;
+    ddl.add_missing_partition_indexes(spec).await?;
+    db.catalog.commit_ddl_step(txn).await?;
+    for (table, indexes) in targets {
+        let mut txn = step();
+        Ddl::new(db, ctx, &mut txn, &mut notices).lock_oid(table.oid, TableLock::AccessExclusive).await?;
+        let Some(table) = db.catalog.view(Some(&mut txn)).table(table.oid).cloned() else { continue };
+        db.catalog.rebuild_indexes(&mut txn, &table, &indexes, ctx.maintenance_memory()).await?;
+        db.catalog.commit_ddl_step(txn).await?;
+    }
+    Ok(notices)
+}
+
+/// Runs REINDEX of a schema, a database or a partitioned table, with one transaction per table. Must be called outside a transaction.
 pub fn reindex_all<'a>(
     db: &'a Arc<OpenDatabase>,
     ctx: &'a SessionContext,
@@ -69,6 +108,10 @@ async fn run_all(
     spec: &ReindexSpec,
     lock_timeout: Option<Duration>,
 ) -> SqlResult<Vec<Notice>> {
+    if matches!(spec.of, ReindexObjectKind::Table | ReindexObjectKind::Index) {
+        let done = as_reindex(run_by_partition(db, ctx, spec, lock_timeout)).await;
+        return done.map_err(|error| reveal_to_session(db, ctx, None, error));
+    }
     let mut notices = Vec::new();
     for name in tables_of(&db.catalog.view(None), ctx, spec)? {
         let one = ReindexSpec { of: ReindexObjectKind::Table, name, ..spec.clone() };
@@ -148,6 +191,8 @@ impl Ddl<'_> {
         for index in indexes.iter().filter(|index| index.valid) {
             for partition in self.view().direct_partitions(table.oid) {
                 if self.view().attached_index(&partition, table, index).is_none() {
+                    self.lock_tree(partition.oid, TableLock::ShareRowExclusive).await?;
+                    let partition = self.view().table(partition.oid).cloned().unwrap_or(partition);
                     self.copy_index_to_partition(table, index, partition).await?;
                 }
             }
