@@ -57,7 +57,7 @@ impl Writer {
         match answer {
             Answer::Granted(_) => {}
             Answer::GrantedInBitmap(row) => self.held.insert(row.offset, mode.bit),
-            Answer::Queued(woken, _) => block_on(woken).expect("a waiter is woken"),
+            Answer::Queued { woken, .. } => block_on(woken).expect("a waiter is woken"),
             Answer::Refused => panic!("a request that may wait is refused"),
         }
         self.enter();

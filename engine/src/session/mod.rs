@@ -87,7 +87,7 @@ pub(crate) use settings::printable_ascii;
 pub use settings::{SERVER_VERSION, Settings};
 use sextant_sql::{AuditTrail, CopyEncoding, Database, LoginInfo, SessionContext, Sessions};
 use sextant_tables::stats::DatabaseCounter;
-use sextant_tables::txn::Transaction;
+use sextant_tables::txn::{LockTimeouts, Transaction};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 use slow::{Part, Stopwatch};
 use travel::Travel;
@@ -160,8 +160,17 @@ impl Session {
             session.backend_pid = process;
             session.in_recovery = db.is_replica();
         });
-        context.set_advisory_locks(db.txns.new_session_locks());
         let settings = Arc::<SharedSettings>::default();
+        // A wait reads the settings when it begins, because a routine may change them in the middle of a statement.
+        let (locks, current) = (db.txns.new_session_locks(), settings.clone());
+        locks.read_timeouts_with(move || {
+            let current = current.lock();
+            LockTimeouts {
+                lock: current.timeout("lock_timeout"),
+                deadlock: current.timeout("deadlock_timeout").unwrap_or_default(),
+            }
+        });
+        context.set_advisory_locks(locks);
         settings.lock().set_server_setting("session_authorization", user);
         if db.is_replica() {
             // Clients use this setting to distinguish a replica from the writer.

@@ -164,7 +164,7 @@ impl Session {
             self.context.update_session_info(|session| session.read_only = read_only);
         }
         if let Some(txn) = self.block.txn.as_mut() {
-            txn.set_lock_timeout(self.derived.lock_timeout);
+            txn.use_session_lock_timeout();
         }
     }
 
@@ -176,7 +176,7 @@ impl Session {
         self.block.only_planned |= self.block.state == State::Idle;
         self.ensure_transaction()?;
         if let Some(txn) = self.block.txn.as_mut() {
-            txn.set_lock_timeout(self.derived.lock_timeout);
+            txn.use_session_lock_timeout();
         }
         Ok(())
     }

@@ -32,7 +32,7 @@ use sextant_catalog::{
 };
 use sextant_parser::ast::OnCommit;
 use sextant_redo::Lsn;
-use sextant_tables::txn::SessionLocks;
+use sextant_tables::txn::{Isolation, SessionLocks, Transaction, TransactionSystem};
 use sextant_values::large::Compression;
 use sextant_values::{
     EnumType, FormatContext, FormatSettings, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, now_micros,
@@ -444,6 +444,15 @@ impl SessionContext {
 
     pub fn advisory_locks(&self) -> Option<&SessionLocks> {
         self.own.locks.get().map(|locks| &**locks)
+    }
+
+    /// Begins a transaction that ends on its own, but whose locks and waits count as this session's.
+    #[must_use]
+    pub fn begin_inner(&self, txns: &Arc<TransactionSystem>, isolation: Isolation) -> Transaction {
+        match self.own.locks.get() {
+            Some(locks) => txns.begin_inner(locks, isolation),
+            None => txns.begin(isolation),
+        }
     }
 
     /// Returns the context for a nested routine call. Fails with 54001 if calls are nested too deeply.

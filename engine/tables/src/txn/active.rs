@@ -71,12 +71,16 @@ impl ActiveTxn {
         }
     }
 
+    pub(super) fn has_ended(&self, id: TxId) -> bool {
+        self.over.load(Ordering::Acquire) || !self.has_id(id)
+    }
+
     /// Waits until this transaction, or its subtransaction `id`, has appended its commit record or rolled back.
     pub(crate) async fn ended(&self, id: TxId) {
         loop {
             let mut notified = std::pin::pin!(self.ended.notified());
             notified.as_mut().enable();
-            if self.over.load(Ordering::Acquire) || !self.has_id(id) {
+            if self.has_ended(id) {
                 return;
             }
             notified.await;

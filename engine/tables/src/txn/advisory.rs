@@ -6,14 +6,14 @@
 //! Invariant: a mode is in the lock table exactly while its count is nonzero.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use parking_lot::Mutex;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
-use super::lock::{AcquiredLock, Mode};
+use super::lock::{AcquiredLock, LockTimeouts, Mode, WaitLimits};
 use super::{DatabaseNumber, LockKey, LockOwner, LockWait, TransactionSystem, TxnError};
 
 /// How long an advisory lock is held.
@@ -62,6 +62,7 @@ pub struct SessionLocks {
     counts: Mutex<Counts>,
     /// False until the first advisory lock, so that sessions without any pay only an atomic load.
     used: AtomicBool,
+    timeouts: OnceLock<Box<dyn Fn() -> LockTimeouts + Send + Sync>>,
 }
 
 impl std::fmt::Debug for SessionLocks {
@@ -72,7 +73,22 @@ impl std::fmt::Debug for SessionLocks {
 
 impl SessionLocks {
     pub(super) fn new(system: Arc<TransactionSystem>, owner: LockOwner) -> SessionLocks {
-        SessionLocks { system, owner: owner.0.into(), counts: Mutex::default(), used: AtomicBool::new(false) }
+        SessionLocks {
+            system,
+            owner: owner.0.into(),
+            counts: Mutex::default(),
+            used: AtomicBool::new(false),
+            timeouts: OnceLock::new(),
+        }
+    }
+
+    /// Sets the function that each of the session's lock waits calls for its time limits. Only the first call has an effect.
+    pub fn read_timeouts_with(&self, read: impl Fn() -> LockTimeouts + Send + Sync + 'static) {
+        let _ = self.timeouts.set(Box::new(read));
+    }
+
+    pub(super) fn timeouts(&self) -> LockTimeouts {
+        self.timeouts.get().map(|read| read()).unwrap_or_default()
     }
 
     /// Returns the session's identity in the lock table.
@@ -111,7 +127,8 @@ impl SessionLocks {
         timeout: Option<Duration>,
     ) -> Result<(), TxnError> {
         let (key, mode) = (request.key(self.system.number), request.mode());
-        self.system.locks.acquire(self.owner(), key, mode, LockWait::Block, timeout).await?;
+        let limits = WaitLimits { session: Some(self), lock_timeout: Some(timeout), ..WaitLimits::default() };
+        self.system.locks.acquire(self.owner(), key, mode, LockWait::Block, limits).await?;
         self.counts.lock().held.push(request);
         Ok(())
     }

@@ -22,10 +22,8 @@ pub enum TxnError {
     /// Under SERIALIZABLE, committing could produce a result that no serial order allows.
     #[error("could not serialize access due to read/write dependencies among transactions")]
     Dependencies,
-    /// Waiting would close a cycle of transactions that wait for each other.
-    #[error(
-        "deadlock detected: this transaction and another are waiting for each other; this one was chosen as the victim"
-    )]
+    /// The transaction was part of a cycle of transactions that wait for each other.
+    #[error("deadlock detected")]
     Deadlock,
     /// Another live row has the same key.
     #[error("duplicate key value violates unique constraint (index {index}, row {row})")]
@@ -111,6 +109,9 @@ impl From<TxnError> for SqlError {
         let reported = SqlError::new(error.sqlstate(), error.to_string());
         match error {
             TxnError::Dependencies => reported.hint("The transaction might succeed if retried."),
+            TxnError::Deadlock => reported
+                .detail("This transaction and another were waiting for each other, and this one was chosen as the victim.")
+                .hint("Roll back and retry the transaction."),
             _ => reported,
         }
     }

@@ -5,11 +5,19 @@ use std::sync::Arc;
 use sextant_pages::btree::Tree;
 use sextant_redo::Lsn;
 
-use super::{DatabaseNumber, LockKey, Transaction, TransactionSystem};
+use super::{DatabaseNumber, LockKey, LockOwner, Transaction, TransactionSystem};
 
 /// Identifies a session while it lasts. Its lock owner would not, because PREPARE TRANSACTION changes that.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) struct SessionKey(usize);
+
+/// The user of a snapshot.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct SnapshotHolder {
+    pub(super) session: Option<SessionKey>,
+    /// The session for which [`Transaction::wait_for_older_snapshots`] waits, unless it ignores the snapshot.
+    pub(super) awaited_as: Option<LockOwner>,
+}
 
 /// A set of snapshots.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -63,6 +71,11 @@ impl TreeOwner {
 }
 
 impl Transaction {
+    pub(super) fn snapshot_holder(&self) -> SnapshotHolder {
+        let awaited_as = (!self.is_exempt_from_snapshot_waits).then_some(self.session_owner());
+        SnapshotHolder { session: self.session_key(), awaited_as }
+    }
+
     pub(super) fn session_key(&self) -> Option<SessionKey> {
         self.session.as_ref().map(|session| SessionKey(Arc::as_ptr(session).addr()))
     }

@@ -1,7 +1,9 @@
 //! Reports the contents of the lock table, for views such as `pg_locks`.
 
-use super::lock::LockKey;
-use super::{LockOwner, TransactionSystem};
+use std::collections::{BTreeSet, HashMap};
+
+use super::lock::{Awaited, LockKey};
+use super::{DatabaseNumber, LockOwner, TransactionSystem, TxId};
 
 /// The object of a lock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -29,6 +31,47 @@ pub struct LockEntry {
     pub granted: bool,
 }
 
+/// Anything for which a session can wait.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum LockObject {
+    /// An object of the database with this OID, which is 0 for a shared catalog.
+    InDatabase(u32, LockTarget),
+    /// A transaction or subtransaction that has written.
+    Transaction(TxId),
+    /// A session whose table lock or snapshot another session waits out.
+    Session(LockOwner),
+}
+
+impl LockObject {
+    /// Returns PostgreSQL's name for the lock type, which is also that of the wait event.
+    #[must_use]
+    pub fn type_name(self) -> &'static str {
+        match self {
+            LockObject::InDatabase(_, LockTarget::Table(_)) => "relation",
+            LockObject::InDatabase(_, LockTarget::Row(..)) => "tuple",
+            LockObject::InDatabase(_, LockTarget::Advisory(..)) => "advisory",
+            LockObject::Transaction(_) => "transactionid",
+            LockObject::Session(_) => "virtualxid",
+        }
+    }
+}
+
+/// A row of `pg_locks`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct LockStatus {
+    pub object: LockObject,
+    /// The session, or the transaction without one, that holds or awaits the lock.
+    pub owner: LockOwner,
+    /// PostgreSQL's name for the lock mode.
+    pub mode: &'static str,
+    pub granted: bool,
+    pub is_fast_path: bool,
+    /// The start of the wait, as a SQL timestamp.
+    pub waiting_since: Option<i64>,
+}
+
 /// The names of the table lock modes, from weakest to strongest.
 const OF_TABLES: [&str; 8] = [
     "AccessShareLock",
@@ -43,30 +86,104 @@ const OF_TABLES: [&str; 8] = [
 const OF_ROWS: [&str; 4] = ["AccessShareLock", "RowShareLock", "ExclusiveLock", "AccessExclusiveLock"];
 const ADVISORY: [&str; 2] = ["ShareLock", "ExclusiveLock"];
 
+/// Returns a key's database and object, and the names of its modes.
+fn describe(key: LockKey) -> (DatabaseNumber, LockTarget, &'static [&'static str]) {
+    match key {
+        LockKey::Table(database, oid) => (database, LockTarget::Table(oid), &OF_TABLES),
+        LockKey::Row(database, oid, row) | LockKey::Turn(database, oid, row) => {
+            (database, LockTarget::Row(oid, row), &OF_ROWS)
+        }
+        LockKey::Advisory(database, is_pair, number) => {
+            (database, LockTarget::Advisory(is_pair, number), &ADVISORY)
+        }
+    }
+}
+
 impl TransactionSystem {
     /// Returns the locks that are held or awaited, with one entry per mode. It omits the row locks that large transactions hold in
     /// bitmaps and versions.
     #[must_use]
-    pub fn lock_entries(&self) -> Vec<LockEntry> {
-        let databases = self.databases.lock().clone();
-        let mut entries = Vec::new();
-        for (key, owner, modes, granted) in self.locks.all() {
-            let (database, on, names) = match key {
-                LockKey::Table(database, oid) => (database, LockTarget::Table(oid), &OF_TABLES[..]),
-                LockKey::Row(database, oid, row) | LockKey::Turn(database, oid, row) => {
-                    (database, LockTarget::Row(oid, row), &OF_ROWS[..])
-                }
-                LockKey::Advisory(database, is_pair, number) => {
-                    (database, LockTarget::Advisory(is_pair, number), &ADVISORY[..])
-                }
-            };
-            let database = databases.get(&database).copied().unwrap_or_default();
+    pub fn lock_status(&self) -> Vec<LockStatus> {
+        let (sessions, waits) = (self.locks.inner_owners(), self.locks.current_waits());
+        let mut all = Vec::new();
+        let mut add = |object, owner: LockOwner, mode, granted: bool, is_fast_path| {
+            let owner = sessions.get(&owner).copied().unwrap_or(owner);
+            let waiting_since = waits.get(&owner).filter(|_| !granted).map(|wait| wait.since);
+            all.push(LockStatus { object, owner, mode, granted, is_fast_path, waiting_since });
+        };
+        let fast = self
+            .locks
+            .fast_path_locks()
+            .into_iter()
+            .map(|(key, owner, modes)| ((key, owner, modes, true), true));
+        for ((key, owner, modes, granted), is_fast_path) in
+            fast.chain(self.locks.all().into_iter().map(|lock| (lock, false)))
+        {
             // The holder of a turn is still waiting for the row.
             let granted = granted && !matches!(key, LockKey::Turn(..));
-            let held = names.iter().enumerate().filter(|(n, _)| modes & 1 << n != 0);
-            entries.extend(held.map(|(_, mode)| LockEntry { database, on, owner, mode, granted }));
+            for (_, mode) in describe(key).2.iter().enumerate().filter(|(n, _)| modes & 1 << n != 0) {
+                add(self.lock_object(key), owner, *mode, granted, is_fast_path);
+            }
         }
-        entries
+        // As in PostgreSQL, a transaction holds an exclusive lock on itself, and others ask for a share of it.
+        let mut ids: BTreeSet<TxId> = self.commits.active.ids().into_iter().collect();
+        let mut awaited_sessions = BTreeSet::new();
+        for (session, wait) in &waits {
+            match &wait.awaited {
+                Awaited::Grant(..) => continue,
+                Awaited::End(_, id) => ids.insert(*id),
+                Awaited::Release(release) => awaited_sessions.insert(release.session),
+            };
+            add(self.awaited_object(&wait.awaited), *session, "ShareLock", false, false);
+        }
+        let writers =
+            ids.into_iter().filter_map(|id| Some((LockObject::Transaction(id), self.owner_of(id)?)));
+        for (object, owner) in
+            writers.chain(awaited_sessions.into_iter().map(|owner| (LockObject::Session(owner), owner)))
+        {
+            add(object, owner, "ExclusiveLock", true, false);
+        }
+        all
+    }
+
+    /// Returns the part of [`TransactionSystem::lock_status`] that concerns tables, rows and advisory locks.
+    #[must_use]
+    pub fn lock_entries(&self) -> Vec<LockEntry> {
+        let entry = |LockStatus { object, owner, mode, granted, .. }| match object {
+            LockObject::InDatabase(database, on) => Some(LockEntry { database, on, owner, mode, granted }),
+            _ => None,
+        };
+        self.lock_status().into_iter().filter_map(entry).collect()
+    }
+
+    /// Returns the object for which each blocked session waits.
+    #[must_use]
+    pub fn awaited_objects(&self) -> HashMap<LockOwner, LockObject> {
+        self.locks
+            .current_waits()
+            .into_iter()
+            .map(|(session, wait)| (session, self.awaited_object(&wait.awaited)))
+            .collect()
+    }
+
+    /// Like [`TransactionSystem::waiter_count`], but without the lock waits that have not passed their deadlock check yet.
+    #[must_use]
+    pub fn checked_waiter_count(&self) -> usize {
+        self.locks.current_waits().values().filter(|wait| wait.is_checked).count()
+            + self.serializable.waiting()
+    }
+
+    fn lock_object(&self, key: LockKey) -> LockObject {
+        let (database, target, _) = describe(key);
+        LockObject::InDatabase(self.databases.lock().get(&database).copied().unwrap_or_default(), target)
+    }
+
+    fn awaited_object(&self, awaited: &Awaited) -> LockObject {
+        match awaited {
+            Awaited::Grant(key, ..) => self.lock_object(*key),
+            Awaited::End(_, id) => LockObject::Transaction(*id),
+            Awaited::Release(release) => LockObject::Session(release.session),
+        }
     }
 
     /// Returns the owners that block `owner`, whether it waits for a lock or for a transaction to end.

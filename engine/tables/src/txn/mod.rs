@@ -21,7 +21,8 @@
 //! | `bulk_inserts` | coordination of unique checks with bulk index insertions |
 //! | `moves` | rows that were deleted by a move to another partition |
 //! | `in_flight` | whether a statement is waiting for its commit to become durable |
-//! | `recent_tables` | the table locks that a transaction need not request again |
+//! | `waits` | waits for other transactions, their table locks and their snapshots |
+//! | `inner` | transactions that a statement runs beside its session's |
 //! | `receipt` | whether a session has committed anything, for a router that lost its engine |
 //! | `advisory` | advisory locks |
 //! | `savepoint`, `own` | subtransactions, and which ids belong to a transaction |
@@ -55,6 +56,7 @@ mod followers;
 mod horizons;
 mod id;
 mod in_flight;
+mod inner;
 mod lock;
 mod lock_status;
 mod lookaside;
@@ -63,7 +65,6 @@ mod moves;
 mod own;
 mod prepared;
 mod receipt;
-mod recent_tables;
 mod redefined;
 mod row_locks;
 mod running;
@@ -78,6 +79,7 @@ mod transaction;
 pub(crate) mod undo;
 pub mod version;
 pub(crate) mod visibility;
+mod waits;
 
 pub use active::CommitLogStatus;
 pub use advisory::{AdvisoryLockRequest, Scope, SessionLocks};
@@ -88,8 +90,8 @@ pub(crate) use horizons::{Readers, TreeOwner};
 pub use id::{FIRST_USER_OID, Isolation, LockOwner, TxId};
 pub use in_flight::poll_with_commit_lsn;
 pub(crate) use lock::{DatabaseNumber, LockKey};
-pub use lock::{LockWait, RowLock, TableLock};
-pub use lock_status::{LockEntry, LockTarget};
+pub use lock::{LockTimeouts, LockWait, RowLock, TableLock};
+pub use lock_status::{LockEntry, LockObject, LockStatus, LockTarget};
 pub(crate) use metrics::METRICS;
 pub(crate) use own::OwnTxIds;
 pub use prepared::{PREPARED_TRANSACTIONS_MAX, PreparedInfo, PreparedState, PreparedTransaction};

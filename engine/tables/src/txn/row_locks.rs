@@ -13,10 +13,6 @@ use super::{
 const LISTED_LOCKS_MAX: usize = 128;
 /// Larger row ids are hashes or tags, which no bitmap makes smaller.
 const COMPACT_ROW_MAX: u64 = 1 << 48;
-/// A transaction that holds this many locks in queues keeps no further keys of exclusion constraints.
-const LISTED_KEYS_MAX: usize = 4096;
-/// The key of an exclusion constraint that all transactions share which do not keep their keys locked.
-const UNLOCKED_KEYS: u64 = u64::MAX;
 
 /// Returns the lock for which an uncommitted version stands. A version does not show that it changed a key.
 fn lock_of_version(is_deletion: bool) -> Mode {
@@ -77,7 +73,7 @@ impl Transaction {
         };
         if let Answer::GrantedInBitmap(row) = answer {
             self.locks.push_row(row, request.mode.bit);
-        } else if let Some(before) = self.system.locks.complete(request, answer, self.lock_timeout()).await? {
+        } else if let Some(before) = self.system.locks.complete(request, answer, self.wait_limits()).await? {
             self.locks.push(AcquiredLock { key: request.key, before });
         }
         Ok(())
@@ -93,7 +89,7 @@ impl Transaction {
                 return Ok(Answer::Refused);
             }
             let gained =
-                locks.acquire(self.owner, row.turn(), request.mode, request.wait, self.lock_timeout());
+                locks.acquire(self.owner, row.turn(), request.mode, request.wait, self.wait_limits());
             if gained.await?.is_none() {
                 self.wait_for(writer, request.wait).await?;
             }
@@ -144,38 +140,15 @@ impl Transaction {
         self.system.locks.modes_of(self.owner, LockKey::row(self.system.number, table, row)) != 0
     }
 
-    /// Locks a key of an exclusion constraint. Unless it `must_keep` the lock, a large transaction holds it only until it asks for
-    /// the next, and must have written the key's row by then. Returns the other transactions that do so, because the caller must
-    /// examine their uncommitted rows.
+    /// Locks a key of an exclusion constraint.
     pub async fn lock_exclusion_key(
         &mut self,
         index: u32,
         hash: u64,
-        must_keep: bool,
+        _must_keep: bool,
     ) -> Result<Vec<LockOwner>, TxnError> {
-        let (database, exclusive) = (self.system.number, Mode::from(RowLock::Update));
-        if !must_keep && self.locks.keys().len() >= LISTED_KEYS_MAX && self.system.pool().has_aging_format() {
-            self.lock_row_id(index, UNLOCKED_KEYS, RowLock::KeyShare, LockWait::Block).await?;
-            let (locks, key) = (&self.system.locks, LockKey::row(database, index, hash));
-            let passed = self.locks.passing.extract_if(.., |(of, held)| *of == index && *held != key);
-            locks.release(self.owner, passed.map(|(_, key)| key));
-            if locks
-                .acquire(self.owner, key, exclusive, LockWait::Block, self.lock_timeout())
-                .await?
-                .is_some()
-            {
-                self.locks.passing.push((index, key));
-            }
-        } else {
-            let passed = self.locks.passing.extract_if(.., |(of, _)| *of == index);
-            self.system.locks.release(self.owner, passed.map(|(_, key)| key));
-            self.lock_row_id(index, hash, RowLock::Update, LockWait::Block).await?;
-        }
-        Ok(self.system.locks.holders_against(
-            self.owner,
-            LockKey::row(database, index, UNLOCKED_KEYS),
-            exclusive,
-        ))
+        self.lock_row_id(index, hash, RowLock::Update, LockWait::Block).await?;
+        Ok(Vec::new())
     }
 }
 

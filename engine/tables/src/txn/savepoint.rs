@@ -55,6 +55,7 @@ impl Transaction {
     /// from an error or cancellation in work that started after the savepoint.
     pub fn rollback_to_savepoint(&mut self, number: usize) {
         self.savepoints.truncate(number + 1);
+        let owners = (self.owner, self.session_owner());
         let Some(to) = self.savepoints.get_mut(number) else {
             return;
         };
@@ -70,9 +71,7 @@ impl Transaction {
             attached.rollback_to(*mark);
         }
         self.fresh = None;
-        if self.locks.release_since(&self.system.locks, self.owner, to.locks) {
-            self.recent_tables.clear();
-        }
+        self.locks.release_since(&self.system.locks, owners, to.locks);
         self.locks.set_savepoint(to.locks);
         if let Some(session) = &self.session {
             session.rollback_to(to.advisory);

@@ -9,9 +9,11 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use sextant_redo::Lsn;
 use sextant_volume_interface::LogStore;
+use tokio::sync::watch;
 
-use super::horizons::SessionKey;
-use super::{DatabaseNumber, OwnTxIds, Readers, SsiHandle};
+use super::horizons::SnapshotHolder;
+use super::lock::Release;
+use super::{DatabaseNumber, LockOwner, OwnTxIds, Readers, SsiHandle};
 
 /// An MVCC snapshot, which determines the rows that a statement sees. It is cheap to clone; keep a clone for as long as anything
 /// reads with it.
@@ -41,7 +43,9 @@ impl Snapshot {
 struct Registration {
     lsn: Lsn,
     database: DatabaseNumber,
-    session: Option<SessionKey>,
+    holder: SnapshotHolder,
+    /// A channel that closes with the registration, once another session has waited for that.
+    watched: Option<watch::Sender<()>>,
 }
 
 #[derive(Debug, Default)]
@@ -69,7 +73,7 @@ impl Pin {
     /// Makes the snapshot count for the temporary tables of all sessions.
     pub(super) fn share(&self) {
         if let Some(registration) = self.owner.registered.lock().in_use.get_mut(&self.number) {
-            registration.session = None;
+            registration.holder.session = None;
         }
     }
 }
@@ -86,21 +90,35 @@ impl Snapshots {
         self: &Arc<Self>,
         store: &dyn LogStore,
         database: DatabaseNumber,
-        session: Option<SessionKey>,
+        holder: SnapshotHolder,
     ) -> Arc<Pin> {
         let mut registered = self.registered.lock();
         let lsn = store.vdl();
         let number = registered.next;
         registered.next += 1;
-        registered.in_use.insert(number, Registration { lsn, database, session });
+        registered.in_use.insert(number, Registration { lsn, database, holder, watched: None });
         Arc::new(Pin { lsn, number, owner: self.clone() })
     }
 
     /// Returns the LSN at or below which all commits are visible to every current and future snapshot of `readers`.
     pub(crate) fn horizon(&self, store: &dyn LogStore, readers: Readers) -> Lsn {
         let registered = self.registered.lock();
-        let oldest = registered.in_use.values().find(|one| readers.include(one.database, one.session));
+        let oldest = registered.in_use.values().find(|one| readers.include(one.database, one.holder.session));
         oldest.map_or_else(|| store.vdl(), |one| one.lsn)
+    }
+
+    /// Returns a signal for each snapshot below `lsn` that another session of the database holds.
+    pub(super) fn watch_older(&self, lsn: Lsn, database: DatabaseNumber, asker: LockOwner) -> Vec<Release> {
+        let mut releases = Vec::new();
+        for one in self.registered.lock().in_use.values_mut().take_while(|one| one.lsn < lsn) {
+            if let Some(session) =
+                one.holder.awaited_as.filter(|session| *session != asker && one.database == database)
+            {
+                let channel = one.watched.get_or_insert_with(|| watch::Sender::new(())).subscribe();
+                releases.push(Release { session, channel });
+            }
+        }
+        releases
     }
 
     /// Returns the LSN of the oldest snapshot in use.
@@ -133,7 +151,7 @@ mod tests {
             store.append(space, &mut mtr, &mut |_| {})
         };
         let snapshots = Arc::new(Snapshots::default());
-        let take = || snapshots.take(&*store, DatabaseNumber::FIRST, None);
+        let take = || snapshots.take(&*store, DatabaseNumber::FIRST, SnapshotHolder::default());
         let before = log();
         let (first, second) = (take(), take());
         let after = log();

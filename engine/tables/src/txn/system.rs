@@ -19,7 +19,7 @@ use super::bulk_inserts::BulkInserts;
 use super::commit_table::CommitTable;
 use super::drops::{PendingDrops, Visitors};
 use super::exported::Exports;
-use super::horizons::{Readers, SessionKey, TreeOwner};
+use super::horizons::{Readers, SnapshotHolder, TreeOwner};
 use super::lock::LockManager;
 use super::moves::Moves;
 use super::prepared::PreparedTransactions;
@@ -353,31 +353,31 @@ impl TransactionSystem {
     }
 
     pub(crate) fn pin(&self) -> Arc<Pin> {
-        self.pin_in(None)
+        self.pin_in(SnapshotHolder::default())
     }
 
-    pub(super) fn pin_in(&self, session: Option<SessionKey>) -> Arc<Pin> {
-        self.snapshots.take(&**self.pool.store(), self.number, session)
+    pub(super) fn pin_in(&self, holder: SnapshotHolder) -> Arc<Pin> {
+        self.snapshots.take(&**self.pool.store(), self.number, holder)
     }
 
     /// Takes the snapshot of a serializable transaction and registers the transaction with SSI.
     pub(super) fn pin_serializable(
         &self,
-        session: Option<SessionKey>,
+        holder: SnapshotHolder,
         read_only: bool,
     ) -> (Arc<Pin>, Option<Arc<SsiHandle>>) {
         self.serializable.begin(read_only, || {
-            let pin = self.pin_in(session);
+            let pin = self.pin_in(holder);
             (pin.lsn, pin)
         })
     }
 
     /// Waits for a safe snapshot for a SERIALIZABLE READ ONLY DEFERRABLE transaction, which then needs no tracking.
-    pub(super) async fn pin_safe(&self, session: Option<SessionKey>) -> Result<Arc<Pin>, TxnError> {
+    pub(super) async fn pin_safe(&self, holder: SnapshotHolder) -> Result<Arc<Pin>, TxnError> {
         let store = self.pool.store();
         loop {
             let judged = self.serializable.wait_for_safe_snapshot(|| {
-                let pin = self.pin_in(session);
+                let pin = self.pin_in(holder);
                 (pin.lsn, pin)
             });
             match judged.await {
@@ -422,7 +422,7 @@ impl TransactionSystem {
     /// Returns the number of transactions waiting for a lock, for another transaction to end, or for a safe snapshot.
     #[must_use]
     pub fn waiter_count(&self) -> usize {
-        self.locks.waiting(|id| self.commits.active.get(id).is_some()) + self.serializable.waiting()
+        self.locks.current_waits().len() + self.serializable.waiting()
     }
 
     /// Returns the LSN of the oldest snapshot in use, which limits vacuum, or `None` if there is none.

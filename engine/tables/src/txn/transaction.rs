@@ -12,8 +12,8 @@ use sextant_volume_interface::OpenTransaction;
 
 use super::active::{ActiveTxn, CommitLogStatus};
 use super::in_flight;
-use super::lock::{AcquiredLock, HeldLocks, Mode};
-use super::recent_tables::RecentTables;
+use super::inner::Membership;
+use super::lock::{HeldLocks, Mode};
 use super::savepoint::Savepoint;
 use super::snapshot::Pin;
 use super::undo::UndoWriter;
@@ -57,12 +57,16 @@ pub struct Transaction {
     deferrable: bool,
     pub(super) tracked: Option<Arc<SsiHandle>>,
     pub(super) locks: HeldLocks,
-    pub(super) recent_tables: RecentTables,
+    /// The session, if this is an inner transaction.
+    pub(super) membership: Option<Arc<Membership>>,
     pub(super) undo: UndoWriter,
     /// The LSN of the newest commit that this transaction depends on or whose data it returned. That commit
     /// may not be durable yet.
     observed: Lsn,
-    lock_timeout: Option<Duration>,
+    /// A lock timeout that replaces the session's.
+    pub(super) lock_timeout: Option<Option<Duration>>,
+    pub(super) yields_in_deadlocks: bool,
+    pub(super) is_exempt_from_snapshot_waits: bool,
     /// The most recently inserted range of rows, all in one table.
     pub(super) fresh: Option<(Tree, Range<u64>)>,
     /// The attached state in attachment order, with at most one value of each type.
@@ -108,10 +112,12 @@ impl Transaction {
             deferrable: false,
             tracked: None,
             locks: HeldLocks::default(),
-            recent_tables: RecentTables::default(),
+            membership: None,
             undo: UndoWriter::default(),
             observed: Lsn::ZERO,
             lock_timeout: None,
+            yields_in_deadlocks: false,
+            is_exempt_from_snapshot_waits: false,
             fresh: None,
             attached: Vec::new(),
             values: 0,
@@ -125,6 +131,7 @@ impl Transaction {
     pub fn begin_next_in_session(&self, isolation: Isolation) -> Transaction {
         let mut next = Transaction::new(self.system.clone(), self.owner, isolation);
         next.session.clone_from(&self.session);
+        next.membership.clone_from(&self.membership);
         next.receipt.clone_from(&self.receipt);
         (next.lock_timeout, next.successions) = (self.lock_timeout, self.successions + 1);
         next
@@ -164,11 +171,6 @@ impl Transaction {
     #[must_use]
     pub fn default_compression(&self) -> Compression {
         self.default_compression
-    }
-
-    /// Sets the maximum time to wait for a lock. `None` means no limit.
-    pub fn set_lock_timeout(&mut self, timeout: Option<Duration>) {
-        self.lock_timeout = timeout;
     }
 
     /// Declares the transaction read-only, which reduces conflicts under SERIALIZABLE. Call this before the
@@ -265,7 +267,7 @@ impl Transaction {
             && self.read_only
             && self.isolation == Isolation::Serializable
         {
-            self.pin = Some(self.system.pin_safe(self.session_key()).await?);
+            self.pin = Some(self.system.pin_safe(self.snapshot_holder()).await?);
         }
         if self.isolation.uses_transaction_snapshot() {
             self.pinned();
@@ -285,7 +287,7 @@ impl Transaction {
             (Some(pin), _) => pin,
             (None, Isolation::ReadCommitted | Isolation::RepeatableRead) => self.take_snapshot(),
             (None, Isolation::Serializable) => {
-                let (pin, begun) = self.system.pin_serializable(self.session_key(), self.read_only);
+                let (pin, begun) = self.system.pin_serializable(self.snapshot_holder(), self.read_only);
                 self.tracked = begun;
                 pin
             }
@@ -297,7 +299,7 @@ impl Transaction {
     /// every commit that has released its locks, durable or not. Its own commit follows those in the log.
     fn take_snapshot(&mut self) -> Arc<Pin> {
         let current = self.pin.take().filter(|pin| pin.lsn == self.system.pool().store().vdl());
-        let pin = current.unwrap_or_else(|| self.system.pin_in(self.session_key()));
+        let pin = current.unwrap_or_else(|| self.system.pin_in(self.snapshot_holder()));
         self.visible_lsn =
             if self.sees_logged_commits() { self.system.last_unlocked_commit() } else { Lsn::ZERO };
         self.record_read_dependency(self.visible_lsn);
@@ -341,12 +343,6 @@ impl Transaction {
     /// Returns the command number at which the current statement began.
     pub(crate) fn statement(&self) -> u32 {
         self.statement
-    }
-
-    /// Returns the maximum time to wait for a lock.
-    #[must_use]
-    pub fn lock_timeout(&self) -> Option<Duration> {
-        self.lock_timeout
     }
 
     /// Whether the transaction's reads and writes are tracked for SERIALIZABLE.
@@ -429,62 +425,32 @@ impl Transaction {
         }
     }
 
-    async fn lock(&mut self, key: LockKey, mode: Mode, wait: LockWait) -> Result<(), TxnError> {
-        let gained = self.system.locks.acquire(self.owner, key, mode, wait, self.lock_timeout).await?;
-        if let Some(before) = gained {
-            self.locks.push(AcquiredLock { key, before });
-        }
-        Ok(())
-    }
-
     /// Locks a table until the end of the transaction.
     pub async fn lock_table(&mut self, oid: u32, lock: TableLock, wait: LockWait) -> Result<(), TxnError> {
-        if self.recent_tables.contains((oid, lock)) {
+        let key = LockKey::table(self.system.number, oid);
+        if self.holds_table(key, lock) {
             return Ok(());
         }
         let unlocked = self.system.last_unlocked_commit();
-        let key = LockKey::table(self.system.number, oid);
-        self.lock(key, lock.into(), wait).await?;
+        let (locks, session, mode) = (&self.system.locks, self.session_owner(), Mode::from(lock));
+        if !locks.try_fast_path(session, key, mode) {
+            Box::pin(locks.acquire_table(session, key, mode, wait, self.wait_limits())).await?;
+        }
+        self.locks.push_table(key, mode.bit);
         self.has_locked |= lock != TableLock::AccessShare
             || self.system.last_unlocked_commit() != unlocked
             || self.system.redefined.contains(key, self.system.pool().store().vdl());
-        self.recent_tables.add((oid, lock));
         Ok(())
     }
 
-    /// Whether all these tables are known to be locked. It may be false although they are.
+    /// Whether the transaction has locked all these tables.
     #[must_use]
     pub fn has_recently_locked(&self, tables: &[(u32, TableLock)]) -> bool {
-        tables.iter().all(|lock| self.recent_tables.contains(*lock))
+        tables.iter().all(|(oid, lock)| self.holds_table(LockKey::table(self.system.number, *oid), *lock))
     }
 
-    /// Waits until all current holders of locks that conflict with `lock` have released them. Other transactions may take such
-    /// locks in the meantime.
-    pub async fn wait_for_table_lockers(&mut self, oid: u32, lock: TableLock) -> Result<(), TxnError> {
-        let key = LockKey::table(self.system.number, oid);
-        self.system.locks.wait_for_holders(self.owner, key, lock.into(), self.lock_timeout).await
-    }
-
-    /// Waits until another transaction has ended.
-    pub(crate) async fn wait_for(&self, id: TxId, wait: LockWait) -> Result<(), TxnError> {
-        let Some(active) = self.system.commits.active.get(id) else {
-            return Ok(());
-        };
-        if wait == LockWait::NoWait {
-            return Err(TxnError::LockNotAvailable);
-        }
-        let other = (active.owner, id);
-        self.system.locks.wait_for_end(self.owner, other, active.ended(id), self.lock_timeout).await
-    }
-
-    /// Waits until all transactions that have written so far have ended, and their commits are durable. This transaction must not
-    /// have written.
-    pub async fn wait_for_running_writers(&self) -> Result<(), TxnError> {
-        for id in self.system.commits.active.ids() {
-            self.wait_for(id, LockWait::Block).await?;
-        }
-        let store = self.system.pool().store();
-        store.durable(store.last()).await.map_err(|e| TxnError::Storage(e.into()))
+    fn holds_table(&self, key: LockKey, lock: TableLock) -> bool {
+        self.locks.table_modes(key) & (Mode::from(lock).bit | Mode::from(TableLock::AccessExclusive).bit) != 0
     }
 
     /// Returns the number of lock acquisitions so far. As a mark, it is good only for releasing the next acquisition.
@@ -501,9 +467,8 @@ impl Transaction {
 
     /// Releases the locks acquired since [`Transaction::lock_mark`] returned `mark`.
     pub fn release_locks_since(&mut self, mark: usize) {
-        if self.locks.release_since(&self.system.locks, self.owner, mark) {
-            self.recent_tables.clear();
-        }
+        let owners = (self.owner, self.session_owner());
+        self.locks.release_since(&self.system.locks, owners, mark);
     }
 
     /// Remembers rows that this transaction has just inserted.
@@ -646,9 +611,7 @@ impl Transaction {
     }
 
     fn exclusive_table_locks(&self) -> Vec<LockKey> {
-        let exclusive = Mode::from(TableLock::AccessExclusive).bit;
-        let tables = self.locks.keys().filter(|key| matches!(key, LockKey::Table(..)));
-        tables.filter(|key| self.system.locks.modes_of(self.owner, *key) & exclusive != 0).collect()
+        self.locks.keys().filter(|key| self.holds_table(*key, TableLock::AccessExclusive)).collect()
     }
 
     /// Releases all of the transaction's resources, after its outcome has been decided. Calling it again has no effect.
@@ -681,7 +644,7 @@ impl Transaction {
             (None, _) => {}
         }
         self.pin = None;
-        self.locks.release_since(&system.locks, self.owner, 0);
+        self.release_locks_since(0);
         if let Some(session) = self.session.take() {
             session.end_transaction();
         }

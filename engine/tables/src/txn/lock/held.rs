@@ -29,8 +29,8 @@ pub(crate) struct HeldLocks {
     /// The mark of the innermost savepoint.
     savepoint: usize,
     highest_mark: AtomicUsize,
-    /// For each exclusion constraint, a key that is locked only until the next one is.
-    pub(crate) passing: Vec<(u32, LockKey)>,
+    /// The modes held on each table, so that a repeated request touches no shared state.
+    tables: HashMap<LockKey, u8>,
 }
 
 impl HeldLocks {
@@ -81,6 +81,17 @@ impl HeldLocks {
         self.count += 1;
     }
 
+    pub(crate) fn table_modes(&self, key: LockKey) -> u8 {
+        self.tables.get(&key).copied().unwrap_or(0)
+    }
+
+    pub(crate) fn push_table(&mut self, key: LockKey, modes: u8) {
+        let held = self.tables.entry(key).or_default();
+        let before = *held;
+        *held |= modes;
+        self.push(AcquiredLock { key, before });
+    }
+
     pub(crate) fn push_row(&mut self, row: BlockRow, bit: u8) {
         self.latest = Some((self.count, row, bit));
         self.push_block(row.block).insert(row.offset, bit);
@@ -121,16 +132,18 @@ impl HeldLocks {
         }
     }
 
-    /// Releases the acquisitions from `mark` on. Returns whether a table lock was among them.
-    pub(crate) fn release_since(&mut self, table: &LockManager, owner: LockOwner, mark: usize) -> bool {
-        table.release(owner, self.passing.drain(..).map(|(_, key)| key));
+    /// Releases the acquisitions from `mark` on. Table locks belong to the `session`.
+    pub(crate) fn release_since(
+        &mut self,
+        table: &LockManager,
+        (owner, session): (LockOwner, LockOwner),
+        mark: usize,
+    ) {
         let first = self.listed.partition_point(|(before, _)| *before < mark);
         let is_table = |lock: &AcquiredLock| matches!(lock.key, LockKey::Table(..));
-        let release_listed = |of_tables: bool| {
-            let locks = self.listed[first..].iter().rev().filter(|(_, lock)| is_table(lock) == of_tables);
-            locks.for_each(|(_, lock)| table.retract(owner, &[*lock]));
-        };
-        release_listed(false);
+        for (_, lock) in self.listed[first..].iter().rev().filter(|(_, lock)| !is_table(lock)) {
+            table.retract(owner, &[*lock]);
+        }
         while let Some(layer) = self.layers.pop_if(|layer| layer.start >= mark) {
             self.latest = None;
             for (block, locks) in &layer.blocks {
@@ -146,10 +159,14 @@ impl HeldLocks {
             table.shard_of_block(row.block).lock().release_block(owner, row.block, &one);
         }
         // The tables come last, so that no block names a tree that its next owner may drop.
-        release_listed(true);
+        for (_, lock) in self.listed.drain(first..).rev().filter(|(_, lock)| is_table(lock)) {
+            if let Some(held) = self.tables.get_mut(&lock.key) {
+                table.release_table(session, lock.key, *held & !lock.before);
+                *held = lock.before;
+            }
+        }
         self.count = self.count.min(mark);
         let highest = self.highest_mark.get_mut();
         *highest = mark.min(*highest);
-        self.listed.drain(first..).any(|(_, lock)| is_table(&lock))
     }
 }

@@ -6,11 +6,16 @@
 //! - The **version** that a large transaction has written. The lock table knows only the blocks of row ids that have such versions.
 
 mod block;
+mod deadlock;
+mod fast_path;
 mod held;
+mod holders;
 mod manager;
 mod mode;
 mod queue;
 mod shard;
+mod wait;
+mod waiters;
 
 pub(crate) use block::{Block, BlockLocks, BlockRow};
 pub(crate) use held::HeldLocks;
@@ -18,3 +23,5 @@ pub(crate) use manager::{AcquiredLock, LockManager};
 pub(crate) use mode::{DatabaseNumber, LockKey, Mode};
 pub use mode::{LockWait, RowLock, TableLock};
 pub(crate) use shard::{Answer, Request};
+pub use wait::LockTimeouts;
+pub(crate) use wait::{Awaited, Release, WaitLimits};

@@ -108,7 +108,19 @@ pub(crate) struct Mode {
     pub(crate) implied_by: u8,
 }
 
+/// The largest number of modes that a kind of lock has.
+pub(super) const MODES: usize = 8;
+
+/// Iterates over the numbers of the modes in a mask.
+pub(super) fn mode_numbers(modes: u8) -> impl Iterator<Item = usize> {
+    (0..MODES).filter(move |n| modes & 1 << n != 0)
+}
+
 impl Mode {
+    pub(super) fn number(self) -> usize {
+        self.bit.trailing_zeros() as usize
+    }
+
     /// Returns an advisory lock mode. Neither mode implies the other, because each is released separately.
     pub(crate) fn advisory(shared: bool) -> Mode {
         match shared {
@@ -147,8 +159,8 @@ impl From<TableLock> for Mode {
         Mode {
             bit: 1 << n,
             conflicts,
-            // ACCESS EXCLUSIVE implies every mode. Other table lock modes imply only themselves.
-            implied_by: 1 << n | 0b1000_0000,
+            // No mode implies another, because different transactions of a session may hold them.
+            implied_by: 1 << n,
         }
     }
 }

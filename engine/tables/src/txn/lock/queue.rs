@@ -1,30 +1,21 @@
 //! The holders and waiters of a single lock. This code never blocks; it wakes waiters through their channels.
-
-use std::collections::VecDeque;
+//!
+//! Requesting, granting, cancelling and releasing take a few tree lookups for each mode, however many hold or await the lock.
 
 use tokio::sync::oneshot;
 
 use super::Mode;
+use super::holders::Holders;
+use super::mode::MODES;
+use super::waiters::{Position, Waiter, Waiters};
 use crate::txn::LockOwner;
-
-#[derive(Debug)]
-struct Holder {
-    owner: LockOwner,
-    modes: u8,
-}
-
-#[derive(Debug)]
-struct Waiter {
-    owner: LockOwner,
-    mode: Mode,
-    wake: oneshot::Sender<()>,
-}
 
 /// The holders and the wait queue of one lock.
 #[derive(Debug, Default)]
 pub(super) struct Queue {
-    holders: Vec<Holder>,
-    waiters: VecDeque<Waiter>,
+    holders: Holders,
+    /// The waiters, if there are any.
+    waiters: Option<Box<Waiters>>,
 }
 
 /// Whether a new request queues behind earlier waiters that it conflicts with.
@@ -51,143 +42,149 @@ pub(super) enum Acquired {
 }
 
 impl Queue {
-    fn modes_of(&self, owner: LockOwner) -> u8 {
-        self.holders.iter().find(|h| h.owner == owner).map_or(0, |h| h.modes)
+    /// Returns the modes that `owner` holds.
+    pub(super) fn held(&self, owner: LockOwner) -> u8 {
+        self.holders.modes_of(owner)
     }
 
-    fn holders_conflict(&self, owner: LockOwner, mode: Mode) -> bool {
-        self.holders.iter().any(|h| h.owner != owner && h.modes & mode.conflicts != 0)
+    /// Iterates over the holders of `modes` other than `owner`.
+    pub(super) fn other_holders(&self, owner: LockOwner, modes: u8) -> impl Iterator<Item = LockOwner> {
+        self.holders.of(modes).filter(move |holder| *holder != owner)
     }
 
-    fn grant(&mut self, owner: LockOwner, mode: Mode) {
-        self.add_modes(owner, mode.bit);
+    pub(super) fn waiter(&self, owner: LockOwner) -> Option<Waiter> {
+        self.waiters.as_ref()?.get(owner)
+    }
+
+    /// Returns all waiters in queue order.
+    pub(super) fn waiters(&self) -> Vec<Waiter> {
+        self.waiters.as_ref().map(|waiters| waiters.in_order()).unwrap_or_default()
+    }
+
+    /// Iterates over the nearest waiter ahead of `waiter` for each conflicting mode.
+    pub(super) fn nearest_blockers(&self, waiter: Waiter) -> impl Iterator<Item = Waiter> {
+        self.waiters
+            .iter()
+            .flat_map(move |waiters| waiters.nearest_ahead(waiter.position, waiter.mode.conflicts))
+    }
+
+    fn is_blocked(&self, request: Waiter) -> bool {
+        self.other_holders(request.owner, request.mode.conflicts).next().is_some()
+            || self.nearest_blockers(request).next().is_some()
     }
 
     /// Gives `owner` these modes, whatever others hold.
     pub(super) fn add_modes(&mut self, owner: LockOwner, modes: u8) {
-        match self.holders.iter_mut().find(|h| h.owner == owner) {
-            Some(holder) => holder.modes |= modes,
-            None => self.holders.push(Holder { owner, modes }),
-        }
+        self.holders.add(owner, modes);
     }
 
-    /// Grants the lock unless a holder conflicts or, depending on `turns`, an earlier waiter does.
-    pub(super) fn acquire(&mut self, owner: LockOwner, mode: Mode, turns: QueuePolicy) -> Acquired {
-        let held = self.modes_of(owner);
+    /// Grants the lock unless a holder conflicts or, depending on `policy`, an earlier waiter does.
+    pub(super) fn acquire(&mut self, owner: LockOwner, mode: Mode, policy: QueuePolicy) -> Acquired {
+        let held = self.held(owner);
         if held & mode.implied_by != 0 {
             return Acquired::Granted(None);
         }
-        let overtakes = |w: &Waiter| w.owner != owner && w.mode.bit & mode.conflicts != 0;
-        let before = match turns {
-            QueuePolicy::Fair => self.place(held),
-            QueuePolicy::Strict => self.waiters.len(),
+        let position = match policy {
+            QueuePolicy::Fair => self.first_blocked_by(held).map_or(Position::MAX, |next| next.position),
+            QueuePolicy::Strict => Position::MAX,
             QueuePolicy::BypassWaiters => 0,
         };
-        let waits_its_turn = self.waiters.iter().take(before).any(overtakes);
-        if waits_its_turn || self.holders_conflict(owner, mode) {
+        if !self.is_empty() && self.is_blocked(Waiter { owner, mode, position }) {
             return Acquired::Blocked;
         }
-        self.grant(owner, mode);
+        self.holders.add(owner, mode.bit);
         Acquired::Granted(Some(held))
     }
 
-    /// Returns the queue position for an owner that holds the modes `held`: before the first waiter that these modes block, or
-    /// else at the end.
-    fn place(&self, held: u8) -> usize {
-        self.waiters.iter().position(|w| w.mode.conflicts & held != 0).unwrap_or(self.waiters.len())
+    pub(super) fn first_blocked_by(&self, held: u8) -> Option<Waiter> {
+        let blocked = self.waiters.as_ref()?.heads(u8::MAX).filter(|head| head.mode.conflicts & held != 0);
+        blocked.min_by_key(|head| head.position)
     }
 
-    /// Adds `owner` to the wait queue.
+    /// Whether the first waiter that `owner` blocks holds a mode that conflicts with `mode`, so that neither could ever upgrade.
+    pub(super) fn is_upgrade_deadlock(&self, owner: LockOwner, mode: Mode) -> bool {
+        self.first_blocked_by(self.held(owner))
+            .is_some_and(|other| self.held(other.owner) & mode.conflicts != 0)
+    }
+
+    /// Adds `owner` to the queue: ahead of the first waiter that its modes block, or else at the end.
     pub(super) fn wait(&mut self, owner: LockOwner, mode: Mode, wake: oneshot::Sender<()>) {
-        let at = self.place(self.modes_of(owner));
-        self.waiters.insert(at, Waiter { owner, mode, wake });
-    }
-
-    /// Returns the other owners that hold a mode that conflicts with `mode`.
-    pub(super) fn holders_against(&self, owner: LockOwner, mode: Mode) -> Vec<LockOwner> {
-        let conflicting = self.holders.iter().filter(|h| h.owner != owner && h.modes & mode.conflicts != 0);
-        conflicting.map(|h| h.owner).collect()
+        let next = self.first_blocked_by(self.held(owner)).map(|next| next.owner);
+        self.waiters.get_or_insert_default().insert(owner, mode, next, wake);
     }
 
     /// Returns the holders and earlier waiters that block `owner`.
     pub(super) fn blockers(&self, owner: LockOwner) -> Vec<LockOwner> {
-        let Some(at) = self.waiters.iter().position(|w| w.owner == owner) else {
-            return Vec::new();
-        };
-        let conflicts = self.waiters[at].mode.conflicts;
-        let holders = self.holders.iter().filter(|h| h.modes & conflicts != 0).map(|h| h.owner);
-        let ahead = self.waiters.iter().take(at).filter(|w| w.mode.bit & conflicts != 0).map(|w| w.owner);
-        holders.chain(ahead).filter(|o| *o != owner).collect()
+        let Some(waiter) = self.waiter(owner) else { return Vec::new() };
+        let ahead = self.waiters().into_iter().filter(|other| other.blocks(waiter)).map(|other| other.owner);
+        self.other_holders(owner, waiter.mode.conflicts).chain(ahead).collect()
     }
 
     /// Removes `owner` as both holder and waiter.
     pub(super) fn remove(&mut self, owner: LockOwner) {
-        self.holders.retain(|h| h.owner != owner);
-        self.waiters.retain(|w| w.owner != owner);
+        self.dequeue(owner);
+        self.reduce(owner, 0);
+    }
+
+    /// Releases the modes of `owner` that are not in `kept`.
+    pub(super) fn reduce(&mut self, owner: LockOwner, kept: u8) {
+        self.holders.remove(owner, !kept);
         self.wake();
     }
 
-    /// Reduces the modes that `owner` holds to `before`.
-    pub(super) fn reduce(&mut self, owner: LockOwner, before: u8) {
-        if let Some(at) = self.holders.iter().position(|h| h.owner == owner) {
-            self.holders[at].modes &= before;
-            if self.holders[at].modes == 0 {
-                self.holders.swap_remove(at);
-            }
+    /// Cancels `owner`'s wait for `mode`. If the mode was granted in the meantime, it is released.
+    pub(super) fn give_up(&mut self, owner: LockOwner, mode: Mode) {
+        self.dequeue(owner);
+        self.reduce(owner, !mode.bit);
+    }
+
+    /// Puts the waiters in a new order, which must list them all.
+    pub(super) fn reorder(&mut self, order: &[Waiter]) {
+        if let Some(waiters) = &mut self.waiters {
+            waiters.renumber(order);
         }
         self.wake();
     }
 
-    /// Cancels `owner`'s wait for `mode`. If the mode was granted in the meantime, it is released, unless it is in the previously
-    /// `held` modes.
-    pub(super) fn give_up(&mut self, owner: LockOwner, mode: Mode, held: u8) {
-        let waiting = self.waiters.len();
-        self.waiters.retain(|w| w.owner != owner);
-        if waiting == self.waiters.len()
-            && let Some(at) = self.holders.iter().position(|h| h.owner == owner)
-        {
-            self.holders[at].modes = (self.holders[at].modes & !mode.bit) | held;
-            if self.holders[at].modes == 0 {
-                self.holders.swap_remove(at);
-            }
-        }
-        self.wake();
-    }
-
-    /// Iterates over the holders and waiters as (owner, modes, granted).
+    /// Iterates over the holders and waiters as (owner, mode bit, granted).
     pub(super) fn entries(&self) -> impl Iterator<Item = (LockOwner, u8, bool)> {
-        let held = self.holders.iter().map(|holder| (holder.owner, holder.modes, true));
-        held.chain(self.waiters.iter().map(|waiter| (waiter.owner, waiter.mode.bit, false)))
+        let held = (0..MODES).flat_map(|n| self.holders.of(1 << n).map(move |owner| (owner, 1u8 << n, true)));
+        held.chain(self.waiters().into_iter().map(|waiter| (waiter.owner, waiter.mode.bit, false)))
     }
 
-    /// Returns the modes that `owner` holds.
-    pub(super) fn held(&self, owner: LockOwner) -> u8 {
-        self.modes_of(owner)
+    fn dequeue(&mut self, owner: LockOwner) -> Option<oneshot::Sender<()>> {
+        let wake = self.waiters.as_mut()?.remove(owner);
+        self.waiters.take_if(|waiters| waiters.is_empty());
+        wake
     }
 
-    /// Grants the lock to every eligible waiter in queue order. No waiter overtakes an earlier one that it conflicts with.
+    /// Grants the lock to every waiter that nothing blocks, and wakes only those.
     fn wake(&mut self) {
-        let mut blocked = 0u8;
-        let mut at = 0;
-        while at < self.waiters.len() {
-            let (owner, mode) = (self.waiters[at].owner, self.waiters[at].mode);
-            if blocked & mode.conflicts != 0 || self.holders_conflict(owner, mode) {
-                blocked |= mode.bit;
-                at += 1;
-                continue;
-            }
-            self.grant(owner, mode);
-            if let Some(waiter) = self.waiters.remove(at) {
-                // A send error means that the waiter was cancelled. Its guard then releases the lock through
-                // `give_up`.
-                let _ = waiter.wake.send(());
+        while let Some(Waiter { owner, mode, .. }) = self.next_to_grant() {
+            self.holders.add(owner, mode.bit);
+            if let Some(wake) = self.dequeue(owner) {
+                // A send error means that the waiter was cancelled. Its guard then releases the lock through `give_up`.
+                let _ = wake.send(());
             }
         }
+    }
+
+    /// Finds a waiter that nothing blocks. What blocks the first waiter for a mode also blocks the later ones, except for one that
+    /// is itself the only holder in the way.
+    fn next_to_grant(&self) -> Option<Waiter> {
+        let waiters = self.waiters.as_ref()?;
+        waiters.heads(u8::MAX).find_map(|head| {
+            let candidate = match self.other_holders(head.owner, head.mode.conflicts).next() {
+                Some(holder) => waiters.get(holder)?,
+                None => head,
+            };
+            (!self.is_blocked(candidate)).then_some(candidate)
+        })
     }
 
     /// Whether the lock has no holders or waiters, so that the queue can be removed.
     pub(super) fn is_empty(&self) -> bool {
-        self.holders.is_empty() && self.waiters.is_empty()
+        self.holders.is_empty() && self.waiters.is_none()
     }
 }
 
@@ -258,7 +255,7 @@ mod tests {
         queue.acquire(A, RowLock::Share.into(), QueuePolicy::Fair);
         let _b = wait(&mut queue, B, RowLock::Update);
         let mut c = wait(&mut queue, C, RowLock::Share);
-        queue.give_up(B, RowLock::Update.into(), 0);
+        queue.give_up(B, RowLock::Update.into());
         assert!(c.try_recv().is_ok());
         assert_eq!(queue.held(B), 0);
     }

@@ -36,8 +36,14 @@ pub(crate) enum Answer {
     Granted(Option<u8>),
     GrantedInBitmap(BlockRow),
     Refused,
-    /// The owner waits in the queue, and holds these modes so far.
-    Queued(oneshot::Receiver<()>, u8),
+    /// The owner waits in the queue.
+    Queued {
+        woken: oneshot::Receiver<()>,
+        /// The modes that it holds so far.
+        held: u8,
+        /// Whether it and another holder each wait for the other to release the lock.
+        is_deadlock: bool,
+    },
 }
 
 /// The owners whose versions may lock a row, each with the root of the table's tree.
@@ -137,7 +143,7 @@ impl Shard {
             return Answer::GrantedInBitmap(row);
         }
         let answer = self.request_in_queue(request, own);
-        if matches!(answer, Answer::Queued(..)) {
+        if matches!(answer, Answer::Queued { .. }) {
             self.move_to_queue(row);
         }
         answer
@@ -158,8 +164,9 @@ impl Shard {
             Acquired::Blocked if wait == LockWait::NoWait => Answer::Refused,
             Acquired::Blocked => {
                 let (wake, woken) = oneshot::channel();
+                let is_deadlock = queue.is_upgrade_deadlock(owner, mode);
                 queue.wait(owner, mode, wake);
-                Answer::Queued(woken, queue.held(owner) | in_bitmaps)
+                Answer::Queued { woken, held: queue.held(owner) | in_bitmaps, is_deadlock }
             }
         })
     }

@@ -157,8 +157,12 @@ impl Transaction {
             }
         }
         let subs: Vec<_> = self.active.iter().flat_map(|top| top.subs()).map(TxId).collect();
+        let modes = |key| match key {
+            LockKey::Table(..) => self.locks.table_modes(key),
+            _ => self.system.locks.modes_of(self.owner, key),
+        };
         Record {
-            locks: keys.into_iter().map(|key| (key, self.system.locks.modes_of(self.owner, key))).collect(),
+            locks: keys.into_iter().map(|key| (key, modes(key))).collect(),
             moves: subs.iter().chain([&info.id]).flat_map(|by| self.system.moves.of(*by)).collect(),
             reads: self.tracked.as_ref().map(|tracked| tracked.relations_read()),
             info,

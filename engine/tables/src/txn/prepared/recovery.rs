@@ -85,7 +85,10 @@ impl TransactionSystem {
                 LockKey::Advisory(_, is_pair, number) => LockKey::Advisory(self.number, is_pair, number),
             };
             self.locks.restore(owner, key, modes);
-            txn.locks.push(AcquiredLock { key, before: 0 });
+            match key {
+                LockKey::Table(..) => txn.locks.push_table(key, modes),
+                _ => txn.locks.push(AcquiredLock { key, before: 0 }),
+            }
         }
         for (block, locks) in record.blocks {
             let block = Block { database: self.number, ..block };
