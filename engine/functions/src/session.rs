@@ -9,7 +9,7 @@ use sextant_expr::{EvalCx, Statement, Step, wait};
 use sextant_pages::btree::Tree;
 use sextant_session::database::sessions::undefined_database;
 use sextant_tables::table::RowId;
-use sextant_tables::txn::LockOwner;
+use sextant_tables::txn::{LockOwner, TransactionSystem};
 use sextant_values::functions::Function;
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, function, now_micros, sqlstate};
 
@@ -175,32 +175,38 @@ fn tablespace_size(cx: &EvalCx<'_>, tablespace: &Datum) -> Step<Datum> {
     }
 }
 
-/// Returns the process IDs of the sessions that block the session `pid`.
-fn blocking_pids(cx: &EvalCx<'_>, pid: i64) -> SqlResult<Vec<i32>> {
-    let sessions = cx.ctx.sessions().map(|sessions| sessions.all()).unwrap_or_default();
-    let owner = sessions.iter().find(|session| i64::from(session.pid) == pid).and_then(|of| of.owner);
-    let blocking: Vec<LockOwner> = match owner {
-        Some(owner) => cx.db()?.txns.blocking_owners(owner),
-        None => Vec::new(),
+/// Finds the sessions for which one is waiting.
+type FindBlockers = fn(&TransactionSystem, LockOwner) -> Vec<LockOwner>;
+
+/// Returns the process IDs of the sessions that block the session `pid`. A transaction without a session, such as a prepared one,
+/// appears as 0.
+fn blocking_pids(cx: &EvalCx<'_>, pid: i64, find: FindBlockers) -> SqlResult<Vec<i32>> {
+    let mut sessions = cx.ctx.sessions().map(|sessions| sessions.lock_owners()).unwrap_or_default();
+    let Some(&(owner, _)) = sessions.iter().find(|(_, own)| i64::from(*own) == pid) else {
+        return Ok(Vec::new());
     };
-    let in_the_way =
-        sessions.iter().filter(|session| session.owner.is_some_and(|own| blocking.contains(&own)));
-    Ok(in_the_way.map(|session| session.pid).collect())
+    sessions.sort_unstable();
+    let pid_of = |other: &LockOwner| {
+        sessions.binary_search_by_key(other, |(owner, _)| *owner).map_or(0, |at| sessions[at].1)
+    };
+    Ok(find(&cx.db()?.txns, owner).iter().map(pid_of).collect())
 }
 
-/// Implements `pg_blocking_pids`.
-fn blocking(cx: &EvalCx<'_>, pid: i64) -> SqlResult<Datum> {
-    let pids = blocking_pids(cx, pid)?.into_iter().map(Datum::Int4).collect();
+fn blocking(cx: &EvalCx<'_>, pid: i64, find: FindBlockers) -> SqlResult<Datum> {
+    let pids = blocking_pids(cx, pid, find)?.into_iter().map(Datum::Int4).collect();
     Ok(Datum::array(Array::from_items(SqlType::INT4, pids)))
 }
 
 /// Implements `pg_isolation_test_session_is_blocked`: tests whether one of the sessions in the array `others` blocks the session
-/// `pid`. PostgreSQL also reports a wait for a safe snapshot, but the engine does not record which session waits for one.
+/// `pid`, or it waits for a safe snapshot.
 fn is_blocked_by(cx: &EvalCx<'_>, pid: i64, others: &Datum) -> SqlResult<Datum> {
     let others = others.as_array().map_or(&[][..], |array| &array.items[..]);
     let others: Option<Vec<i64>> = others.iter().map(Datum::as_i64).collect();
     let others = others.ok_or_else(|| SqlError::new("XX000", "array must not contain nulls"))?;
-    Ok(Datum::Bool(blocking_pids(cx, pid)?.into_iter().any(|blocker| others.contains(&i64::from(blocker)))))
+    let blockers = blocking_pids(cx, pid, TransactionSystem::blocking_owners)?;
+    let is_blocked = blockers.into_iter().any(|blocker| others.contains(&i64::from(blocker)))
+        || !blocking_pids(cx, pid, TransactionSystem::safe_snapshot_blockers)?.is_empty();
+    Ok(Datum::Bool(is_blocked))
 }
 
 fn listening(cx: &EvalCx<'_>) -> SqlResult<Datum> {
@@ -266,7 +272,7 @@ pub(super) static ALL: &[SessionFunction] = &[
     }),
     Function {
         result: INT4_ARRAY,
-        ..function!(volatile "pg_blocking_pids", [INT4] -> INT4, |cx, a| blocking(cx, a[0].as_i64().unwrap_or_default()))
+        ..function!(volatile "pg_blocking_pids", [INT4] -> INT4, |cx, a| blocking(cx, a[0].as_i64().unwrap_or_default(), TransactionSystem::blocking_owners))
     },
     Function {
         args: &[SqlType::INT4, INT4_ARRAY],

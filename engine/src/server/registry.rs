@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 use sextant_sql::{HostRule, LoginInfo, SessionState, Sessions};
+use sextant_tables::txn::LockOwner;
 use sextant_values::SqlError;
 use tokio::sync::Notify;
 
@@ -71,6 +72,15 @@ impl Sessions for Registry {
             }
         };
         self.inner.lock().sessions.iter().map(state).collect()
+    }
+
+    fn lock_owners(&self) -> Vec<(LockOwner, i32)> {
+        self.inner
+            .lock()
+            .sessions
+            .iter()
+            .filter_map(|(pid, entry)| Some((entry.activity.owner()?, *pid)))
+            .collect()
     }
 
     fn query(&self, pid: i32) -> Option<Arc<str>> {

@@ -179,6 +179,8 @@ fn databases(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResu
 fn sessions(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let now = now_micros();
     let ago = |seconds: f64| Datum::TimestampTz(now - (seconds * 1e6) as i64);
+    let txns = &seen.cx.db()?.txns;
+    let awaited = txns.awaited_objects();
     let row = |session: SessionState| {
         let role = seen.cx.ctx.role_oid_by_name(&seen.view, &session.user).unwrap_or(BOOTSTRAP_OWNER);
         let (address, port) = match session.client {
@@ -212,6 +214,14 @@ fn sessions(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResul
             return Ok(relation.row(&known));
         }
         let is_active = session.state == "active";
+        let wait = match (session.owner, session.owner.and_then(|owner| awaited.get(&owner))) {
+            (_, Some(object)) => Some(("Lock", object.type_name())),
+            _ if !is_active => Some(("Client", "ClientRead")),
+            (Some(owner), _) if !txns.safe_snapshot_blockers(owner).is_empty() => {
+                Some(("IPC", "SafeSnapshot"))
+            }
+            _ => None,
+        };
         let open = session.transaction_s.map_or(Datum::Null, ago);
         known.extend([
             ("client_addr", address),
@@ -220,8 +230,8 @@ fn sessions(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResul
             ("xact_start", open),
             ("query_start", if is_active { ago(session.state_s) } else { Datum::Null }),
             ("state_change", ago(session.state_s)),
-            ("wait_event_type", if is_active { Datum::Null } else { Datum::text("Client") }),
-            ("wait_event", if is_active { Datum::Null } else { Datum::text("ClientRead") }),
+            ("wait_event_type", wait.map_or(Datum::Null, |(kind, _)| Datum::text(kind))),
+            ("wait_event", wait.map_or(Datum::Null, |(_, event)| Datum::text(event))),
             ("state", Datum::text(session.state)),
             ("query_id", Datum::Null),
             ("query", session.query.map_or(Datum::text(""), Datum::text)),

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 
 use sextant_catalog::rows::BOOTSTRAP_OWNER;
-use sextant_tables::txn::{LockEntry, LockTarget, PreparedInfo};
+use sextant_tables::txn::{LockObject, LockOwner, LockStatus, LockTarget, PreparedInfo};
 use sextant_values::{Datum, SqlResult};
 
 use super::cluster::INSUFFICIENT_PRIVILEGE_TEXT;
@@ -13,7 +13,7 @@ pub(super) const ALL: &[Definition] = &[
     (
         12_073,
         "pg_locks",
-        "locktype text, database oid, relation oid, page int4, tuple int2, virtualxid text, transactionid oid, classid oid, \
+        "locktype text, database oid, relation oid, page int4, tuple int2, virtualxid text, transactionid xid, classid oid, \
          objid oid, objsubid int2, virtualtransaction text, pid int4, mode text, granted bool, fastpath bool, \
          waitstart timestamptz",
         locks,
@@ -39,41 +39,56 @@ pub(super) const ALL: &[Definition] = &[
 const ROWS: u64 = 1 << 15;
 
 fn locks(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
-    let sessions = seen.cx.ctx.sessions().map(|sessions| sessions.all()).unwrap_or_default();
-    let pids: HashMap<_, i32> = sessions.iter().filter_map(|of| Some((of.owner?, of.pid))).collect();
-    let row = |lock: LockEntry| {
-        let number = |n: u64| Datum::Oid(n as u32);
-        let (kind, on) = match lock.on {
-            LockTarget::Table(oid) => ("relation", vec![("relation", Datum::Oid(oid))]),
-            LockTarget::Row(oid, row) => {
-                let place =
-                    [("page", Datum::Int4((row / ROWS) as i32)), ("tuple", Datum::Int2((row % ROWS) as i16))];
-                ("tuple", [("relation", Datum::Oid(oid))].into_iter().chain(place).collect())
-            }
-            LockTarget::Advisory(is_pair, n) => {
-                let parts = [("classid", number(n >> 32)), ("objid", number(n & 0xffff_ffff))];
-                let sub = Datum::Int2(if is_pair { 2 } else { 1 });
-                ("advisory", parts.into_iter().chain([("objsubid", sub)]).collect())
-            }
-        };
-        let nothing = ["relation", "page", "tuple", "transactionid", "classid", "objid", "objsubid"];
-        let mut set = on;
-        for name in nothing {
-            if !set.iter().any(|(other, _)| *other == name) {
-                set.push((name, Datum::Null));
-            }
-        }
+    let sessions = seen.cx.ctx.sessions().map(|sessions| sessions.lock_owners()).unwrap_or_default();
+    let pids: HashMap<_, i32> = sessions.into_iter().collect();
+    let row = |lock: LockStatus| {
+        let mut set = object_columns(lock.object);
         set.extend([
-            ("locktype", Datum::text(kind)),
-            ("database", Datum::Oid(lock.database)),
-            ("virtualtransaction", Datum::text(format!("{}/0", lock.owner.0))),
+            ("locktype", Datum::text(lock.object.type_name())),
+            ("virtualtransaction", virtual_id(lock.owner)),
             ("pid", pids.get(&lock.owner).map_or(Datum::Null, |pid| Datum::Int4(*pid))),
             ("mode", Datum::text(lock.mode)),
             ("granted", Datum::Bool(lock.granted)),
+            ("fastpath", Datum::Bool(lock.is_fast_path)),
+            ("waitstart", lock.waiting_since.map_or(Datum::Null, Datum::TimestampTz)),
         ]);
+        // The first value for a column counts, so these fill only those that the object lacks.
+        set.extend(
+            ["database", "relation", "page", "tuple", "classid", "objid", "objsubid"]
+                .map(|name| (name, Datum::Null)),
+        );
         relation.row(&set)
     };
-    Ok(seen.cx.db()?.txns.lock_entries().into_iter().map(row).collect())
+    Ok(seen.cx.db()?.txns.lock_status().into_iter().map(row).collect())
+}
+
+fn virtual_id(owner: LockOwner) -> Datum {
+    Datum::text(format!("{}/0", owner.0))
+}
+
+/// Returns the columns of `pg_locks` that identify an object.
+fn object_columns(object: LockObject) -> Vec<(&'static str, Datum)> {
+    let (database, target) = match object {
+        LockObject::InDatabase(database, target) => (("database", Datum::Oid(database)), target),
+        LockObject::Transaction(id) => return vec![("transactionid", Datum::Oid(id.0 as u32))],
+        LockObject::Session(owner) => return vec![("virtualxid", virtual_id(owner))],
+        _ => return Vec::new(),
+    };
+    match target {
+        LockTarget::Table(oid) => vec![database, ("relation", Datum::Oid(oid))],
+        LockTarget::Row(oid, row) => vec![
+            database,
+            ("relation", Datum::Oid(oid)),
+            ("page", Datum::Int4((row / ROWS) as i32)),
+            ("tuple", Datum::Int2((row % ROWS) as i16)),
+        ],
+        LockTarget::Advisory(is_pair, n) => vec![
+            database,
+            ("classid", Datum::Oid((n >> 32) as u32)),
+            ("objid", Datum::Oid(n as u32)),
+            ("objsubid", Datum::Int2(if is_pair { 2 } else { 1 })),
+        ],
+    }
 }
 
 fn prepared(_: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {

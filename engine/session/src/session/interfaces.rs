@@ -111,6 +111,11 @@ pub trait Sessions: std::fmt::Debug + Send + Sync {
     /// Returns the current state of every session.
     fn all(&self) -> Vec<SessionState>;
 
+    /// Returns each session's identity in the lock table and its process ID.
+    fn lock_owners(&self) -> Vec<(LockOwner, i32)> {
+        self.all().iter().filter_map(|session| Some((session.owner?, session.pid))).collect()
+    }
+
     /// Returns a session's query string, which [`Sessions::all`] may shorten.
     fn query(&self, pid: i32) -> Option<Arc<str>> {
         self.all().into_iter().find(|session| session.pid == pid)?.query.map(Arc::from)
