@@ -252,12 +252,20 @@ impl Index {
         key: &[u8],
     ) -> Result<Option<RowId>, TxnError> {
         let key = &*stored_key(key);
+        let (mut has_waited, mut turn) = (false, None);
         loop {
             // No row has this id, so no row is excluded from the check.
             match self.unique_conflict(txn, table, key, RowId(u64::MAX)).await? {
                 None => return Ok(None),
                 Some(Conflict::Live(row)) => return Ok(Some(row)),
-                Some(Conflict::Undecided(by)) => txn.wait_for(by, LockWait::Block).await?,
+                // One writer has followed another, so the key is hot.
+                Some(Conflict::Undecided(_)) if has_waited && turn.is_none() => {
+                    turn = Some(Box::pin(table.system.take_turn_for_key(txn, self.oid, key)).await?);
+                }
+                Some(Conflict::Undecided(by)) => {
+                    txn.wait_for(by, LockWait::Block).await?;
+                    has_waited = true;
+                }
             }
         }
     }

@@ -1,5 +1,8 @@
 //! How a transaction locks rows. [`super::lock`] describes the three forms of a row lock.
 
+use std::hash::BuildHasher;
+
+use foldhash::quality::FixedState;
 use sextant_pages::btree::Tree;
 use sextant_redo::PageId;
 
@@ -20,7 +23,7 @@ fn lock_of_version(is_deletion: bool) -> Mode {
 }
 
 /// A guard that gives up a row's turn, also when a wait fails or is cancelled.
-struct Turn<'a>(&'a LockManager, LockOwner, BlockRow);
+pub(crate) struct Turn<'a>(&'a LockManager, LockOwner, BlockRow);
 
 impl Drop for Turn<'_> {
     fn drop(&mut self) {
@@ -153,6 +156,20 @@ impl Transaction {
 }
 
 impl TransactionSystem {
+    /// Queues a transaction behind the others that wait for the writers of a unique key, so that each commit wakes only one.
+    pub(crate) async fn take_turn_for_key(
+        &self,
+        txn: &Transaction,
+        index: u32,
+        key: &[u8],
+    ) -> Result<Turn<'_>, TxnError> {
+        let place = BlockRow::new(self.number, index, FixedState::default().hash_one(key));
+        self.locks
+            .acquire(txn.owner, place.turn(), RowLock::Update.into(), LockWait::Block, txn.wait_limits())
+            .await?;
+        Ok(Turn(&self.locks, txn.owner, place))
+    }
+
     /// Returns the owner of a transaction or subtransaction that has not released its locks.
     pub(crate) fn owner_of(&self, id: TxId) -> Option<LockOwner> {
         self.commits.active.get(id).map(|active| active.owner)
