@@ -98,6 +98,8 @@ pub enum StatementKind {
     CreateIndexConcurrently,
     /// DROP INDEX CONCURRENTLY: run by `sextant_sql::run_concurrent_index_ddl` in transactions of its own.
     DropIndexConcurrently,
+    /// DETACH PARTITION CONCURRENTLY: run by `sextant_sql::run_concurrent_index_ddl` in transactions of its own.
+    DetachConcurrently,
     /// PREPARE TRANSACTION with this identifier.
     PrepareTransaction(String),
     /// COMMIT PREPARED or ROLLBACK PREPARED.
@@ -260,6 +262,7 @@ impl StatementKind {
             StatementKind::Vacuum(spec) if spec.vacuum => Some("VACUUM"),
             StatementKind::CreateIndexConcurrently => Some("CREATE INDEX CONCURRENTLY"),
             StatementKind::DropIndexConcurrently => Some("DROP INDEX CONCURRENTLY"),
+            StatementKind::DetachConcurrently => Some("ALTER TABLE ... DETACH CONCURRENTLY"),
             StatementKind::CreateDatabase => Some("CREATE DATABASE"),
             StatementKind::DropDatabase => Some("DROP DATABASE"),
             StatementKind::Reindex(spec) => spec.non_transactional_command_name(),

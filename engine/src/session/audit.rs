@@ -16,6 +16,7 @@ impl Session {
             K::DropDatabase => (ChangeClass::Ddl, "DROP DATABASE"),
             K::CreateIndexConcurrently => (ChangeClass::Ddl, "CREATE INDEX"),
             K::DropIndexConcurrently => (ChangeClass::Ddl, "DROP INDEX"),
+            K::DetachConcurrently => (ChangeClass::Ddl, "ALTER TABLE"),
             K::Reindex(_) => (ChangeClass::Ddl, "REINDEX"),
             _ => return,
         };

@@ -64,7 +64,7 @@ pub(crate) fn statement(kind: &StatementKind) {
         StatementKind::Update => &UPDATE,
         StatementKind::Delete => &DELETE,
         StatementKind::CopyFrom(_) | StatementKind::CopyTo(_) => &COPY,
-        StatementKind::Ddl => &DDL,
+        StatementKind::Ddl | StatementKind::DetachConcurrently => &DDL,
         StatementKind::Begin(..) | StatementKind::Commit { .. } | StatementKind::Rollback { .. } => &BLOCK,
         _ => &OTHER,
     };

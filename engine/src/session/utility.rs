@@ -124,8 +124,8 @@ impl Session {
             K::DropDatabase => self.change_databases("DROP DATABASE", portal, wire).await,
             K::Vacuum(spec) => self.vacuum(spec, wire).await,
             K::Reindex(spec) => self.reindex(spec, wire).await,
-            K::CreateIndexConcurrently | K::DropIndexConcurrently => {
-                self.index_concurrently(kind, portal, wire).await
+            K::CreateIndexConcurrently | K::DropIndexConcurrently | K::DetachConcurrently => {
+                self.run_concurrently(kind, portal, wire).await
             }
             K::CopyFrom(spec) => {
                 self.ensure_transaction()?;
@@ -471,8 +471,8 @@ impl Session {
         }
     }
 
-    /// Executes CREATE INDEX CONCURRENTLY or DROP INDEX CONCURRENTLY.
-    async fn index_concurrently(
+    /// Executes CREATE INDEX, DROP INDEX or DETACH PARTITION with CONCURRENTLY.
+    async fn run_concurrently(
         &mut self,
         kind: &StatementKind,
         portal: &Portal,
@@ -480,10 +480,11 @@ impl Session {
     ) -> Result<Tag, Failure> {
         let tag = match kind {
             StatementKind::DropIndexConcurrently => "DROP INDEX",
+            StatementKind::DetachConcurrently => "ALTER TABLE",
             _ => "CREATE INDEX",
         };
         if self.block.is_explicit() {
-            return Err(not_in_block(&format!("{tag} CONCURRENTLY")).into());
+            return Err(not_in_block(kind.non_transactional_command_name().unwrap_or(tag)).into());
         }
         if self.read_only() {
             let message = format!("cannot execute {tag} in a read-only transaction");

@@ -147,6 +147,14 @@ fn planned(tree: &Statement) -> SqlResult<Option<Kind>> {
         Statement::Do(_) => Kind::Do,
         Statement::CreateIndex(create) if create.concurrently => Kind::CreateIndexConcurrently,
         Statement::Drop(drop) if drop.concurrently => Kind::DropIndexConcurrently,
+        Statement::AlterTable(alter)
+            if matches!(
+                alter.actions[..],
+                [ast::AlterTableAction::DetachPartition { concurrently: true, .. }]
+            ) =>
+        {
+            Kind::DetachConcurrently
+        }
         Statement::CreateTable(_)
         | Statement::CreateIndex(_)
         | Statement::CreateSequence(_)

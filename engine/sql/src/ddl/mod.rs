@@ -19,6 +19,7 @@
 //! | `drop`, `cascade`, `remove`, `missing` | DROP: its names, its dependents, their removal, IF EXISTS |
 //! | `redefine` | edits to the text of all stored definitions |
 //! | `pending_checks` | DDL on a table that has deferred constraint checks |
+//! | `steps` | statements that run as several transactions |
 //! | `locks` | locking, and retrying after concurrent DDL has committed |
 //!
 //! Invariant: a relation is looked up again after its lock is granted, because the previous lock holder may have changed it.
@@ -52,6 +53,7 @@ mod rule;
 mod schema;
 mod sequence;
 mod statistics;
+mod steps;
 mod subscription;
 mod table;
 mod text_search;
@@ -83,6 +85,7 @@ use sextant_volume_interface::BoxFuture;
 pub(crate) use subscription::subscription_named;
 pub use subscription::{connect_to_publisher, subscription_target};
 pub(crate) use table::cluster::vacuum_full;
+pub(crate) use table::detach::detach_concurrently;
 pub(crate) use table::temporary::{before_commit, drop_orphaned_temp_schemas};
 pub use table::temporary::{drop_temporary_tables, has_temporary_objects, has_temporary_relations};
 

@@ -9,11 +9,11 @@ use sextant_values::{SqlError, SqlResult};
 use sextant_volume_interface::BoxFuture;
 
 use crate::ddl;
-use crate::ddl::{create_concurrently, drop_concurrently};
+use crate::ddl::{create_concurrently, detach_concurrently, drop_concurrently};
 use crate::row_details::reveal_to_session;
 
-/// Runs CREATE or DROP INDEX CONCURRENTLY and returns its notices. Must be called outside a transaction. `lock_timeout` limits
-/// each lock wait.
+/// Runs CREATE INDEX, DROP INDEX or DETACH PARTITION with CONCURRENTLY, and returns its notices. Must be called outside a
+/// transaction. `lock_timeout` limits each lock wait.
 pub fn run_concurrent_index_ddl<'a>(
     db: &'a Arc<OpenDatabase>,
     ctx: &'a SessionContext,
@@ -88,7 +88,17 @@ async fn run_concurrently(
         Some(tree @ ast::Statement::Drop(drop)) => {
             drop_concurrently(db, ctx, (tree, drop), lock_timeout, &mut notices).await?;
         }
-        _ => return Err(SqlError::internal("expected CREATE or DROP INDEX CONCURRENTLY")),
+        Some(tree @ ast::Statement::AlterTable(alter)) => {
+            Box::pin(detach_concurrently(
+                db,
+                ctx,
+                (tree, alter, &statement.source),
+                lock_timeout,
+                &mut notices,
+            ))
+            .await?;
+        }
+        _ => return Err(SqlError::internal("expected a statement with CONCURRENTLY")),
     }
     Ok(notices)
 }

@@ -205,6 +205,10 @@ impl Client {
                 let tag = &sql[..sql.find(" concurrently").unwrap_or(sql.len())];
                 return Ok(tag.to_uppercase().replace("UNIQUE ", ""));
             }
+            StatementKind::DetachConcurrently => {
+                run_concurrent_index_ddl(&self.db, &self.ctx, &parsed, None).await?;
+                return Ok("ALTER TABLE".to_owned());
+            }
             StatementKind::CreateDatabase | StatementKind::DropDatabase => {
                 let told = create_or_drop_database(&self.db, &self.ctx, &parsed, None).await?;
                 self.notices.extend(told.into_iter().map(|n| n.fields.message.clone()));

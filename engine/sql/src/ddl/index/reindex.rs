@@ -11,7 +11,7 @@ use sextant_tables::txn::{TableLock, Transaction};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 use sextant_volume_interface::BoxFuture;
 
-use super::concurrent::begin;
+use crate::ddl::steps::begin;
 use crate::ddl::{Ddl, refuse_system, reindex_concurrently, undefined_schema};
 use crate::row_details::reveal_to_session;
 
@@ -118,7 +118,7 @@ async fn run_all(
         let told = if spec.concurrently {
             reindex_concurrently(db, ctx, &one, lock_timeout).await
         } else {
-            let mut txn = begin(db);
+            let mut txn = begin(db, ctx);
             txn.set_lock_timeout(lock_timeout);
             match reindex(db, ctx, &mut txn, &one).await {
                 Ok(told) => txn.commit().await.map(|_| told).map_err(SqlError::from),

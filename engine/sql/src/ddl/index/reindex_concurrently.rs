@@ -7,12 +7,13 @@ use std::time::Duration;
 use sextant_catalog::{IndexInfo, NewIndex};
 use sextant_session::{Notice, OpenDatabase, ReindexSpec, SessionContext};
 use sextant_tables::stats::progress::as_reindex;
-use sextant_tables::txn::{Isolation, TableLock};
+use sextant_tables::txn::{LockWait, TableLock};
 use sextant_values::SqlResult;
 use sextant_volume_interface::BoxFuture;
 
-use super::concurrent::{begin, complete_concurrent_build, current_table_and_index, drop_index_concurrently};
+use super::concurrent::{complete_concurrent_build, current_table_and_index, drop_index_concurrently};
 use crate::ddl::Ddl;
+use crate::ddl::steps::{begin, begin_to_wait};
 use crate::row_details::reveal_to_session;
 
 /// Runs REINDEX CONCURRENTLY and returns its notices. Must be called outside a transaction.
@@ -36,13 +37,19 @@ async fn run(
     lock_timeout: Option<Duration>,
 ) -> SqlResult<Vec<Notice>> {
     let mut notices = Vec::new();
-    // This transaction holds the table locks until the end. It blocks other DDL and vacuum, but not writers.
-    let mut guard = db.txns.begin(Isolation::ReadCommitted);
-    guard.set_lock_timeout(lock_timeout);
+    let mut guard = begin_to_wait(db, ctx, lock_timeout);
     let mut ddl = Ddl::new(db, ctx, &mut guard, &mut notices);
     let tables = ddl.lock_reindex_targets(spec, TableLock::ShareUpdateExclusive).await?;
     guard.end_statement();
     for (table, indexes) in tables {
+        // Only the partition in work stays locked. That blocks other DDL and vacuum, but not writers.
+        let earlier = std::mem::replace(&mut guard, begin_to_wait(db, ctx, lock_timeout));
+        let is_free =
+            guard.lock_table(table.oid, TableLock::ShareUpdateExclusive, LockWait::NoWait).await.is_ok();
+        drop(earlier);
+        if !is_free {
+            guard.lock_table(table.oid, TableLock::ShareUpdateExclusive, LockWait::Block).await?;
+        }
         if indexes.is_empty() {
             let message =
                 format!("table \"{}\" has no indexes that can be reindexed concurrently", table.name);
@@ -50,7 +57,7 @@ async fn run(
         }
         for old in indexes {
             let Some((table, index)) = current_table_and_index(db, table.oid, old) else { continue };
-            let mut txn = begin(db);
+            let mut txn = begin(db, ctx);
             let clauses = db.catalog.view(None).index_definition_clauses(index.oid).clone();
             // An interrupted run leaves its index behind, as in PostgreSQL.
             let name = Ddl::new(db, ctx, &mut txn, &mut notices).free_name(
@@ -64,23 +71,20 @@ async fn run(
                 .register_concurrent_index_with_clauses(&mut txn, &table, (like(&index, name), clauses))
                 .await?;
             db.catalog.commit_ddl_step(txn).await?;
-            // Wait for transactions that locked the table earlier: they may write rows without maintaining the new index.
-            guard.wait_for_table_lockers(table.oid, TableLock::Share).await?;
             db.catalog
-                .commit_ddl_step(complete_concurrent_build(db, ctx, table.oid, beside, lock_timeout).await?)
+                .commit_ddl_step(complete_concurrent_build(db, ctx, &mut guard, table.oid, beside).await?)
                 .await?;
             let (Some((table, index)), Some((_, new))) =
                 (current_table_and_index(db, table.oid, old), current_table_and_index(db, table.oid, beside))
             else {
                 continue;
             };
-            let mut txn = begin(db);
+            let mut txn = begin(db, ctx);
             db.catalog.swap_index_storage(&mut txn, &table, &index, &new).await?;
             db.catalog.commit_ddl_step(txn).await?;
-            guard.wait_for_table_lockers(table.oid, TableLock::AccessExclusive).await?;
             if let Some((table, gone)) = current_table_and_index(db, table.oid, beside) {
                 db.catalog
-                    .commit_ddl_step(drop_index_concurrently(db, &mut guard, &table, &gone).await?)
+                    .commit_ddl_step(drop_index_concurrently(db, ctx, &mut guard, &table, &gone).await?)
                     .await?;
             }
         }

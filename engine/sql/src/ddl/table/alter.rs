@@ -41,6 +41,7 @@ impl Ddl<'_> {
             }
             Some(Relation::Table(table)) => {
                 self.refuse_pending("ALTER TABLE", &table).await?;
+                self.refuse_incomplete_detach(&table, &alter.actions)?;
                 if table.materialized.is_some() {
                     refuse_for_materialized(&table.name, &alter.actions)?;
                 }
@@ -152,9 +153,13 @@ impl Ddl<'_> {
             Action::AttachPartition { name: part, bound } => {
                 self.attach_partition(name, part, bound.as_ref()).await
             }
-            Action::DetachPartition { name: part, finalize, .. } => {
-                self.detach_partition(name, part, *finalize).await
+            Action::DetachPartition { name: part, finalize: true, .. } => {
+                self.finalize_detach(name, part).await
             }
+            Action::DetachPartition { name: part, concurrently: true, .. } => {
+                Box::pin(self.begin_detach(name, part)).await
+            }
+            Action::DetachPartition { name: part, .. } => self.detach_partition(name, part).await,
             Action::SetOptions(options) => self.set_options(name, options, &[]).await,
             Action::ResetOptions(names) => self.set_options(name, &[], names).await,
             Action::SetRule { name: rule, state } => self.set_rule(name, rule, *state).await,

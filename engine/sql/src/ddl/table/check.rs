@@ -149,7 +149,7 @@ pub(crate) fn name_of_constraint(
 
 /// Returns the column part of a generated constraint name: `t_a_check` for a condition on column `a` alone, `t_check` for one on
 /// several columns.
-fn column_of_check(table: &TableInfo, columns: &[usize]) -> String {
+pub(super) fn column_of_check(table: &TableInfo, columns: &[usize]) -> String {
     match columns {
         [first, rest @ ..] if rest.iter().all(|column| column == first) => table.columns[*first].name.clone(),
         _ => String::new(),

@@ -19,7 +19,7 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 use sextant_volume_interface::BoxFuture;
 
 use crate::ddl::Ddl;
-use crate::ddl::index::concurrent::begin;
+use crate::ddl::steps::begin;
 use crate::routines::plain_cx;
 
 /// Rewrites a table and its indexes in a transaction of its own, unless it has been dropped.
@@ -30,7 +30,7 @@ pub(crate) fn vacuum_full<'a>(
     lock_timeout: Option<Duration>,
 ) -> BoxFuture<'a, SqlResult<()>> {
     Box::pin(async move {
-        let (mut txn, mut notices) = (begin(db), Vec::new());
+        let (mut txn, mut notices) = (begin(db, ctx), Vec::new());
         txn.set_lock_timeout(lock_timeout);
         let first_change = db.catalog.change_count(&txn);
         let mut ddl = Ddl::new(db, ctx, &mut txn, &mut notices);

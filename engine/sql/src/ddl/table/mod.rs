@@ -10,6 +10,7 @@ pub(crate) mod column_type;
 pub(crate) mod constraint;
 pub(crate) mod create;
 pub(crate) mod create_as;
+pub(crate) mod detach;
 pub(crate) mod drop_column;
 pub(crate) mod foreign_key;
 pub(crate) mod identity;

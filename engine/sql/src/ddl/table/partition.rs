@@ -1,4 +1,4 @@
-//! Partitioned tables: PARTITION BY, PARTITION OF, ATTACH PARTITION and DETACH PARTITION.
+//! Partitioned tables: PARTITION BY, PARTITION OF and ATTACH PARTITION.
 //!
 //! Changes to a partitioned table apply to all its partitions. For example, each partition gets its own copy of an index.
 
@@ -96,8 +96,9 @@ impl Ddl<'_> {
             };
             return Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message));
         }
+        let by = Partitioning { strategy, keys };
         Ok((
-            Partitioning { strategy, keys },
+            if self.db.txns.pool().has_online_ddl_format() { by.with_postgres_hash() } else { by },
             IndexClauses { storage_parameters: Vec::new(), key_clauses: clauses },
         ))
     }
@@ -474,32 +475,6 @@ impl Ddl<'_> {
         }
         let detail = format!("\"{}\" is already a child of \"{}\".", parent.name, table.name);
         Err(SqlError::new(sqlstate::DUPLICATE_TABLE, "circular inheritance not allowed").detail(detail))
-    }
-
-    /// Executes DETACH PARTITION. The table keeps its rows and indexes. CONCURRENTLY is atomic too, so there is never a pending
-    /// detach to `finalize`.
-    pub(crate) async fn detach_partition(
-        &mut self,
-        name: &ObjectName,
-        part: &ObjectName,
-        finalize: bool,
-    ) -> SqlResult<()> {
-        let (parent, _) = self.lock_partitioned(name, TableLock::AccessExclusive).await?;
-        let table = self.lock(part, TableLock::AccessExclusive).await?;
-        self.lock_tree(table.oid, TableLock::AccessExclusive).await?;
-        if table.partition_of.as_ref().is_none_or(|of| of.parent != parent.oid) {
-            let message =
-                format!("relation \"{}\" is not a partition of relation \"{}\"", table.name, parent.name);
-            return Err(SqlError::new(sqlstate::UNDEFINED_TABLE, message));
-        }
-        if finalize {
-            let message = format!("cannot complete detaching partition \"{}\"", table.name);
-            return Err(SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message)
-                .detail("There's no pending concurrent detach."));
-        }
-        self.check_partition_unreferenced(&table).await?;
-        let changed = TableInfo { partition_of: None, ..(*table).clone() };
-        self.db.catalog.alter_table(self.txn, &table, changed).await.map(|_| ())
     }
 }
 

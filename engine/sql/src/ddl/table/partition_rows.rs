@@ -94,7 +94,7 @@ impl Ddl<'_> {
 }
 
 /// Returns a condition under which a row of `table` is within `bound` of `parent`, and within the bounds of its ancestors.
-fn belongs_in(
+pub(super) fn belongs_in(
     view: &CatalogSnapshot,
     parent: &TableInfo,
     bound: &PartitionBound,

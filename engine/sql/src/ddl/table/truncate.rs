@@ -66,7 +66,8 @@ impl Ddl<'_> {
         let mut n = 0;
         while let Some(table) = tables.get(n) {
             for part in self.view().partitions_and_children(table.oid) {
-                let is_hidden = self.ctx.is_others_temporary_schema(&self.view(), part.namespace);
+                let is_hidden = self.ctx.is_others_temporary_schema(&self.view(), part.namespace)
+                    || self.view().is_hidden_by_detach(part.oid);
                 if !is_hidden && !tables.iter().any(|other| other.oid == part.oid) {
                     self.lock_oid(part.oid, TableLock::AccessExclusive).await?;
                     tables.extend(self.view().table(part.oid).cloned());
