@@ -19,6 +19,7 @@
 //! | `distinct`, `set` | duplicate elimination; set operations |
 //! | `sort`, `small_sort`, `ties` | sorting; sorting of small inputs; `FETCH ... WITH TIES` |
 //! | `incremental`, `merge_append` | sorting and grouping of presorted rows; merging of sorted inputs |
+//! | `pruned_append` | partitions that are pruned at run time |
 //! | `cte`, `recursive` | shared CTEs; recursive CTEs |
 //! | `subquery`, `subplan_cache` | uncorrelated subqueries; cached results of correlated subqueries |
 //! | `lock`, `row_mark_copy` | row locking above joins and sorts, with EvalPlanQual rechecks |
@@ -55,6 +56,7 @@ pub mod modify;
 mod node;
 mod postponed_error;
 mod projection;
+mod pruned_append;
 mod recursive;
 pub mod routines;
 mod row_mark_copy;

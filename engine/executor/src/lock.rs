@@ -96,7 +96,9 @@ impl LockRowsNode {
                 }
                 LockMarkKind::Rows { tables, table, locking } => {
                     let oid = table.map_or(Some(0), |column| marked[column].as_i64());
-                    let table = oid.and_then(|oid| tables.get(&(oid as u32)));
+                    let table = oid.and_then(|oid| {
+                        tables.get(&(oid as u32)).or_else(|| self.marks.partition(oid as u32))
+                    });
                     let mut part = None;
                     if let Some((id, table)) = marked[mark.row_identity_column].as_i64().zip(table) {
                         let (id, mut bytes) = (RowId(id as u64), Vec::new());

@@ -6,7 +6,6 @@ use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
 use sextant_expr::SortKey;
-use sextant_planner::PartitionPruning;
 use sextant_values::SqlResult;
 
 use super::ExecCx;
@@ -17,8 +16,6 @@ use super::sort::put_sort_key;
 pub struct MergeAppendNode {
     inputs: Vec<Input>,
     keys: Arc<Vec<SortKey>>,
-    /// The run-time partition pruning to apply before the first row.
-    pruning: Option<Arc<PartitionPruning>>,
     /// The inputs whose batch is used up. Each must be read before another row can be returned.
     drained: Vec<usize>,
     /// The other inputs that have rows left, ordered by the encoded keys of their next rows.
@@ -37,31 +34,17 @@ impl MergeAppendNode {
         self.inputs.iter_mut().for_each(|input| input.node.hint_row_limit(count));
     }
 
-    pub(super) fn new(
-        inputs: Vec<Node>,
-        pruning: Option<Arc<PartitionPruning>>,
-        keys: Arc<Vec<SortKey>>,
-    ) -> MergeAppendNode {
+    pub(super) fn new(inputs: Vec<Node>, keys: Arc<Vec<SortKey>>) -> MergeAppendNode {
         let input = |mut node: Node| {
             // Most inputs contribute few rows or none.
             node.hint_one_row();
             Input { node, batch: RowBatch::new(0), taken: 0 }
         };
         let inputs: Vec<Input> = inputs.into_iter().map(input).collect();
-        MergeAppendNode {
-            drained: (0..inputs.len()).collect(),
-            inputs,
-            keys,
-            pruning,
-            heads: BinaryHeap::new(),
-        }
+        MergeAppendNode { drained: (0..inputs.len()).collect(), inputs, keys, heads: BinaryHeap::new() }
     }
 
     pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
-        if let Some(pruning) = self.pruning.take() {
-            let kept = pruning.prune_by_keys(&cx.scan_keys(pruning.waiting_keys()).await?)?;
-            self.drained.retain(|n| kept.get(*n).copied().unwrap_or(true));
-        }
         while let Some(n) = self.drained.pop() {
             let input = &mut self.inputs[n];
             if let Some(batch) = input.node.next_boxed(cx).await? {

@@ -35,6 +35,7 @@ use crate::merge_append::MergeAppendNode;
 use crate::modify::returned::ReturnedRows;
 use crate::modify::stepped::SteppedChange;
 use crate::projection::{Projection, needs_row_at_a_time, start_row};
+use crate::pruned_append::PrunedAppendNode;
 use crate::row_mark_copy::RowMarkCopyNode;
 use crate::vectorized::Cutoff;
 use crate::vectorized::tree::LoadedBuildRows;
@@ -94,6 +95,7 @@ pub enum Node {
     /// The remaining inputs in reverse order, and the run-time partition pruning to apply before the first one.
     Append(Vec<Node>, Option<Arc<PartitionPruning>>),
     MergeAppend(Box<MergeAppendNode>),
+    PrunedAppend(Box<PrunedAppendNode>),
     Incremental(Box<IncrementalNode>),
     Choice(Box<ChoiceNode>),
     Group(Box<GroupReader>),
@@ -196,12 +198,16 @@ impl Node {
             }
             Plan::DistinctOn(input, keys) => Node::DistinctOn(boxed(input), keys.clone(), None),
             // The inputs are reversed because they are popped from the end.
-            Plan::Append(inputs, pruning) => {
-                Node::Append(inputs.iter().rev().map(new).collect(), pruning.clone())
+            Plan::Append(inputs, None) => Node::Append(inputs.iter().rev().map(new).collect(), None),
+            Plan::MergeAppend(inputs, None, keys) => Node::MergeAppend(Box::new(MergeAppendNode::new(
+                inputs.iter().map(new).collect(),
+                keys.clone(),
+            ))),
+            Plan::Append(_, Some(pruning)) => {
+                Node::PrunedAppend(Box::new(PrunedAppendNode::new(pruning, None, watch)))
             }
-            Plan::MergeAppend(inputs, pruning, keys) => {
-                let inputs = inputs.iter().map(new).collect();
-                Node::MergeAppend(Box::new(MergeAppendNode::new(inputs, pruning.clone(), keys.clone())))
+            Plan::MergeAppend(_, Some(pruning), keys) => {
+                Node::PrunedAppend(Box::new(PrunedAppendNode::new(pruning, Some(keys.clone()), watch)))
             }
             Plan::Incremental(operator, keys) => match IncrementalNode::new(operator, keys.clone(), watch) {
                 Some(node) => Node::Incremental(Box::new(node)),
@@ -308,6 +314,7 @@ impl Node {
             Node::RowAtATime(input, _) | Node::OneTimeFilter(input, _) => input.hint_early_stop(is_one),
             Node::Instrumented(watched) => watched.node.hint_early_stop(is_one),
             Node::Choice(choice) => choice.inputs.iter_mut().for_each(|input| input.hint_early_stop(is_one)),
+            Node::PrunedAppend(append) => append.early_stop = append.early_stop.max(Some(is_one)),
             Node::Append(inputs, _) => inputs.iter_mut().for_each(|input| input.hint_early_stop(is_one)),
             _ => {}
         }
@@ -340,6 +347,7 @@ impl Node {
             }
             Node::Choice(choice) => choice.inputs.iter_mut().for_each(|input| input.hint_row_limit(count)),
             Node::MergeAppend(merge) => merge.hint_row_limit(count),
+            Node::PrunedAppend(append) => append.row_limit = Some(count),
             Node::Incremental(incremental) => incremental.hint_row_limit(count),
             Node::Instrumented(watched) => watched.node.hint_row_limit(count),
             _ => {}
@@ -473,6 +481,7 @@ impl Node {
             Node::DistinctOn(input, keys, last) => step!(distinct_on(input, keys, last, cx).await),
             Node::Append(inputs, pruning) => step!(appended(inputs, pruning.take(), cx).await),
             Node::MergeAppend(merge) => step!(merge.next(cx).await),
+            Node::PrunedAppend(append) => step!(append.next(cx).await),
             Node::Incremental(incremental) => step!(incremental.next(cx, None).await),
             Node::Choice(choice) => step!(choice.next(cx, None).await),
             Node::Group(group) => step!(group.next(cx).await),

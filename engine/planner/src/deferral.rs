@@ -13,11 +13,11 @@ use sextant_expr::{ColumnUse, Expr, SortKey};
 use sextant_values::SqlType;
 use sextant_values::large::Deferral;
 
-use crate::{AccessPath, Aggregation, Apply, Join, Plan, Scan};
+use crate::{AccessPath, Aggregation, Apply, Join, PartitionPruning, Plan, Scan};
 
 /// The uses of a node's columns.
-#[derive(Clone, Default)]
-struct Uses {
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Uses {
     columns: Vec<ColumnUse>,
     /// The use of all later columns.
     rest: ColumnUse,
@@ -88,7 +88,7 @@ pub(super) fn defer_partial_reads(mut plan: Plan) -> Plan {
 }
 
 /// A part of the plan that is shared with another stays as it is, and returns whole values.
-fn visit(plan: &mut Plan, mut uses: Uses) {
+pub(crate) fn visit(plan: &mut Plan, mut uses: Uses) {
     match plan {
         Plan::One | Plan::Values(..) | Plan::Functions(..) | Plan::System(_) => {}
         Plan::CteScan(..) | Plan::WorkTableScan(_) => {}
@@ -120,10 +120,9 @@ fn visit(plan: &mut Plan, mut uses: Uses) {
             visit_lateral(right, apply, (&mut uses, of_right));
             visit(left, uses);
         }
-        Plan::Append(inputs, _) => inputs.iter_mut().for_each(|input| visit(input, uses.clone())),
-        Plan::MergeAppend(inputs, _, keys) => {
-            let uses = below_sort(keys, uses);
-            inputs.iter_mut().for_each(|input| visit(input, uses.clone()));
+        Plan::Append(inputs, pruning) => visit_append(inputs, pruning.as_deref(), uses),
+        Plan::MergeAppend(inputs, pruning, keys) => {
+            visit_append(inputs, pruning.as_deref(), below_sort(keys, uses))
         }
         Plan::Choice(first, second, _) => {
             visit(first, uses.clone());
@@ -220,6 +219,13 @@ fn below_projection(exprs: &mut [Expr], uses: &Uses, input: &Plan) -> Uses {
         }
     }
     below
+}
+
+fn visit_append(inputs: &mut [Plan], pruning: Option<&PartitionPruning>, uses: Uses) {
+    match pruning {
+        Some(pruning) => _ = pruning.uses.set(uses),
+        None => inputs.iter_mut().for_each(|input| visit(input, uses.clone())),
+    }
 }
 
 fn visit_join(left: &mut Plan, right: &mut Plan, join: &mut Join, uses: Uses) {

@@ -160,18 +160,20 @@ pub(crate) fn estimate(plan: &Plan) -> Estimate {
             let rows = distinct(input, keys.iter().map(|(key, _)| key), below.rows);
             Estimate { rows, ..below.plus_per_row(COMPARE) }
         }
-        Plan::Append(inputs, _) => {
+        Plan::Append(inputs, pruning) => {
             let all: Vec<Estimate> = inputs.iter().map(estimate).collect();
-            let sum = |of: fn(&Estimate) -> f64| all.iter().map(of).sum::<f64>();
+            let weight = pruning.as_ref().map_or(1.0, |pruning| pruning.sample_weight());
+            let sum = |of: fn(&Estimate) -> f64| all.iter().map(of).sum::<f64>() * weight;
             Estimate::new(
                 sum(|one| one.rows),
                 all.first().map_or(0.0, |one| one.startup),
                 sum(|one| one.total),
             )
         }
-        Plan::MergeAppend(inputs, ..) => {
+        Plan::MergeAppend(inputs, pruning, _) => {
             let all: Vec<Estimate> = inputs.iter().map(estimate).collect();
-            let sum = |of: fn(&Estimate) -> f64| all.iter().map(of).sum::<f64>();
+            let weight = pruning.as_ref().map_or(1.0, |pruning| pruning.sample_weight());
+            let sum = |of: fn(&Estimate) -> f64| all.iter().map(of).sum::<f64>() * weight;
             let startup = sum(|one| one.startup + (one.total - one.startup) / one.rows);
             Estimate::new(sum(|one| one.rows), startup, sum(|one| one.total)).plus_per_row(BUILD)
         }

@@ -30,9 +30,9 @@ mod min_max;
 mod nullable_side;
 mod order;
 mod ordering;
+mod partitions;
 mod placement;
 mod postpone;
-mod prune;
 mod pushdown;
 mod remapped;
 mod replanning;
@@ -63,17 +63,16 @@ pub use hashed_exists::HashedExists;
 pub use index_method::MethodAccess;
 pub use instrumentation::{Instrumentation, NodeStatistics, Work, format_millis};
 pub use lookup::{IndexLookupJoin, LookupTarget};
-pub use prune::PartitionPruning;
+pub use partitions::{PartitionLocks, PartitionPruning, PartitionRecorder};
 pub use row_marks::{RowMarks, can_lock_in_scan};
 pub use semi_join_recheck::SemiJoinRecheck;
-use sextant_catalog::{EntryDecoder, Partitions, TableInfo};
+use sextant_catalog::{EntryDecoder, TableInfo};
 use sextant_expr::rel::{
     AggregateCall, Cte, JoinKind, Rel, RowLocking, SetOperation, WindowGroup, WorkingTable,
 };
 use sextant_expr::{Expr, FunctionScanItem, SortKey, immutable};
 pub use sextant_session::parse::explain::Format;
 use sextant_session::session::debug_switches::RewriteMode;
-use sextant_session::session::planner_switches::Method;
 pub use sextant_session::session::planner_switches::{PlannerSwitches, Rewrite};
 use sextant_values::{Datum, SqlType};
 pub use shape::PlanShape;
@@ -214,7 +213,8 @@ pub enum Plan {
     SetOp(Box<Plan>, Box<Plan>, SetOperation, bool, Arc<Vec<SqlType>>),
     Distinct(Box<Plan>, Arc<Vec<SqlType>>),
     DistinctOn(Box<Plan>, Arc<Vec<(Expr, SqlType)>>),
-    /// The concatenation of several inputs, with optional run-time partition pruning.
+    /// The concatenation of several inputs. With run-time partition pruning, they are only a sample for estimates, and
+    /// [`PartitionPruning::inputs_for_keys`] returns the plans that run.
     Append(Vec<Plan>, Option<Arc<PartitionPruning>>),
     /// Like `Append`, but merges inputs that are sorted by the keys.
     MergeAppend(Vec<Plan>, Option<Arc<PartitionPruning>>, Arc<Vec<SortKey>>),
@@ -518,7 +518,7 @@ fn build(rel: Rel, mut request: Request) -> Plan {
             let plans = inputs.into_iter().map(|input| build(input, request.clone())).collect();
             ordering::append(plans, None, &request.order)
         }
-        Rel::Partitions { of, inputs, width } => partitions(&of, inputs, width, request),
+        Rel::Partitions { of, inputs, .. } => partitions::build(&of, inputs, request),
         Rel::SetOp { operation, all, left, right, types } => {
             let is_for_inputs = |filter: &Expr| {
                 !filter.is_costly() && pushdown::keeps_groups_whole(filter, &|n| types.get(n).copied())
@@ -651,25 +651,6 @@ fn common(query: Arc<Cte>, args: Vec<Expr>, request: Request) -> Plan {
             request,
         ),
         None => filtered(Plan::CteScan(query, Arc::new(args)), request.filters),
-    }
-}
-
-/// Plans the partitions of a table that may contain matching rows.
-fn partitions(of: &Arc<Partitions>, inputs: Vec<Rel>, width: usize, mut request: Request) -> Plan {
-    request.order = ordering::below_append(&request.order);
-    let filters = if Method::PartitionPruning.is_enabled() { &request.filters[..] } else { &[] };
-    let pruning = PartitionPruning::new(of, filters);
-    let planned = pruning.planned();
-    let inputs = inputs.into_iter().enumerate().filter(|(n, _)| planned.contains(n));
-    let each = |(_, input)| build(input, request.clone());
-    let mut plans: Vec<Plan> = inputs.map(each).collect();
-    match plans.len() {
-        0 => Plan::nothing(width),
-        1 if !pruning.needs_run_time_pruning() => plans.remove(0),
-        _ => {
-            let pruning = pruning.needs_run_time_pruning().then(|| Arc::new(pruning));
-            ordering::append(plans, pruning, &request.order)
-        }
     }
 }
 

@@ -20,7 +20,7 @@ use super::join::{Side, hash_key, side};
 use super::order::table_of;
 use super::replanning::can_plan_join_input_again;
 use super::selectivity::{TableColumn, combined_selectivity};
-use super::{Apply, Plan, Request, access, build_remapped, filtered, remapped, system_join};
+use super::{Apply, Plan, Request, access, build_remapped, filtered, partitions, remapped, system_join};
 use crate::switches::Switch;
 
 /// The most nodes in a condition that is traced through a projection.
@@ -218,6 +218,9 @@ pub(super) fn indexed_share(rel: &Rel, conditions: &[Expr]) -> Option<f64> {
                 of_right.iter_mut().for_each(|condition| condition.shift_columns(&|n| n - width));
                 indexed_share(right, &of_right)
             })
+        }
+        Rel::Partitions { of, inputs, .. } if partitions::is_template(inputs) => {
+            indexed_share(&Rel::Append(partitions::sample_scans(of, &inputs[0])), conditions)
         }
         Rel::Append(inputs) | Rel::Partitions { inputs, .. } => {
             inputs.iter().filter_map(|input| indexed_share(input, conditions)).reduce(f64::min)

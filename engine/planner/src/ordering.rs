@@ -199,11 +199,15 @@ pub(super) fn append(inputs: Vec<Plan>, pruning: Option<Arc<PartitionPruning>>, 
         return Plan::Append(inputs, pruning);
     }
     let keys = Arc::new(order.keys[..count].to_vec());
-    let sorted = |input: Plan| match sorted_prefix(&input, &keys) == count {
-        true => input,
-        false => Plan::Sort(Box::new(input), keys.clone()),
-    };
-    Plan::MergeAppend(inputs.into_iter().map(sorted).collect(), pruning, keys)
+    Plan::MergeAppend(inputs.into_iter().map(|input| sorted_by(input, &keys)).collect(), pruning, keys)
+}
+
+/// Sorts a plan's rows unless they are in order already.
+pub(super) fn sorted_by(plan: Plan, keys: &Arc<Vec<SortKey>>) -> Plan {
+    match sorted_prefix(&plan, keys) == keys.len() {
+        true => plan,
+        false => Plan::Sort(Box::new(plan), keys.clone()),
+    }
 }
 
 /// Returns the number of leading `keys` by which a plan's output is sorted.

@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
+use sextant_catalog::{Partitions, TableInfo};
 use sextant_expr::Expr;
 use sextant_expr::rel::{JoinKind, LockMark, LockMarkKind, Rel};
 use sextant_values::Datum;
@@ -24,9 +25,15 @@ pub struct RowMarks {
     pub semi_joins: SemiJoinRecheck,
     recheck: Rel,
     recheck_plan: OnceLock<Plan>,
+    hierarchies: Vec<Arc<Partitions>>,
 }
 
 impl RowMarks {
+    /// Returns a partition of a marked table. A mark lists only the partitioned table.
+    pub fn partition(&self, oid: u32) -> Option<&Arc<TableInfo>> {
+        self.hierarchies.iter().find_map(|of| of.leaf(oid))
+    }
+
     /// Returns the plan that recomputes an input row. It has no rewrites, so every scan in it belongs to a mark.
     pub fn recheck_plan(&self) -> &Plan {
         self.recheck_plan.get_or_init(|| unoptimized::build(self.recheck.clone()))
@@ -64,8 +71,9 @@ pub(super) fn build(input: Rel, mut order: WantedOrder, plan: impl FnOnce(Rel, W
     let mut marker = Marker::default();
     let Marked { rel, recheck, columns, carried } = marker.mark(input, true);
     order.keys.iter_mut().for_each(|key| key.expr.shift_columns(&|n| columns[n]));
-    let Marker { marks, semi_joins, .. } = marker;
-    let marks = RowMarks { columns: carried, marks, semi_joins, recheck, recheck_plan: OnceLock::new() };
+    let Marker { marks, semi_joins, hierarchies, .. } = marker;
+    let marks =
+        RowMarks { columns: carried, marks, semi_joins, recheck, recheck_plan: OnceLock::new(), hierarchies };
     let locked = Plan::Lock(Box::new(plan(rel, order)), Arc::new(marks));
     Plan::Project(Box::new(locked), Arc::new(columns.into_iter().map(Expr::Column).collect()))
 }
@@ -96,6 +104,7 @@ impl Marked {
 
 #[derive(Default)]
 struct Marker {
+    hierarchies: Vec<Arc<Partitions>>,
     marks: Vec<LockMark>,
     semi_joins: SemiJoinRecheck,
     /// The number of columns in the mark row so far.
@@ -206,6 +215,9 @@ impl Marker {
     /// Marks a table by its row ID, followed by the table OID if it has partitions or child tables.
     fn table(&mut self, mut rel: Rel) -> Marked {
         let width = rel.width();
+        if let Rel::Partitions { of, .. } = &rel {
+            self.hierarchies.push(of.clone());
+        }
         let carried = match &mut rel {
             Rel::Table { table, with_id, .. } => {
                 *with_id = true;

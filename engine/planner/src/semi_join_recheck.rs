@@ -117,7 +117,10 @@ fn same_match(conjunct: &Expr) -> Option<Expr> {
             let rel = Rel::Filter(Box::new(rows.clone()), Expr::And(vec![filter(0), filter(1)]));
             let exists = Subquery { rel, kind: SubqueryKind::Exists, ty: SqlType::BOOL };
             Some(Expr::SubPlan(Box::new(SubPlan {
-                query: Arc::new(CorrelatedSubquery::new(exists, plan.query.rewrites)),
+                query: crate::PartitionRecorder::note_subquery(CorrelatedSubquery::new(
+                    exists,
+                    plan.query.rewrites,
+                )),
                 outer_refs: plan.outer_refs.iter().flat_map(versions).collect(),
             })))
         }

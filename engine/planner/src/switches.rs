@@ -22,6 +22,10 @@ pub(super) fn with_switches<T>(switches: PlannerSwitches, plan: impl FnOnce() ->
     plan()
 }
 
+pub(super) fn current_switches() -> PlannerSwitches {
+    CURRENT.get()
+}
+
 /// A method or rewrite that a session can turn off.
 pub(super) trait Switch: Copy {
     fn is_enabled(self) -> bool;

@@ -20,6 +20,7 @@ pub(super) fn build(rel: Rel) -> Plan {
         }
         Rel::SingleRow
         | Rel::Table { .. }
+        | Rel::Partitions { .. }
         | Rel::Values { .. }
         | Rel::Functions(..)
         | Rel::System(..)
@@ -71,9 +72,7 @@ pub(super) fn build(rel: Rel) -> Plan {
             Rel::DistinctOn(input, keys) => Plan::DistinctOn(boxed(input), Arc::new(keys)),
             rel => build(rel),
         },
-        Rel::Append(inputs) | Rel::Partitions { inputs, .. } => {
-            Plan::Append(inputs.into_iter().map(build).collect(), None)
-        }
+        Rel::Append(inputs) => Plan::Append(inputs.into_iter().map(build).collect(), None),
         Rel::SetOp { operation, all, left, right, types } => {
             Plan::SetOp(boxed(left), boxed(right), operation, all, Arc::new(types))
         }

@@ -180,7 +180,9 @@ pub enum Rel {
     DistinctOn(Box<Rel>, Vec<(Expr, SqlType)>),
     /// UNION ALL: concatenates the rows of all inputs.
     Append(Vec<Rel>),
-    /// A scan of a partitioned table, with one input per partition, each in the parent's column order.
+    /// A scan of a table with partitions or child tables. The inputs have the parent's column order, and each child table has one.
+    /// A partitioned table has a single input, which scans that table itself and may project its OID as a `bigint` constant. The
+    /// planner replaces both for each partition that it keeps.
     Partitions {
         of: Arc<Partitions>,
         inputs: Vec<Rel>,

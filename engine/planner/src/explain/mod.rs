@@ -263,6 +263,18 @@ fn add_plans(fields: &mut Vec<Field>, plans: Vec<Vec<Field>>) {
     }
 }
 
+fn show_appended(
+    inputs: &[Plan],
+    pruning: Option<&crate::PartitionPruning>,
+    depth: usize,
+    shown: &mut ExplainOutput<'_>,
+) {
+    match pruning {
+        Some(pruning) => pruning.all_inputs().for_each(|input| show(&input, depth, shown)),
+        None => inputs.iter().for_each(|input| show(input, depth, shown)),
+    }
+}
+
 fn show(plan: &Plan, depth: usize, shown: &mut ExplainOutput<'_>) {
     let place = plan.node_id();
     shown.expect(plan);
@@ -369,10 +381,10 @@ fn show(plan: &Plan, depth: usize, shown: &mut ExplainOutput<'_>) {
             show_sort_keys("Presorted Key", input, presorted, shown);
             show(input, depth + 1, shown);
         }
-        Plan::MergeAppend(inputs, _, keys) => {
+        Plan::MergeAppend(inputs, pruning, keys) => {
             shown.operator(depth, Name::new("Merge Append"), place);
             show_sort_keys("Sort Key", plan, keys, shown);
-            inputs.iter().for_each(|input| show(input, depth + 1, shown));
+            show_appended(inputs, pruning.as_deref(), depth + 1, shown);
         }
         Plan::Limit(input, ..) | Plan::Ties(input, _) => {
             shown.operator(depth, Name::new("Limit"), place);
@@ -392,9 +404,9 @@ fn show(plan: &Plan, depth: usize, shown: &mut ExplainOutput<'_>) {
             shown.detail("Frequent Key", Value::Text(test.value.to_text(&|_| String::new())));
             [frequent, other].into_iter().for_each(|input| show(input, depth + 1, shown));
         }
-        Plan::Append(inputs, _) => {
+        Plan::Append(inputs, pruning) => {
             shown.operator(depth, Name::new("Append"), place);
-            inputs.iter().for_each(|input| show(input, depth + 1, shown));
+            show_appended(inputs, pruning.as_deref(), depth + 1, shown);
         }
         Plan::SetOp(left, right, operation, all, _) => {
             let command = match operation {

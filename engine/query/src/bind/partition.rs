@@ -6,6 +6,7 @@ use sextant_catalog::{PartitionColumnMap, Partitions, TableInfo, is_identity_map
 use sextant_expr::Expr;
 use sextant_expr::rel::Rel;
 use sextant_parser::ast;
+use sextant_planner::PartitionRecorder;
 use sextant_tables::txn::TableLock;
 use sextant_values::cast::Context;
 use sextant_values::{Datum, SqlResult, SqlType};
@@ -32,7 +33,7 @@ impl Binder<'_> {
         })
     }
 
-    /// Builds a scan of all partitions, using `read` to scan each leaf. With `marks`, the row ID and the leaf's OID follow the
+    /// Builds a scan of partitions or child tables, using `read` to scan a table. With `marks`, the row ID and the leaf's OID follow the
     /// columns.
     pub(super) fn scan_partitions(
         &mut self,
@@ -41,28 +42,31 @@ impl Binder<'_> {
         marks: bool,
         read: &dyn Fn(Arc<TableInfo>) -> Rel,
     ) -> Rel {
-        let mut inputs = Vec::with_capacity(of.children.len());
-        for part in &of.children {
-            self.table_locks.push((part.table.oid, lock));
-            let own = part.table.columns.len();
-            let (rel, oid) = match &part.subpartitions {
-                Some(below) => (self.scan_partitions(below, lock, marks, read), Expr::Column(own + 1)),
-                None => {
-                    let oid = i64::from(part.table.oid);
-                    (read(part.table.clone()), Expr::Const(Datum::Int8(oid)))
-                }
-            };
-            if !marks && is_identity_mapping(&part.column_map, own) {
-                inputs.push(rel);
-                continue;
+        let scan = |table: &Arc<TableInfo>, places: &[Option<usize>]| {
+            let (rel, own) = (read(table.clone()), table.columns.len());
+            if !marks && is_identity_mapping(places, own) {
+                return rel;
             }
-            let column = |at: &Option<usize>| at.map_or(Expr::Const(Datum::Null), Expr::Column);
-            let mut exprs: Vec<Expr> = part.column_map.iter().map(column).collect();
+            let mut exprs: Vec<Expr> =
+                places.iter().map(|at| at.map_or(Expr::Const(Datum::Null), Expr::Column)).collect();
             if marks {
-                exprs.extend([Expr::Column(own), oid]);
+                exprs.extend([Expr::Column(own), Expr::Const(Datum::Int8(table.oid.into()))]);
             }
-            inputs.push(Rel::Project(Box::new(rel), exprs));
-        }
+            Rel::Project(Box::new(rel), exprs)
+        };
+        let root = &of.parent_table;
+        let inputs = if of.is_inheritance {
+            if !self.describe_only {
+                self.table_locks.extend(of.children.iter().map(|child| (child.table.oid, lock)));
+            }
+            of.children.iter().map(|child| scan(&child.table, &child.column_map)).collect()
+        } else {
+            if !PartitionRecorder::note_table(root.oid, lock) && !self.describe_only {
+                let all = self.catalog_snapshot.table_and_descendants(root.oid);
+                self.table_locks.extend(all.into_iter().map(|oid| (oid, lock)));
+            }
+            vec![scan(root, &(0..root.columns.len()).map(Some).collect::<Vec<_>>())]
+        };
         let width = of.parent_table.columns.len() + if marks { 2 } else { 0 };
         Rel::Partitions { of: of.clone(), inputs, width }
     }

@@ -271,11 +271,13 @@ impl Execution {
         if !self.ctx.computes_key() {
             self.db.txns.ensure_current_writer().await?;
         }
-        match self.db.is_replica() {
-            true => Box::pin(self.begin_on_replica(txn)).await?,
+        let prepared = match self.db.is_replica() {
+            true => {
+                Box::pin(self.begin_on_replica(txn)).await?;
+                self.choose_plan(txn).await?
+            }
             false => self.begin_on_writer(txn).await?,
-        }
-        let prepared = self.choose_plan(txn).await?;
+        };
         // DDL uses the current catalog. It is never replanned, so the catalog snapshot in its plan may be
         // stale.
         let is_ddl = matches!(prepared.task, Task::Ddl);
@@ -302,7 +304,7 @@ impl Execution {
                 };
                 let batch =
                     batch.map_err(|error| reveal_to_session(&self.db, &self.ctx, Some(txn), error))?;
-                prepared.check_not_altered(&self.db, txn)?;
+                prepared.check_not_altered(&self.db, txn, (&self.params[..], &self.remembered))?;
                 Ok(batch)
             }
         }
@@ -480,8 +482,8 @@ impl Execution {
         }
     }
 
-    /// Takes the locks and the snapshot, and replans if the catalog has changed.
-    async fn begin_on_writer(&mut self, txn: &mut Transaction) -> SqlResult<()> {
+    /// Takes the locks and the snapshot, and replans if the catalog has changed. Returns the plan to run.
+    async fn begin_on_writer(&mut self, txn: &mut Transaction) -> SqlResult<Arc<PreparedPlan>> {
         txn.accept_durable_catalog(!matches!(self.prepared.task, Task::Ddl));
         // Take the transaction's snapshot before waiting for locks, except for LOCK TABLE and DDL. After LOCK TABLE, a transaction
         // must see the commits that it waited for. DDL needs a snapshot that includes every catalog change.
@@ -496,20 +498,40 @@ impl Execution {
         ) {
             self.db.catalog.ensure_transaction_snapshot(txn).await?;
         }
-        self.lock_tables(txn).await?;
-        // The catalog may have changed during a lock wait.
-        while self.prepared.is_stale(&self.db, Some(txn))
-            || self.prepared.is_planned_for_other_role(&self.ctx)
-        {
-            self.prepare_again(txn).await?;
+        let chosen = loop {
             self.lock_tables(txn).await?;
-        }
+            // The catalog may have changed during a lock wait.
+            if self.prepared.is_stale(&self.db, Some(txn))
+                || self.prepared.is_planned_for_other_role(&self.ctx)
+            {
+                self.prepare_again(txn).await?;
+            } else if self.prepared.partition_locks.is_none() {
+                break self.choose_plan(txn).await?;
+            } else if let Some(chosen) = Box::pin(self.lock_partitions(txn)).await? {
+                break chosen;
+            }
+        };
         self.db.catalog.wait_until_durable_for(txn).await?;
         // LOCK TABLE takes no snapshot, so that a transaction sees what was committed before the last of its locks.
         if self.seen.is_none() && !matches!(self.prepared.task, Task::Lock) {
             txn.begin_statement();
         }
-        Ok(())
+        Ok(chosen)
+    }
+
+    /// Chooses the plan and locks the partitions that it may read. Returns `None` if the plan is stale by then. This precedes the
+    /// snapshot, in which a partition that is rewritten during the wait would be empty.
+    async fn lock_partitions(&mut self, txn: &mut Transaction) -> SqlResult<Option<Arc<PreparedPlan>>> {
+        let generic = self.prepared.clone();
+        let chosen = self.choose_plan(txn).await?;
+        let locks = sextant_resources::interruptible(|| chosen.partitions_to_lock(&self.params))?;
+        lock_tables(txn, &locks).await?;
+        if chosen.is_stale(&self.db, Some(txn)) {
+            self.prepared = generic;
+            self.prepare_again(txn).await?;
+            return Ok(None);
+        }
+        Ok(Some(chosen))
     }
 
     /// Starts a statement on a replica, where the writer's catalog changes do not wait for local locks.

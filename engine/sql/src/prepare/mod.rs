@@ -35,8 +35,10 @@ pub use own_transaction::{
 use sextant_catalog::{
     CatalogSnapshot, LookupRecorder, NameResolver, PlanValidity, RoutineInfo, is_temporary,
 };
+use sextant_executor::SubplanCache;
 use sextant_executor::subquery::InitPlans;
 use sextant_parser::ast;
+use sextant_planner::{PartitionLocks, PartitionRecorder};
 use sextant_query::bind::{AssignedConstants, Binder};
 use sextant_resources::interruptible;
 use sextant_session::database::statement_stats::StatementStatsEntry;
@@ -73,6 +75,8 @@ pub struct PreparedPlan {
     source_row_locations: Vec<u32>,
     /// The table locks to take before anything is read.
     tables: Vec<(u32, TableLock)>,
+    /// The locks on partitions, which depend on the parameters. `None` if no partitioned table is scanned.
+    partition_locks: Option<PartitionLocks>,
     /// The tables whose row types the statement uses beside a routine that may wait for DDL.
     watched_row_types: Vec<u32>,
     /// Whether to wait for locks. Only LOCK TABLE ... NOWAIT does not.
@@ -248,12 +252,24 @@ impl PreparedPlan {
     }
 
     /// Fails with 55006 if a routine has restructured a table while the statement wrote it.
-    fn check_not_altered(&self, db: &OpenDatabase, txn: &mut Transaction) -> SqlResult<()> {
-        if !matches!(self.task, Task::Change(_)) && !self.has_modifying_cte() {
+    fn check_not_altered(
+        &self,
+        db: &OpenDatabase,
+        txn: &mut Transaction,
+        (params, cache): (&[Datum], &SubplanCache),
+    ) -> SqlResult<()> {
+        if !matches!(self.task, Task::Change(_)) && !self.has_modifying_cte() || !self.is_stale(db, Some(txn))
+        {
             return Ok(());
         }
-        let written = self.tables.iter().filter(|(_, lock)| *lock >= TableLock::RowExclusive);
-        db.catalog.check_not_altered_in_use(txn, &self.view, written.map(|(oid, _)| *oid))
+        let scanned = self.partitions_to_lock(params);
+        let written = self.tables.iter().chain(&scanned).filter(|(_, lock)| *lock >= TableLock::RowExclusive);
+        db.catalog.check_not_altered_in_use(txn, &self.view, written.map(|(oid, _)| *oid))?;
+        cache.opened_tables().check_not_altered(db, txn)
+    }
+
+    fn partitions_to_lock(&self, params: &[Datum]) -> Vec<(u32, TableLock)> {
+        self.partition_locks.as_ref().map_or_else(Vec::new, |locks| locks.for_parameters(params))
     }
 
     /// Fails with 42804 if another transaction has changed the columns of a row type while the statement ran.
@@ -385,6 +401,7 @@ impl PreparedPlan {
             before: InitPlans::default(),
             source_row_locations: Vec::new(),
             tables: Vec::new(),
+            partition_locks: None,
             watched_row_types: Vec::new(),
             wait: LockWait::Block,
             tally: None,
@@ -496,7 +513,7 @@ async fn bind(
     {
         return Ok(made);
     }
-    let recorder = LookupRecorder::start();
+    let (recorder, partitions) = (LookupRecorder::start(), PartitionRecorder::start());
     let mut binder = Binder::new(db, ctx, view.clone(), declared)?.with_statement(statement);
     binder.variables = statement.variables.clone();
     binder.parameter_values = parameter_values;
@@ -556,6 +573,7 @@ async fn bind(
         InitPlans::new(binder.subqueries, binder.modifying_ctes, ctx.execution_paths().rewrites)
             .with_observed(&observed)
     })?;
+    let partition_locks = interruptible(|| partitions.finish())?;
     let tally = matches!(task, Task::Query(_) | Task::Change(_))
         .then(|| db.statements.get_or_create(&statement.text));
     Ok(Arc::new(PreparedPlan {
@@ -570,6 +588,7 @@ async fn bind(
         before,
         source_row_locations: places,
         tables,
+        partition_locks,
         watched_row_types,
         wait,
         validity: Arc::new(recorder.finish(view.clone())),

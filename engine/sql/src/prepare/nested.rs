@@ -49,6 +49,7 @@ impl PreparedPlan {
         self.validity.catalog_version() == version
             && matches!(ctx.catalog_snapshot(), Some(view) if view.version == version)
             && self.is_locked(txn)
+            && self.partition_locks.is_none()
             && self.denied.is_none()
             && !self.has_modifying_cte()
             && !self.is_planned_for_other_role(ctx)
@@ -94,7 +95,7 @@ impl PreparedPlan {
             Err(error) => return Err(reveal_to_session(db, ctx, Some(txn), error)),
         };
         if db.catalog.version(Some(txn)) != version {
-            self.check_not_altered(db, txn)?;
+            self.check_not_altered(db, txn, (params, &cache))?;
             self.check_row_types(db, txn)?;
         }
         if let Some(tally) = &self.tally {

@@ -12,6 +12,7 @@ use sextant_executor::subquery::InitPlans;
 use sextant_executor::{ExecCx, Node, SubplanCache};
 use sextant_expr::rel::Rel;
 use sextant_parser::ast::{CreateTableAs, CreateTableSource, Persistence, Query};
+use sextant_planner::PartitionRecorder;
 use sextant_resources::interruptible;
 use sextant_session::{Column, ValueDomain};
 use sextant_tables::txn::TableLock;
@@ -135,7 +136,7 @@ impl Ddl<'_> {
         loop {
             let (version, rewrites) = (self.view().version, self.ctx.execution_paths().rewrites);
             let (tables, source) = {
-                let params = self.params;
+                let (params, partitions) = (self.params, PartitionRecorder::start());
                 let mut binder = self.binder()?;
                 binder.inlines_functions = !matches!(asked, SourceQuery::NewView(_));
                 let bound = interruptible(|| match asked {
@@ -156,7 +157,7 @@ impl Ddl<'_> {
                 let of_bodies = binder.function_table_locks.iter().filter(|_| binder.inlines_functions);
                 let of_user =
                     binder.table_locks.iter().chain(of_bodies).filter(|(oid, _)| *oid >= FIRST_USER_OID);
-                let tables: Vec<_> = of_user.copied().collect();
+                let mut tables: Vec<_> = of_user.copied().collect();
                 let observed = binder.observed_ctes();
                 let source = bound.map(|(bound, meant)| {
                     let before = InitPlans::new(binder.subqueries, binder.modifying_ctes, rewrites)
@@ -170,6 +171,15 @@ impl Ddl<'_> {
                         resolved_names: meant,
                     }
                 });
+                if let Ok(source) = &source
+                    && partitions.has_partitioned_table()
+                {
+                    // The query is planned again later, and keeps the same partitions.
+                    tables.extend(interruptible(|| {
+                        let _plan = sextant_planner::plan(source.rel.clone(), rewrites);
+                        partitions.finish().map_or_else(Vec::new, |locks| locks.for_parameters(params.values))
+                    })?);
+                }
                 (tables, source)
             };
             lock_tables(self.txn, &tables).await?;

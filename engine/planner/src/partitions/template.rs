@@ -1,0 +1,57 @@
+//! Derives the scan of one partition from the scan of its partitioned table, which the binder builds only once.
+
+use std::sync::Arc;
+
+use sextant_catalog::{Partitions, TableInfo, is_identity_mapping};
+use sextant_expr::Expr;
+use sextant_expr::rel::Rel;
+use sextant_values::Datum;
+
+/// The most partitions that [`sample_scans`] returns.
+const SAMPLE_MAX: usize = 32;
+
+/// Returns the table node of an input of [`Rel::Partitions`].
+pub(super) fn table_node(input: &Rel) -> &Rel {
+    match input {
+        Rel::Project(below, _) | Rel::Filter(below, _) => table_node(below),
+        other => other,
+    }
+}
+
+/// Whether the inputs of [`Rel::Partitions`] are one template for all partitions.
+pub(crate) fn is_template(inputs: &[Rel]) -> bool {
+    let [input] = inputs else { return false };
+    matches!(table_node(input), Rel::Table { table, .. } if table.partitioning.is_some())
+}
+
+/// Returns the scan of a leaf partition, with the template's columns.
+pub(super) fn instantiate(template: &Rel, leaf: &Arc<TableInfo>) -> Rel {
+    match template {
+        Rel::Table { table: root, alias, locking, with_id } => {
+            let table = if root.has_hidden_rows() { leaf.with_hidden_rows() } else { leaf.clone() };
+            let scan = Rel::Table { table, alias: alias.clone(), locking: *locking, with_id: *with_id };
+            let (places, width) = (root.column_map_to(leaf), leaf.columns.len());
+            if is_identity_mapping(&places, width) {
+                return scan;
+            }
+            let columns = places.iter().map(|at| at.map_or(Expr::Const(Datum::Null), Expr::Column));
+            Rel::Project(Box::new(scan), columns.chain(with_id.then_some(Expr::Column(width))).collect())
+        }
+        Rel::Project(input, exprs) => {
+            let own = |expr: &Expr| match expr {
+                Expr::Const(Datum::Int8(_)) => Expr::Const(Datum::Int8(leaf.oid.into())),
+                other => other.clone(),
+            };
+            Rel::Project(Box::new(instantiate(input, leaf)), exprs.iter().map(own).collect())
+        }
+        Rel::Filter(input, condition) => Rel::Filter(Box::new(instantiate(input, leaf)), condition.clone()),
+        other => other.clone(),
+    }
+}
+
+/// Returns the scans of evenly spread leaf partitions, for estimates.
+pub(crate) fn sample_scans(of: &Partitions, template: &Rel) -> Vec<Rel> {
+    let leaves = of.leaves();
+    let step = leaves.len().div_ceil(SAMPLE_MAX).max(1);
+    leaves.iter().rev().step_by(step).map(|leaf| instantiate(template, leaf)).collect()
+}
