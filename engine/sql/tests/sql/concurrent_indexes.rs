@@ -1,4 +1,4 @@
-//! Tests of crashes during CREATE and DROP INDEX CONCURRENTLY. The isolation suite covers interactions between sessions.
+//! Tests of CREATE and DROP INDEX CONCURRENTLY with crashes and writers. The isolation suite covers their waits.
 
 use sextant_catalog::Relation;
 use sextant_pages::btree::Tree;
@@ -187,4 +187,55 @@ async fn a_crash_while_an_index_is_built_beside_writers_leaves_one_that_is_not_v
     assert_eq!(next.sql(FLAGS).await, "t|t", "killed behind it");
     assert_eq!(next.sql("select id from t where n = 3").await, "3");
     assert_eq!(next.err("insert into t values (5, 3)").await.constraint.as_deref(), Some("t_n"));
+}
+
+/// Builds an index concurrently. The `writes` run after it is registered and before it is filled.
+async fn build_after(c: &mut Client, create: &str, writes: &[&str]) -> SqlResult<String> {
+    c.begin(Isolation::ReadCommitted);
+    c.sql("delete from t where false").await;
+    let (mut builder, create) = (Client::new(&c.db), create.to_owned());
+    let build = tokio::spawn(async move { builder.try_sql(&create).await });
+    until_blocked(&c.db).await;
+    c.run(writes).await;
+    c.commit().await;
+    build.await.unwrap()
+}
+
+#[tokio::test]
+async fn sorted_entries_are_merged_with_those_of_writers_into_full_pages() {
+    for key in ["(md5(n::text))", "using gin ((array[md5(n::text)]))", "using gist (point(n % 97, n))"] {
+        let store = MemoryStore::new();
+        let mut c = open(&store).await;
+        c.run(&["create table t (n int)", "insert into t select generate_series(1, 12000)"]).await;
+        let from = store.batches().len();
+        let create = format!("create index concurrently t_n on t {key}");
+        build_after(&mut c, &create, &["insert into t select generate_series(-3000, 15000, 120)"])
+            .await
+            .unwrap();
+        let changes = store.batches().len() - from;
+        assert!(changes < 4000, "{key}: {changes} mini-transactions");
+        assert_eq!(c.sql("select findings from sextant_check_rows('t', 0, 100000)").await, "[]");
+        c.sql(&format!("create index plain on t {key}")).await;
+        let percent: u32 =
+            c.sql("select pg_relation_size('t_n') * 100 / pg_relation_size('plain')").await.parse().unwrap();
+        assert!(percent <= 140, "{key}: {percent}% of a plain build");
+    }
+}
+
+#[tokio::test]
+async fn only_rows_that_have_a_key_at_the_same_time_are_duplicates() {
+    let mut c = filled(&MemoryStore::new()).await;
+    let mut old = Client::new(&c.db);
+    old.begin(Isolation::RepeatableRead);
+    old.sql("select 1 from pg_class limit 1").await;
+    let create = "create unique index concurrently t_n on t (n)";
+    let moves = [
+        "update t set n = null where id < 4",
+        "update t set n = 7 where id = 9",
+        "insert into t values (100, 14)",
+    ];
+    build_after(&mut c, create, &moves).await.unwrap();
+    c.sql("drop index t_n").await;
+    let error = build_after(&mut c, create, &["insert into t values (101, 7)"]).await.unwrap_err();
+    assert_eq!(error.sqlstate, "23505");
 }
