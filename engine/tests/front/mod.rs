@@ -11,6 +11,7 @@ mod harness;
 mod large_objects;
 mod later_versions;
 mod life;
+mod lock_waits;
 mod migrations;
 mod monitoring;
 mod nesting;

@@ -54,7 +54,10 @@ impl TestServer {
     }
 
     pub(crate) async fn connect(&self) -> Arc<Client> {
-        let config = format!("host=127.0.0.1 port={} user=tester dbname=postgres", self.port);
+        let config = format!(
+            "host=127.0.0.1 port={} user=tester dbname=postgres options=-cdeadlock_timeout=1",
+            self.port
+        );
         let (client, connection) =
             tokio_postgres::connect(&config, tokio_postgres::NoTls).await.expect("connected");
         tokio::spawn(connection);
@@ -68,7 +71,8 @@ impl ScriptTarget for TestServer {
     }
 
     async fn waiting(&self) -> usize {
-        self.database.txns.waiter_count()
+        // Each wait is checked before the next step, so the session that closes a cycle is always the victim.
+        self.database.txns.checked_waiter_count()
     }
 }
 

@@ -19,6 +19,7 @@ mod savepoints;
 mod several;
 mod stored_visibility;
 mod stress;
+mod table_locks;
 mod truncation;
 mod waiting;
 

@@ -14,6 +14,8 @@ mod manager;
 mod mode;
 mod queue;
 mod shard;
+#[cfg(test)]
+mod tests;
 mod wait;
 mod waiters;
 
