@@ -16,6 +16,7 @@
 //! | `growth` | a fixed working set in growing amounts of data |
 //! | `storage` | disk space beside PostgreSQL; costs at two sizes; a large volume through repair and restore |
 //! | `aging` | tables that are turned over many times; bulk UPDATE and DELETE |
+//! | `contention` | many clients on one row; prepared statements on many partitions |
 //! | `groups` | commits while the volume adds protection groups |
 //! | `failover`, `lag` | failover time under load; replica lag |
 //! | `region` | cross-region replication and promotion |
@@ -51,6 +52,7 @@ mod cgroup;
 mod clones;
 mod command;
 pub mod compare;
+mod contention;
 pub mod cpu;
 mod deprecated;
 mod device;
@@ -134,10 +136,10 @@ pub struct BenchArgs {
     /// Scale factor of tpch: 1 is about 1 GB. Default 0.1, with --quick 0.01.
     #[arg(long, value_name = "FACTOR")]
     pub tpch_scale: Option<f64>,
-    /// Rounds per workload and system under test. Default 5, with --quick 3.
+    /// Rounds per workload and system under test. Default 5, with --quick 3; `contention` 3, or 1.
     #[arg(long)]
     pub rounds: Option<u32>,
-    /// Duration of each round in seconds. Default 20, with --quick 5, `all --quick` 2.
+    /// Duration of each round in seconds. Default 20, with --quick 5, `all --quick` 2; `contention` 2, or 1.
     #[arg(long)]
     pub round_seconds: Option<u32>,
     /// Seconds of updates over which `pages` measures write and space amplification. Default 600, with --quick 20.

@@ -99,6 +99,8 @@ pub enum BenchName {
     Large,
     /// Size and speed of tables that are turned over 20 times without VACUUM; bulk UPDATE and DELETE.
     Aging,
+    /// One hot row with 16 and 1,000 clients; prepared statements with foreign keys on 10 and 2,000 partitions.
+    Contention,
 }
 
 impl BenchName {
@@ -148,6 +150,7 @@ impl BenchName {
                 | BenchName::Scale
                 | BenchName::Large
                 | BenchName::Aging
+                | BenchName::Contention
         );
         !is_other && !self.is_storage_benchmark()
     }
@@ -158,10 +161,11 @@ impl BenchName {
         use clap::ValueEnum;
         match self {
             BenchName::All => {
-                // `all` does not need PgBouncer or pgvector, and does not spend an hour on `soak`. It also leaves
+                // `all` does not need PgBouncer, pgvector or 1,000 connections, and does not spend an hour on `soak`. It also leaves
                 // out the benchmarks that wait for background work to settle.
                 let is_there = |name: &BenchName| {
-                    ![self, BenchName::Pooling, BenchName::Soak, BenchName::Vector].contains(name)
+                    ![self, BenchName::Pooling, BenchName::Soak, BenchName::Vector, BenchName::Contention]
+                        .contains(name)
                         && ![BenchName::Footprint, BenchName::Scale, BenchName::Large, BenchName::Aging]
                             .contains(name)
                         && (*name != BenchName::Tpch || cfg!(feature = "tpch"))
@@ -231,6 +235,7 @@ impl BenchName {
             None if self == BenchName::Large => "large",
             None if self == BenchName::Isolation => "isolation",
             None if self == BenchName::Aging => "aging",
+            None if self == BenchName::Contention => "contention",
             None => "all",
         }
     }

@@ -94,6 +94,7 @@ fn other(
         BenchName::Queries => BenchResult::Table(queries::run(args, sextant)?),
         BenchName::Routines => BenchResult::Table(routines::run(args, sextant)?),
         BenchName::Aging => BenchResult::Table(crate::aging::run(args, sextant)?),
+        BenchName::Contention => BenchResult::Table(crate::contention::run(args, sextant)?),
         BenchName::Footprint => BenchResult::Table(storage::footprint::run(args, sextant)?),
         BenchName::Scale => BenchResult::Table(storage::scale::run(args, sextant)?),
         BenchName::Large => BenchResult::Table(storage::large::run(args, sextant)?),

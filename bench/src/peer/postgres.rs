@@ -20,6 +20,7 @@ use crate::zones::{Host, Placement, SUBNET};
 
 const PACKAGE: &str = "postgresql-15";
 const STANDBYS: u16 = 5;
+const CONNECTIONS: usize = 400;
 const PRIMARY: &str = "primary";
 const QUORUM_LIMIT: Duration = Duration::from_secs(30);
 /// Timeout for killed processes to exit.
@@ -48,20 +49,29 @@ pub struct Postgres {
 impl Postgres {
     /// Starts PostgreSQL and waits until it is ready.
     pub fn start(replication: Replication) -> Result<Postgres, BenchError> {
-        Postgres::launch(replication, None)
+        Postgres::launch(replication, None, CONNECTIONS)
+    }
+
+    /// Starts a primary and five standbys that allow this many connections.
+    pub(crate) fn with_quorum_for(connections: usize) -> Result<Postgres, BenchError> {
+        Postgres::launch(Replication::Quorum, None, connections)
     }
 
     /// Starts a primary and five standbys in three zones. The calling thread must be in the primary's zone.
     pub(crate) fn in_zones(placement: Arc<Placement>) -> Result<Postgres, BenchError> {
-        Postgres::launch(Replication::Quorum, Some(placement))
+        Postgres::launch(Replication::Quorum, Some(placement), CONNECTIONS)
     }
 
-    fn launch(replication: Replication, placement: Option<Arc<Placement>>) -> Result<Postgres, BenchError> {
+    fn launch(
+        replication: Replication,
+        placement: Option<Arc<Placement>>,
+        connections: usize,
+    ) -> Result<Postgres, BenchError> {
         let folder = tempfile::tempdir().map_err(BenchError::io("cannot make a temporary folder"))?;
         let port = free_ports(STANDBYS + 1)?;
         let mut postgres = Postgres { folder, port, replication, clusters: Vec::new(), placement };
         postgres.own_folder()?;
-        postgres.start_primary()?;
+        postgres.start_primary(connections)?;
         if replication == Replication::Quorum {
             (1..=STANDBYS).try_for_each(|n| postgres.start_standby(n))?;
             postgres.require_quorum()?;
@@ -96,7 +106,7 @@ impl Postgres {
         command::output(Command::new("chown").arg("postgres:").arg(self.folder.path())).map(|_| ())
     }
 
-    fn start_primary(&mut self) -> Result<(), BenchError> {
+    fn start_primary(&mut self, connections: usize) -> Result<(), BenchError> {
         let data = self.folder.path().join(PRIMARY);
         let mut initdb = self.on_host(Host::Server, "initdb")?;
         // Fix the encoding and locale, so that results do not depend on the machine's settings.
@@ -112,7 +122,7 @@ impl Postgres {
         ]);
         command::output(initdb.arg(&data))?;
         let settings = format!(
-            "port={}\nlisten_addresses='127.0.0.1'\nunix_socket_directories=''\nmax_connections=400\n\
+            "port={}\nlisten_addresses='127.0.0.1'\nunix_socket_directories=''\nmax_connections={connections}\n\
              shared_buffers=1GB\nmax_wal_size=8GB\nmax_wal_senders=20\nwal_level=replica\nhot_standby=on\n",
             self.port
         );

@@ -105,6 +105,15 @@ fn routines_give_postgresqls_answers() {
 
 #[test]
 #[ignore = "long tier"]
+fn contention_loses_no_update_and_reports_both_systems() {
+    let Some(printed) = run(&["contention", "--quick"]) else { return };
+    for name in ["hot_row", "insert", "reference", "lookup", "pg_quorum_hot_row"] {
+        assert!(figure(&printed, &format!("contention_{name}_many_vs_few")) > 0.0, "{printed}");
+    }
+}
+
+#[test]
+#[ignore = "long tier"]
 fn aged_tables_have_postgresqls_rows_in_less_space() {
     let Some(printed) = run(&["aging", "--quick"]) else { return };
     assert!(figure(&printed, "aging_pages_vs_pg") <= 1.0, "{printed}");
