@@ -23,6 +23,7 @@ use crate::ExecCx;
 
 /// A scan is abandoned if it finds more than this many candidates, and a quarter of the table.
 const ALWAYS_FEW: usize = 1000;
+const ALWAYS_FEW_IF_TRACKED: usize = 100_000;
 
 /// A running scan through an index method.
 pub(crate) struct MethodScan {
@@ -111,13 +112,15 @@ impl MethodScan {
             source,
         };
         let wants_all = access.order.is_none() && first_rows.is_none() && started.seen.is_some();
-        Ok((!wants_all || started.collect_in_table_order(at).await?).then_some(started))
+        // A sequential scan would make a serializable transaction conflict with every writer of the table.
+        let few = if cx.snapshot.is_tracked() { ALWAYS_FEW_IF_TRACKED } else { ALWAYS_FEW };
+        Ok((!wants_all || started.collect_in_table_order(at, few).await?).then_some(started))
     }
 
     /// Reads all candidates and sorts them by row. Returns false if there are too many.
-    async fn collect_in_table_order(&mut self, at: IndexStorage<'_>) -> SqlResult<bool> {
+    async fn collect_in_table_order(&mut self, at: IndexStorage<'_>, few: usize) -> SqlResult<bool> {
         while self.source.next_batch(at, &mut self.candidates).await?.is_some() {
-            if self.candidates.len() > ALWAYS_FEW
+            if self.candidates.len() > few
                 && self.candidates.len() as u64 > at.table.row_count_upper_bound().await? / 4
             {
                 return Ok(false);

@@ -173,7 +173,9 @@ async fn a_key_that_was_freed_meanwhile_is_not_taken_again() {
     let mut b = Client::new(&a.db);
     a.begin(Isolation::Serializable);
     a.sql("select * from other").await;
+    b.begin(Isolation::Serializable);
     b.sql("delete from t where id = 100").await;
+    b.commit().await;
     assert_eq!(a.err("insert into t values (100)").await.sqlstate, "40001");
     a.rollback();
     // The key is free for the transaction that deleted it, and for transactions that start later.

@@ -13,7 +13,7 @@ use super::{RowBytes, RowId, Table, row_key};
 use crate::stats::RelationCounter;
 use crate::txn::undo::{NewerVersion, UndoSlot, append, encode};
 use crate::txn::version::{FLAG_MOVED, Header};
-use crate::txn::{KeyRange, LockWait, Outcome, OwnTxIds, RowLock, Transaction, TxId, TxnError};
+use crate::txn::{LockWait, Outcome, OwnTxIds, RowLock, Transaction, TxId, TxnError};
 use crate::yielding;
 
 /// The state in which [`Table::lock_row`] found a row.
@@ -40,7 +40,7 @@ enum Head {
 
 /// The result of one attempt to write a new row version.
 enum Changed {
-    Done,
+    Done { replaced: TxId },
     PageFull,
     Busy(TxId),
     Gone,
@@ -319,9 +319,9 @@ impl Table {
                 self.system.pool().write(|mtr| self.change_step(mtr, &change, slot, &mut undo)).await?;
             self.remove_from_visibility_maps(row).await?;
             match changed {
-                Changed::Done => {
+                Changed::Done { replaced } => {
                     self.count_changes(new.is_none(), 1);
-                    return txn.record_write(self.oid, || KeyRange::numbers(row.0..row.0 + 1));
+                    return txn.ssi().map_or(Ok(()), |ssi| ssi.replaced_version(self.oid, row.0, replaced));
                 }
                 Changed::PageFull => txn.seal_undo(self),
                 Changed::Busy(by) => {
@@ -387,7 +387,7 @@ impl Table {
             if change.is_move {
                 value[0] |= FLAG_MOVED;
             }
-            Ok((Edit::Put(value), Changed::Done))
+            Ok((Edit::Put(value), Changed::Done { replaced: current.header.txid }))
         })
     }
 }

@@ -15,6 +15,7 @@ use super::scan::row_of;
 use super::{Index, RowId, Table, VacuumReport};
 use crate::spill::{Budget, SortedReader, Sorter};
 use crate::txn::version::Header;
+use crate::txn::visibility::split;
 use crate::txn::{KeyRange, Transaction, TxnError};
 use crate::yielding;
 
@@ -49,7 +50,7 @@ impl Index {
         let keys: Vec<(RowId, Vec<u8>)> = keys.into_iter().collect();
         let Some(method) = self.method().filter(|_| !keys.is_empty()) else { return Ok(()) };
         let of_rows: Vec<&[(RowId, Vec<u8>)]> = keys.chunk_by(|a, b| a.0 == b.0).collect();
-        for of_row in of_rows {
+        for &of_row in &of_rows {
             let row = of_row[0].0;
             if !txn.is_newly_inserted(&table.tree, row.0) {
                 txn.write_notes(table, |notes| {
@@ -62,8 +63,27 @@ impl Index {
             }
         }
         method.insert(IndexStorage { index: self, table }, &keys).await?;
-        keys.iter()
-            .try_for_each(|(row, key)| txn.record_write(self.oid, || KeyRange::key(&entry_key(key, *row))))
+        let Some(ssi) = txn.ssi() else { return Ok(()) };
+        for of_row in of_rows {
+            yielding::yield_if_due_amortized().await;
+            let row = of_row[0].0;
+            let mut all: Vec<Vec<u8>> = of_row.iter().map(|(_, key)| key.clone()).collect();
+            let entries: Vec<KeyRange> = all.iter().map(|key| KeyRange::key(&entry_key(key, row))).collect();
+            // A search may need a new key together with one that the row has kept.
+            if !txn.is_newly_inserted(&table.tree, row.0)
+                && let Some(value) = table.stored(row).await?
+            {
+                let step = || {
+                    let (header, bytes) = split(&table.tree, &value)?;
+                    self.keys(table, row, &header, bytes)
+                };
+                let current = table.system.pool().run(step).await?;
+                all.extend(current.into_iter().map(|key| key.bytes));
+            }
+            all.sort_unstable();
+            ssi.wrote_keys(self.oid, &entries, &all)?;
+        }
+        Ok(())
     }
 
     /// Records that an update removed these keys from a row, so that their entries are cleaned up later.

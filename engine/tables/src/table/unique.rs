@@ -65,9 +65,30 @@ impl Verdict {
     }
 }
 
+/// Whether a serializable transaction has changed a row since the snapshot of `txn`.
+async fn has_serializable_change(
+    txn: &mut Transaction,
+    table: &Table,
+    row: RowId,
+    value: &[u8],
+) -> Result<bool, TxnError> {
+    let seen = txn.snapshot_lsn();
+    let step = || {
+        let mut writers = Vec::new();
+        table.system.each_version(&table.tree, row.0, value, |header, outcome, _| {
+            let Outcome::Committed(lsn) = outcome else { return Ok(true) };
+            writers.extend((lsn > seen).then_some(header.txid));
+            Ok(lsn > seen)
+        })?;
+        Ok(writers)
+    };
+    let writers = table.system.pool().run(step).await?;
+    Ok(txn.ssi().is_some_and(|ssi| ssi.tracks_any(&writers)))
+}
+
 impl Index {
     /// Returns the first conflict that `row` would cause by having `key`. A serializable transaction also fails if its snapshot
-    /// still sees the key in another row, because taking the key would order it after the transaction that freed it.
+    /// still sees the key in another row, because taking the key would order it after the serializable transaction that freed it.
     pub(super) async fn unique_conflict(
         &self,
         txn: &mut Transaction,
@@ -119,7 +140,8 @@ impl Index {
                 .await?;
             match verdict.conflict {
                 None if txn.is_tracked()
-                    && self.sees_key(&txn.snapshot(), table, other, &value, key).await? =>
+                    && self.sees_key(&txn.snapshot(), table, other, &value, key).await?
+                    && has_serializable_change(txn, table, other, &value).await? =>
                 {
                     return Err(TxnError::Serialization);
                 }

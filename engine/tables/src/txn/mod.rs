@@ -100,7 +100,7 @@ pub(crate) use row_locks::VersionLocks;
 pub use running::RunningTransactions;
 pub(crate) use snapshot::Pin;
 pub use snapshot::Snapshot;
-pub(crate) use ssi::{KeyRange, SsiHandle};
+pub(crate) use ssi::{KeyPredicate, KeyRange, SsiHandle};
 pub use states::Outcome;
 pub use system::TransactionSystem;
 pub(crate) use system_tree::SystemTree;

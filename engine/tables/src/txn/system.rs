@@ -364,19 +364,24 @@ impl TransactionSystem {
     pub(super) fn pin_serializable(
         &self,
         holder: SnapshotHolder,
+        owner: LockOwner,
         read_only: bool,
     ) -> (Arc<Pin>, Option<Arc<SsiHandle>>) {
-        self.serializable.begin(read_only, || {
+        self.serializable.begin(owner, read_only, || {
             let pin = self.pin_in(holder);
             (pin.lsn, pin)
         })
     }
 
     /// Waits for a safe snapshot for a SERIALIZABLE READ ONLY DEFERRABLE transaction, which then needs no tracking.
-    pub(super) async fn pin_safe(&self, holder: SnapshotHolder) -> Result<Arc<Pin>, TxnError> {
+    pub(super) async fn pin_safe(
+        &self,
+        holder: SnapshotHolder,
+        owner: LockOwner,
+    ) -> Result<Arc<Pin>, TxnError> {
         let store = self.pool.store();
         loop {
-            let judged = self.serializable.wait_for_safe_snapshot(|| {
+            let judged = self.serializable.wait_for_safe_snapshot(owner, || {
                 let pin = self.pin_in(holder);
                 (pin.lsn, pin)
             });

@@ -267,7 +267,7 @@ impl Transaction {
             && self.read_only
             && self.isolation == Isolation::Serializable
         {
-            self.pin = Some(self.system.pin_safe(self.snapshot_holder()).await?);
+            self.pin = Some(self.system.pin_safe(self.snapshot_holder(), self.session_owner()).await?);
         }
         if self.isolation.uses_transaction_snapshot() {
             self.pinned();
@@ -287,7 +287,11 @@ impl Transaction {
             (Some(pin), _) => pin,
             (None, Isolation::ReadCommitted | Isolation::RepeatableRead) => self.take_snapshot(),
             (None, Isolation::Serializable) => {
-                let (pin, begun) = self.system.pin_serializable(self.snapshot_holder(), self.read_only);
+                let (pin, begun) = self.system.pin_serializable(
+                    self.snapshot_holder(),
+                    self.session_owner(),
+                    self.read_only,
+                );
                 self.tracked = begun;
                 pin
             }

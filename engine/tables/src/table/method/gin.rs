@@ -3,6 +3,8 @@
 //! A key consists of the index column number and a hash of the element ([`sextant_values::inverted`]). The entries of a key are its
 //! posting list, in row id order, so a scan evaluates AND and OR by merging lists. It holds one leaf of each in memory.
 
+use std::sync::Arc;
+
 use sextant_values::inverted::{GinOperatorClass, GinStrategy, KeyCondition};
 use sextant_values::{Datum, SqlResult};
 use sextant_volume_interface::BoxFuture;
@@ -13,8 +15,7 @@ use super::{
     BuildOptions, Candidate, Candidates, IndexCondition, IndexMethod, IndexQuery, IndexStorage, Pending,
     ScanCost, Vacuum,
 };
-use crate::stats::RelationCounter;
-use crate::txn::{Snapshot, TxnError};
+use crate::txn::{KeyPredicate, Snapshot, TxnError};
 
 /// The only key of a row with a value that is too long for key extraction. Every search also looks it up.
 pub const OVERSIZED_VALUE_KEY: [u8; 9] = [255, 0, 0, 0, 0, 0, 0, 0, 0];
@@ -127,17 +128,49 @@ impl IndexMethod for Gin {
             if wanted == KeyCondition::Everything {
                 return Ok(None);
             }
-            let mut scan =
-                GinScan { rows: PostingTree::new(wanted), from: RowId(0), snapshot: snapshot.clone() };
-            scan.read(at).await?;
-            let ids = at.table.row_count_upper_bound().await?;
-            if ids > ALWAYS_FEW && scan.rows.about(ids) > ids / 3 {
-                return Ok(None);
+            // The lock on the whole condition replaces those on its posting lists.
+            let mut untracked = snapshot.clone();
+            if let Some(tracked) = untracked.tracked.take() {
+                tracked.searches(at.index.oid, Arc::new(wanted.clone()))?;
             }
-            scan.rows.simplify(ids);
-            at.table.stats.index(at.index.oid).add(RelationCounter::Scans, 1);
+            let mut scan = GinScan { rows: PostingTree::new(wanted), from: RowId(0), snapshot: untracked };
+            scan.read(at).await?;
+            // A serializable transaction would conflict with the writers of all the rows that these shortcuts read.
+            if !snapshot.is_tracked() {
+                let ids = at.table.row_count_upper_bound().await?;
+                if ids > ALWAYS_FEW && scan.rows.about(ids) > ids / 3 {
+                    return Ok(None);
+                }
+                scan.rows.simplify(ids);
+            }
+            at.count_scan();
             Ok(Some(Box::new(scan) as Box<dyn Candidates>))
         })
+    }
+}
+
+/// Returns the number of keys in a condition.
+pub(super) fn key_count<K>(condition: &KeyCondition<K>) -> usize {
+    match condition {
+        KeyCondition::Everything | KeyCondition::Nothing => 0,
+        KeyCondition::Key(_) => 1,
+        KeyCondition::All(parts) | KeyCondition::Any(parts) => parts.iter().map(key_count).sum(),
+    }
+}
+
+impl KeyPredicate for KeyCondition<Vec<u8>> {
+    fn matches(&self, keys: &[Vec<u8>]) -> bool {
+        match self {
+            KeyCondition::Everything => true,
+            KeyCondition::Nothing => false,
+            KeyCondition::Key(key) => keys.binary_search(key).is_ok(),
+            KeyCondition::All(parts) => parts.iter().all(|part| part.matches(keys)),
+            KeyCondition::Any(ways) => ways.iter().any(|way| way.matches(keys)),
+        }
+    }
+
+    fn memory_bytes(&self) -> usize {
+        key_count(self) * (size_of::<Self>() + OVERSIZED_VALUE_KEY.len())
     }
 }
 

@@ -33,9 +33,13 @@ impl<'a> IndexStorage<'a> {
         &self.table.shared.index_structure
     }
 
-    /// Counts a scan, which for a serializable transaction conflicts with every insertion into the index.
-    pub(super) fn begin_scan(self, snapshot: &Snapshot) -> Result<(), TxnError> {
+    pub(super) fn count_scan(self) {
         self.table.stats.index(self.index.oid).add(RelationCounter::Scans, 1);
+    }
+
+    /// Counts an approximate scan, which for a serializable transaction conflicts with every insertion into the index.
+    pub(super) fn begin_scan(self, snapshot: &Snapshot) -> Result<(), TxnError> {
+        self.count_scan();
         snapshot.tracked.iter().try_for_each(|tracked| tracked.reads(self.index.oid, &KeyRange::all()))
     }
 

@@ -6,6 +6,7 @@ use sextant_redo::Lsn;
 
 use super::core::{Safety, SafetyCheckId};
 use super::tracked::SsiManager;
+use crate::txn::{LockOwner, TransactionSystem};
 
 /// A guard for a snapshot that awaits the safe-snapshot check. Dropping it ends the check.
 struct SafetyCheckGuard {
@@ -16,6 +17,16 @@ struct SafetyCheckGuard {
 impl Drop for SafetyCheckGuard {
     fn drop(&mut self) {
         self.all.core.lock().end_safety_check(self.id);
+        self.all.checks.lock().remove(&self.id);
+    }
+}
+
+impl TransactionSystem {
+    /// Returns the owners of the transactions that keep `owner` from getting a safe snapshot.
+    #[must_use]
+    pub fn safe_snapshot_blockers(&self, owner: LockOwner) -> Vec<LockOwner> {
+        let check = self.serializable.checks.lock().iter().find(|(_, of)| **of == owner).map(|(id, _)| *id);
+        check.map(|id| self.serializable.core.lock().blockers(id)).unwrap_or_default()
     }
 }
 
@@ -24,6 +35,7 @@ impl SsiManager {
     /// before the next attempt.
     pub(crate) async fn wait_for_safe_snapshot<P>(
         self: &Arc<Self>,
+        owner: LockOwner,
         take: impl FnOnce() -> (Lsn, P),
     ) -> Result<P, Lsn> {
         let (judging, pin) = {
@@ -31,6 +43,7 @@ impl SsiManager {
             let (snapshot, pin) = take();
             (SafetyCheckGuard { all: self.clone(), id: core.start_safety_check(snapshot) }, pin)
         };
+        self.checks.lock().insert(judging.id, owner);
         loop {
             // Subscribe under the core's mutex, so that a transaction ending right after this check is not missed.
             let (ended, round, safety) = {

@@ -26,5 +26,5 @@ pub(super) mod core;
 mod deferred;
 mod tracked;
 
-pub(crate) use self::core::KeyRange;
+pub(crate) use self::core::{KeyPredicate, KeyRange};
 pub(crate) use tracked::{SsiHandle, SsiManager};

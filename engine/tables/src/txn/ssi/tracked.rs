@@ -1,13 +1,14 @@
 //! Wraps the SSI core in a mutex, and provides each transaction's handle to it.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
 use sextant_redo::Lsn;
 use tokio::sync::Notify;
 
-use super::core::{KeyRange, Limits, SerializationFailure, Ssi, Sxact};
-use crate::txn::{FIRST_USER_OID, METRICS, TxId, TxnError};
+use super::core::{KeyPredicate, KeyRange, Limits, SafetyCheckId, SerializationFailure, Ssi, Sxact};
+use crate::txn::{FIRST_USER_OID, LockOwner, METRICS, Transaction, TxId, TxnError};
 
 /// The shared SSI state of a database's serializable transactions.
 #[derive(Debug)]
@@ -18,6 +19,8 @@ pub(crate) struct SsiManager {
     /// Counts the waiters for a safe snapshot: each holds a clone of this `Arc`, so its reference count gives their number. The
     /// `Arc` is replaced when they are woken.
     pub(super) round: Mutex<Arc<()>>,
+    /// The owner that waits for each safe-snapshot check.
+    pub(super) checks: Mutex<BTreeMap<SafetyCheckId, LockOwner>>,
 }
 
 /// The SSI handle of one serializable transaction, shared with its snapshots.
@@ -33,6 +36,7 @@ impl SsiManager {
             core: Mutex::new(Ssi::new(Limits::default())),
             ended: Notify::new(),
             round: Mutex::default(),
+            checks: Mutex::default(),
         })
     }
 
@@ -40,12 +44,13 @@ impl SsiManager {
     /// tracking.
     pub(crate) fn begin<P>(
         self: &Arc<Self>,
+        owner: LockOwner,
         read_only: bool,
         take: impl FnOnce() -> (Lsn, P),
     ) -> (P, Option<Arc<SsiHandle>>) {
         let mut core = self.core.lock();
         let (snapshot, pin) = take();
-        let begun = core.begin(snapshot, read_only);
+        let begun = core.begin(snapshot, read_only).inspect(|id| core.set_owner(*id, owner));
         METRICS.serializable_kept.set(core.len() as i64);
         (pin, begun.map(|id| Arc::new(SsiHandle { all: self.clone(), id })))
     }
@@ -63,6 +68,13 @@ impl SsiManager {
     /// Promotes all reads of a dropped index to reads of its whole table.
     pub(crate) fn index_dropped(&self, index: u32, table: u32) {
         self.core.lock().index_dropped(index, table);
+    }
+}
+
+impl Transaction {
+    /// Returns the SSI handle, if the transaction is tracked.
+    pub(crate) fn ssi(&self) -> Option<&SsiHandle> {
+        self.tracked.as_deref()
     }
 }
 
@@ -91,6 +103,17 @@ impl SsiHandle {
         self.ask(|core, me| core.read(me, relation, range))
     }
 
+    /// Takes a SIREAD lock on the rows that a search of an index may return. Call this before searching.
+    pub(crate) fn searches(&self, index: u32, predicate: Arc<dyn KeyPredicate>) -> Result<(), TxnError> {
+        self.ask(|core, me| core.search(me, index, predicate))
+    }
+
+    /// Whether any of these concurrent writers may be serializable.
+    pub(crate) fn tracks_any(&self, writers: &[TxId]) -> bool {
+        let core = self.all.core.lock();
+        writers.iter().any(|id| core.possible_writer(*id).is_some())
+    }
+
     /// Records that the reader skipped a version, written by `by`, that is newer than its snapshot.
     pub(crate) fn skipped_version(&self, relation: u32, by: TxId) -> Result<(), TxnError> {
         if relation < FIRST_USER_OID {
@@ -102,6 +125,22 @@ impl SsiHandle {
     /// Checks a written range of a table or index for conflicts with readers. Call this after writing.
     pub(crate) fn wrote(&self, relation: u32, range: &KeyRange) -> Result<(), TxnError> {
         self.ask(|core, me| core.wrote(me, relation, range))
+    }
+
+    /// Like [`SsiHandle::wrote`], for a row whose previous version `replaced` wrote.
+    pub(crate) fn replaced_version(&self, table: u32, row: u64, replaced: TxId) -> Result<(), TxnError> {
+        let row = KeyRange::numbers(row..row + 1);
+        self.ask(|core, me| core.replaced_version(me, table, &row, replaced))
+    }
+
+    /// Like [`SsiHandle::wrote`], for a row that has gained `entries` in an index, where it now has the sorted `keys`.
+    pub(crate) fn wrote_keys(
+        &self,
+        index: u32,
+        entries: &[KeyRange],
+        keys: &[Vec<u8>],
+    ) -> Result<(), TxnError> {
+        self.ask(|core, me| core.wrote_keys(me, index, entries, keys))
     }
 
     /// Returns the OIDs of the tables and indexes that the transaction has read.

@@ -14,13 +14,17 @@
 //! - Entries never move. A scan that holds an outdated range of keys therefore still finds all that it may see, and needs no lock.
 
 mod scan;
+mod search;
 mod summaries;
+
+use std::sync::Arc;
 
 use sextant_values::gist::{Bounds, GistClass};
 use sextant_values::{Datum, SqlResult, SqlType};
 use sextant_volume_interface::BoxFuture;
 
 use self::scan::GistScan;
+use self::search::Search;
 use super::super::index::entry_key;
 use super::super::{BuildError, RowId};
 use super::{
@@ -45,12 +49,13 @@ impl Gist {
 
 /// Returns the bounds in the key of an entry, and its row.
 fn split_entry(entry: &[u8]) -> Option<(&[u8], RowId)> {
-    let (rest, row) = entry.split_last_chunk()?;
-    let (rest, len) = rest.split_last_chunk()?;
-    Some((
-        rest.get(rest.len().checked_sub(u16::from_be_bytes(*len).into())?..)?,
-        RowId(u64::from_be_bytes(*row)),
-    ))
+    let (key, row) = entry.split_last_chunk()?;
+    Some((bounds_of(key)?, RowId(u64::from_be_bytes(*row))))
+}
+
+fn bounds_of(key: &[u8]) -> Option<&[u8]> {
+    let (rest, len) = key.split_last_chunk()?;
+    rest.get(rest.len().checked_sub(u16::from_be_bytes(*len).into())?..)
 }
 
 /// Whether the change of a row's entry is one of those, an eighth of all, after which the size of its block is checked.
@@ -145,9 +150,12 @@ impl IndexMethod for Gist {
         query: &'a IndexQuery<'a>,
     ) -> BoxFuture<'a, SqlResult<Option<Box<dyn Candidates>>>> {
         Box::pin(async move {
-            let Some(scan) = GistScan::new(self, query)? else { return Ok(None) };
-            at.begin_scan(snapshot)?;
-            Ok(Some(Box::new(scan) as Box<dyn Candidates>))
+            let Some(search) = Search::new(self, query)?.map(Arc::new) else { return Ok(None) };
+            if let Some(tracked) = &snapshot.tracked {
+                tracked.searches(at.index.oid, search.clone())?;
+            }
+            at.count_scan();
+            Ok(Some(Box::new(GistScan::new(search)) as Box<dyn Candidates>))
         })
     }
 }

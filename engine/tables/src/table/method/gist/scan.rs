@@ -3,33 +3,14 @@
 use std::cmp::Ordering;
 use std::collections::BinaryHeap;
 use std::ops::{Bound, ControlFlow};
+use std::sync::Arc;
 
 use sextant_pages::btree::Direction;
-use sextant_values::gist::{BoundsDistance, BoundsRef, BoundsTest, Operation};
-use sextant_values::{Datum, SqlResult};
 
-use super::super::{
-    Candidate, Candidates, IndexCondition, IndexOperation, IndexQuery, IndexStorage, Pending,
-};
-use super::{ENTRIES, Gist, TOP, split_entry};
+use super::super::{Candidate, Candidates, IndexStorage, Pending};
+use super::search::Search;
+use super::{ENTRIES, TOP, split_entry};
 use crate::txn::TxnError;
-
-/// A condition on the bounds of all columns.
-enum Test {
-    Column(usize, BoundsTest),
-    All(Vec<Test>),
-    Any(Vec<Test>),
-}
-
-impl Test {
-    fn passes(&self, bounds: &[u8]) -> bool {
-        match self {
-            Test::Column(column, test) => test.passes(BoundsRef::of_column(bounds, *column)),
-            Test::All(tests) => tests.iter().all(|test| test.passes(bounds)),
-            Test::Any(tests) => tests.iter().any(|test| test.passes(bounds)),
-        }
-    }
-}
 
 /// A block that is still to be read, or an entry that is still to be returned.
 struct Item {
@@ -96,62 +77,32 @@ impl Boundaries {
 }
 
 pub(super) struct GistScan {
-    test: Test,
-    order: Option<(usize, BoundsDistance)>,
+    search: Arc<Search>,
+    /// The distance up to which the scan has claimed to have returned all candidates.
+    reached: f64,
     queue: BinaryHeap<Item>,
     boundaries: Boundaries,
 }
 
-impl Gist {
-    fn operation<'a>(
-        &self,
-        one: &'a IndexOperation<Datum>,
-        query: &IndexQuery<'_>,
-    ) -> SqlResult<Operation<'a>> {
-        let threshold = (query.threshold)(one.operator)?;
-        Ok(Operation { operator: one.operator, operand: &one.operand, ty: self.0[one.column].1, threshold })
-    }
-
-    fn test(&self, condition: &IndexCondition<Datum>, query: &IndexQuery<'_>) -> SqlResult<Test> {
-        let each = |parts: &[_]| parts.iter().map(|part| self.test(part, query)).collect::<SqlResult<_>>();
-        Ok(match condition {
-            IndexCondition::One(one) if one.operand.is_null() => Test::Any(Vec::new()),
-            IndexCondition::One(one) => {
-                Test::Column(one.column, (self.0[one.column].0.test)(&self.operation(one, query)?))
-            }
-            IndexCondition::All(parts) => Test::All(each(parts)?),
-            IndexCondition::Any(ways) => Test::Any(each(ways)?),
-        })
+impl Drop for GistScan {
+    fn drop(&mut self) {
+        self.search.end_at(self.reached);
     }
 }
 
 impl GistScan {
-    /// Returns `None` if the scan would return every row in no order.
-    pub(super) fn new(index: &Gist, query: &IndexQuery<'_>) -> SqlResult<Option<GistScan>> {
-        let test = index.test(&query.condition, query)?;
-        let excludes_nothing = |test: &Test| matches!(test, Test::Column(_, BoundsTest::Always));
-        if query.order.is_none() && matches!(&test, Test::All(tests) if tests.iter().all(excludes_nothing)) {
-            return Ok(None);
-        }
-        let order = match query.order.as_ref().filter(|by| !by.operand.is_null()) {
-            Some(by) => Some((by.column, (index.0[by.column].0.distance)(&index.operation(by, query)?))),
-            None => None,
-        };
+    pub(super) fn new(search: Arc<Search>) -> GistScan {
         let mut boundaries = Boundaries::default();
         let top = Item { distance: f64::NEG_INFINITY, target: boundaries.push(TOP, &[]) };
         boundaries.push(TOP + 1, &[]);
-        Ok(Some(GistScan { test, order, queue: BinaryHeap::from([top]), boundaries }))
+        GistScan { search, reached: f64::NEG_INFINITY, queue: BinaryHeap::from([top]), boundaries }
     }
 
     /// Queues the keys of a block that pass the test.
     async fn read_block(&mut self, at: IndexStorage<'_>, first: usize) -> Result<(), TxnError> {
-        let GistScan { test, order, queue, boundaries } = self;
+        let GistScan { search, queue, boundaries, .. } = self;
         let (first, end) = (boundaries.key(first).to_vec(), boundaries.key(first + 1).to_vec());
         let level = first[0];
-        let distance = |bounds: &[u8]| {
-            let to = |(column, by): &(usize, BoundsDistance)| by.to(BoundsRef::of_column(bounds, *column));
-            (!bounds.is_empty() && test.passes(bounds)).then(|| order.as_ref().map_or(f64::INFINITY, to))
-        };
         // Whether the last block passed, so that the next boundary is needed as its end.
         let mut is_open = false;
         at.visit(Bound::Included(first.as_slice()), Direction::Forward, |key, value| {
@@ -160,11 +111,11 @@ impl GistScan {
             }
             if level == ENTRIES {
                 if let Some((bounds, row)) = split_entry(key)
-                    && let Some(distance) = distance(bounds)
+                    && let Some(distance) = search.distance(bounds)
                 {
                     queue.push(Item { distance, target: Target::Row(row) });
                 }
-            } else if let Some(distance) = distance(value) {
+            } else if let Some(distance) = search.distance(value) {
                 queue.push(Item { distance, target: boundaries.push(level - 1, &key[1..]) });
                 is_open = true;
             } else if std::mem::take(&mut is_open) {
@@ -189,6 +140,7 @@ impl Candidates for GistScan {
         Box::pin(async move {
             let earlier = out.len();
             while let Some(item) = self.queue.pop() {
+                self.reached = self.reached.max(item.distance);
                 match &item.target {
                     Target::Row(row) => out.push(Candidate { row: *row, distance: item.distance }),
                     Target::Block { first, .. } if out.len() == earlier => {
@@ -202,6 +154,7 @@ impl Candidates for GistScan {
                     }
                 }
             }
+            self.reached = f64::INFINITY;
             Ok(None)
         })
     }

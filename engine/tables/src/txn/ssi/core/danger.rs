@@ -9,7 +9,7 @@ use super::{SerializationFailure, Ssi, Sxact};
 
 impl Ssi {
     /// Records an rw-conflict from `reader` to `writer`, one of which is `me`. Fails instead if the edge completes a dangerous
-    /// structure in which `me` must abort.
+    /// structure in which `me` must give way. The failed read or write has no effect, so `me` may go on from a savepoint.
     pub(super) fn conflict(
         &mut self,
         reader: Sxact,
@@ -23,11 +23,10 @@ impl Ssi {
             return Ok(());
         }
         if self.writer_is_pivot(r, w) || self.reader_is_pivot(r, w) {
-            let victim = if w.prepared().is_some() { me } else { writer };
-            self.doom(victim);
-            if victim == me {
+            if writer == me || w.prepared().is_some() {
                 return Err(SerializationFailure);
             }
+            self.doom(writer);
         }
         self.link(reader, writer);
         Ok(())

@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use sextant_redo::Lsn;
 
 use super::Sxact;
-use super::ranges::RangeSet;
+use super::reads::ReadSet;
+use crate::txn::LockOwner;
 
 /// The phase of a serializable transaction. "Prepared" means that it has passed SSI's pre-commit check. The
 /// `order` of prepares and commits comes from one shared counter.
@@ -31,12 +32,13 @@ pub(super) enum Phase {
 #[derive(Debug)]
 pub(super) struct Entry {
     pub(super) snapshot: Lsn,
+    pub(super) owner: Option<LockOwner>,
     /// Whether the transaction was declared read-only or committed without writing. Its place in the serial
     /// order is then the time of its snapshot.
     pub(super) read_only: bool,
     pub(super) phase: Phase,
-    /// The key ranges that the transaction has read (its SIREAD locks), by relation OID.
-    pub(super) reads: BTreeMap<u32, RangeSet>,
+    /// What the transaction has read (its SIREAD locks), by relation OID.
+    pub(super) reads: BTreeMap<u32, ReadSet>,
     /// The ids with which this transaction and its subtransactions write, as a bit mask for each group of 64.
     pub(super) ids: Vec<(u64, u64)>,
     /// The outgoing rw-conflicts: transactions whose writes this one did not see.
@@ -52,6 +54,7 @@ impl Entry {
     pub(super) fn new(snapshot: Lsn, read_only: bool, phase: Phase) -> Entry {
         Entry {
             snapshot,
+            owner: None,
             read_only,
             phase,
             reads: BTreeMap::new(),

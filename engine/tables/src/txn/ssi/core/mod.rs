@@ -3,7 +3,7 @@
 //!
 //! A read is a key range of a relation, in row ids for a table and in entries for an index. It can cover a row, a gap or the whole
 //! relation. Too many ranges are promoted to fewer, wider ones ([`Limits`]), which may cause unnecessary aborts but never misses a
-//! conflict.
+//! conflict. A search of a GiST or GIN index is kept as its condition instead, and too many of those become the whole index.
 //!
 //! Invariants: `kept` holds exactly the committed transactions other than the summary, and `running` holds the uncommitted ones.
 //! Every edge is recorded at both ends. `ranges` is the total number of read ranges.
@@ -13,18 +13,22 @@
 mod danger;
 mod entry;
 mod ranges;
+mod reads;
 mod retention;
 mod safe;
 #[cfg(test)]
 mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use sextant_redo::Lsn;
 
 use self::entry::{Entry, Phase};
 pub(crate) use self::ranges::KeyRange;
 use self::ranges::RangeSet;
+pub(crate) use self::reads::KeyPredicate;
+use self::reads::ReadSet;
 use self::safe::SafetyCheck;
 pub(crate) use self::safe::{Safety, SafetyCheckId};
 use crate::txn::TxId;
@@ -38,7 +42,7 @@ impl Sxact {
     const SUMMARY: Sxact = Sxact(0);
 }
 
-/// A serialization failure: the transaction must be rolled back (40001).
+/// A serialization failure: the operation must be rolled back (40001).
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct SerializationFailure;
 
@@ -82,25 +86,6 @@ pub(crate) struct Ssi {
     ranges: usize,
 }
 
-/// Adds a range to a read set, and promotes ranges if a limit is exceeded.
-fn add_read(
-    reads: &mut BTreeMap<u32, RangeSet>,
-    relation: u32,
-    range: &KeyRange,
-    all: &mut usize,
-    limits: Limits,
-) {
-    let set = reads.entry(relation).or_default();
-    let before = set.len();
-    set.insert(range);
-    if set.len() > before && *all >= limits.ranges {
-        set.fill();
-    } else if set.len() > limits.ranges_of_relation {
-        set.coarsen();
-    }
-    *all = *all + set.len() - before;
-}
-
 impl Ssi {
     pub(crate) fn new(limits: Limits) -> Ssi {
         Ssi { limits, ..Ssi::default() }
@@ -133,7 +118,11 @@ impl Ssi {
         let mut entry = Entry::new(snapshot, false, Phase::Prepared { order: self.order });
         entry.note_missed_before(0);
         for relation in reads {
-            add_read(&mut entry.reads, *relation, &KeyRange::all(), &mut self.ranges, self.limits);
+            entry.reads.entry(*relation).or_default().add_range(
+                &KeyRange::all(),
+                &mut self.ranges,
+                self.limits,
+            );
         }
         let me = self.insert(entry);
         ids.for_each(|id| self.writes_as(me, id));
@@ -174,17 +163,36 @@ impl Ssi {
     ) -> Result<(), SerializationFailure> {
         self.go_on(me)?;
         if let Some(entry) = self.txns.get_mut(&me) {
-            add_read(&mut entry.reads, relation, range, &mut self.ranges, self.limits);
+            entry.reads.entry(relation).or_default().add_range(range, &mut self.ranges, self.limits);
         }
         Ok(())
+    }
+
+    /// Records that `me` is about to search an index.
+    pub(crate) fn search(
+        &mut self,
+        me: Sxact,
+        index: u32,
+        predicate: Arc<dyn KeyPredicate>,
+    ) -> Result<(), SerializationFailure> {
+        self.go_on(me)?;
+        if let Some(entry) = self.txns.get_mut(&me) {
+            entry.reads.entry(index).or_default().add_predicate(predicate, &mut self.ranges, self.limits);
+        }
+        Ok(())
+    }
+
+    /// Returns the entry that stands for the writer `id`, if that may be a serializable transaction which still matters.
+    pub(crate) fn possible_writer(&self, id: TxId) -> Option<Sxact> {
+        let summed =
+            || self.summed_ids.overlaps(&KeyRange::numbers(id.0..id.0 + 1)).then_some(Sxact::SUMMARY);
+        self.writer_with(id).or_else(summed)
     }
 
     /// Records that `me` skipped a row version that transaction `by` wrote and that is too new for its snapshot.
     pub(crate) fn skipped_version(&mut self, me: Sxact, by: TxId) -> Result<(), SerializationFailure> {
         self.go_on(me)?;
-        let summed =
-            || self.summed_ids.overlaps(&KeyRange::numbers(by.0..by.0 + 1)).then_some(Sxact::SUMMARY);
-        let Some(writer) = self.writer_with(by).or_else(summed).filter(|writer| *writer != me) else {
+        let Some(writer) = self.possible_writer(by).filter(|writer| *writer != me) else {
             return Ok(());
         };
         let (Some(reader), Some(w)) = (self.txns.get(&me), self.txns.get(&writer)) else { return Ok(()) };
@@ -204,14 +212,49 @@ impl Ssi {
         relation: u32,
         range: &KeyRange,
     ) -> Result<(), SerializationFailure> {
+        self.conflict_with_readers(me, relation, |_, _, set| set.overlaps(range))
+    }
+
+    /// Like [`Ssi::wrote`], for a row whose previous version `replaced` wrote. A reader of the row that has a conflict with that
+    /// transaction needs none with `me`, which follows it in any serial order. As in PostgreSQL, a table scan still gets one.
+    pub(crate) fn replaced_version(
+        &mut self,
+        me: Sxact,
+        table: u32,
+        row: &KeyRange,
+        replaced: TxId,
+    ) -> Result<(), SerializationFailure> {
+        let earlier = self.writer_with(replaced).filter(|earlier| *earlier != me);
+        self.conflict_with_readers(me, table, |id, reader, set| {
+            let is_ordered = earlier.is_some_and(|earlier| reader.conflicts_out.contains(&earlier));
+            set.overlaps(row) && (!is_ordered || id == Sxact::SUMMARY || set.is_whole_relation())
+        })
+    }
+
+    /// Like [`Ssi::wrote`], for a row that has gained `entries` in an index, where it now has the sorted `keys`.
+    pub(crate) fn wrote_keys(
+        &mut self,
+        me: Sxact,
+        index: u32,
+        entries: &[KeyRange],
+        keys: &[Vec<u8>],
+    ) -> Result<(), SerializationFailure> {
+        self.conflict_with_readers(me, index, |_, _, set| set.matches_row(entries, keys))
+    }
+
+    fn conflict_with_readers(
+        &mut self,
+        me: Sxact,
+        relation: u32,
+        is_affected: impl Fn(Sxact, &Entry, &ReadSet) -> bool,
+    ) -> Result<(), SerializationFailure> {
         self.go_on(me)?;
         let Some(snapshot) = self.txns.get(&me).map(|entry| entry.snapshot) else { return Ok(()) };
-        let has_read = |entry: &Entry| entry.reads.get(&relation).is_some_and(|set| set.overlaps(range));
         let readers: Vec<Sxact> = self
             .txns
             .iter()
             .filter(|(id, entry)| **id != me && !entry.is_doomed() && !entry.is_over_at(snapshot))
-            .filter(|(_, entry)| has_read(entry))
+            .filter(|(id, entry)| entry.reads.get(&relation).is_some_and(|set| is_affected(**id, entry, set)))
             .map(|(id, _)| *id)
             .collect();
         readers.into_iter().try_for_each(|reader| self.conflict(reader, me, me))
@@ -264,7 +307,11 @@ impl Ssi {
         for entry in self.txns.values_mut() {
             if let Some(set) = entry.reads.remove(&index) {
                 self.ranges -= set.len();
-                add_read(&mut entry.reads, table, &KeyRange::all(), &mut self.ranges, self.limits);
+                entry.reads.entry(table).or_default().add_range(
+                    &KeyRange::all(),
+                    &mut self.ranges,
+                    self.limits,
+                );
             }
         }
     }

@@ -107,6 +107,11 @@ impl RangeSet {
         self.ranges.len()
     }
 
+    /// Whether the set contains all keys.
+    pub(crate) fn is_full(&self) -> bool {
+        self.ranges.first_key_value().is_some_and(|(low, high)| low.is_empty() && high.is_none())
+    }
+
     /// Whether the set contains any key of `range`.
     pub(crate) fn overlaps(&self, range: &KeyRange) -> bool {
         let upper = match &range.high {

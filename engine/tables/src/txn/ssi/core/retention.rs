@@ -8,7 +8,7 @@ use sextant_redo::Lsn;
 
 use super::entry::{Entry, Phase};
 use super::ranges::KeyRange;
-use super::{Ssi, Sxact, add_read};
+use super::{Ssi, Sxact};
 
 impl Ssi {
     /// Discards the transactions that finished before every current and future snapshot, and summarizes the oldest if too many
@@ -88,9 +88,7 @@ impl Ssi {
             summary.note_missed_before(first_prepare);
         }
         for (relation, set) in &one.reads {
-            for range in set.iter() {
-                add_read(&mut summary.reads, *relation, &range, &mut self.ranges, self.limits);
-            }
+            summary.reads.entry(*relation).or_default().add_all(set, &mut self.ranges, self.limits);
         }
         for (group, mask) in one.ids {
             for written in (0..64).filter(|n| mask & 1 << n != 0).map(|n| group * 64 + n) {

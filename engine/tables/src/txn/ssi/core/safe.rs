@@ -11,6 +11,7 @@ use sextant_redo::Lsn;
 
 use super::entry::{Entry, Phase};
 use super::{Ssi, Sxact};
+use crate::txn::LockOwner;
 
 /// The id of a snapshot that awaits the safe-snapshot check.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -70,6 +71,22 @@ impl Ssi {
             Some(judged) if !judged.undecided.is_empty() => Safety::Undecided,
             Some(_) | None => Safety::Safe,
         }
+    }
+
+    pub(crate) fn set_owner(&mut self, me: Sxact, owner: LockOwner) {
+        if let Some(entry) = self.txns.get_mut(&me) {
+            entry.owner = Some(owner);
+        }
+    }
+
+    /// Returns the owners of the transactions for which a safe-snapshot check waits.
+    pub(crate) fn blockers(&self, id: SafetyCheckId) -> Vec<LockOwner> {
+        let check = self.deferred.get(&id).filter(|check| check.spoiled.is_none());
+        check
+            .into_iter()
+            .flat_map(|check| &check.undecided)
+            .filter_map(|id| self.txns.get(id)?.owner)
+            .collect()
     }
 
     /// Ends a safe-snapshot check and discards its state.
