@@ -368,7 +368,7 @@ async fn wait(
                 () = &mut heard.news, if session.can_send_notifications() => heard.news = PollOnWake::new(session.wait_for_notifications()),
             }
         }
-        session.write_notifications(&mut wire.out);
+        session.write_some_notifications(&mut wire.out)?;
         tokio::select! {
             biased;
             sent = wire.flush() => sent?,

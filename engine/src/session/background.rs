@@ -134,9 +134,9 @@ impl Session {
         let Some(mut txn) = self.block.txn.take() else { return Ok(()) };
         let commit = async {
             sextant_sql::run_pre_commit(&self.db, &self.context, &mut txn).await?;
-            let outgoing = if self.has_to_prepare() { self.mailbox.prepare().await? } else { None };
+            self.mailbox.prepare(&mut txn).await?;
             txn.commit().await?;
-            self.mailbox.committed(outgoing);
+            self.mailbox.committed().await;
             Ok(())
         };
         let committed = commit.await;

@@ -12,10 +12,9 @@ use std::time::Instant;
 
 use sextant_sql::{IsolationLevel, NotifyChannels, TransactionModes};
 use sextant_tables::stats::DatabaseCounter;
-use sextant_tables::txn::Transaction;
+use sextant_tables::txn::{Isolation, Transaction};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
-use super::channels::Outgoing;
 use super::savepoint::Savepoint;
 use super::slow::Part;
 use super::{Session, metrics};
@@ -349,21 +348,16 @@ impl Session {
         // Run deferred triggers first, so that their notifications are sent too.
         let ready = match self.run_deferred(wire).await {
             Ok(()) if self.has_to_prepare() => Box::pin(self.before_commit(wire)).await,
-            settled => settled.map(|()| None),
+            settled => settled,
         };
         let result = match (ready, self.block.txn.take()) {
-            (Ok(outgoing), txn) => {
+            (Ok(()), txn) => {
                 let committed = match txn {
                     Some(txn) => self.commit_below(txn, wire).await,
                     None => Ok(()),
                 };
-                match committed {
-                    Ok(()) => self.mailbox.committed(outgoing),
-                    Err(ref error) if error.sqlstate == super::codes::TRANSACTION_RESOLUTION_UNKNOWN => {
-                        let store = self.db.txns.pool().store().clone();
-                        self.mailbox.deliver_when_durable(outgoing, store, self.guard.unresolved_commit());
-                    }
-                    Err(_) => {}
+                if committed.is_ok() {
+                    self.mailbox.committed().await;
                 }
                 committed
             }
@@ -392,13 +386,14 @@ impl Session {
     }
 
     /// Materializes WITH HOLD cursors and prepares notifications. Both can still fail the commit.
-    async fn before_commit(&mut self, wire: &Wire) -> SqlResult<Option<Outgoing>> {
+    async fn before_commit(&mut self, wire: &Wire) -> SqlResult<()> {
         if !self.portals.to_hold().is_empty() {
             self.hold_cursors(wire).await?;
             // The cursors' queries may have written rows, whose deferred checks are still pending.
             self.run_deferred(wire).await?;
         }
-        let ready = pin!(self.mailbox.prepare());
+        let txn = self.block.txn.get_or_insert_with(|| self.db.txns.begin(Isolation::ReadCommitted));
+        let ready = pin!(self.mailbox.prepare(txn));
         self.guard.run(wire, ready).await
     }
 

@@ -350,11 +350,24 @@ impl Session {
         self.block.status() == TransactionStatus::Idle
     }
 
-    /// Writes the pending notifications to `out`.
+    /// Writes the pending notifications to `out`. Those that cannot be read from their file stay pending.
     pub fn write_notifications(&self, out: &mut BytesMut) {
-        for one in self.mailbox.take() {
-            backend::notification(out, one.process, &one.channel, &one.payload);
+        (0..self.mailbox.part_count()).try_for_each(|_| self.mailbox.write_part(out)).ok();
+    }
+
+    /// Writes a bounded part of the pending notifications to `out`. A failure ends the session, so that the client knows of the loss.
+    pub(crate) fn write_some_notifications(&self, out: &mut BytesMut) -> Result<(), Failure> {
+        self.mailbox.write_part(out).map_err(Failure::Fatal)
+    }
+
+    /// Writes the pending notifications, and sends them as the buffer fills.
+    async fn send_notifications(&mut self, wire: &mut Wire) -> Result<(), Failure> {
+        for _ in 0..self.mailbox.part_count() {
+            self.write_some_notifications(&mut wire.out)?;
+            self.guard.send_if_full(wire).await?;
+            sextant_tables::yielding::yield_if_due().await;
         }
+        Ok(())
     }
 
     /// Applies the session's keepalive and encoding settings to a new connection.
@@ -539,9 +552,6 @@ impl Session {
     }
 
     fn ready(&mut self, out: &mut BytesMut) {
-        if self.can_send_notifications() {
-            self.write_notifications(out);
-        }
         self.settings.lock().report_changed_parameters(|name, value| {
             if name == "application_name" {
                 self.activity.set_application(value);
@@ -565,6 +575,9 @@ impl Session {
             self.recode(wire);
         }
         self.send_pending_notices(wire);
+        if self.can_send_notifications() && self.mailbox.part_count() > 0 {
+            Box::pin(self.send_notifications(wire)).await?;
+        }
         self.renew_receipt(false, &mut wire.out);
         self.await_reportable_ids().await;
         self.ready(&mut wire.out);

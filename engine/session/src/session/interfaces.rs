@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use sextant_redo::Lsn;
-use sextant_tables::txn::LockOwner;
+use sextant_tables::txn::{LockOwner, Transaction};
 use sextant_values::SqlResult;
 use sextant_volume_interface::BoxFuture;
 
@@ -200,6 +200,11 @@ pub trait NotifyChannels: std::fmt::Debug + Send + Sync {
 
     /// Discards the actions queued since `mark`. A mark of 0 discards all of them.
     fn rollback_to(&self, mark: usize);
+
+    /// Ties the pending notifications to a transaction, whose commit must then be passed to [`NotifyChannels::with_commit`].
+    fn before_commit<'a>(&'a self, _txn: &'a mut Transaction) -> BoxFuture<'a, SqlResult<()>> {
+        Box::pin(std::future::ready(Ok(())))
+    }
 
     /// Awaits a procedure's commit, and applies the pending actions if it succeeds.
     fn with_commit<'a>(&'a self, commit: BoxFuture<'a, SqlResult<Lsn>>) -> BoxFuture<'a, SqlResult<Lsn>>;

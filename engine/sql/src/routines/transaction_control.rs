@@ -46,6 +46,9 @@ impl Runner<'_> {
             cursor.is_held || cursor.is_pinned || commit && cursor.options.hold
         });
         if commit {
+            if let Some(channels) = self.ctx.channels() {
+                channels.before_commit(&mut ended).await?;
+            }
             let committed = Box::pin(async { Ok(ended.commit().await?) });
             let lsn = match self.ctx.channels() {
                 Some(channels) => channels.with_commit(committed).await?,
