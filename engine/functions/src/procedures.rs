@@ -22,6 +22,7 @@ const APPENDED: &[&str] = &[
     "pg_stat_get_autovacuum_count",
     "pg_stat_get_analyze_count",
     "pg_stat_get_autoanalyze_count",
+    "pg_safe_snapshot_blocking_pids",
 ];
 
 /// The name prefixes of the selectivity estimators, such as `eqsel` and `eqjoinsel`. Operators can name them, but nothing calls them.

@@ -275,6 +275,12 @@ pub(super) static ALL: &[SessionFunction] = &[
         ..function!(volatile "pg_blocking_pids", [INT4] -> INT4, |cx, a| blocking(cx, a[0].as_i64().unwrap_or_default(), TransactionSystem::blocking_owners))
     },
     Function {
+        result: INT4_ARRAY,
+        ..function!(volatile "pg_safe_snapshot_blocking_pids", [INT4] -> INT4, |cx, a| {
+            blocking(cx, a[0].as_i64().unwrap_or_default(), TransactionSystem::safe_snapshot_blockers)
+        })
+    },
+    Function {
         args: &[SqlType::INT4, INT4_ARRAY],
         ..function!(volatile "pg_isolation_test_session_is_blocked", [] -> BOOL, |cx, a| {
             is_blocked_by(cx, a[0].as_i64().unwrap_or_default(), &a[1])
