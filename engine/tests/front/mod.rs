@@ -4,6 +4,7 @@ mod authentication;
 mod catalog_format;
 mod channels;
 mod commits;
+mod conflicts;
 mod copy;
 mod cursors;
 mod encodings;

@@ -1,6 +1,9 @@
 //! Tests that SSI state is bounded and is discarded promptly.
 
+use std::sync::Arc;
+
 use sextant_redo::Lsn;
+use sextant_values::inverted::KeyCondition;
 
 use super::super::{KeyRange, Limits, Ssi};
 use crate::txn::TxId;
@@ -76,6 +79,27 @@ fn rows_are_promoted_to_wider_ranges_before_the_whole_table() {
     assert!((0..20).all(|n| touches(&mut ssi, 10 * n)));
     assert!(touches(&mut ssi, 5), "a gap between neighbours");
     assert!(!touches(&mut ssi, 1_000), "far away");
+}
+
+#[test]
+fn too_many_searches_are_promoted_to_the_whole_index() {
+    let mut ssi = Ssi::new(LIMITS);
+    let reader = ssi.begin(Lsn(1), false).expect("it writes");
+    let touches = |ssi: &mut Ssi, key: u8| {
+        let writer = ssi.begin(Lsn(1), false).expect("it writes");
+        ssi.wrote_keys(writer, 20_000, &[KeyRange::key(&[key])], &[vec![key]]).unwrap();
+        let missed = ssi.txns[&reader].conflicts_out.contains(&writer);
+        ssi.rolled_back(writer);
+        missed
+    };
+    for key in 0..40u8 {
+        ssi.search(reader, 20_000, Arc::new(KeyCondition::Key(vec![key]))).unwrap();
+        assert!((0..=key).all(|searched| touches(&mut ssi, searched)));
+        assert_eq!(touches(&mut ssi, 200), usize::from(key) >= LIMITS.ranges_of_relation);
+        assert!(ssi.ranges <= LIMITS.ranges_of_relation);
+    }
+    ssi.rolled_back(reader);
+    assert_eq!(ssi.ranges, 0);
 }
 
 #[test]

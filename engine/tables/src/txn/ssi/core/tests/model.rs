@@ -243,13 +243,14 @@ impl World {
             _ => {}
         }
         let txn = self.txns.get_mut(&me).expect("it runs");
+        let replaced = all.last().map_or(TxId(1), |version| id_of(version.by));
         all.push(Version { by: me, lsn: 0 });
         let sxact = txn.sxact.expect("who writes is tracked");
         if txn.done.writes.is_empty() {
             self.ssi.writes_as(sxact, id_of(me));
         }
         txn.done.writes.push(key);
-        self.ssi.wrote(sxact, RELATION, &KeyRange::key(&[key]))
+        self.ssi.replaced_version(sxact, RELATION, &KeyRange::key(&[key]), replaced)
     }
 
     fn prepare(&mut self, me: usize) -> Result<(), SerializationFailure> {
