@@ -133,6 +133,7 @@ impl Table {
             let (row, _) = change.parts();
             self.remove_from_visibility_maps(row).await?;
             txn.on_row_change(&self.tree, row.0);
+            self.notify_mirror(row.0..row.0 + 1).await;
         }
         for (row, _) in rows[..count].iter().map(R::parts) {
             txn.record_write(self.oid, || KeyRange::numbers(row.0..row.0 + 1))?;

@@ -321,6 +321,7 @@ impl Table {
             match changed {
                 Changed::Done { replaced } => {
                     self.count_changes(new.is_none(), 1);
+                    self.notify_mirror(row.0..row.0 + 1).await;
                     return txn.ssi().map_or(Ok(()), |ssi| ssi.replaced_version(self.oid, row.0, replaced));
                 }
                 Changed::PageFull => txn.seal_undo(self),

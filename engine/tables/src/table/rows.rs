@@ -56,6 +56,7 @@ impl Table {
     ) -> Result<(), TxnError> {
         let header = self.first_version(txn, row).await?;
         self.put_new(txn, header.txid, id, &header.encode_with_row(row.bytes)).await?;
+        self.notify_mirror(id..id + 1).await;
         self.record_insertion(txn, id..id + 1)
     }
 
@@ -103,6 +104,7 @@ impl Table {
             txn.record_noted_rows(self, header.txid, noted);
         }
         put_run(self.system.pool(), &self.tree, &run).await?;
+        self.notify_mirror(first..first + count).await;
         self.record_insertion(txn, first..first + count)
     }
 

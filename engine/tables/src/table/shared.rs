@@ -4,6 +4,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 
+use super::mirror::ChangedRows;
 use super::purge::{Claims, Gate};
 use super::visibility_map::VisibilityMaps;
 use super::{RowIds, Table};
@@ -15,6 +16,7 @@ pub(crate) struct Shared {
     pub(crate) row_ids: RowIds,
     pub(super) gate: Gate,
     pub(super) claims: Claims,
+    pub(super) changed_rows: ChangedRows,
     pub(super) visibility: VisibilityMaps,
     /// See `IndexStorage::structure`.
     pub(super) index_structure: tokio::sync::RwLock<()>,

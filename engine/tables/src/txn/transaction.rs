@@ -156,6 +156,16 @@ impl Transaction {
         self.isolation
     }
 
+    /// Gives up the transaction's snapshot and its SERIALIZABLE checks. This is for long maintenance that is the transaction's
+    /// only statement, and that must not keep old row versions.
+    pub fn continue_as_read_committed(&mut self) {
+        if let Some(tracked) = self.tracked.take() {
+            tracked.rolled_back();
+        }
+        self.isolation = Isolation::ReadCommitted;
+        self.end_statement();
+    }
+
     /// Returns the top-level transaction id, or `None` before the first write.
     #[must_use]
     pub fn id(&self) -> Option<TxId> {
