@@ -48,7 +48,7 @@ pub(super) async fn append_new(
 }
 
 /// Encodes a row that replaces `old`. Unchanged out-of-line values are not written again.
-pub(super) async fn encode_changed(
+pub async fn encode_changed(
     txn: &mut Transaction,
     table: &TableInfo,
     id: RowId,

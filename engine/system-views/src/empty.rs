@@ -92,13 +92,6 @@ pub(super) const ALL: &[(u32, &str, &str)] = &[
          current_child_table_relid oid",
     ),
     (
-        12_307,
-        "pg_stat_progress_cluster",
-        "pid int4, datid oid, datname name, relid oid, command text, phase text, cluster_index_relid oid, \
-         heap_tuples_scanned int8, heap_tuples_written int8, heap_blks_total int8, heap_blks_scanned int8, \
-         index_rebuild_count int8",
-    ),
-    (
         12_317,
         "pg_stat_progress_basebackup",
         "pid int4, phase text, backup_total int8, backup_streamed int8, tablespaces_total int8, tablespaces_streamed int8",

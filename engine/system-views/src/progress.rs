@@ -1,4 +1,4 @@
-//! The `pg_stat_progress_*` views of COPY, CREATE INDEX and VACUUM.
+//! The `pg_stat_progress_*` views of COPY, CREATE INDEX, VACUUM and table rewrites.
 
 use sextant_catalog::rows::BOOTSTRAP_OWNER;
 use sextant_tables::stats::progress::{Command, Progress};
@@ -16,7 +16,17 @@ pub(super) const ALL: &[Definition] = &[
         "pg_stat_progress_vacuum",
         "pid int4, datid oid, datname name, relid oid, phase text, heap_blks_total int8, heap_blks_scanned int8, \
          heap_blks_vacuumed int8, index_vacuum_count int8, max_dead_tuples int8, num_dead_tuples int8",
-        |relation, seen| rows(relation, seen, vacuum),
+        |relation, seen| {
+            rows(relation, seen, |progress| vacuum(progress).filter(|_| cluster(progress, seen).is_none()))
+        },
+    ),
+    (
+        12_307,
+        "pg_stat_progress_cluster",
+        "pid int4, datid oid, datname name, relid oid, command text, phase text, cluster_index_relid oid, \
+         heap_tuples_scanned int8, heap_tuples_written int8, heap_blks_total int8, heap_blks_scanned int8, \
+         index_rebuild_count int8",
+        |relation, seen| rows(relation, seen, |progress| cluster(progress, seen)),
     ),
     (
         12_312,
@@ -40,6 +50,20 @@ fn vacuum(progress: &Progress) -> Option<Columns> {
     (progress.command == Command::Vacuum).then(|| {
         vec![("heap_blks_total", total), ("heap_blks_scanned", done.clone()), ("heap_blks_vacuumed", done)]
     })
+}
+
+fn cluster(progress: &Progress, seen: &SystemScanContext<'_>) -> Option<Columns> {
+    let stats = seen.cx.db().ok()?.txns.stats_of_database(progress.database)?;
+    let rewrite = stats.rewrite_progress(progress.table).filter(|_| progress.command == Command::Vacuum)?;
+    Some(vec![
+        ("command", Datum::text(rewrite.command)),
+        ("cluster_index_relid", Datum::Oid(rewrite.index)),
+        ("heap_tuples_scanned", count(progress.rows_done)),
+        ("heap_tuples_written", count(progress.rows_done)),
+        ("heap_blks_total", count(progress.blocks_total)),
+        ("heap_blks_scanned", count(progress.blocks_done)),
+        ("index_rebuild_count", count(rewrite.indexes_built)),
+    ])
 }
 
 fn create_index(progress: &Progress) -> Option<Columns> {
@@ -73,7 +97,7 @@ fn copy(progress: &Progress) -> Option<Columns> {
 fn rows(
     relation: &SystemRelation,
     seen: &SystemScanContext<'_>,
-    columns: fn(&Progress) -> Option<Columns>,
+    columns: impl Fn(&Progress) -> Option<Columns>,
 ) -> SqlResult<Vec<Vec<Datum>>> {
     let sessions = seen.cx.ctx.sessions().map(|sessions| sessions.all()).unwrap_or_default();
     let row = |session: &sextant_session::SessionState| {

@@ -445,7 +445,8 @@ impl Catalog {
         Ok(())
     }
 
-    async fn not_unique(
+    /// Returns the error for a row whose key is a duplicate in an index that is being built.
+    pub async fn not_unique(
         &self,
         txn: &mut Transaction,
         table: &TableInfo,

@@ -200,7 +200,13 @@ async fn run_with_event_triggers(
         return Box::pin(Ddl::new(db, ctx, txn, notices).run(given.statement)).await;
     }
     let watched = event_trigger::begin(db, ctx, txn, given.statement).await?;
-    let tag = run_attempts(db, ctx, txn, given, notices).await?;
+    let mut ddl = Ddl { source: given.source, ..Ddl::new(db, ctx, txn, notices) };
+    let is_online = Box::pin(ddl.alter_types_online(given)).await?;
+    let tag = if is_online {
+        Cow::Borrowed("ALTER TABLE")
+    } else {
+        run_attempts(db, ctx, txn, given, notices).await?
+    };
     if let Some(mut watched) = watched {
         watched.subject = Ddl::new(db, ctx, txn, notices).event_subject(given.statement).await?;
         watched.end(db, ctx, txn).await?;

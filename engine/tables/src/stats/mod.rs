@@ -4,6 +4,7 @@
 //! TRUNCATE. When the last handle of a table is dropped, they remain in the totals of its database.
 
 pub mod progress;
+pub mod rewrite;
 
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicI64, AtomicU64};
@@ -97,6 +98,7 @@ pub struct TableStats {
     indexes: RwLock<Vec<(u32, Arc<RelationStats>)>>,
     /// The totals of the database's dropped tables.
     dropped: Arc<RelationStats>,
+    rewrite: Mutex<Option<rewrite::RewriteProgress>>,
 }
 
 impl TableStats {
@@ -202,8 +204,8 @@ impl DatabaseStats {
             let live = tables.len();
             tables.reserve(live);
         }
-        let (table, indexes) = Default::default();
-        let stats = Arc::new(TableStats { table, indexes, dropped: self.dropped.clone() });
+        let (table, indexes, rewrite) = Default::default();
+        let stats = Arc::new(TableStats { table, indexes, dropped: self.dropped.clone(), rewrite });
         tables.insert(oid, Arc::downgrade(&stats));
         stats
     }

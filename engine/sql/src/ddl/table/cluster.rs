@@ -13,6 +13,7 @@ use sextant_expr::{Expr, SortKey};
 use sextant_parser::ast::{Cluster, ObjectName};
 use sextant_session::parse::boolean_option;
 use sextant_session::{Notice, OpenDatabase, SessionContext};
+use sextant_tables::stats::rewrite::RewriteReport;
 use sextant_tables::table::{RowId, RowVersionScan, RowVersions};
 use sextant_tables::txn::{Isolation, TableLock, Transaction};
 use sextant_values::{SqlError, SqlResult, sqlstate};
@@ -34,9 +35,20 @@ pub(crate) fn vacuum_full<'a>(
         txn.set_lock_timeout(lock_timeout);
         let first_change = db.catalog.change_count(&txn);
         let mut ddl = Ddl::new(db, ctx, &mut txn, &mut notices);
-        ddl.lock_oid(oid, TableLock::AccessExclusive).await?;
+        let is_online = ddl.view().table(oid).is_some_and(|table| ddl.must_stay_online(table));
+        ddl.lock_oid(
+            oid,
+            if is_online { TableLock::ShareUpdateExclusive } else { TableLock::AccessExclusive },
+        )
+        .await?;
         let Some(table) = ddl.view().table(oid).cloned() else { return Ok(()) };
-        ddl.replace_by_copy(&table, TableInfo::clone(&table), None).await?;
+        if is_online {
+            // SKIP_LOCKED applies only to the first lock.
+            ddl.txn.use_session_lock_timeout();
+            ddl.vacuum_full_online(&table).await?;
+        } else {
+            ddl.replace_by_copy(&table, TableInfo::clone(&table), None).await?;
+        }
         Box::pin(db.catalog.reload_changed_objects(&mut txn, first_change)).await?;
         txn.commit().await.map(|_| ()).map_err(SqlError::from)
     })
@@ -105,6 +117,9 @@ impl Ddl<'_> {
             });
             return Ok(indexes.cloned().collect());
         };
+        if let Some(Relation::Table(table)) = self.find(name)? {
+            self.refuse_blocking_rewrite(&table)?;
+        }
         let table = self.lock_to_maintain(name, TableLock::AccessExclusive).await?;
         let index = match &cluster.index {
             Some(index) => to_cluster_by(&table, index)?,
@@ -136,6 +151,7 @@ impl Ddl<'_> {
         if !self.view().may_maintain(role, on) {
             return Ok(());
         }
+        self.view().table(index.table).map_or(Ok(()), |table| self.refuse_blocking_rewrite(table))?;
         self.lock_oid(index.table, TableLock::AccessExclusive).await?;
         let view = self.view();
         let table = view.table(index.table).filter(|_| view.may_maintain(role, on));
@@ -159,9 +175,13 @@ impl Ddl<'_> {
         index: Option<&IndexInfo>,
     ) -> SqlResult<()> {
         let mut changed = self.db.catalog.create_empty_copy(self.txn, table, changed).await?;
-        self.copy_in_order(table, index, &changed).await?;
+        let (command, index_oid) = index.map_or(("VACUUM FULL", 0), |index| ("CLUSTER", index.oid));
+        let report = RewriteReport::begin(&table.store, command, index_oid);
+        report.begin_scan();
+        self.copy_in_order(table, index, &changed, &report).await?;
         self.txn.begin_statement();
-        self.db.catalog.refill_indexes(self.txn, &mut changed, self.ctx.maintenance_memory()).await?;
+        let build = self.db.catalog.refill_indexes(self.txn, &mut changed, self.ctx.maintenance_memory());
+        report.build_indexes(table.indexes.len(), Box::pin(build)).await?;
         self.db.catalog.alter_table(self.txn, table, changed).await.map(|_| ())
     }
 
@@ -170,6 +190,7 @@ impl Ddl<'_> {
         table: &Arc<TableInfo>,
         index: Option<&IndexInfo>,
         copy: &TableInfo,
+        report: &RewriteReport,
     ) -> SqlResult<()> {
         let (alias, locking, with_id) = (table.name.clone(), None, true);
         let rows = Rel::Table { table: table.clone(), alias, locking, with_id };
@@ -199,6 +220,7 @@ impl Ddl<'_> {
         while let Some(batch) = node.next_batch(&mut cx).await? {
             let ids = batch.rows().filter_map(|row| row[0].as_i64()).map(|id| RowId(id.cast_unsigned()));
             let ids: Vec<RowId> = ids.collect();
+            report.count_rows(ids.len());
             if has_dropped {
                 let rows = versions.look_up(&table.store, &ids).await?;
                 copy_live_columns(cx.txn, table, copy, rows).await?;

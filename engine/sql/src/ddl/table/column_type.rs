@@ -73,9 +73,14 @@ impl Ddl<'_> {
         self.alter_types(&table, &all).await.map(|()| table.oid)
     }
 
-    /// Changes the types of columns of a locked table in one pass over its rows.
-    pub(crate) async fn alter_types(&mut self, table: &Arc<TableInfo>, all: &[NewType<'_>]) -> SqlResult<()> {
-        let mut changed = (**table).clone();
+    /// Returns a table's definition with the new types, and the expressions that compute the new values from the old row.
+    /// It resets the storage settings of those columns.
+    pub(super) async fn retyped_definition(
+        &mut self,
+        table: &TableInfo,
+        all: &[NewType<'_>],
+    ) -> SqlResult<(TableInfo, Vec<(usize, Expr)>)> {
+        let mut changed = table.clone();
         let mut values: Vec<(usize, Expr)> = Vec::new();
         for new in all {
             let (n, (to, value, default)) = (new.n, self.converted(table, new).await?);
@@ -93,6 +98,12 @@ impl Ddl<'_> {
             self.refuse_key_types(&changed, new.n)?;
             self.reset_storage(table.oid, new.n).await?;
         }
+        Ok((changed, values))
+    }
+
+    /// Changes the types of columns of a locked table in one pass over its rows.
+    pub(crate) async fn alter_types(&mut self, table: &Arc<TableInfo>, all: &[NewType<'_>]) -> SqlResult<()> {
+        let (changed, values) = self.retyped_definition(table, all).await?;
         let changed = self.convert_columns(table, changed, &values).await?;
         self.forget_redundant_collations(&changed).await?;
         for NewType { n, .. } in all {
@@ -100,7 +111,9 @@ impl Ddl<'_> {
             if let Some(sequence) = column.identity.and_then(|_| self.sequence_of(table.oid, *n)) {
                 self.change_sequence(&sequence, &Options::of_type(column.ty)).await?;
             }
-            if changed.store.tree != table.store.tree || !compares_alike(table.columns[*n].ty, column.ty) {
+            let may_differ =
+                changed.store.tree != table.store.tree || !compares_alike(table.columns[*n].ty, column.ty);
+            if may_differ && !self.is_swapping(table.oid) {
                 self.revalidate_foreign_keys(&changed, *n).await?;
             }
         }

@@ -17,6 +17,7 @@ pub(crate) mod identity;
 pub(crate) mod inherit;
 mod inherited_check;
 pub(crate) mod like;
+mod online;
 pub(crate) mod options;
 pub(crate) mod partition;
 pub(crate) mod partition_index;

@@ -88,16 +88,11 @@ impl Ddl<'_> {
             let (expr, scope) = (parse_stored_expression(text)?, Scope::for_table(&changed, &changed.name));
             self.binder()?.bind_row_expression(&expr, &scope)?;
         }
-        // The cast from char(n) to bpchar changes no value, but the rows must be encoded again, because only
-        // bpchar stores the padding.
-        let is_padded = |of: &TableInfo, n: usize| {
-            of.columns[n].ty.element().unwrap_or(of.columns[n].ty).is_blank_padded()
-        };
-        let needed = values.iter().map(|(n, value)| match self.conversion(table, *n, value) {
-            Conversion::Unchanged if is_padded(table, *n) != is_padded(&changed, *n) => Conversion::Reencode,
-            conversion => conversion,
-        });
-        match needed.max() {
+        if let Some(copied) = self.with_online_copy(&changed)? {
+            return self.db.catalog.alter_table(self.txn, table, copied).await;
+        }
+        let needed = values.iter().map(|(n, value)| self.stored_conversion(table, &changed, *n, value)).max();
+        match needed {
             None | Some(Conversion::Unchanged) => self.retype(table, changed, values).await,
             Some(Conversion::Reencode) => {
                 let changed = self.reencode(table, changed, values).await?;
@@ -106,6 +101,53 @@ impl Ddl<'_> {
                 Ok(changed)
             }
             Some(Conversion::Rewrite) => self.rewrite(table, changed, values).await,
+        }
+    }
+
+    /// Whether column `n` keeps its stored bytes and the way they compare.
+    pub(super) fn keeps_values(
+        &self,
+        table: &TableInfo,
+        changed: &TableInfo,
+        n: usize,
+        value: &Expr,
+    ) -> bool {
+        self.stored_conversion(table, changed, n, value) == Conversion::Unchanged
+            && compares_alike(table.columns[n].ty, changed.columns[n].ty)
+    }
+
+    /// Whether [`Ddl::convert_columns`] may have to copy rows, validate a CHECK constraint or rebuild an index.
+    pub(super) fn type_change_reads_rows(
+        &self,
+        table: &TableInfo,
+        changed: &TableInfo,
+        values: &[(usize, Expr)],
+    ) -> bool {
+        values.iter().any(|(n, value)| {
+            let is_used =
+                !table.checks.is_empty() || table.indexes.iter().any(|index| index.inputs.contains(n));
+            let is_alike =
+                self.keeps_values(table, changed, *n, value) && table.columns[*n].ty.oid != oids::CIDR;
+            self.stored_conversion(table, changed, *n, value) != Conversion::Unchanged || is_used && !is_alike
+        })
+    }
+
+    /// Like [`Ddl::conversion`], but also considers how `changed` stores the column.
+    fn stored_conversion(
+        &self,
+        table: &TableInfo,
+        changed: &TableInfo,
+        n: usize,
+        value: &Expr,
+    ) -> Conversion {
+        // The cast from char(n) to bpchar changes no value, but the rows must be encoded again, because only
+        // bpchar stores the padding.
+        let is_padded = |of: &TableInfo, n: usize| {
+            of.columns[n].ty.element().unwrap_or(of.columns[n].ty).is_blank_padded()
+        };
+        match self.conversion(table, n, value) {
+            Conversion::Unchanged if is_padded(table, n) != is_padded(changed, n) => Conversion::Reencode,
+            conversion => conversion,
         }
     }
 
