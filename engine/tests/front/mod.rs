@@ -16,6 +16,7 @@ mod lock_waits;
 mod migrations;
 mod monitoring;
 mod nesting;
+mod online_rewrite;
 mod outcomes;
 mod protocol;
 mod raw;

@@ -19,7 +19,7 @@ async fn filled(store: &Arc<MemoryStore>) -> Client {
 }
 
 /// Asserts that every page is accounted for and that none is still waiting to be freed.
-async fn nothing_is_lost(c: &Client) {
+pub(super) async fn nothing_is_lost(c: &Client) {
     c.db.txns.free_dropped_trees().await.unwrap();
     let mut trees: Vec<Tree> = Vec::new();
     for relation in c.db.catalog.view(None).relations() {

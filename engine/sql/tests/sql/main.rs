@@ -38,6 +38,7 @@ mod large;
 mod levels;
 mod loads;
 mod old_definitions;
+mod online_rewrite;
 mod paths;
 mod plan_files;
 mod plans;
