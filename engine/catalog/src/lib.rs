@@ -83,7 +83,9 @@ pub use objects::covering::EntryDecoder;
 pub use objects::database::DatabaseInfo;
 pub use objects::domain::{DomainCheck, DomainInfo};
 pub use objects::event_trigger::EventTrigger;
-pub use objects::exclusion::{Exclusion, check_exclusion, find_excluding_row, validate_exclusion};
+pub use objects::exclusion::{
+    Exclusion, check_exclusion, find_excluding_row, passes_exclusion_at_once, validate_exclusion,
+};
 pub use objects::extended_statistics::{ExtendedStatistics, PG_STATISTIC_EXT};
 pub use objects::extension::{EXTENSIONS, Extension, PG_EXTENSION, PLPGSQL};
 pub use objects::extension_script::ExtensionScript;

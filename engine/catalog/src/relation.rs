@@ -14,6 +14,7 @@ use sextant_values::{Datum, FormatContext, SqlError, SqlResult, key, sqlstate, t
 use super::model::TableInfo;
 use super::stored;
 use crate::deferred::{DeferredChecks, UNIQUE_CHECK_BYTES_MAX, UniqueCheck};
+use crate::objects::exclusion::{find_exclusion_conflict, passes_exclusion_at_once};
 use crate::objects::index::{IndexColumn, IndexInfo};
 use crate::objects::index_method;
 
@@ -52,15 +53,17 @@ pub async fn insert_or_find(
             keys.push((index, key, has_null, decides));
         }
     }
-    let exclusions = table.indexes.iter().filter(|index| index.exclusion.is_some());
-    for index in exclusions.filter(|index| arbiters.contains(&index.oid)) {
-        if let Some(other) =
-            Box::pin(crate::objects::exclusion::find_exclusion_conflict(txn, table, index, row)).await?
-        {
-            return Ok(Some(other));
-        }
-    }
+    let exclusions: Vec<_> = table
+        .indexes
+        .iter()
+        .filter(|index| index.exclusion.is_some() && arbiters.contains(&index.oid))
+        .collect();
     'again: loop {
+        for index in &exclusions {
+            if let Some(other) = Box::pin(find_exclusion_conflict(txn, table, index, row)).await? {
+                return Ok(Some(other));
+            }
+        }
         for (index, key, ..) in keys.iter().filter(|(.., decides)| *decides) {
             let found = index.store.find_live_row(txn, &table.store, key).await;
             if let Some(other) = found.map_err(|error| index_insert_error(error, table, index))? {
@@ -79,12 +82,18 @@ pub async fn insert_or_find(
             }
             let entered = index.store.insert_speculative(txn, &table.store, key, id).await;
             if !entered.map_err(|error| index_insert_error(error, table, index))? {
-                table.store.delete(txn, id).await?;
+                table.store.withdraw(txn, id).await?;
                 continue 'again;
             }
         }
         if index_method::has_indexes(table) {
             Box::pin(index_method::insert(txn, table, vec![(id, row)])).await?;
+        }
+        for index in &exclusions {
+            if !Box::pin(passes_exclusion_at_once(txn, table, index, row)).await? {
+                table.store.withdraw(txn, id).await?;
+                continue 'again;
+            }
         }
         return Ok(None);
     }

@@ -147,6 +147,13 @@ impl IndexScan {
         self
     }
 
+    /// Makes a new scan return long keys as they are stored, and so also for invisible rows. Their order is then inexact, and some
+    /// may lie outside the bounds.
+    #[must_use]
+    pub fn with_stored_keys(self) -> IndexScan {
+        IndexScan { key_source: None, restorer: None, ..self }
+    }
+
     /// Limits the first batch to `count` entries, for a caller that may need no more. Later batches grow to whole leaves.
     #[must_use]
     pub fn starting_with_at_most(self, count: usize) -> IndexScan {

@@ -4,6 +4,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 
+use super::exclusion_waits::ExclusionWaits;
 use super::mirror::ChangedRows;
 use super::purge::{Claims, Gate};
 use super::visibility_map::VisibilityMaps;
@@ -16,6 +17,7 @@ pub(crate) struct Shared {
     pub(crate) row_ids: RowIds,
     pub(super) gate: Gate,
     pub(super) claims: Claims,
+    pub(super) exclusion_waits: ExclusionWaits,
     pub(super) changed_rows: ChangedRows,
     pub(super) visibility: VisibilityMaps,
     /// See `IndexStorage::structure`.

@@ -142,20 +142,14 @@ impl Transaction {
     pub(crate) fn has_row_lock(&self, table: u32, row: u64) -> bool {
         self.system.locks.modes_of(self.owner, LockKey::row(self.system.number, table, row)) != 0
     }
-
-    /// Locks a key of an exclusion constraint.
-    pub async fn lock_exclusion_key(
-        &mut self,
-        index: u32,
-        hash: u64,
-        _must_keep: bool,
-    ) -> Result<Vec<LockOwner>, TxnError> {
-        self.lock_row_id(index, hash, RowLock::Update, LockWait::Block).await?;
-        Ok(Vec::new())
-    }
 }
 
 impl TransactionSystem {
+    /// Returns the id of the running transaction that has the subtransaction `id`, or else `id`.
+    pub(crate) fn top_level_id(&self, id: TxId) -> TxId {
+        self.commits.active.get(id).map_or(id, |active| active.id)
+    }
+
     /// Queues a transaction behind the others that wait for the writers of a unique key, so that each commit wakes only one.
     pub(crate) async fn take_turn_for_key(
         &self,

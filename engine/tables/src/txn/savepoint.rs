@@ -37,6 +37,11 @@ impl Transaction {
         self.savepoints.len() - 1
     }
 
+    /// Returns the id from which on an error now would roll back the transaction's writes.
+    pub(crate) fn first_id_undone_by_error(&self) -> TxId {
+        self.savepoints.last().map_or(TxId(0), |innermost| innermost.first_sub)
+    }
+
     /// Releases a savepoint and those nested in it. Their changes become part of the enclosing level.
     pub fn release_savepoint(&mut self, number: usize) {
         self.savepoints.truncate(number);
