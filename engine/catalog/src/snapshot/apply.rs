@@ -212,6 +212,7 @@ impl CatalogSnapshot {
             self.sorted_relation_names.extend(after.map(|name| (Arc::<str>::from(name), oid)));
         }
         self.links.replace(relation_links(old), relation_links(new));
+        self.index_declared_keys(oid, old, new);
         self.stamps.touch(if oid < FIRST_USER_OID { Lookup::Everything } else { Lookup::Relation(oid) });
         for relation in old.into_iter().chain(new) {
             let (namespace, name) = relation.name();

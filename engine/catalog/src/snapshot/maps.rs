@@ -16,6 +16,8 @@ pub(crate) fn name_hash(name: &str) -> u32 {
 pub(crate) enum LinkKind {
     /// From a table to a table whose foreign key references it.
     Referrer,
+    /// Like `Referrer`, without the partitions that only inherit their keys.
+    DeclaredReferrer,
     /// From a partitioned table to a partition.
     Partition,
     /// From a table to a child table that inherits from it.

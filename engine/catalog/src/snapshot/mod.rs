@@ -14,6 +14,7 @@
 //! that it touches.
 
 mod apply;
+mod declared_keys;
 mod for_keys;
 mod holders;
 mod maps;

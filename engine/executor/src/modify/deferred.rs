@@ -1,8 +1,6 @@
 //! Runs the checks of deferrable constraints.
 
 use std::any::Any;
-use std::collections::BTreeMap;
-use std::collections::btree_map::Entry;
 use std::sync::Arc;
 
 use sextant_catalog::ConstraintTiming;
@@ -12,12 +10,12 @@ use sextant_catalog::deferred::{
 use sextant_catalog::{ForeignAction, relation};
 use sextant_expr::row_codec::{decode_row, encode_row};
 use sextant_pages::buffer::PrefetchWindow;
-use sextant_query::bind::{Binder, ForeignKeyLink, TriggerAction, Triggers};
+use sextant_query::bind::{ForeignKeyCache, ForeignKeyLink, TriggerAction, Triggers};
 use sextant_tables::txn::Transaction;
 use sextant_tables::yielding;
 use sextant_values::{Datum, SqlError, SqlResult};
 
-use super::foreign_keys::{ForeignKeyPrefetch, check_not_referenced, lock_referenced_row_if_used};
+use super::foreign_keys::{UpcomingLookup, check_removed_key, lock_referenced_row_if_used, prefetch_lookups};
 use crate::spill::{is_queue_full, row_size};
 use crate::{AfterRowEvent, ExecCx};
 
@@ -69,7 +67,7 @@ impl PendingCheck for DeferredCheck {
         match (self, (template as &dyn Any).downcast_ref::<DeferredCheck>()) {
             (KeyExists(link, key), Some(KeyExists(other, _)))
             | (KeyUnreferenced(link, key), Some(KeyUnreferenced(other, _)))
-                if tables(link) == tables(other) && has_same_key_types(link, other) =>
+                if tables(link) == tables(other) && link.has_same_key_types(other) =>
             {
                 encode_row(key, out)
             }
@@ -124,16 +122,16 @@ pub async fn end_statement(cx: &mut ExecCx<'_>) -> SqlResult<()> {
 
 /// Runs checks that have become due.
 pub async fn run_checks(checks: Vec<Arc<dyn PendingCheck>>, cx: &mut ExecCx<'_>) -> SqlResult<()> {
-    let mut links = CurrentLinks::default();
+    let cache = ForeignKeyCache::default();
     let mut rest = &checks[..];
     while let Some((at, mut reader)) = first_spilled(rest) {
-        run_batch(&rest[..at], &mut links, cx).await?;
+        run_batch(&rest[..at], &cache, cx).await?;
         while let Some(batch) = reader.next_batch().await? {
-            run_batch(&batch, &mut links, cx).await?;
+            run_batch(&batch, &cache, cx).await?;
         }
         rest = &rest[at + 1..];
     }
-    run_batch(rest, &mut links, cx).await
+    run_batch(rest, &cache, cx).await
 }
 
 fn first_spilled(checks: &[Arc<dyn PendingCheck>]) -> Option<(usize, SpilledCheckReader)> {
@@ -143,13 +141,13 @@ fn first_spilled(checks: &[Arc<dyn PendingCheck>]) -> Option<(usize, SpilledChec
 
 async fn run_batch(
     checks: &[Arc<dyn PendingCheck>],
-    links: &mut CurrentLinks,
+    cache: &ForeignKeyCache,
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
     let mut window = PrefetchWindow::default();
     for (at, check) in checks.iter().enumerate() {
         if let Some(upcoming) = window.advance(at..checks.len()) {
-            prefetch(&checks[upcoming], links, cx).await?;
+            Box::pin(prefetch_lookups(cache, lookups_of(&checks[upcoming]), cx)).await?;
         }
         yielding::yield_if_due().await;
         // Start a new command, so that the check sees all changes so far.
@@ -166,17 +164,9 @@ async fn run_batch(
             continue;
         }
         match check.downcast_ref().ok_or_else(|| SqlError::internal("unknown kind of deferred check"))? {
-            DeferredCheck::KeyExists(link, key) => {
-                let Some(current) = links.get(link, cx)? else { continue };
-                let retyped = match has_same_key_types(&current, link) {
-                    true => None,
-                    false => Some(current.retyped_key(link, key)?),
-                };
-                lock_referenced_row_if_used(&current, retyped.as_ref().unwrap_or(key), cx).await?;
-            }
+            DeferredCheck::KeyExists(link, key) => lock_referenced_row_if_used(cache, link, key, cx).await?,
             DeferredCheck::KeyUnreferenced(link, key) => {
-                let Some(current) = links.get(link, cx)? else { continue };
-                check_not_referenced(&current, key, ForeignAction::NoAction, cx).await?;
+                check_removed_key(cache, link, key, ForeignAction::NoAction, cx).await?;
             }
             DeferredCheck::Trigger(row, n) => row.fire_deferred(*n, cx).await?,
         }
@@ -184,73 +174,14 @@ async fn run_batch(
     Ok(())
 }
 
-/// Whether the keys of one binding of a foreign key need no conversion for the other.
-fn has_same_key_types(one: &ForeignKeyLink, other: &ForeignKeyLink) -> bool {
-    let mut pairs = one.foreign_key.parent_columns.iter().zip(&other.foreign_key.parent_columns);
-    pairs.all(|(a, b)| one.referenced_table.columns[*a].ty == other.referenced_table.columns[*b].ty)
-}
-
-/// Prefetches the pages that the foreign key checks among `checks` will read.
-async fn prefetch(
-    checks: &[Arc<dyn PendingCheck>],
-    links: &mut CurrentLinks,
-    cx: &mut ExecCx<'_>,
-) -> SqlResult<()> {
-    let (mut referenced, mut referencing) = (Vec::new(), Vec::new());
-    for check in checks {
-        match (&**check as &dyn Any).downcast_ref() {
-            Some(DeferredCheck::KeyExists(link, key)) => {
-                let current = links.get(link, cx)?.filter(|current| has_same_key_types(current, link));
-                referenced.extend(current.map(|current| (current, key)));
-            }
-            Some(DeferredCheck::KeyUnreferenced(link, key)) => {
-                referencing.extend(links.get(link, cx)?.map(|current| (current, key)));
-            }
-            _ => {}
-        }
-    }
-    let mut lookups = ForeignKeyPrefetch::default();
-    referenced.iter().for_each(|(link, key)| lookups.add_referenced(link, key));
-    referencing.iter().for_each(|(link, key)| lookups.add_referencing(link, key));
-    lookups.start().await
-}
-
-/// The current definitions of the foreign keys of deferred checks. After queuing a check, the transaction may
-/// have altered, truncated or dropped the key's other table.
-#[derive(Default)]
-struct CurrentLinks {
-    catalog_version: u64,
-    /// The rebound foreign keys, by the OIDs of the constraint, the referencing table and the referenced table.
-    rebound: BTreeMap<(u32, u32, u32), Option<Arc<ForeignKeyLink>>>,
-}
-
-impl CurrentLinks {
-    /// Returns `None` if the constraint no longer exists.
-    fn get(
-        &mut self,
-        queued: &Arc<ForeignKeyLink>,
-        cx: &mut ExecCx<'_>,
-    ) -> SqlResult<Option<Arc<ForeignKeyLink>>> {
-        let view = cx.db.catalog.view(Some(cx.txn));
-        if queued.validity.revalidate(&view) {
-            return Ok(Some(queued.clone()));
-        }
-        if view.version != self.catalog_version {
-            *self = CurrentLinks { catalog_version: view.version, rebound: BTreeMap::new() };
-        }
-        Ok(
-            match self.rebound.entry((
-                queued.foreign_key.oid,
-                queued.referencing_table.oid,
-                queued.referenced_table.oid,
-            )) {
-                Entry::Occupied(known) => known.get().clone(),
-                Entry::Vacant(new) => {
-                    new.insert(Binder::new(cx.db, cx.ctx, view, &[])?.rebind_foreign_key(queued)?).clone()
-                }
-            },
-        )
-    }
+fn lookups_of(checks: &[Arc<dyn PendingCheck>]) -> Vec<UpcomingLookup<'_>> {
+    let lookups =
+        checks.iter().filter_map(|check| match (&**check as &dyn Any).downcast_ref::<DeferredCheck>()? {
+            DeferredCheck::KeyExists(link, key) => Some(UpcomingLookup::Referenced(link, key)),
+            DeferredCheck::KeyUnreferenced(link, key) => Some(UpcomingLookup::Referencing(link, key)),
+            _ => None,
+        });
+    lookups.collect()
 }
 
 /// Queues a check for COMMIT. A restricted operation cannot do so, because the check would run as the session's role.

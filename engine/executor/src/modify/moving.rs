@@ -1,7 +1,7 @@
 //! Moves rows between partitions when an update changes their partition key.
 
 use sextant_catalog::{TableInfo, TriggerEventSet, TriggerFiringTime, relation};
-use sextant_query::bind::{ForeignKeyGraph, ForeignKeyLink, PolicyCheck, RowConstraints, Triggers};
+use sextant_query::bind::{ForeignKeyGraph, PolicyCheck, RowConstraints, Triggers};
 use sextant_tables::table::RowId;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
@@ -17,7 +17,7 @@ use crate::ExecCx;
 /// INSERT. Returns `None` if a trigger skips the row. `stays` checks that a row modified by a trigger still belongs to the
 /// destination. `policies` gives the statement's tables, the index of the destination among them, and the checks on the new row.
 pub(crate) async fn move_row(
-    foreign_key_graph: &ForeignKeyGraph,
+    graphs @ (source, destination): (&ForeignKeyGraph, &ForeignKeyGraph),
     (from, id, old): (&TableInfo, RowId, &[Datum]),
     (to, rules, mut new): (&TableInfo, &RowConstraints, Vec<Datum>),
     stays: &(dyn Fn(&[Datum]) -> SqlResult<bool> + Sync),
@@ -28,10 +28,8 @@ pub(crate) async fn move_row(
     // A role that may read the destination need not be allowed to read the row.
     let of_source = |error: SqlError| error.with_row_source(to.oid, from.oid);
     let before = |table: &TableInfo, event| {
-        foreign_key_graph
-            .triggers
-            .get(&table.oid)
-            .filter(|triggers| triggers.has_before_row_triggers(event, None))
+        let graph = if table.oid == from.oid { source } else { destination };
+        graph.triggers.get(&table.oid).filter(|triggers| triggers.has_before_row_triggers(event, None))
     };
     if let Some(triggers) = before(from, TriggerEventSet::DELETE) {
         if fire_before(triggers, TriggerEventSet::DELETE, (Some(id), Some(old)), None, None, cx)
@@ -42,7 +40,7 @@ pub(crate) async fn move_row(
         }
         check_unchanged(from, id, "deleted", cx).await?;
     }
-    refuse_leaving_referenced_table(foreign_key_graph, from, to, cx)?;
+    refuse_leaving_referenced_table(graphs, from, to, cx)?;
     capture::delete_moved(from, id, cx).await?;
     made.row_id = Some(id);
     if let Some(triggers) = before(to, TriggerEventSet::INSERT) {
@@ -50,7 +48,7 @@ pub(crate) async fn move_row(
         let Some(seen) = seen else {
             // The row was removed from its old partition but not inserted into the new one, so record a
             // deletion.
-            made.record_row_change(foreign_key_graph, from.oid, Some(old), None, cx).await?;
+            made.record_row_change(source, from.oid, Some(old), None, cx).await?;
             return Ok(None);
         };
         new = seen;
@@ -65,31 +63,23 @@ pub(crate) async fn move_row(
     rules.validate_row(to, &new, cx).await.map_err(of_source)?;
     let id = relation::insert(cx.txn, to, &new).await.map_err(of_source)?;
     capture::inserted(to, std::iter::once(&new[..]), cx).await?;
-    made.record_row_move(foreign_key_graph, (from.oid, old), (to.oid, id, &new), cx).await?;
+    made.record_row_move(graphs, (from.oid, old), (to.oid, id, &new), cx).await?;
     Ok(Some((id, new)))
 }
 
 /// Rejects moving a row out of a sub-partitioned table that a foreign key references directly. To that
 /// foreign key, the move would be a deletion.
 fn refuse_leaving_referenced_table(
-    foreign_key_graph: &ForeignKeyGraph,
+    (source, destination): (&ForeignKeyGraph, &ForeignKeyGraph),
     from: &TableInfo,
     to: &TableInfo,
     cx: &ExecCx<'_>,
 ) -> SqlResult<()> {
     let incoming = |table: &TableInfo| {
-        foreign_key_graph.tables.get(&table.oid).into_iter().flat_map(|linked| &linked.incoming)
+        let graph = if table.oid == from.oid { source } else { destination };
+        graph.tables.get(&table.oid).into_iter().flat_map(|linked| &linked.incoming)
     };
-    // A link to a partitioned table names one of its leaf partitions. Only the referencing table's own constraint has the table
-    // that REFERENCES named.
-    let referenced = |link: &ForeignKeyLink| {
-        link.referencing_table
-            .foreign_keys
-            .iter()
-            .find(|key| key.oid == link.foreign_key.oid)
-            .map_or(from.oid, |key| key.parent)
-    };
-    let mut of_ancestors = incoming(from).filter(|link| referenced(link) != from.oid);
+    let mut of_ancestors = incoming(from).filter(|link| link.to_root.is_some());
     let Some(left) =
         of_ancestors.find(|link| incoming(to).all(|other| other.foreign_key.oid != link.foreign_key.oid))
     else {
@@ -97,8 +87,10 @@ fn refuse_leaving_referenced_table(
     };
     let view = cx.db.catalog.snapshot_for(Some(cx.txn));
     let name = |oid: u32| view.table(oid).map_or_else(String::new, |table| table.name.clone());
-    let (ancestor, root) =
-        (name(referenced(left)), name(view.partition_ancestors(from.oid).pop().unwrap_or_default()));
+    let (ancestor, root) = (
+        name(left.declared_id().referenced),
+        name(view.partition_ancestors(from.oid).pop().unwrap_or_default()),
+    );
     let message = "cannot move tuple across partitions when a non-root ancestor of the source partition is directly referenced in a foreign key";
     Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
         .detail(format!(

@@ -152,7 +152,10 @@ pub use constraints::{BoundCheck, PartitionAncestor, PartitionConstraint, RowCon
 pub(crate) use deparse_notes::{DeparseNotes, from_item_position, type_key};
 pub use deprecated::*;
 pub use dml::{BoundDelete, BoundUpdate, TargetRowSource};
-pub use foreign_keys::{ForeignKeyGraph, ForeignKeyLink, TableForeignKeys, are_key_compatible};
+pub use foreign_keys::{
+    ForeignKeyCache, ForeignKeyGraph, ForeignKeyLink, LinkId, TableForeignKeys, are_key_compatible,
+    as_integer,
+};
 pub use insert::{BoundInsert, InsertSource, resolve_column_positions};
 pub use instead_of::BoundInsteadOfDml;
 pub use late::LateBound;

@@ -53,6 +53,11 @@ pub struct PlannerSwitches(u32);
 impl PlannerSwitches {
     pub const ALL_ENABLED: PlannerSwitches = PlannerSwitches(0);
 
+    #[must_use]
+    pub fn without(self, method: Method) -> PlannerSwitches {
+        PlannerSwitches(self.0 | 1 << method as u32)
+    }
+
     #[inline]
     pub fn allows_method(self, method: Method) -> bool {
         self.0 & 1 << method as u32 == 0

@@ -112,6 +112,8 @@ struct Ddl<'a> {
     owned: Vec<ObjectAddress>,
     /// The OID and the query of a new table that is filled once the attempt has succeeded.
     unfilled: Option<(u32, Box<table::create_as::BoundSource>)>,
+    /// The foreign keys to validate, while ALTER TABLE applies its actions.
+    validations: Option<table::foreign_key_validation::QueuedValidations>,
 }
 
 impl<'a> Ddl<'a> {
@@ -135,6 +137,7 @@ impl<'a> Ddl<'a> {
             attempt: None,
             owned: Vec::new(),
             unfilled: None,
+            validations: None,
         }
     }
 }

@@ -1,19 +1,20 @@
 //! Executes the referential actions CASCADE, SET NULL and SET DEFAULT.
 
-use std::sync::Arc;
-
-use sextant_catalog::{ForeignAction, ForeignKeyInfo, TableInfo, TriggerEventSet, stored};
-use sextant_query::bind::{ForeignKeyGraph, ForeignKeyLink, TableForeignKeys, are_key_compatible};
+use sextant_catalog::{ForeignAction, TriggerEventSet, stored};
+use sextant_query::bind::{
+    ForeignKeyCache, ForeignKeyGraph, ForeignKeyLink, TableForeignKeys, are_key_compatible, as_integer,
+};
 use sextant_tables::table::{LockOutcome, RowId};
-use sextant_tables::txn::{LockWait, RowLock, Snapshot};
+use sextant_tables::txn::{LockWait, RowLock, Snapshot, TableLock};
 use sextant_values::cast::cast;
 use sextant_values::{Datum, FormatContext, SqlError, SqlResult, coerce_length, sqlstate};
 
-use super::AfterEventQueue;
-use super::rows::{ReferencingRows, as_integer, same_key};
+use super::rows::{ReferencingRows, same_key};
+use super::tables::lock_for_action;
+use super::{AfterEventQueue, RemovedKey};
 use crate::ExecCx;
 use crate::modify::capture;
-use crate::modify::constraints::EnforceConstraints;
+use crate::modify::constraints::{EnforceConstraints, outside_bound};
 use crate::modify::moving::move_row;
 use crate::modify::self_modified::{check_unchanged, triggered_change};
 use crate::modify::target::{decode_newest, lock_for};
@@ -28,22 +29,23 @@ pub(super) fn assigned_columns(link: &ForeignKeyLink, is_deleted: bool) -> &[usi
     }
 }
 
-/// Applies a referential action to the rows that reference the key `old`, which was deleted or changed to `new`.
+/// Applies a referential action to the rows of one table or leaf partition that the snapshot `newest` sees.
 pub(super) async fn apply_action(
-    link: &ForeignKeyLink,
-    old: &[Datum],
-    new: Option<&[Datum]>,
-    action: ForeignAction,
-    foreign_key_graph: &ForeignKeyGraph,
+    cache: &ForeignKeyCache,
+    (link, foreign_key_graph): (&ForeignKeyLink, &ForeignKeyGraph),
+    key: &RemovedKey,
+    newest: &Snapshot,
     made: &mut AfterEventQueue,
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
+    let (old, new, action) = (&key.old[..], key.new.as_deref(), key.action);
+    made.assigned_columns = Some(assigned_columns(link, new.is_none()).into());
     let Some(linked) = foreign_key_graph.tables.get(&link.referencing_table.oid) else { return Ok(()) };
     let child = &linked.table;
     let deletes = action == ForeignAction::Cascade && new.is_none();
-    let following = ActionContext { link, linked, new, action, newest: cx.txn.unbounded_snapshot() };
-    let mut rows = ReferencingRows::new(link, old, &following.newest);
-    while let Some(id) = rows.next_id().await? {
+    let following = ActionContext { link, linked, new, action, newest };
+    let Some(mut rows) = ReferencingRows::new(link, old, newest) else { return Ok(()) };
+    while let Some(id) = rows.next_id(cx).await? {
         link.refuse_skipped_rule(deletes)?;
         if deletes {
             let Some(row) = following.lock(id, RowLock::Update, cx).await? else { continue };
@@ -87,15 +89,15 @@ pub(super) async fn apply_action(
             changed = seen;
             linked.row_constraints.compute_generated_columns(&mut changed, cx).await?;
         }
-        following.validate_row(&changed, cx).await?;
-        if let Some((to, new)) = following.elsewhere(&changed, foreign_key_graph)? {
-            if following.lock(id, RowLock::Update, cx).await?.is_some() {
-                let (gone, come) = ((&**child, id, &row[..]), (&*to.table, &to.row_constraints, new));
-                let stays = |row: &[Datum]| to.row_constraints.satisfies_partition_bounds(row);
-                Box::pin(move_row(foreign_key_graph, gone, come, &stays, None, cx, made)).await?;
-            }
+        // A row can move between the partitions of the table on which the key was declared.
+        if link.declaring_table.oid != child.oid
+            && !linked.row_constraints.satisfies_partition_bounds(&changed)?
+        {
+            Box::pin(following.move_to_partition((cache, foreign_key_graph), (id, &row), &changed, made, cx))
+                .await?;
             continue;
         }
+        linked.row_constraints.validate_row(child, &changed, cx).await?;
         capture::update(child, id, &row, &changed, cx).await?;
         made.row_id = Some(id);
         made.record_row_change(foreign_key_graph, child.oid, Some(&row), Some(&changed), cx).await?;
@@ -111,7 +113,7 @@ struct ActionContext<'a> {
     new: Option<&'a [Datum]>,
     action: ForeignAction,
     /// The snapshot with which the referencing rows were found.
-    newest: Snapshot,
+    newest: &'a Snapshot,
 }
 
 impl ActionContext<'_> {
@@ -174,7 +176,7 @@ impl ActionContext<'_> {
     async fn as_seen(&self, id: RowId) -> SqlResult<Option<Vec<Datum>>> {
         let child = &self.linked.table;
         let mut bytes = Vec::new();
-        if !child.store.get(&self.newest, id, &mut bytes).await? {
+        if !child.store.get(self.newest, id, &mut bytes).await? {
             return Ok(None);
         }
         Ok(Some(stored::decode(child, id, &bytes, |_| true).await?))
@@ -190,47 +192,38 @@ impl ActionContext<'_> {
         Ok(changed)
     }
 
-    /// Checks the constraints of a new row, unless the row will move to another partition.
-    async fn validate_row(&self, row: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<()> {
-        let rules = &self.linked.row_constraints;
-        if self.is_shared() && !rules.satisfies_partition_bounds(row)? {
-            return Ok(());
-        }
-        rules.validate_row(&self.linked.table, row, cx).await
-    }
-
-    /// Whether a partitioned ancestor has the same foreign key, in which case rows may move between its partitions.
-    fn is_shared(&self) -> bool {
-        self.linked.row_constraints.topmost_ancestor(|table| self.has_key(table)).is_some()
-    }
-
-    fn has_key(&self, table: &TableInfo) -> bool {
-        let child = &self.linked.table;
-        let Some(own) = child.foreign_keys.iter().find(|key| key.oid == self.link.foreign_key.oid) else {
-            return false;
-        };
-        let names = |table: &TableInfo, columns: &[usize]| -> Vec<String> {
-            columns.iter().map(|n| table.columns[*n].name.clone()).collect()
-        };
-        let wanted = names(child, &own.columns);
-        let is_same = |key: &Arc<ForeignKeyInfo>| {
-            (key.parent, &key.parent_columns) == (own.parent, &own.parent_columns)
-                && names(table, &key.columns) == wanted
-        };
-        table.foreign_keys.iter().any(is_same)
-    }
-
-    /// If a row now belongs to another partition, returns that partition and the row in its column order.
-    fn elsewhere<'r>(
+    /// Moves a row to the partition to which its new version belongs.
+    async fn move_to_partition(
         &self,
-        row: &[Datum],
-        foreign_key_graph: &'r ForeignKeyGraph,
-    ) -> SqlResult<Option<(&'r TableForeignKeys, Vec<Datum>)>> {
-        if self.linked.row_constraints.satisfies_partition_bounds(row)? {
-            return Ok(None);
+        (cache, source): (&ForeignKeyCache, &ForeignKeyGraph),
+        (id, old): (RowId, &[Datum]),
+        changed: &[Datum],
+        made: &mut AfterEventQueue,
+        cx: &mut ExecCx<'_>,
+    ) -> SqlResult<()> {
+        let (from, root) = (&*self.linked.table, self.link.declaring_table.oid);
+        let routed = self.linked.row_constraints.route_from_ancestor(changed, |table| table.oid == root)?;
+        let (oid, new) = routed.ok_or_else(|| outside_bound(from, changed))?;
+        let mut path = cx.db.catalog.view(Some(cx.txn)).partition_ancestors(oid);
+        path.truncate(path.iter().position(|table| *table == root).unwrap_or(0));
+        while let Some(table) = path.pop() {
+            cx.txn.lock_table(table, TableLock::RowExclusive, LockWait::Block).await?;
         }
-        let place = self.linked.row_constraints.route_from_ancestor(row, |table| self.has_key(table))?;
-        Ok(place.and_then(|(oid, new)| Some((foreign_key_graph.tables.get(&oid)?, new))))
+        let destination = lock_for_action(cache, oid, cx).await?;
+        let view = cx.db.catalog.view(Some(cx.txn));
+        // The partition may have been dropped or detached during the wait.
+        let is_attached = view.partition_ancestors(oid).contains(&root) && !view.is_detach_pending(oid);
+        let to = destination
+            .tables
+            .get(&oid)
+            .filter(|_| is_attached)
+            .ok_or_else(|| outside_bound(from, changed))?;
+        if self.lock(id, RowLock::Update, cx).await?.is_some() {
+            let (gone, come) = ((from, id, old), (&*to.table, &to.row_constraints, new));
+            let stays = |row: &[Datum]| to.row_constraints.satisfies_partition_bounds(row);
+            move_row((source, &*destination), gone, come, &stays, None, cx, made).await?;
+        }
+        cx.db.catalog.check_not_altered_in_use(cx.txn, &view, std::iter::once(oid))
     }
 }
 

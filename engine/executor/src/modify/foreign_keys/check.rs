@@ -1,17 +1,19 @@
 //! Foreign key checks: that a referenced key exists, and that a removed key is no longer referenced.
 
+use std::sync::Arc;
+
 use sextant_catalog::{ForeignAction, TableInfo, stored};
 use sextant_expr::rel::RowLocking;
-use sextant_query::bind::ForeignKeyLink;
+use sextant_query::bind::{ForeignKeyCache, ForeignKeyLink, LinkId};
 use sextant_tables::table::RowId;
-use sextant_tables::txn::{LockWait, RowLock, Snapshot, TxnError};
-use sextant_values::{Datum, FormatContext, SqlError, SqlResult, sqlstate, to_text};
+use sextant_tables::txn::{Isolation, LockWait, RowLock, Snapshot, TableLock, TxnError};
+use sextant_values::{Datum, SqlResult, sqlstate};
 
-use super::rows::{child_rows, parent_rows, same_key};
+use super::errors::{not_there, refers_to_nothing, still_needed};
+use super::rows::{first_referencing_row, parent_rows, same_key};
+use super::tables::{bind_link, lock_link, referenced_leaves, referencing_leaves};
 use crate::ExecCx;
 use crate::lock::lock_row;
-
-type Rows = Vec<(RowId, Vec<Datum>)>;
 
 /// Returns the key that a referencing row requires in the referenced table, or `None` if the key contains a NULL. Under MATCH
 /// FULL, a partly NULL key is an error.
@@ -40,45 +42,66 @@ fn reject_partly_null(link: &ForeignKeyLink, key: &[Datum]) -> SqlResult<()> {
 
 /// Fails with `23503` if the snapshot sees no referenced row with this key. Takes no locks.
 pub async fn check_key_visible(link: &ForeignKeyLink, key: &[Datum], snapshot: &Snapshot) -> SqlResult<()> {
-    match find_parent(link, key, snapshot).await? {
-        Some(_) => Ok(()),
-        None => Err(not_there(link, key)),
-    }
-}
-
-/// Finds the referenced row with this key, and the foreign key link to the table that holds it. Other partitions are searched only
-/// if the expected one lacks the key.
-async fn find_parent<'l>(
-    link: &'l ForeignKeyLink,
-    key: &[Datum],
-    snapshot: &Snapshot,
-) -> SqlResult<Option<(&'l ForeignKeyLink, Rows)>> {
-    let expected = link.link_for_key(key);
-    let others =
-        link.partition_links().filter(move |other| !expected.is_some_and(|own| std::ptr::eq(own, *other)));
-    for holder in expected.into_iter().chain(others) {
-        let rows = parent_rows(holder, key, snapshot).await?;
-        if !rows.is_empty() {
-            return Ok(Some((holder, rows)));
+    for holder in link.link_for_key(key).into_iter().chain(link.partition_links()) {
+        if !parent_rows(holder, key, snapshot).await?.is_empty() {
+            return Ok(());
         }
     }
-    Ok(None)
+    Err(not_there(link, key))
 }
 
 /// Locks the referenced row with this key FOR KEY SHARE. Fails with `23503` if there is no such row.
 pub(super) async fn lock_referenced_row(
-    of: &ForeignKeyLink,
+    cache: &ForeignKeyCache,
+    queued: &Arc<ForeignKeyLink>,
     key: &[Datum],
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
-    reject_partly_null(of, key)?;
+    reject_partly_null(queued, key)?;
+    let lock = (queued.referenced_table.oid, TableLock::RowShare);
+    let Some(link) = lock_link(cache, queued, lock, cx).await? else { return Ok(()) };
+    let key = link.adopt_key(queued, key)?;
+    let is_present = match link.referenced_table.partitioning {
+        None => lock_key(&link, &key, cx).await?,
+        Some(_) => Box::pin(lock_key_in_partitions(cache, &link, &key, cx)).await?,
+    };
+    if is_present { Ok(()) } else { Err(not_there(&link, &key)) }
+}
+
+async fn lock_key_in_partitions(
+    cache: &ForeignKeyCache,
+    link: &Arc<ForeignKeyLink>,
+    key: &[Datum],
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<bool> {
+    for leaf in referenced_leaves(cache, link, key, cx).await? {
+        if lock_key(&leaf, key, cx).await? {
+            return Ok(true);
+        }
+        if cx.txn.isolation() != Isolation::RepeatableRead {
+            continue;
+        }
+        // In a partitioned table, PostgreSQL 15 also accepts a row that is newer than the transaction's snapshot.
+        let newest = cx.txn.unbounded_snapshot();
+        for (id, _) in parent_rows(&leaf, key, &newest).await? {
+            let row = lock_newest(&leaf.referenced_table, id, &leaf.foreign_key.parent_columns, cx).await?;
+            if row.is_some_and(|row| same_key(&leaf, &leaf.key_from_referenced_row(&row), key)) {
+                return Ok(true);
+            }
+        }
+    }
+    Ok(false)
+}
+
+/// Locks the row with this key in the link's referenced table, and returns whether there is one.
+async fn lock_key(link: &ForeignKeyLink, key: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<bool> {
     // As in PostgreSQL, a transaction at REPEATABLE READ or above can reference only rows that its snapshot sees.
     let snapshot = if cx.txn.isolation().uses_transaction_snapshot() {
         cx.txn.snapshot()
     } else {
         cx.txn.unbounded_snapshot()
     };
-    let Some((link, found)) = find_parent(of, key, &snapshot).await? else { return Err(not_there(of, key)) };
+    let found = parent_rows(link, key, &snapshot).await?;
     let parent = &link.referenced_table;
     let locking = RowLocking {
         lock: RowLock::KeyShare,
@@ -97,117 +120,154 @@ pub(super) async fn lock_referenced_row(
             is_present |= same_key(link, &link.key_from_referenced_row(&row), key);
         }
     }
-    if is_present { Ok(()) } else { Err(not_there(of, key)) }
+    Ok(is_present)
+}
+
+/// Locks a row FOR KEY SHARE and returns its newest version, whatever the isolation level, or `None` if it was deleted.
+async fn lock_newest(
+    table: &TableInfo,
+    id: RowId,
+    columns: &[usize],
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<Option<Vec<Datum>>> {
+    cx.txn.lock_row_id(table.oid, id.0, RowLock::KeyShare, LockWait::Block).await?;
+    let (newest, mut bytes) = (cx.txn.unbounded_snapshot(), Vec::new());
+    if !table.store.get(&newest, id, &mut bytes).await? {
+        return Ok(None);
+    }
+    stored::decode(table, id, &bytes, |n| columns.contains(&n)).await.map(Some)
 }
 
 /// The deferred form of [`lock_referenced_row`], for a key that an earlier statement inserted. The check passes if the referencing
 /// rows have since been deleted. If the referencing columns have an index, those rows are looked up first, which avoids a lock
 /// wait. Otherwise they are looked up only if the referenced key is missing.
 pub(crate) async fn lock_referenced_row_if_used(
-    link: &ForeignKeyLink,
+    cache: &ForeignKeyCache,
+    link: &Arc<ForeignKeyLink>,
     key: &[Datum],
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
-    if link.referencing_index.is_some() && !is_referenced(link, key, cx).await? {
+    if link.referencing_index.is_some() && !is_referenced(cache, link, key, cx).await? {
         return Ok(());
     }
-    lock_referenced_row_or_check_unused(link, key, cx).await
+    lock_referenced_row_or_check_unused(cache, link, key, cx).await
 }
 
 /// Like [`lock_referenced_row`], but accepts a missing key that no row references any longer.
 pub(super) async fn lock_referenced_row_or_check_unused(
-    link: &ForeignKeyLink,
+    cache: &ForeignKeyCache,
+    link: &Arc<ForeignKeyLink>,
     key: &[Datum],
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
-    let Err(error) = lock_referenced_row(link, key, cx).await else { return Ok(()) };
-    if error.sqlstate != sqlstate::FOREIGN_KEY_VIOLATION || is_referenced(link, key, cx).await? {
+    let Err(error) = lock_referenced_row(cache, link, key, cx).await else { return Ok(()) };
+    if error.sqlstate != sqlstate::FOREIGN_KEY_VIOLATION || is_referenced(cache, link, key, cx).await? {
         return Err(error);
     }
     Ok(())
 }
 
-async fn is_referenced(link: &ForeignKeyLink, key: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<bool> {
-    let newest = cx.txn.unbounded_snapshot();
-    Ok(!child_rows(link, key, &newest, 1).await?.is_empty())
+/// Whether the table that queued a check still has a row with the key.
+async fn is_referenced(
+    cache: &ForeignKeyCache,
+    queued: &Arc<ForeignKeyLink>,
+    key: &[Datum],
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<bool> {
+    let lock = (queued.referencing_table.oid, TableLock::RowExclusive);
+    let Some(link) = lock_link(cache, queued, lock, cx).await? else { return Ok(false) };
+    let key = link.adopt_key(queued, key)?;
+    Ok(first_referencing_row(&link, &key, cx).await?.is_some())
 }
 
-/// Fails with `23503` if a row still references a key that was deleted or updated.
+/// Like the check that a DELETE queues, for a caller without a plan.
 pub async fn check_not_referenced(
     link: &ForeignKeyLink,
     key: &[Datum],
     action: ForeignAction,
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
-    let newest = cx.txn.unbounded_snapshot();
-    if action == ForeignAction::NoAction && !parent_rows(link, key, &newest).await?.is_empty() {
-        return Ok(());
+    let (cache, lock) = (ForeignKeyCache::default(), (link.referenced_table.oid, TableLock::RowShare));
+    let Some(link) = bind_link(&cache, link.id(), lock, cx).await? else { return Ok(()) };
+    check_removed_key(&cache, &link, key, action, cx).await
+}
+
+/// Fails with `23503` if a row still references a key that was deleted or updated.
+pub(crate) async fn check_removed_key(
+    cache: &ForeignKeyCache,
+    queued: &Arc<ForeignKeyLink>,
+    key: &[Datum],
+    action: ForeignAction,
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<()> {
+    let lock = (queued.referencing_table.oid, TableLock::RowShare);
+    let current = lock_link(cache, queued, lock, cx).await?;
+    let is_outdated = !current.as_ref().is_some_and(|link| Arc::ptr_eq(link, queued));
+    let detached = match is_outdated && queued.referencing_table.partitioning.is_some() {
+        true => Box::pin(links_of_detached_partitions(cache, queued, cx)).await?,
+        false => Vec::new(),
+    };
+    for link in current.into_iter().chain(detached) {
+        if action == ForeignAction::NoAction && exists_again(cache, &link, key, cx).await? {
+            return Ok(());
+        }
+        for leaf in referencing_leaves(cache, &link, key, TableLock::RowShare, cx).await? {
+            if lock_referencing_row(&leaf, key, cx).await? {
+                return Err(still_needed(&link, key, &cx.db.catalog.view(Some(cx.txn))));
+            }
+        }
     }
-    let child = &link.referencing_table;
-    let mut bytes = Vec::new();
-    loop {
+    Ok(())
+}
+
+/// Returns the links of the referencing partitions that were detached after a check was queued. They keep the foreign key.
+async fn links_of_detached_partitions(
+    cache: &ForeignKeyCache,
+    queued: &ForeignKeyLink,
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<Vec<Arc<ForeignKeyLink>>> {
+    let (id, then) = (queued.id(), queued.validity.catalog_snapshot());
+    let declared = cx.db.catalog.view(Some(cx.txn)).declared_foreign_keys_to(id.referenced);
+    let mut links = Vec::new();
+    for (table, key) in declared {
+        let inherited = then.table(table.oid).map(|table| then.foreign_key_declaration(table, key.oid).1);
+        if key.oid != id.constraint && inherited == Some(id.constraint) {
+            let own = LinkId { constraint: key.oid, referencing: table.oid, ..id };
+            links.extend(bind_link(cache, own, (table.oid, TableLock::RowShare), cx).await?);
+        }
+    }
+    Ok(links)
+}
+
+async fn exists_again(
+    cache: &ForeignKeyCache,
+    link: &Arc<ForeignKeyLink>,
+    key: &[Datum],
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<bool> {
+    for leaf in referenced_leaves(cache, link, key, cx).await? {
         let newest = cx.txn.unbounded_snapshot();
-        let Some((id, _)) = child_rows(link, key, &newest, 1).await?.pop() else { return Ok(()) };
-        // Wait for any transaction that is deleting the referencing row.
+        if !parent_rows(&leaf, key, &newest).await?.is_empty() {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// Locks a row that references the key, and returns whether there is one. This waits for a transaction that is deleting the row.
+async fn lock_referencing_row(link: &ForeignKeyLink, key: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<bool> {
+    while let Some(id) = first_referencing_row(link, key, cx).await? {
         let mark = cx.txn.lock_count();
-        cx.txn.lock_row_id(child.oid, id.0, RowLock::KeyShare, LockWait::Block).await?;
-        let refers = child.store.get(&newest, id, &mut bytes).await? && {
-            let wanted = |n| link.foreign_key.columns.contains(&n);
-            let row = stored::decode(child, id, &bytes, wanted).await?;
-            same_key(link, &link.key_from_referencing_row(&row)?, key)
-        };
-        if refers {
-            return Err(still_needed(link, key));
+        if let Some(row) =
+            Box::pin(lock_newest(&link.referencing_table, id, &link.foreign_key.columns, cx)).await?
+            && same_key(link, &link.key_from_referencing_row(&row)?, key)
+        {
+            return Ok(true);
         }
         cx.txn.release_locks_since(mark);
         if cx.txn.isolation().uses_transaction_snapshot() {
             return Err(TxnError::Serialization.into());
         }
     }
-}
-
-/// Formats a key as `(a, b)=(1, 2)`, using the column names of `table`.
-fn shown(link: &ForeignKeyLink, table: &TableInfo, key: &[Datum]) -> String {
-    let own = std::ptr::eq(table, &*link.referencing_table);
-    let columns = if own { &link.foreign_key.columns } else { &link.foreign_key.parent_columns };
-    let names: Vec<&str> = columns.iter().map(|n| table.columns[*n].name.as_str()).collect();
-    let plain = FormatContext::default();
-    let text = |(value, n): (&Datum, &usize)| to_text(value, table.columns[*n].ty, &plain);
-    let values: Vec<String> = key.iter().zip(columns).map(text).collect();
-    format!("({})=({})", names.join(", "), values.join(", "))
-}
-
-fn refers_to_nothing(link: &ForeignKeyLink) -> SqlError {
-    let (table, name) = (&link.referencing_table.name, &link.foreign_key.name);
-    of_child(
-        link,
-        format!("insert or update on table \"{table}\" violates foreign key constraint \"{name}\""),
-    )
-}
-
-fn not_there(link: &ForeignKeyLink, key: &[Datum]) -> SqlError {
-    let (key, parent) = (shown(link, &link.referencing_table, key), &link.referenced_table.name);
-    refers_to_nothing(link)
-        .detail(format!("Key is not present in table \"{parent}\"."))
-        .row_detail(link.referencing_table.oid, format!("Key {key} is not present in table \"{parent}\"."))
-}
-
-fn still_needed(link: &ForeignKeyLink, key: &[Datum]) -> SqlError {
-    let (parent, child, name) =
-        (&link.referenced_table.name, &link.referencing_table.name, &link.foreign_key.name);
-    let message = format!(
-        "update or delete on table \"{parent}\" violates foreign key constraint \"{name}\" on table \"{child}\""
-    );
-    let key = shown(link, &link.referenced_table, key);
-    of_child(link, message).detail(format!("Key is still referenced from table \"{child}\".")).row_detail(
-        link.referenced_table.oid,
-        format!("Key {key} is still referenced from table \"{child}\"."),
-    )
-}
-
-fn of_child(link: &ForeignKeyLink, message: String) -> SqlError {
-    SqlError::new(sqlstate::FOREIGN_KEY_VIOLATION, message)
-        .schema(link.referencing_table.schema.clone())
-        .table(link.referencing_table.name.clone())
-        .constraint(link.foreign_key.name.clone())
+    Ok(false)
 }

@@ -19,10 +19,9 @@ use crate::spill::{budget_of, is_queue_full, row_size};
 // The first byte of a record.
 const REFERS: u8 = 0;
 const GONE: u8 = 1;
-const GONE_IN_SAME_COMMAND: u8 = 2;
-const FIRE: u8 = 3;
-const BEGIN_ACTION: u8 = 4;
-const AFTER_STATEMENT: u8 = 5;
+const FIRE: u8 = 2;
+const BEGIN_ACTION: u8 = 3;
+const AFTER_STATEMENT: u8 = 4;
 
 #[derive(Default)]
 pub(super) struct EventList {
@@ -149,7 +148,6 @@ impl SharedObjects {
     fn encode(&mut self, event: &AfterEvent, out: &mut Vec<u8>) {
         let (kind, object) = match event {
             AfterEvent::Refers(link, _) => (REFERS, self.keep(link)),
-            AfterEvent::Gone(key) if key.continues_command => (GONE_IN_SAME_COMMAND, self.keep(&key.link)),
             AfterEvent::Gone(key) => (GONE, self.keep(&key.link)),
             AfterEvent::Fire(row) => (FIRE, self.keep(&row.triggers)),
             AfterEvent::BeginAction(tables) => {
@@ -176,11 +174,11 @@ impl SharedObjects {
         let (object, mut values) = (usize::from_le_bytes(*object), decode_row(rest)?);
         Ok(match kind {
             REFERS => AfterEvent::Refers(self.get(object)?, values),
-            GONE | GONE_IN_SAME_COMMAND => {
+            GONE => {
                 let link: Arc<ForeignKeyLink> = self.get(object)?;
                 let width = link.foreign_key.parent_columns.len();
                 let new = (values.len() > width).then(|| values.split_off(width));
-                AfterEvent::Gone(RemovedKey::new(link, values, new, kind == GONE_IN_SAME_COMMAND))
+                AfterEvent::Gone(RemovedKey::new(link, values, new))
             }
             FIRE => AfterEvent::Fire(Box::new(AfterRowEvent::decode(self.get(object)?, values)?)),
             BEGIN_ACTION => AfterEvent::BeginAction((object != 0).then(|| self.get(object)).transpose()?),

@@ -11,25 +11,32 @@
 //! | `check` | checks that a key exists or is no longer referenced |
 //! | `actions` | CASCADE, SET NULL, SET DEFAULT |
 //! | `statement_triggers` | statement-level triggers that CTEs and actions share |
+//! | `validate` | validation of whole tables |
+//! | `errors` | errors for violations |
+//! | `tables` | locking and binding the tables that a row needs |
 //! | `rows` | finding referenced and referencing rows |
 //! | `prefetch` | prefetching for a series of checks |
 //! | `event_list` | the list of events, which spills to disk |
 
 mod actions;
 mod check;
+mod errors;
 mod event_list;
 mod prefetch;
 mod rows;
 mod run;
 mod statement_triggers;
+mod tables;
+mod validate;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-pub(crate) use check::lock_referenced_row_if_used;
 pub use check::{check_key_visible, check_not_referenced, referenced_key};
+pub(crate) use check::{check_removed_key, lock_referenced_row_if_used};
 use event_list::EventList;
 pub use prefetch::ForeignKeyPrefetch;
+pub(crate) use prefetch::{UpcomingLookup, prefetch_lookups};
 use rows::{encoded, same_key, same_text};
 pub(crate) use run::run_queues;
 use sextant_catalog::{ForeignAction, TableInfo};
@@ -38,6 +45,7 @@ use sextant_session::{OpenDatabase, SessionContext};
 use sextant_tables::table::RowId;
 use sextant_values::{Datum, SqlResult};
 pub(crate) use statement_triggers::TriggeringStatement;
+pub use validate::{validate_partition_unreferenced, validate_referencing_rows};
 
 use super::leaves::TargetLeafTables;
 use super::transition_tables::TransitionTables;
@@ -65,20 +73,12 @@ struct RemovedKey {
     old: Vec<Datum>,
     new: Option<Vec<Datum>>,
     action: ForeignAction,
-    /// Whether the previous event is the same referential action on another partition. If so, both events run
-    /// as one command.
-    continues_command: bool,
 }
 
 impl RemovedKey {
-    fn new(
-        link: Arc<ForeignKeyLink>,
-        old: Vec<Datum>,
-        new: Option<Vec<Datum>>,
-        continues_command: bool,
-    ) -> RemovedKey {
+    fn new(link: Arc<ForeignKeyLink>, old: Vec<Datum>, new: Option<Vec<Datum>>) -> RemovedKey {
         let action = if new.is_some() { link.foreign_key.on_update } else { link.foreign_key.on_delete };
-        RemovedKey { link, old, new, action, continues_command }
+        RemovedKey { link, old, new, action }
     }
 }
 
@@ -96,9 +96,9 @@ pub struct AfterEventQueue {
     pub transition_tables: Option<Arc<TransitionTables>>,
     /// Whether the target has partitions or child tables. If so, transition tables are filled by [`AfterEventQueue::record_transition_row`].
     pub has_child_tables: bool,
-    /// The partitioned table whose transition tables receive the modified rows. It is set when a referential
+    /// The partitioned table whose transition tables receive the modified rows, and its triggers. It is set when a referential
     /// action modifies one of that table's partitions.
-    owner: Option<Arc<TableInfo>>,
+    owner: Option<(Arc<TableInfo>, Arc<Triggers>)>,
     /// The statement that queued the events, if its target has triggers.
     pub(crate) statement: Option<Box<TriggeringStatement>>,
 }
@@ -117,13 +117,16 @@ impl AfterEventQueue {
         self.queue_triggers(triggers, old, new, true, cx).await?;
         if let Some(linked) = foreign_key_graph.tables.get(&table) {
             if let Some(old) = old {
-                self.note_gone(linked, old, new);
+                for link in &linked.incoming {
+                    let after = new.map(|new| link.key_from_referenced_row(new));
+                    self.note_gone(link, link.key_from_referenced_row(old), after);
+                }
             }
             if let Some(new) = new {
                 self.note_new(linked, old, new)?;
             }
+            self.note_for_owner(old.map(|row| (linked, row)), new.map(|row| (linked, row)));
         }
-        self.note_for_owner(foreign_key_graph, old.map(|row| (table, row)), new.map(|row| (table, row)));
         if let Some(triggers) = triggers.filter(|all| all.uses_transition_tables() && !self.has_child_tables)
         {
             triggers.add_to_transition_tables(self.transition_tables.get_or_insert_default(), old, new);
@@ -189,22 +192,15 @@ impl AfterEventQueue {
     /// Adds a partition's row to the transition tables of [`AfterEventQueue::owner`].
     fn note_for_owner(
         &mut self,
-        foreign_key_graph: &ForeignKeyGraph,
-        old: Option<(u32, &[Datum])>,
-        new: Option<(u32, &[Datum])>,
+        old: Option<(&TableForeignKeys, &[Datum])>,
+        new: Option<(&TableForeignKeys, &[Datum])>,
     ) {
-        let Some(owner) = &self.owner else { return };
-        let Some(triggers) =
-            foreign_key_graph.triggers.get(&owner.oid).filter(|all| all.uses_transition_tables())
-        else {
-            return;
+        let Some((owner, triggers)) = &self.owner else { return };
+        let of_owner = |(partition, row): (&TableForeignKeys, &[Datum])| -> Vec<Datum> {
+            let places = owner.columns.iter().map(|column| partition.table.column_position(&column.name));
+            places.map(|at| at.map_or(Datum::Null, |at| row[at].clone())).collect()
         };
-        let of_owner = |(table, row): (u32, &[Datum])| -> Option<Vec<Datum>> {
-            let partition = &foreign_key_graph.tables.get(&table)?.table;
-            let places = owner.columns.iter().map(|column| partition.column_position(&column.name));
-            Some(places.map(|at| at.map_or(Datum::Null, |at| row[at].clone())).collect())
-        };
-        let (old, new) = (old.and_then(of_owner), new.and_then(of_owner));
+        let (old, new) = (old.map(of_owner), new.map(of_owner));
         triggers.add_to_transition_tables(
             self.transition_tables.get_or_insert_default(),
             old.as_deref(),
@@ -215,57 +211,38 @@ impl AfterEventQueue {
     /// Queues the checks and triggers for a row that moved from one partition to another.
     pub(crate) async fn record_row_move(
         &mut self,
-        foreign_key_graph: &ForeignKeyGraph,
+        (source, destination): (&ForeignKeyGraph, &ForeignKeyGraph),
         (from, old): (u32, &[Datum]),
         (to, new_id, new): (u32, RowId, &[Datum]),
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<()> {
-        self.note_for_owner(foreign_key_graph, Some((from, old)), Some((to, new)));
-        let there = foreign_key_graph.tables.get(&to);
+        let (here, there) = (source.tables.get(&from), destination.tables.get(&to));
+        self.note_for_owner(here.map(|linked| (linked, old)), there.map(|linked| (linked, new)));
         for before_keys in [true, false] {
-            self.queue_triggers(foreign_key_graph.triggers.get(&from), Some(old), None, before_keys, cx)
-                .await?;
+            self.queue_triggers(source.triggers.get(&from), Some(old), None, before_keys, cx).await?;
         }
         self.row_id = Some(new_id);
-        self.queue_triggers(foreign_key_graph.triggers.get(&to), None, Some(new), true, cx).await?;
+        self.queue_triggers(destination.triggers.get(&to), None, Some(new), true, cx).await?;
         there.map_or(Ok(()), |linked| self.note_new(linked, None, new))?;
-        self.queue_triggers(foreign_key_graph.triggers.get(&to), None, Some(new), false, cx).await?;
-        if let Some(linked) = foreign_key_graph.tables.get(&from) {
-            let same = |link: &ForeignKeyLink| {
-                there?.incoming.iter().find(|other| other.foreign_key.oid == link.foreign_key.oid)
-            };
-            self.note_keys_gone(linked, old, &|link| {
-                same(link).map(|there| there.key_from_referenced_row(new))
-            });
+        self.queue_triggers(destination.triggers.get(&to), None, Some(new), false, cx).await?;
+        for link in here.into_iter().flat_map(|linked| &linked.incoming) {
+            let mut others = there.into_iter().flat_map(|linked| &linked.incoming);
+            let same = others.find(|other| other.foreign_key.oid == link.foreign_key.oid);
+            let after = same.map(|other| other.key_from_referenced_row(new));
+            // To a key that references both partitions, the move is an update of the partitioned table.
+            self.note_gone(link.to_root.as_ref().unwrap_or(link), link.key_from_referenced_row(old), after);
         }
         self.limit_memory(cx).await
     }
 
-    fn note_gone(&mut self, linked: &TableForeignKeys, old: &[Datum], new: Option<&[Datum]>) {
-        self.note_keys_gone(linked, old, &|link| new.map(|new| link.key_from_referenced_row(new)));
-    }
-
-    fn note_keys_gone(
-        &mut self,
-        linked: &TableForeignKeys,
-        old: &[Datum],
-        new_key: &dyn Fn(&ForeignKeyLink) -> Option<Vec<Datum>>,
-    ) {
-        let mut previous = None;
-        for link in &linked.incoming {
-            let (before, after) = (link.key_from_referenced_row(old), new_key(link));
-            // Referential actions also run when the new key is equal but has a different text form, such as 1.0 and 1.00.
-            let stays = after.as_ref().is_some_and(|after| {
-                same_key(link, &before, after)
-                    && (link.foreign_key.on_update == ForeignAction::NoAction
-                        || same_text(link, &before, after))
-            });
-            if stays || before.iter().any(Datum::is_null) {
-                continue;
-            }
-            let continues_command =
-                previous.replace(link.declared_constraint_oid) == Some(link.declared_constraint_oid);
-            self.todo.push(AfterEvent::Gone(RemovedKey::new(link.clone(), before, after, continues_command)));
+    fn note_gone(&mut self, link: &Arc<ForeignKeyLink>, before: Vec<Datum>, after: Option<Vec<Datum>>) {
+        // Referential actions also run when the new key is equal but has a different text form, such as 1.0 and 1.00.
+        let stays = after.as_ref().is_some_and(|after| {
+            same_key(link, &before, after)
+                && (link.foreign_key.on_update == ForeignAction::NoAction || same_text(link, &before, after))
+        });
+        if !stays && !before.iter().any(Datum::is_null) {
+            self.todo.push(AfterEvent::Gone(RemovedKey::new(link.clone(), before, after)));
         }
     }
 

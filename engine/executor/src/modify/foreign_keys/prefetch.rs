@@ -1,12 +1,52 @@
 //! Prefetches the pages that a series of foreign key checks will read.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use sextant_catalog::{IndexInfo, TableInfo, relation};
-use sextant_query::bind::ForeignKeyLink;
+use sextant_query::bind::{ForeignKeyCache, ForeignKeyLink};
+use sextant_tables::txn::TableLock;
 use sextant_values::{Datum, SqlResult};
 
 use super::rows::in_order;
+use super::tables::{lock_link, referenced_leaves, referencing_leaves};
+use crate::ExecCx;
+
+/// The number of referencing partitions in which one key is prefetched.
+const PARTITIONS_MAX: usize = 64;
+
+/// The lookup of a key by an upcoming check or action.
+pub(crate) enum UpcomingLookup<'a> {
+    Referenced(&'a Arc<ForeignKeyLink>, &'a [Datum]),
+    Referencing(&'a Arc<ForeignKeyLink>, &'a [Datum]),
+}
+
+/// Locks the tables of the lookups, and prefetches their pages.
+pub(crate) async fn prefetch_lookups(
+    cache: &ForeignKeyCache,
+    upcoming: Vec<UpcomingLookup<'_>>,
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<()> {
+    let (mode, mut found) = (TableLock::RowShare, Vec::new());
+    for lookup in upcoming {
+        let (queued, key, table, is_referenced) = match lookup {
+            UpcomingLookup::Referenced(link, key) => (link, key, link.referenced_table.oid, true),
+            UpcomingLookup::Referencing(link, key) => (link, key, link.referencing_table.oid, false),
+        };
+        let link = lock_link(cache, queued, (table, mode), cx).await?;
+        let Some(link) = link.filter(|link| link.has_same_key_types(queued)) else { continue };
+        let leaves = match is_referenced {
+            true => referenced_leaves(cache, &link, key, cx).await?,
+            false => referencing_leaves(cache, &link, key, mode, cx).await?,
+        };
+        found.extend(leaves.into_iter().take(PARTITIONS_MAX).map(|leaf| (leaf, key, is_referenced)));
+    }
+    let mut lookups = ForeignKeyPrefetch::default();
+    for (link, key, is_referenced) in &found {
+        if *is_referenced { lookups.add_referenced(link, key) } else { lookups.add_referencing(link, key) }
+    }
+    lookups.start().await
+}
 
 /// The index lookups of upcoming foreign key checks.
 #[derive(Default)]
@@ -29,7 +69,7 @@ impl<'a> ForeignKeyPrefetch<'a> {
     }
 
     /// Adds the lookup of the rows that reference `key`.
-    pub(crate) fn add_referencing(&mut self, link: &'a ForeignKeyLink, key: &[Datum]) {
+    fn add_referencing(&mut self, link: &'a ForeignKeyLink, key: &[Datum]) {
         if let Some(index) = &link.referencing_index {
             self.add(&link.referencing_table, index, &link.foreign_key.columns, key);
         }

@@ -9,15 +9,17 @@ use std::sync::Arc;
 use sextant_catalog::deferred::DeferredChecks;
 use sextant_catalog::{ForeignAction, ObjectAddress};
 use sextant_pages::buffer::PrefetchWindow;
-use sextant_query::bind::{ForeignKeyGraph, ForeignKeyLink};
+use sextant_query::bind::{ForeignKeyCache, ForeignKeyGraph, ForeignKeyLink};
+use sextant_tables::txn::TableLock;
 use sextant_tables::yielding;
 use sextant_values::SqlResult;
 
 use super::actions::{apply_action, assigned_columns};
-use super::check::{check_not_referenced, lock_referenced_row, lock_referenced_row_or_check_unused};
+use super::check::{check_removed_key, lock_referenced_row, lock_referenced_row_or_check_unused};
 use super::event_list::EventList;
 use super::statement_triggers::{StatementTriggers, TriggeringStatement};
-use super::{AfterEvent, AfterEventQueue, ForeignKeyPrefetch, RemovedKey};
+use super::tables::{lock_for_action, lock_link, referencing_leaves};
+use super::{AfterEvent, AfterEventQueue, RemovedKey, UpcomingLookup, prefetch_lookups};
 use crate::ExecCx;
 use crate::modify::bulk_insert;
 use crate::modify::deferred::{self, DeferredCheck};
@@ -26,7 +28,7 @@ use crate::modify::transition_tables::TransitionTables;
 
 /// The events of the main statement or a CTE, or all events that the actions of one earlier level caused.
 struct Level<'a> {
-    foreign_key_graph: &'a ForeignKeyGraph,
+    cache: &'a ForeignKeyCache,
     events: EventList,
     /// The transition tables for the next event.
     tables: Option<Arc<TransitionTables>>,
@@ -57,7 +59,11 @@ pub(crate) async fn run_queues(
             Box::pin(queue_deferred(&mut queue.todo, cx)).await?;
         }
         runner.queue_statement_triggers(&mut queue);
-        runner.push(Level { foreign_key_graph, events: queue.todo, tables: queue.transition_tables });
+        runner.push(Level {
+            cache: &foreign_key_graph.cache,
+            events: queue.todo,
+            tables: queue.transition_tables,
+        });
     }
     // Unique keys are checked first, because foreign key checks look them up.
     deferred::end_statement(cx).await?;
@@ -100,10 +106,12 @@ impl<'a> EventRunner<'a> {
         events: Vec<AfterEvent>,
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<()> {
+        let cache = level.cache;
         let (mut events, mut window) = (events.into_iter(), PrefetchWindow::default());
         loop {
             if let Some(upcoming) = window.advance(0..events.len()) {
-                lookups_of(&events.as_slice()[upcoming], cx).start().await?;
+                let lookups = lookups_of(&events.as_slice()[upcoming], cx);
+                Box::pin(prefetch_lookups(cache, lookups, cx)).await?;
             }
             let Some(event) = events.next() else { return Ok(()) };
             yielding::yield_if_due().await;
@@ -111,7 +119,6 @@ impl<'a> EventRunner<'a> {
                 AfterEvent::BeginAction(_) | AfterEvent::AfterStatement(_) => {
                     bulk_insert::flush_pending_keys(cx.txn).await?
                 }
-                AfterEvent::Gone(key) if key.continues_command => {}
                 // Start a new command, so that the changes so far are visible and their rows can be modified again.
                 _ => cx.txn.begin_statement(),
             }
@@ -120,15 +127,17 @@ impl<'a> EventRunner<'a> {
             let Some(event) = event else { continue };
             match event {
                 AfterEvent::Refers(link, key) if self.may_be_outdated => {
-                    Box::pin(lock_referenced_row_or_check_unused(&link, &key, cx)).await?;
+                    Box::pin(lock_referenced_row_or_check_unused(cache, &link, &key, cx)).await?;
                 }
-                AfterEvent::Refers(link, key) => Box::pin(lock_referenced_row(&link, &key, cx)).await?,
+                AfterEvent::Refers(link, key) => {
+                    Box::pin(lock_referenced_row(cache, &link, &key, cx)).await?
+                }
                 AfterEvent::Gone(key) if key.action.modifies_referencing_rows() => {
                     self.may_be_outdated = true;
-                    Box::pin(self.run_action(level.foreign_key_graph, key, cx)).await?;
+                    Box::pin(self.run_action(cache, &key, cx)).await?;
                 }
                 AfterEvent::Gone(key) => {
-                    Box::pin(check_not_referenced(&key.link, &key.old, key.action, cx)).await?
+                    Box::pin(check_removed_key(cache, &key.link, &key.old, key.action, cx)).await?
                 }
                 AfterEvent::Fire(row) => {
                     self.may_be_outdated = true;
@@ -146,46 +155,60 @@ impl<'a> EventRunner<'a> {
     /// Applies a referential action, and queues the events of the rows that it modifies.
     async fn run_action(
         &mut self,
-        foreign_key_graph: &'a ForeignKeyGraph,
-        key: RemovedKey,
+        cache: &ForeignKeyCache,
+        key: &RemovedKey,
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<()> {
-        let RemovedKey { link, old, new, action, .. } = key;
-        let deletes = action == ForeignAction::Cascade && new.is_none();
-        let set = assigned_columns(&link, new.is_none());
+        let (root, mode) = (key.link.referencing_table.oid, TableLock::RowExclusive);
+        let Some(link) = lock_link(cache, &key.link, (root, mode), cx).await? else { return Ok(()) };
+        let (graph, mut leaves) = (lock_for_action(cache, root, cx).await?, Vec::new());
+        for leaf in referencing_leaves(cache, &link, &key.old, mode, cx).await? {
+            let oid = leaf.referencing_table.oid;
+            leaves.push((
+                leaf,
+                if oid == root { graph.clone() } else { lock_for_action(cache, oid, cx).await? },
+            ));
+        }
+        let deletes = key.action == ForeignAction::Cascade && key.new.is_none();
+        let set = assigned_columns(&link, key.new.is_none());
+        let is_partitioned = link.referencing_table.partitioning.is_some();
         // The action, its constraints and its BEFORE triggers run as the owner of the referencing table.
-        let (view, table) =
-            (cx.db.catalog.view(Some(cx.txn)), ObjectAddress::Relation(link.declaring_table.oid, 0));
+        let (view, table) = (cx.db.catalog.view(Some(cx.txn)), ObjectAddress::Relation(root, 0));
         let mut nested = None;
-        if !foreign_key_graph.triggers.is_empty() || view.owner_of(table) != cx.ctx.role() {
+        if is_partitioned || !graph.triggers.is_empty() || view.owner_of(table) != cx.ctx.role() {
             // In PostgreSQL an action is a trigger, so it counts in `pg_trigger_depth()`.
             nested.insert(Box::new(cx.ctx.for_trigger()?)).become_owner_of(&view, table)?;
         }
         let cx = &mut ExecCx { ctx: nested.as_deref().unwrap_or(cx.ctx), ..cx.reborrow() };
-        let owner =
-            (link.declaring_table.oid != link.referencing_table.oid).then(|| link.declaring_table.clone());
+        let triggers = graph.triggers.get(&root).filter(|all| is_partitioned && all.uses_transition_tables());
         let mut queue = AfterEventQueue {
             todo: std::mem::take(&mut self.caused),
-            assigned_columns: Some(set.into()),
-            has_child_tables: owner.is_some(),
-            owner,
+            has_child_tables: is_partitioned,
+            owner: triggers.map(|triggers| (link.referencing_table.clone(), triggers.clone())),
             ..AfterEventQueue::default()
         };
-        if let Some(statement) = TriggeringStatement::for_action(&link, deletes, set, foreign_key_graph) {
+        if let Some(statement) = TriggeringStatement::for_action(&link, deletes, set, &graph) {
             queue.transition_tables = Some(self.statements.begin_action(&statement, cx).await?);
             queue.statement = Some(Box::new(statement));
         }
         queue.todo.push(AfterEvent::BeginAction(queue.transition_tables.clone()));
-        apply_action(&link, &old, new.as_deref(), action, foreign_key_graph, &mut queue, cx).await?;
+        let newest = cx.txn.unbounded_snapshot();
+        for (leaf, graph) in &leaves {
+            apply_action(cache, (&**leaf, &**graph), key, &newest, &mut queue, cx).await?;
+        }
+        if cx.db.catalog.version(Some(&*cx.txn)) != view.version {
+            let written = leaves.iter().map(|(leaf, _)| leaf.referencing_table.oid).chain([root]);
+            cx.db.catalog.check_not_altered_in_use(cx.txn, &view, written)?;
+        }
         queue.todo.drop_empty_action();
         self.queue_statement_triggers(&mut queue);
         self.caused = queue.todo;
         self.caused.spill_if_needed(cx.db, cx.ctx).await?;
-        if action == ForeignAction::SetDefault {
+        if key.action == ForeignAction::SetDefault {
             // Check that the removed key is no longer referenced. If the default equals that key, the action
             // left the rows' keys unchanged and so queued no check for them.
             cx.txn.begin_statement();
-            check_not_referenced(&link, &old, ForeignAction::NoAction, cx).await?;
+            Box::pin(check_removed_key(cache, &link, &key.old, ForeignAction::NoAction, cx)).await?;
         }
         Ok(())
     }
@@ -227,16 +250,17 @@ fn unless_deferred(event: AfterEvent, cx: &mut ExecCx<'_>) -> SqlResult<Option<A
     deferred::defer(check, timing, cx).map(|()| None)
 }
 
-fn lookups_of<'e>(events: &'e [AfterEvent], cx: &ExecCx<'_>) -> ForeignKeyPrefetch<'e> {
-    let mut lookups = ForeignKeyPrefetch::default();
-    for event in events {
-        match event {
-            AfterEvent::Refers(link, key) if !is_deferred(link, cx) => lookups.add_referenced(link, key),
-            AfterEvent::Gone(key) => lookups.add_referencing(&key.link, &key.old),
-            _ => {}
+fn lookups_of<'e>(events: &'e [AfterEvent], cx: &ExecCx<'_>) -> Vec<UpcomingLookup<'e>> {
+    let lookups = events.iter().filter_map(|event| match event {
+        AfterEvent::Refers(link, key) if !is_deferred(link, cx) => {
+            Some(UpcomingLookup::Referenced(link, key))
         }
-    }
-    lookups
+        AfterEvent::Gone(key) if key.action != ForeignAction::NoAction || !is_deferred(&key.link, cx) => {
+            Some(UpcomingLookup::Referencing(&key.link, &key.old))
+        }
+        _ => None,
+    });
+    lookups.collect()
 }
 
 /// Whether the foreign key's check is deferred until COMMIT.

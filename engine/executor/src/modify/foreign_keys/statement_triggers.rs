@@ -31,12 +31,10 @@ impl TriggeringStatement {
         set: &[usize],
         foreign_key_graph: &ForeignKeyGraph,
     ) -> Option<TriggeringStatement> {
-        let of_owner =
-            |n: &usize| link.declaring_table.column_position(&link.referencing_table.columns[*n].name);
         Some(TriggeringStatement {
-            triggers: foreign_key_graph.triggers.get(&link.declaring_table.oid)?.clone(),
+            triggers: foreign_key_graph.triggers.get(&link.referencing_table.oid)?.clone(),
             events: if deletes { &[TriggerEventSet::DELETE] } else { &[TriggerEventSet::UPDATE] },
-            assigned_columns: set.iter().filter_map(of_owner).collect(),
+            assigned_columns: set.to_vec(),
             is_action: true,
         })
     }

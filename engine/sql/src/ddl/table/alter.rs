@@ -96,7 +96,9 @@ impl Ddl<'_> {
             return Ok(tag);
         }
         self.check_relation_kind(alter.kind, name)?;
-        self.alter_in_order(name, &alter.actions).await.map(|()| tag)
+        self.validations.get_or_insert_default();
+        self.alter_in_order(name, &alter.actions).await?;
+        Box::pin(self.run_queued_validations()).await.map(|()| tag)
     }
 
     /// Emits the IF EXISTS notice for a relation that does not exist.

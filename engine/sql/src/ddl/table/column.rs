@@ -244,6 +244,9 @@ impl Ddl<'_> {
             changed.columns.push(column);
             return Err(contains_nulls_error(&changed, n));
         }
+        if let Some(queued) = self.validations.as_mut().filter(|_| column.missing.is_null()) {
+            queued.note_null_column(&table);
+        }
         self.db.catalog.add_column(self.txn, &table, column).await
     }
 

@@ -1,22 +1,19 @@
-//! FOREIGN KEY constraints: creation, validation of existing rows, and dependency handling.
+//! FOREIGN KEY constraints: creation and dependency handling.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use sextant_catalog::{ForeignAction, ForeignKeyInfo, IndexInfo, NewForeignKey, Relation, TableInfo, stored};
-use sextant_executor::{ForeignKeyPrefetch, check_key_visible, check_not_referenced, referenced_key};
-use sextant_pages::buffer::PrefetchWindow;
+use sextant_catalog::{CatalogSnapshot, ForeignAction, IndexInfo, NewForeignKey, Relation, TableInfo};
 use sextant_parser::ast;
 use sextant_parser::ast::{ForeignKeyAction, ForeignKeyMatch, References};
 use sextant_query::bind::are_key_compatible;
-use sextant_tables::table::{RowBatch, TableScan};
 use sextant_tables::txn::TableLock;
 use sextant_values::cast::{Context, context};
-use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
+use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::check::name_of_constraint;
 use super::create::timing;
 use crate::ddl::Ddl;
-use crate::routines::plain_cx;
 
 /// The specification of a foreign key to create.
 pub(crate) struct ForeignKeySpec<'a> {
@@ -100,76 +97,6 @@ impl Ddl<'_> {
         Ok(table)
     }
 
-    /// Validates the existing rows against a foreign key. No row locks are needed: both tables are read with one snapshot, and
-    /// later writers enforce the constraint.
-    pub(crate) async fn validate_foreign_key(
-        &mut self,
-        table: &Arc<TableInfo>,
-        key: &Arc<ForeignKeyInfo>,
-    ) -> SqlResult<()> {
-        let link = self.binder()?.bind_foreign_key(table.clone(), key)?;
-        let latest = self.txn.latest_snapshot();
-        let mut scan = TableScan::new(latest.clone());
-        let mut batch = RowBatch::new();
-        let mut window = PrefetchWindow::default();
-        while scan.next_batch(&table.store, &mut batch).await? {
-            let mut keys: Vec<SqlResult<Vec<Datum>>> = Vec::with_capacity(batch.len());
-            for (id, bytes) in batch.iter() {
-                let row = stored::decode(table, id, bytes, |n| link.foreign_key.columns.contains(&n)).await?;
-                keys.extend(referenced_key(&link, &row).transpose());
-            }
-            // Adjacent rows often reference the same key, so skip repeated lookups.
-            keys.dedup_by(|a, b| matches!((a, b), (Ok(a), Ok(b)) if a == b));
-            for (at, key) in keys.iter().enumerate() {
-                if let Some(upcoming) = window.advance(at..keys.len()) {
-                    let mut lookups = ForeignKeyPrefetch::default();
-                    keys[upcoming].iter().flatten().for_each(|key| lookups.add_referenced(&link, key));
-                    lookups.start().await?;
-                }
-                check_key_visible(&link, key.as_ref().map_err(Clone::clone)?, &latest).await?;
-            }
-        }
-        Ok(())
-    }
-
-    /// Fails with 23503 if a foreign key references a row of a partition that is being detached.
-    pub(crate) async fn check_partition_unreferenced(&mut self, table: &Arc<TableInfo>) -> SqlResult<()> {
-        let parts = self.view().partitions(table);
-        let foreign_key_graph =
-            self.binder()?.filtered_foreign_key_graph(table, parts.as_deref(), |_, _, _| true)?;
-        let view = self.view();
-        let detached = view.table_and_descendants(table.oid);
-        for linked in foreign_key_graph.tables.values().filter(|linked| detached.contains(&linked.table.oid))
-        {
-            // Foreign keys that reference the partition directly remain valid.
-            let keys = view.referencing_foreign_keys(linked.table.oid).into_iter();
-            let above = keys.filter(|(_, key)| !detached.contains(&key.parent));
-            let above: Vec<u32> = above.map(|(_, key)| key.oid).collect();
-            if above.is_empty() {
-                continue;
-            }
-            let mut scan = TableScan::new(self.txn.unbounded_snapshot());
-            let mut batch = RowBatch::new();
-            while scan.next_batch(&linked.table.store, &mut batch).await? {
-                for (id, bytes) in batch.iter() {
-                    let row = stored::decode(&linked.table, id, bytes, |_| true).await?;
-                    for link in linked.incoming.iter().filter(|link| above.contains(&link.foreign_key.oid)) {
-                        let snapshot = self.txn.snapshot();
-                        let mut cx = plain_cx(self.db, self.ctx, self.txn, &snapshot);
-                        check_not_referenced(
-                            link,
-                            &link.key_from_referenced_row(&row),
-                            ForeignAction::Restrict,
-                            &mut cx,
-                        )
-                        .await?;
-                    }
-                }
-            }
-        }
-        Ok(())
-    }
-
     /// Fails with 0A000 if a table that is not being truncated has a foreign key to one of `tables`. A subscription leaves out the
     /// tables that it copied after the remote TRUNCATE, so the subscribed tables do not count for it.
     pub(crate) fn refuse_truncate(&mut self, tables: &[u32]) -> SqlResult<()> {
@@ -177,13 +104,14 @@ impl Ddl<'_> {
         let subscribed =
             self.ctx.applies_subscription.then(|| view.subscribed_tables(None)).into_iter().flatten();
         let subscribed: Vec<u32> = subscribed.flat_map(|one| view.table_and_descendants(one.table)).collect();
+        let (truncated, mut seen) = (BTreeSet::from_iter(tables), BTreeSet::new());
         let is_exempt = |child: u32| {
-            tables.contains(&child)
+            truncated.contains(&child)
                 || view.table_and_descendants(child).iter().any(|part| subscribed.contains(part))
         };
         for parent in tables {
-            let keys = view.referencing_foreign_keys(*parent);
-            if let Some((child, _)) = keys.iter().find(|(child, _)| !is_exempt(child.oid)) {
+            let children = new_referencing_tables(&view, *parent, &mut seen);
+            if let Some(child) = children.iter().find(|child| !is_exempt(child.oid)) {
                 let name = view.table(*parent).map_or("", |table| table.name.as_str());
                 let message = "cannot truncate a table referenced in a foreign key constraint";
                 return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
@@ -196,6 +124,22 @@ impl Ddl<'_> {
         }
         Ok(())
     }
+}
+
+/// Returns the tables and partitions that reference a table through keys that are not in `seen`, and adds these keys to it.
+pub(super) fn new_referencing_tables(
+    view: &CatalogSnapshot,
+    table: u32,
+    seen: &mut BTreeSet<u32>,
+) -> Vec<Arc<TableInfo>> {
+    let mut found = Vec::new();
+    for (child, _) in view.declared_foreign_keys_to(table).into_iter().filter(|(_, key)| seen.insert(key.oid))
+    {
+        let partitions = view.partition_tree(child.oid).into_iter().skip(1);
+        found.push(child);
+        found.extend(partitions.filter_map(|member| view.table(member.oid).cloned()));
+    }
+    found
 }
 
 fn action(action: &ForeignKeyAction) -> ForeignAction {

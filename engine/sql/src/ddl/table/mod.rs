@@ -13,6 +13,7 @@ pub(crate) mod create_as;
 pub(crate) mod detach;
 pub(crate) mod drop_column;
 pub(crate) mod foreign_key;
+pub(crate) mod foreign_key_validation;
 pub(crate) mod identity;
 pub(crate) mod inherit;
 mod inherited_check;

@@ -292,6 +292,7 @@ impl Ddl<'_> {
             table = self.copy_index_to_partition(parent, index, table).await?;
         }
         for key in &parent.foreign_keys {
+            self.lock_with_partitions(key.parent, TableLock::ShareRowExclusive).await?;
             table = self.foreign_key_like(parent, key, table).await?;
         }
         Ok(table)
@@ -344,14 +345,13 @@ impl Ddl<'_> {
     }
 
     /// Copies a parent's foreign key to a partition and its subpartitions. An existing matching key is reused, and validated if
-    /// necessary.
+    /// necessary. The referenced table must be locked.
     async fn foreign_key_like(
         &mut self,
         parent: &TableInfo,
         key: &ForeignKeyInfo,
         table: Arc<TableInfo>,
     ) -> SqlResult<Arc<TableInfo>> {
-        self.lock_with_partitions(key.parent, TableLock::ShareRowExclusive).await?;
         let is_same = |own: &&Arc<ForeignKeyInfo>| (own.timing, own.full) == (key.timing, key.full);
         let (table, own, is_checked) = match table.inherited_foreign_key(parent, key).filter(is_same).cloned()
         {

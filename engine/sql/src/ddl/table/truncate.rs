@@ -1,5 +1,6 @@
 //! The TRUNCATE statement.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use sextant_catalog::{ObjectAddress, TableInfo, TriggerEventSet, TriggerFiringTime};
@@ -10,6 +11,7 @@ use sextant_session::Notice;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
+use super::foreign_key::new_referencing_tables;
 use crate::ddl::{Ddl, refuse_materialized};
 use crate::routines::plain_cx;
 
@@ -90,9 +92,9 @@ impl Ddl<'_> {
 
     /// Adds the tables that reference `tables` through foreign keys, directly or indirectly, for TRUNCATE CASCADE.
     async fn add_referrers(&mut self, tables: &mut Vec<Arc<TableInfo>>) -> SqlResult<()> {
-        let mut n = 0;
+        let (mut n, mut seen) = (0, BTreeSet::new());
         while let Some(table) = tables.get(n) {
-            for (child, _) in self.view().referencing_foreign_keys(table.oid) {
+            for child in new_referencing_tables(&self.view(), table.oid, &mut seen) {
                 if tables.iter().any(|other| other.oid == child.oid) {
                     continue;
                 }
