@@ -207,11 +207,13 @@ impl TableInfo {
     /// Returns the table for a scan that may not show all rows. Its estimates must not reveal their values.
     #[must_use]
     pub fn with_hidden_rows(self: &Arc<Self>) -> Arc<TableInfo> {
-        let Some(stored) = self.statistics.as_ref().filter(|stored| !stored.has_hidden_rows) else {
-            return self.clone();
+        let (text, read) = match &self.statistics {
+            Some(stored) if !stored.has_hidden_rows => (stored.text.clone(), stored.read.clone()),
+            // A partitioned table passes the mark on to its partitions, which may have statistics.
+            None if self.partitioning.is_some() => (Arc::from(""), Arc::new(OnceLock::from(None))),
+            _ => return self.clone(),
         };
-        let hidden =
-            StoredStatistics { text: stored.text.clone(), read: stored.read.clone(), has_hidden_rows: true };
+        let hidden = StoredStatistics { text, read, has_hidden_rows: true };
         Arc::new(TableInfo { statistics: Some(Arc::new(hidden)), ..TableInfo::clone(self) })
     }
 

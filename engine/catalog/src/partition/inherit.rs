@@ -3,7 +3,7 @@
 //! A table with child tables is read and modified like a partitioned table, except that it also holds rows itself and rows never
 //! move between tables. `pg_inherits` has one row per parent, without the bound that a partition's row has.
 
-use std::collections::HashSet;
+use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
 
 use sextant_pages::space;
@@ -85,11 +85,11 @@ impl CatalogSnapshot {
         if table.partitioning.is_some() {
             return self.partitions(table);
         }
-        let mut all = vec![table.clone()];
+        let (mut all, mut seen) = (vec![table.clone()], BTreeSet::new());
         let mut next = 0;
         while let Some(one) = all.get(next) {
             for child in self.child_tables_of(one.oid) {
-                if !is_hidden(&child) && !all.iter().any(|known| known.oid == child.oid) {
+                if !is_hidden(&child) && child.oid != table.oid && seen.insert(child.oid) {
                     all.push(child);
                 }
             }
@@ -99,10 +99,7 @@ impl CatalogSnapshot {
             return None;
         }
         let part = |own: Arc<TableInfo>| {
-            let place = |column: &crate::ColumnInfo| {
-                if column.dropped { None } else { own.column_position(&column.name) }
-            };
-            let columns = table.columns.iter().map(place).collect();
+            let columns = table.column_map_to(&own);
             PartitionEntry {
                 table: own,
                 bound: PartitionBound::Default,
@@ -118,6 +115,7 @@ impl CatalogSnapshot {
             children: parts,
             is_inheritance: true,
             load_error: None,
+            search: Default::default(),
         }))
     }
 }

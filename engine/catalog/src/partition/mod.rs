@@ -5,6 +5,7 @@ pub(crate) mod detach;
 pub(crate) mod hash;
 pub(crate) mod indexes;
 pub(crate) mod inherit;
+mod search;
 
 use std::borrow::Cow;
 use std::cmp::Ordering;
@@ -83,6 +84,7 @@ pub struct Partitions {
     pub is_inheritance: bool,
     /// The error to raise when routing a row, if the key or a bound could not be loaded. No partition may be pruned in that case.
     pub load_error: Option<SqlError>,
+    search: search::PartitionSearch,
 }
 
 /// Maps each column of a partitioned table to its position in a partition, or to `None` if it was dropped.
@@ -252,20 +254,7 @@ pub fn is_identity_mapping(columns: &[Option<usize>], width: usize) -> bool {
 impl Partitions {
     /// Returns the partition for a row with this key.
     pub fn partition_for_key(&self, key: &[Datum]) -> Option<&PartitionEntry> {
-        let by = &self.partitioning;
-        let found = match by.strategy {
-            // The ranges do not overlap, so only the first one that ends after the key can contain it.
-            Strategy::Range if !key.iter().any(Datum::is_null) => {
-                let ends_before = |part: &PartitionEntry| match &part.bound {
-                    PartitionBound::Range(_, to) => compare_to_range_bound(key, to, &by.keys).is_ge(),
-                    _ => false,
-                };
-                self.children.get(self.children.partition_point(ends_before))
-            }
-            _ => self.children.iter().find(|part| part.bound.contains(key, by)),
-        };
-        let found = found.filter(|part| part.bound.contains(key, by));
-        found.or_else(|| self.children.last().filter(|part| part.bound == PartitionBound::Default))
+        self.position_for_key(key).map(|n| &self.children[n])
     }
 
     /// Returns the partition for a row, and the row's partition key. Fails if a broken definition makes the partition uncertain.
@@ -285,7 +274,7 @@ impl Partitions {
         let (mut level, mut row) = (self, Cow::Borrowed(row));
         loop {
             let (part, key) = level.route_row(&row)?;
-            let Some(part) = part else { return Err(level.no_part(&key)) };
+            let Some(part) = part else { return Err(level.no_partition_error(&key)) };
             match &part.subpartitions {
                 None => return Ok(&part.table),
                 Some(below) => {
@@ -296,7 +285,8 @@ impl Partitions {
         }
     }
 
-    fn no_part(&self, key: &[Datum]) -> SqlError {
+    /// Returns error 23514 for a key that no partition accepts.
+    pub fn no_partition_error(&self, key: &[Datum]) -> SqlError {
         let keys = &self.partitioning.keys;
         let names: Vec<String> =
             keys.iter().map(|key| key.display_text(&self.parent_table.columns)).collect();
@@ -337,15 +327,19 @@ impl CatalogSnapshot {
     /// Returns a table's partition hierarchy, or `None` if the table is not partitioned. It lacks the partitions that a pending
     /// detach hides.
     pub fn partitions(&self, table: &Arc<TableInfo>) -> Option<Arc<Partitions>> {
-        self.build_partitions(table, false)
+        self.cached_partitions(table, false)
     }
 
     /// Like [`CatalogSnapshot::partitions`], but includes the partitions whose detach is pending.
     pub fn partitions_with_pending(&self, table: &Arc<TableInfo>) -> Option<Arc<Partitions>> {
-        self.build_partitions(table, true)
+        self.cached_partitions(table, true)
     }
 
-    fn build_partitions(&self, table: &Arc<TableInfo>, with_pending: bool) -> Option<Arc<Partitions>> {
+    pub(crate) fn build_partitions(
+        &self,
+        table: &Arc<TableInfo>,
+        with_pending: bool,
+    ) -> Option<Arc<Partitions>> {
         let partitioning = table.partitioning.clone()?;
         let mut parts: Vec<PartitionEntry> = self
             .direct_partitions(table.oid)
@@ -353,12 +347,9 @@ impl CatalogSnapshot {
             .filter(|part| with_pending || !self.is_hidden_by_detach(part.oid))
             .filter_map(|part| {
                 let bound = part.partition_of.as_ref()?.bound.clone();
-                let place = |column: &super::ColumnInfo| {
-                    if column.dropped { None } else { part.column_position(&column.name) }
-                };
-                let columns = table.columns.iter().map(place).collect();
+                let columns = table.column_map_to(&part);
                 Some(PartitionEntry {
-                    subpartitions: self.build_partitions(&part, with_pending),
+                    subpartitions: self.cached_partitions(&part, with_pending),
                     table: part,
                     bound,
                     column_map: columns,
@@ -387,6 +378,7 @@ impl CatalogSnapshot {
             children: parts,
             is_inheritance: false,
             load_error: broken,
+            search: Default::default(),
         }))
     }
 }

@@ -182,10 +182,10 @@ impl CatalogSnapshot {
             | Change::Ownership(OwnershipChange::Object((class, oid, _), ..))
                 if *class == PG_CLASS.oid && *oid >= FIRST_USER_OID =>
             {
-                self.stamps.touch(Lookup::Relation(*oid));
+                self.touch_relation(*oid);
             }
             Change::ObjectRow(key, _) if key.class() == PG_CLASS.oid && key.ids[0] >= FIRST_USER_OID => {
-                self.stamps.touch(Lookup::Relation(key.ids[0]));
+                self.touch_relation(key.ids[0]);
             }
             Change::PutNamespace(name, _) | Change::RemoveNamespace(name)
                 if name.starts_with(TEMP_SCHEMA_PREFIX) =>
@@ -213,11 +213,14 @@ impl CatalogSnapshot {
         }
         self.links.replace(relation_links(old), relation_links(new));
         self.index_declared_keys(oid, old, new);
-        self.stamps.touch(if oid < FIRST_USER_OID { Lookup::Everything } else { Lookup::Relation(oid) });
+        match oid < FIRST_USER_OID {
+            true => self.stamps.touch(Lookup::Everything),
+            false => self.touch_relation(oid),
+        }
         for relation in old.into_iter().chain(new) {
             let (namespace, name) = relation.name();
             self.stamps.touch(Lookup::RelationName(namespace, name));
-            parents(relation).into_iter().for_each(|parent| self.stamps.touch(Lookup::Relation(parent)));
+            parents(relation).into_iter().for_each(|parent| self.touch_relation(parent));
         }
     }
 

@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | `apply` | applies one change to a snapshot |
 //! | `for_keys` | the snapshot that the functions in an index or partition key see |
+//! | `hierarchies` | caches the partitions of each partitioned table |
 //! | `holders` | updates the definitions that hold a copy of a changed one |
 //! | `maps` | the persistent indexes that a snapshot consists of |
 //! | `overlay` | the snapshot that a transaction with uncommitted changes sees |
@@ -16,6 +17,7 @@
 mod apply;
 mod declared_keys;
 mod for_keys;
+mod hierarchies;
 mod holders;
 mod maps;
 mod overlay;
@@ -101,6 +103,7 @@ pub struct CatalogSnapshot {
     /// The transaction system of the database that the snapshot describes.
     pub(crate) system: std::sync::Weak<sextant_tables::txn::TransactionSystem>,
     pub(crate) stamps: Stamps,
+    hierarchies: OrdMap<u32, Arc<hierarchies::HierarchyCache>>,
     /// See [`crate::Catalog::work_count`]. All snapshots of a catalog share the counter.
     pub(crate) work: Arc<AtomicU64>,
 }

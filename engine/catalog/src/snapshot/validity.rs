@@ -64,11 +64,19 @@ impl Lookup<'_> {
     }
 }
 
+/// Runs `f` without recording its lookups, because an earlier lookup covers them.
+pub(super) fn without_recording<T>(f: impl FnOnce() -> T) -> T {
+    let count = RECORDED.with_borrow(Vec::len);
+    let result = f();
+    RECORDED.with_borrow_mut(|recorded| recorded.truncate(count));
+    result
+}
+
 /// For each lookup, a number (stamp) that identifies the last change to affect it. Stamps are never reused,
 /// even after a rollback.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Stamps {
-    whole: u64,
+    pub(super) whole: u64,
     slots: OrdMap<Slot, u64>,
 }
 
