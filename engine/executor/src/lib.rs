@@ -79,6 +79,7 @@ pub use first_row::FirstRow;
 pub use modify::constraints::{EnforceConstraints, check_not_null, enforce_check_constraints};
 pub use modify::dml::ModifyTable;
 pub use modify::foreign_keys::{ForeignKeyPrefetch, check_key_visible, check_not_referenced, referenced_key};
+pub use modify::hierarchy::OpenedTables;
 pub use modify::instead::InsteadOfPlan;
 pub use modify::plain_insert::PlainInsert;
 pub use modify::refresh::refresh_concurrently;

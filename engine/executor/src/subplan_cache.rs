@@ -15,7 +15,7 @@ use sextant_values::{Datum, SqlResult};
 
 use super::recursive::WorkingRows;
 use super::spill::budget;
-use super::{ExecCx, subquery};
+use super::{ExecCx, OpenedTables, subquery};
 use crate::cte::CteRows;
 use crate::hashed_exists::ExistsSets;
 use crate::modify::self_modified::ModifiedRows;
@@ -40,6 +40,7 @@ pub struct SubplanCache {
     exists_sets: ExistsSets,
     /// The rows that the statement has changed, if it may encounter a row twice.
     pub(crate) modified_rows: ModifiedRows,
+    opened_tables: OpenedTables,
     /// The instrumentation, under EXPLAIN ANALYZE.
     pub(super) watch: Option<Instrumentation>,
 }
@@ -71,6 +72,11 @@ fn place(query: &Arc<CorrelatedSubquery>) -> usize {
 }
 
 impl SubplanCache {
+    /// Returns the partitions and child tables that the statement has opened for writing.
+    pub fn opened_tables(&self) -> &OpenedTables {
+        &self.opened_tables
+    }
+
     /// Creates a cache whose subqueries are instrumented for EXPLAIN ANALYZE.
     pub fn instrumented(watch: &Instrumentation) -> SubplanCache {
         SubplanCache { watch: Some(watch.clone()), ..SubplanCache::default() }

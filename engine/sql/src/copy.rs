@@ -8,9 +8,9 @@ use sextant_catalog::{
 use sextant_executor::modify::bulk_insert;
 use sextant_executor::modify::constraints::check_not_null;
 use sextant_executor::modify::foreign_keys::AfterEventQueue;
-use sextant_executor::modify::leaves::{LeafTable, TargetLeafTables};
+use sextant_executor::modify::leaves::TargetLeafTables;
 use sextant_executor::modify::statement::end_statement;
-use sextant_executor::{EnforceConstraints, FireTriggers};
+use sextant_executor::{EnforceConstraints, FireTriggers, SubplanCache};
 use sextant_expr::Expr;
 use sextant_query::bind::{Binder, ForeignKeyGraph, RowConstraints, Scope, resolve_column_positions};
 use sextant_resources::interruptible;
@@ -50,6 +50,12 @@ struct Batch {
     numbers: Vec<u64>,
 }
 
+impl Batch {
+    fn new(table: &TableInfo) -> Batch {
+        Batch { rows: RowBatch::new(table.columns.len()), numbers: Vec::new() }
+    }
+}
+
 /// The receiver of the rows of COPY FROM STDIN. Rows are validated on arrival; duplicate keys are detected when a batch is
 /// flushed.
 pub struct CopyIn {
@@ -73,6 +79,10 @@ pub struct CopyIn {
     rules: RowConstraints,
     leaves: TargetLeafTables,
     foreign_key_graph: ForeignKeyGraph,
+    /// Holds the partitions that rows have been routed to.
+    cache: SubplanCache,
+    /// Whether the table or one of those partitions has triggers.
+    has_triggers: bool,
     /// The NOT NULL columns, if rows need no other check. `Some` enables the fast path.
     plain: Option<Vec<usize>>,
     keys: AfterEventQueue,
@@ -127,9 +137,9 @@ impl CopyIn {
             let parts = view.partitions(&table);
             let mut binder = Binder::new(db, ctx, view, &[])?;
             let rules = binder.bind_row_constraints(&table)?;
-            let leaves = TargetLeafTables::new(binder.bind_leaf_tables(&table, parts.clone())?);
+            let leaves = TargetLeafTables::new(binder.bind_target_tables(&table, parts)?);
             let defaults = binder.bind_copy_defaults(&table, &targets)?;
-            let foreign_key_graph = binder.foreign_key_graph(&table, parts.as_deref())?;
+            let foreign_key_graph = binder.foreign_key_graph(&table, None)?;
             let filter =
                 spec.filter.as_ref().map(|filter| condition(&mut binder, &table, filter)).transpose()?;
             binder.check_privileges()?;
@@ -187,7 +197,10 @@ impl CopyIn {
                 user_types,
                 db: db.clone(),
                 ctx: ctx.with_catalog(view.clone()),
-                batches: empty(&leaves),
+                batches: leaves.as_slice().iter().map(|leaf| Batch::new(&leaf.table)).collect(),
+                cache: SubplanCache::default(),
+                has_triggers: !foreign_key_graph.triggers.is_empty()
+                    || leaves.hierarchy_traits().is_some_and(|traits| traits.has_before_insert_triggers),
                 waiting: 0,
                 table_name: table,
                 targets,
@@ -303,7 +316,7 @@ impl CopyIn {
     #[must_use]
     pub fn is_full(&self) -> bool {
         // With triggers, flush every row: a trigger must see the rows that precede its own.
-        self.waiting >= BATCH || self.bytes >= BATCH_BYTES || !self.foreign_key_graph.triggers.is_empty()
+        self.waiting >= BATCH || self.bytes >= BATCH_BYTES || self.has_triggers
     }
 
     /// Parses a row's fields into the copied columns of `row`.
@@ -391,6 +404,10 @@ impl CopyIn {
             return Ok(());
         };
         self.bytes += row.iter().map(Datum::heap_bytes).sum::<usize>();
+        for opened in self.batches.len()..=leaf {
+            self.batches.push(Batch::new(&self.leaves.get(opened).table));
+            self.has_triggers |= !self.leaves.graph_of(opened, &self.foreign_key_graph).triggers.is_empty();
+        }
         self.batches[leaf].rows.push(row);
         self.batches[leaf].numbers.push(self.number);
         self.waiting += 1;
@@ -423,23 +440,22 @@ impl CopyIn {
         {
             return Ok(None);
         }
-        let mut at = self.leaves.route_row(&row)?;
-        let before = self.foreign_key_graph.triggers.get(&self.leaves.get(at).table.oid);
-        if let Some(triggers) =
-            before.filter(|triggers| triggers.has_before_row_triggers(TriggerEventSet::INSERT, None))
-        {
-            let own = self.leaves.get(at).to_leaf_layout(&row).into_owned();
-            let seen =
-                triggers.fire_before_row(TriggerEventSet::INSERT, None, Some(own), None, &mut cx).await?;
-            let Some(seen) = seen else { return Ok(None) };
-            self.leaves.check_partition_after_triggers(triggers, at, &row, &seen)?;
-            (at, row) = self
-                .leaves
-                .route_and_validate(self.leaves.get(at).to_target_layout(seen), None, &[], &mut cx)
-                .await?;
-            return Ok(Some((at, row)));
-        }
-        self.leaves.route_and_validate(row, None, &[], &mut cx).await.map(Some)
+        cx.subplan_cache = Some(&self.cache);
+        let at = self.leaves.route(&row, &mut cx).await?;
+        let leaf = self.leaves.get(at);
+        let triggers = self.leaves.graph_of(at, &self.foreign_key_graph).triggers.get(&leaf.table.oid);
+        let own = match triggers.filter(|all| all.has_before_row_triggers(TriggerEventSet::INSERT, None)) {
+            None => leaf.owned_in_leaf_layout(row),
+            Some(triggers) => {
+                let own = leaf.to_leaf_layout(&row).into_owned();
+                let seen =
+                    triggers.fire_before_row(TriggerEventSet::INSERT, None, Some(own), None, &mut cx).await?;
+                let Some(seen) = seen else { return Ok(None) };
+                self.leaves.check_partition_after_triggers(triggers, at, &row, &seen)?;
+                seen
+            }
+        };
+        self.leaves.validate_in_leaf((at, None), own, &[], &mut cx).await.map(Some)
     }
 
     /// Inserts the buffered rows.
@@ -452,11 +468,13 @@ impl CopyIn {
             return Ok(());
         }
         (self.bytes, self.waiting) = (0, 0);
-        let batches = std::mem::replace(&mut self.batches, empty(&self.leaves));
-        let batches = self.leaves.as_slice().iter().zip(batches).enumerate();
-        let batches = batches.filter(|(_, (_, batch))| !batch.rows.is_empty());
+        let filled = self.batches.iter_mut().enumerate().filter(|(_, batch)| !batch.rows.is_empty());
+        let filled: Vec<(usize, Batch)> = filled
+            .map(|(n, batch)| (n, std::mem::replace(batch, Batch::new(&self.leaves.get(n).table))))
+            .collect();
         let most = self.ctx.maintenance_memory();
-        for (n, (leaf, Batch { rows, numbers })) in batches {
+        for (n, Batch { rows, numbers }) in filled {
+            let (leaf, graph) = (self.leaves.get(n), self.leaves.graph_of(n, &self.foreign_key_graph));
             if let Err(error) = bulk_insert::insert(txn, &leaf.table, &rows, Some(&numbers), most).await {
                 self.error_location = CopyErrorLocation::Written(
                     bulk_insert::take_failed_row_number(txn).unwrap_or(self.number),
@@ -465,7 +483,7 @@ impl CopyIn {
             }
             let mut ids = txn.just_inserted_rows(&leaf.table.store.tree, rows.len());
             self.db.capture().inserted(txn, &leaf.table, rows.rows()).await?;
-            if self.foreign_key_graph.tables.is_empty() && self.foreign_key_graph.triggers.is_empty() {
+            if graph.tables.is_empty() && !self.has_triggers {
                 continue;
             }
             self.keys.has_child_tables = self.leaves.has_child_tables();
@@ -475,9 +493,7 @@ impl CopyIn {
                 let triggers = self.foreign_key_graph.triggers.get(&self.table_name.oid);
                 self.keys.row_id = ids.next().map(sextant_tables::table::RowId);
                 self.keys.record_transition_row(triggers, &self.leaves, None, Some((n, row)));
-                self.keys
-                    .record_row_change(&self.foreign_key_graph, leaf.table.oid, None, Some(row), &mut cx)
-                    .await?;
+                self.keys.record_row_change(graph, leaf.table.oid, None, Some(row), &mut cx).await?;
             }
         }
         Ok(())
@@ -535,6 +551,7 @@ impl CopyIn {
         if let Some(view) = self.ctx.catalog_snapshot() {
             self.db.catalog.check_not_altered_in_use(txn, view, std::iter::once(self.table_name.oid))?;
         }
+        self.cache.opened_tables().check_not_altered(&self.db, txn)?;
         Ok(self.count)
     }
 }
@@ -565,12 +582,6 @@ fn fast_path_not_null_columns(
 
 fn no_null() -> SqlError {
     SqlError::internal("COPY found a null value in a NOT NULL column")
-}
-
-fn empty(leaves: &TargetLeafTables) -> Vec<Batch> {
-    let batch =
-        |leaf: &LeafTable| Batch { rows: RowBatch::new(leaf.table.columns.len()), numbers: Vec::new() };
-    leaves.as_slice().iter().map(batch).collect()
 }
 
 /// Returns the columns to copy: the listed ones, or by default all that are not generated.

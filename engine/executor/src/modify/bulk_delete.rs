@@ -28,15 +28,17 @@ impl ModifyTable {
         cx: &mut ExecCx<'_>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
-        let graph = &self.foreign_key_graph;
-        let is_only_counted =
-            self.returning.is_empty() && graph.tables.is_empty() && graph.triggers.is_empty();
         let (mut run, mut bytes, mut next) = (Vec::new(), Vec::new(), 0);
         while let Some(first) = ids.get(next) {
             let Some((at, _)) = *first else {
                 next += 1;
                 continue;
             };
+            let graph = self.graph_of(at);
+            let is_only_counted = self.returning.is_empty()
+                && graph.tables.is_empty()
+                && graph.triggers.is_empty()
+                && self.foreign_key_graph.triggers.is_empty();
             run.clear();
             run.extend(
                 ids[next..].iter().map_while(|id| id.filter(|(leaf, _)| *leaf == at)).map(|(_, id)| id),

@@ -12,6 +12,7 @@ use sextant_tables::txn::{LockWait, RowLock, TxnError};
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::dml::{ModifyProgress, ModifyTable, OnConflictPlan, SetClause};
+use super::leaves::LeafTable;
 use super::policies::{PolicyRowKind, check_policies};
 use super::target::decode_newest_columns;
 use crate::ExecCx;
@@ -38,8 +39,10 @@ impl ModifyTable {
         cx: &mut ExecCx<'_>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
-        let (table, arbiters) =
-            (&self.leaf_tables.get(leaf).table, conflict.arbiters[leaf].as_ref().map_err(Clone::clone)?);
+        let LeafTable { table, arbiters, .. } = self.leaf_tables.get(leaf);
+        let arbiters =
+            arbiters.get_or_init(|| arbiters_of(table, &self.table, conflict.named_arbiters.as_ref()));
+        let arbiters = arbiters.as_ref().map_err(Clone::clone)?;
         loop {
             let Some(other) = relation::insert_or_find(cx.txn, table, arbiters, &row).await? else {
                 return self.after_insert(leaf, (RowBatch::from_row(row), &[]), cx, changed).await;
@@ -165,11 +168,7 @@ async fn check_conflict_visible(table: &TableInfo, other: RowId, cx: &mut ExecCx
 
 /// Returns the arbiter indexes of `leaf`, which is `table` or one of its partitions. They correspond to the `named` indexes of
 /// `table`, or else are all valid unique and exclusion indexes.
-pub(crate) fn arbiters_of(
-    leaf: &TableInfo,
-    table: &TableInfo,
-    named: Option<&Vec<u32>>,
-) -> SqlResult<Vec<u32>> {
+fn arbiters_of(leaf: &TableInfo, table: &TableInfo, named: Option<&Vec<u32>>) -> SqlResult<Vec<u32>> {
     let arbiters: Vec<_> = match named {
         Some(named) if leaf.oid == table.oid => return Ok(named.clone()),
         Some(named) => {

@@ -38,7 +38,7 @@ pub struct ModifyTable {
     pub kind: ModifyKind,
     /// The tables that store the target's rows: the table itself, or its partitions or child tables.
     pub leaf_tables: TargetLeafTables,
-    /// The foreign keys and triggers that the statement may invoke.
+    /// The foreign keys and triggers of the target. Each partition and child table has its own.
     pub foreign_key_graph: ForeignKeyGraph,
     /// The RETURNING expressions, over the target row followed by the joined columns. Empty without RETURNING.
     pub returning: Vec<Expr>,
@@ -75,8 +75,8 @@ pub struct SetClause {
 /// The plan of an ON CONFLICT clause.
 #[derive(Debug)]
 pub struct OnConflictPlan {
-    /// For each leaf table, the OIDs of its arbiter indexes, or the error to raise if a row is routed to it.
-    pub(crate) arbiters: Vec<SqlResult<Vec<u32>>>,
+    /// The target's arbiter indexes, or `None` if the clause has no conflict target.
+    pub(crate) named_arbiters: Option<Vec<u32>>,
     /// The SET clause and WHERE condition of DO UPDATE, over the existing row followed by the proposed row.
     pub do_update: Option<(SetClause, Option<Expr>)>,
     /// The columns of the existing row whose out-of-line values DO UPDATE needs, or `None` for all.
@@ -138,7 +138,7 @@ impl ModifyTable {
     ) -> SqlResult<(ModifyResult, AfterEventQueue)> {
         let mut changed = self.begin(cx, earlier).await?;
         self.change_rows(cx, watch, &mut changed).await?;
-        self.record_activity(changed.count);
+        self.record_activity(changed.count, cx);
         let returned = match self.returning.is_empty() {
             true => ReturnedRows::empty(),
             false => Box::pin(changed.returned.finish()).await?,
@@ -172,13 +172,15 @@ impl ModifyTable {
         Ok(changed)
     }
 
-    pub(super) fn record_activity(&self, count: u64) {
+    pub(super) fn record_activity(&self, count: u64, cx: &ExecCx<'_>) {
         if !matches!(self.kind, ModifyKind::Insert(..)) {
-            // Spread the count evenly over the partitions; the statistics need not be exact.
-            let leaves = self.leaf_tables.as_slice();
-            let each = count.div_ceil(leaves.len().max(1) as u64);
-            leaves.iter().for_each(|leaf| leaf.table.activity.record_changes(each));
+            self.leaf_tables.record_changes(count, cx);
         }
+    }
+
+    /// Returns the foreign keys and triggers of a leaf table.
+    pub(super) fn graph_of(&self, leaf: usize) -> &ForeignKeyGraph {
+        self.leaf_tables.graph_of(leaf, &self.foreign_key_graph)
     }
 
     /// Returns the columns that the statement's UPDATE actions assign.
@@ -195,7 +197,7 @@ impl ModifyTable {
 
     /// Returns the triggers of a leaf table if any of them is a BEFORE ROW trigger for `event`.
     pub fn before_row_triggers(&self, leaf: usize, event: TriggerEventSet) -> Option<&Arc<Triggers>> {
-        let triggers = self.foreign_key_graph.triggers.get(&self.leaf_tables.get(leaf).table.oid)?;
+        let triggers = self.graph_of(leaf).triggers.get(&self.leaf_tables.get(leaf).table.oid)?;
         triggers.has_before_row_triggers(event, None).then_some(triggers)
     }
 
@@ -377,7 +379,7 @@ impl ModifyTable {
             }
             // Only triggers need the list of assigned columns.
             let is_known = changed.keys.assigned_columns.is_some() && !self.leaf_tables.has_child_tables();
-            if !is_known && !self.foreign_key_graph.triggers.is_empty() {
+            if !is_known && !self.graph_of(from).triggers.is_empty() {
                 changed.keys.assigned_columns = Some(leaf.to_leaf_columns(&self.set_columns()));
             }
             changed.keys.row_id = Some(id);
@@ -388,7 +390,7 @@ impl ModifyTable {
             let stays = |row: &[Datum]| self.leaf_tables.is_row_in_partition(to, row);
             let policies = Some((&self.leaf_tables, to, &self.policy_checks.updated_row_checks[..]));
             let moved = Box::pin(move_row(
-                &self.foreign_key_graph,
+                (self.graph_of(from), self.graph_of(to)),
                 gone,
                 come,
                 &stays,
@@ -491,7 +493,9 @@ impl ModifyTable {
         new: Option<&[Datum]>,
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<()> {
-        if self.foreign_key_graph.tables.is_empty() && self.foreign_key_graph.triggers.is_empty() {
+        let graph = self.graph_of(leaf);
+        if graph.tables.is_empty() && graph.triggers.is_empty() && self.foreign_key_graph.triggers.is_empty()
+        {
             return Ok(());
         }
         let triggers = self.foreign_key_graph.triggers.get(&self.table.oid);
@@ -501,10 +505,7 @@ impl ModifyTable {
             old.map(|row| (leaf, row)),
             new.map(|row| (leaf, row)),
         );
-        changed
-            .keys
-            .record_row_change(&self.foreign_key_graph, self.leaf_tables.get(leaf).table.oid, old, new, cx)
-            .await
+        changed.keys.record_row_change(graph, self.leaf_tables.get(leaf).table.oid, old, new, cx).await
     }
 
     /// Does the work that follows an insertion: counts the rows, queues foreign key checks and triggers, checks view options and

@@ -17,8 +17,9 @@ impl ModifyTable {
     /// Whether any leaf table has a BEFORE INSERT row trigger. Rows are then inserted one at a time, so
     /// that the trigger sees the earlier ones.
     pub(crate) fn has_before_insert_triggers(&self) -> bool {
-        (0..self.leaf_tables.as_slice().len())
-            .any(|leaf| self.before_row_triggers(leaf, TriggerEventSet::INSERT).is_some())
+        self.leaf_tables.hierarchy_traits().is_some_and(|traits| traits.has_before_insert_triggers)
+            || (0..self.leaf_tables.as_slice().len())
+                .any(|leaf| self.before_row_triggers(leaf, TriggerEventSet::INSERT).is_some())
     }
 
     /// Whether a function that is evaluated for each new row must see the rows that were inserted before it.
@@ -30,8 +31,9 @@ impl ModifyTable {
     /// could notice their effects, for example through `currval`.
     pub(super) fn source_node(&self, source: &Plan, watch: Option<&Instrumentation>) -> Node {
         let mut node = Node::instrumented(source, watch);
-        let is_observed =
-            self.has_before_insert_triggers() || self.any_row_expression(Expr::uses_session_state);
+        let is_observed = self.has_before_insert_triggers()
+            || self.any_row_expression(Expr::uses_session_state)
+            || self.leaf_tables.hierarchy_traits().is_some_and(|traits| traits.may_use_session_state);
         let update_observes = matches!(&self.kind,
             ModifyKind::Insert(_, Some(OnConflictPlan { do_update: Some((sets, _)), .. }))
                 if sets.assignments.iter().any(|(_, value)| value.uses_session_state()));
@@ -41,23 +43,18 @@ impl ModifyTable {
         node
     }
 
-    /// Whether `test` holds for an expression that is evaluated for each new row.
+    /// Whether `test` holds for an expression that is evaluated for each new row, apart from those of partitions.
     pub(super) fn any_row_expression(&self, test: fn(&Expr) -> bool) -> bool {
-        let checks = self
-            .leaf_tables
-            .as_slice()
-            .iter()
-            .flat_map(|leaf| &leaf.constraints.checks)
-            .chain(&self.view_checks);
-        let triggers =
-            self.foreign_key_graph.triggers.values().flat_map(|triggers| &triggers.in_firing_order);
         let policies = self.policy_checks.inserted_row_checks.iter().map(|policy| &policy.condition);
-        checks
-            .map(|check| &check.condition)
-            .chain(policies)
-            .chain(triggers.filter_map(|trigger| trigger.condition.as_ref()))
-            .chain(&self.returning)
-            .any(test)
+        self.view_checks.iter().map(|check| &check.condition).chain(policies).chain(&self.returning).any(test)
+            || (0..self.leaf_tables.as_slice().len()).any(|leaf| self.any_condition_of(leaf, test))
+    }
+
+    /// Whether `test` holds for a CHECK constraint or trigger condition of a leaf table.
+    fn any_condition_of(&self, leaf: usize, test: fn(&Expr) -> bool) -> bool {
+        let checks = self.leaf_tables.get(leaf).constraints.checks.iter().map(|check| &check.condition);
+        let triggers = self.graph_of(leaf).triggers.values().flat_map(|triggers| &triggers.in_firing_order);
+        checks.chain(triggers.filter_map(|trigger| trigger.condition.as_ref())).any(test)
     }
 
     pub(super) async fn run_insert(
@@ -88,14 +85,15 @@ impl ModifyTable {
     ) -> SqlResult<()> {
         // A check option is tested after the write, and a batch would not tell which row has failed.
         let one_by_one = self.has_before_insert_triggers() || !self.view_checks.is_empty();
-        let needs_ids = self.needs_row_ids();
         while !node.is_exhausted()
-            && let Some(batch) = node.next_boxed(cx).await?
+            && let Some(mut batch) = node.next_boxed(cx).await?
         {
             progress.record_batch(&batch);
             if !one_by_one && batch.len() > 1 && !self.sees_earlier_rows() {
-                Box::pin(self.insert_rows(batch, conflict, progress, cx, changed)).await?;
-                continue;
+                match Box::pin(self.insert_rows(batch, conflict, progress, cx, changed)).await? {
+                    Some(rest) => batch = rest,
+                    None => continue,
+                }
             }
             for row in batch.into_rows() {
                 yielding::yield_if_due_amortized().await;
@@ -110,7 +108,10 @@ impl ModifyTable {
                 }
                 let (table, one) = (&self.leaf_tables.get(leaf).table, RowBatch::from_row(row));
                 // A trigger that has just run a statement will probably flush the buffer for every row.
-                if !needs_ids && changed.count >= UNBUFFERED_ROWS && cx.txn.command_id() == command {
+                if changed.count >= UNBUFFERED_ROWS
+                    && !self.needs_row_ids(leaf)
+                    && cx.txn.command_id() == command
+                {
                     bulk_insert::insert_later(cx.txn, table, one.row(0), cx.ctx).await?;
                 } else {
                     self.write_rows(leaf, &one, cx).await?;
@@ -122,9 +123,9 @@ impl ModifyTable {
     }
 
     /// Whether RETURNING or an AFTER trigger may read the system columns of the new rows.
-    fn needs_row_ids(&self) -> bool {
+    fn needs_row_ids(&self, leaf: usize) -> bool {
         let (time, event) = (TriggerFiringTime::After, TriggerEventSet::INSERT);
-        let mut triggers = self.foreign_key_graph.triggers.values();
+        let mut triggers = self.graph_of(leaf).triggers.values();
         !self.returning.is_empty()
             || triggers.any(|all| all.matching_triggers(time, true, event, None).next().is_some())
     }
@@ -150,9 +151,10 @@ impl ModifyTable {
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<Option<RoutedRow>> {
         let (leaves, event) = (&self.leaf_tables, TriggerEventSet::INSERT);
-        if !self.foreign_key_graph.triggers.is_empty() {
-            let at = leaves.route_row(&row)?;
-            if let Some(triggers) = self.before_row_triggers(at, event) {
+        let at = leaves.route(&row, cx).await?;
+        let own = match self.before_row_triggers(at, event) {
+            None => leaves.get(at).owned_in_leaf_layout(row),
+            Some(triggers) => {
                 let has_bounds =
                     leaves.has_child_tables() || leaves.get(at).constraints.partition_constraint.is_some();
                 let own = match has_bounds {
@@ -165,12 +167,13 @@ impl ModifyTable {
                 if has_bounds {
                     leaves.check_partition_after_triggers(triggers, at, &row, &new)?;
                 }
-                row = leaves.get(at).to_target_layout(new);
+                new
             }
-        }
-        leaves.route_and_validate(row, None, &self.policy_checks.inserted_row_checks, cx).await.map(Some)
+        };
+        leaves.validate_in_leaf((at, None), own, &self.policy_checks.inserted_row_checks, cx).await.map(Some)
     }
 
+    /// Inserts a batch, up to a row whose partition must see the rows one at a time. Returns the remaining rows.
     async fn insert_rows(
         &self,
         rows: RowBatch,
@@ -178,9 +181,14 @@ impl ModifyTable {
         progress: &mut SourceProgress,
         cx: &mut ExecCx<'_>,
         changed: &mut ModifyProgress,
-    ) -> SqlResult<()> {
+    ) -> SqlResult<Option<RowBatch>> {
         let (policies, mut parts) = (&self.policy_checks.inserted_row_checks, Vec::new());
-        let validated = self.leaf_tables.route_and_validate_all(rows, policies, &mut parts, cx).await;
+        let takes_single_rows = |leaf: usize| {
+            self.before_row_triggers(leaf, TriggerEventSet::INSERT).is_some()
+                || self.any_condition_of(leaf, Expr::can_see_earlier_row_changes)
+        };
+        let validated =
+            self.leaf_tables.route_and_validate_all(rows, policies, &takes_single_rows, &mut parts, cx).await;
         if validated.as_ref().is_err_and(|error| !error.is_about_data()) {
             return validated;
         }

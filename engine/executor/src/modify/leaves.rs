@@ -2,15 +2,18 @@
 //! of rows to them.
 
 use std::borrow::Cow;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
-use sextant_catalog::{Partitions, RowBatch, TableInfo, is_identity_mapping, stored};
+use sextant_catalog::{PartitionColumnMap, Partitions, RowBatch, TableInfo, is_identity_mapping, stored};
 use sextant_query::bind;
-use sextant_query::bind::{PartitionConstraint, PolicyCheck, RowConstraints, Triggers};
+use sextant_query::bind::{
+    ForeignKeyGraph, HierarchyTraits, PartitionConstraint, PolicyCheck, RowConstraints, Triggers,
+};
 use sextant_tables::table::RowId;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::constraints::{EnforceConstraints, check_bound, outside_bound};
+use super::hierarchy::Hierarchy;
 use super::moving::trigger_moved_row_error;
 use super::policies::{PolicyRowKind, check_policies};
 use crate::ExecCx;
@@ -27,6 +30,8 @@ pub struct LeafTable {
     pub(super) has_more: bool,
     /// The target's columns that belong to a unique key of this table.
     pub unique_key_columns: Vec<usize>,
+    /// The OIDs of the arbiter indexes of ON CONFLICT, once a row has needed them.
+    pub(super) arbiters: OnceLock<SqlResult<Vec<u32>>>,
 }
 
 /// All tables that store rows of a statement's target.
@@ -35,10 +40,32 @@ pub struct TargetLeafTables {
     partitions: Option<Arc<Partitions>>,
     /// The partition bounds of the target, if it is itself a partition.
     above: Option<PartitionConstraint>,
+    /// The tables that were bound with the statement. Empty if there is a `hierarchy`.
     all: Vec<LeafTable>,
+    hierarchy: Option<Box<Hierarchy>>,
 }
 
 impl LeafTable {
+    pub(super) fn new(
+        (table, constraints, columns): (Arc<TableInfo>, RowConstraints, PartitionColumnMap),
+    ) -> LeafTable {
+        let is_in_key =
+            |n| table.indexes.iter().any(|index| index.can_be_referenced() && index.has_column(n));
+        LeafTable {
+            has_more: columns.iter().flatten().count() < table.columns.len(),
+            unique_key_columns: (0..columns.len()).filter(|n| columns[*n].is_some_and(is_in_key)).collect(),
+            columns: (!is_identity_mapping(&columns, table.columns.len())).then_some(columns),
+            table,
+            constraints,
+            arbiters: OnceLock::new(),
+        }
+    }
+
+    /// Like [`LeafTable::to_leaf_layout`], for a row that the caller owns.
+    pub fn owned_in_leaf_layout(&self, row: Vec<Datum>) -> Vec<Datum> {
+        if self.columns.is_none() { row } else { self.to_leaf_layout(&row).into_owned() }
+    }
+
     /// Converts a row from the target table's column layout to this table's.
     pub fn to_leaf_layout<'r>(&self, row: &'r [Datum]) -> Cow<'r, [Datum]> {
         let Some(columns) = &self.columns else { return Cow::Borrowed(row) };
@@ -92,37 +119,75 @@ impl LeafTable {
 
 impl TargetLeafTables {
     pub fn new(bound: bind::LeafTables) -> TargetLeafTables {
-        let is_in_key = |table: &TableInfo, n| {
-            table.indexes.iter().any(|index| index.can_be_referenced() && index.has_column(n))
-        };
-        let leaf =
-            |(table, rules, columns): (Arc<TableInfo>, RowConstraints, Arc<[Option<usize>]>)| LeafTable {
-                has_more: (0..table.columns.len()).any(|n| !columns.contains(&Some(n))),
-                unique_key_columns: (0..columns.len())
-                    .filter(|n| columns[*n].is_some_and(|own| is_in_key(&table, own)))
-                    .collect(),
-                columns: (!is_identity_mapping(&columns, table.columns.len())).then_some(columns),
-                table,
-                constraints: rules,
-            };
+        let hierarchy = bound.partitions.clone().zip(bound.unbound);
         TargetLeafTables {
+            hierarchy: hierarchy.map(|(of, traits)| Box::new(Hierarchy::new(of, traits))),
             partitions: bound.partitions,
             above: bound.partition_constraint,
-            all: bound.tables.into_iter().map(leaf).collect(),
+            all: bound.tables.into_iter().map(LeafTable::new).collect(),
         }
     }
 
+    /// Returns the tables that were bound with the statement.
     pub fn as_slice(&self) -> &[LeafTable] {
         &self.all
     }
 
+    #[inline]
     pub fn get(&self, n: usize) -> &LeafTable {
-        &self.all[n]
+        match &self.hierarchy {
+            Some(hierarchy) => &hierarchy.member(n).leaf,
+            None => &self.all[n],
+        }
+    }
+
+    /// Returns the foreign keys and triggers of leaf `n`, given those of the target.
+    #[inline]
+    pub fn graph_of<'a>(&'a self, n: usize, of_target: &'a ForeignKeyGraph) -> &'a ForeignKeyGraph {
+        self.hierarchy.as_ref().map_or(of_target, |hierarchy| &hierarchy.member(n).foreign_key_graph)
+    }
+
+    pub fn hierarchy_traits(&self) -> Option<&HierarchyTraits> {
+        self.hierarchy.as_ref().map(|hierarchy| &hierarchy.traits)
     }
 
     /// Returns the statement's target table.
     fn table(&self) -> &TableInfo {
-        self.partitions.as_ref().map_or(&self.all[0].table, |partitions| &partitions.parent_table)
+        match &self.partitions {
+            Some(partitions) => &partitions.parent_table,
+            None => &self.all[0].table,
+        }
+    }
+
+    /// Whether the table with this OID stores rows of the target.
+    pub(super) fn contains(&self, oid: u32) -> bool {
+        self.partitions.as_ref().map_or(self.table().oid == oid, |partitions| partitions.leaf(oid).is_some())
+    }
+
+    /// Returns the index of the leaf table with this OID, and locks and binds it if necessary.
+    pub(super) async fn open(&self, oid: u32, cx: &mut ExecCx<'_>) -> SqlResult<usize> {
+        match &self.hierarchy {
+            Some(hierarchy) => hierarchy.open(oid, cx).await,
+            None => self.index_of(oid.into()),
+        }
+    }
+
+    /// Routes a row of the target to a leaf table, which is locked and bound if necessary, and returns its index. Fails with 23514
+    /// if no partition accepts the row. `cx` must have the same subplan cache for all rows of a statement.
+    #[inline]
+    pub async fn route(&self, row: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<usize> {
+        let Some(hierarchy) = &self.hierarchy else { return self.route_row(row) };
+        if let Some(above) = &self.above {
+            check_bound(above, self.table(), row)?;
+        }
+        hierarchy.route(row, cx).await
+    }
+
+    /// Counts changed rows for automatic ANALYZE. They are spread evenly over the tables that the statement has opened.
+    pub(super) fn record_changes(&self, count: u64, cx: &ExecCx<'_>) {
+        let Some(hierarchy) = &self.hierarchy else { return self.table().activity.record_changes(count) };
+        let leaves = hierarchy.opened_leaves(cx);
+        leaves.iter().for_each(|leaf| leaf.activity.record_changes(count.div_ceil(leaves.len() as u64)));
     }
 
     /// Whether the target has partitions or child tables, so that each row carries the OID of its table.
@@ -130,7 +195,7 @@ impl TargetLeafTables {
         self.partitions.is_some()
     }
 
-    /// Returns the index of the leaf table with this OID.
+    /// Returns the index of a table that was bound with the statement.
     pub fn index_of(&self, oid: i64) -> SqlResult<usize> {
         let found = self.all.iter().position(|leaf| i64::from(leaf.table.oid) == oid);
         found.ok_or_else(|| {
@@ -138,7 +203,7 @@ impl TargetLeafTables {
         })
     }
 
-    /// Routes a row of the target to a leaf table and returns its index. Fails with 23514 if no partition accepts the row.
+    /// Like [`TargetLeafTables::route`], for tables that were bound with the statement.
     pub fn route_row(&self, row: &[Datum]) -> SqlResult<usize> {
         match &self.partitions {
             None => Ok(0),
@@ -158,10 +223,13 @@ impl TargetLeafTables {
 
     /// Whether a row that a trigger has modified still belongs to the partition at index `at`.
     pub fn is_row_in_partition(&self, at: usize, own: &[Datum]) -> SqlResult<bool> {
-        if !self.has_child_tables() {
-            return self.all[at].constraints.satisfies_partition_bounds(own);
+        if let Some(hierarchy) = &self.hierarchy {
+            return hierarchy.member(at).accepts(own);
         }
-        match self.route_row(&self.all[at].to_target_layout(own.to_vec())) {
+        if !self.has_child_tables() {
+            return self.get(at).constraints.satisfies_partition_bounds(own);
+        }
+        match self.route_row(&self.get(at).to_target_layout(own.to_vec())) {
             Err(error) if error.sqlstate == sqlstate::CHECK_VIOLATION => Ok(false),
             place => Ok(place? == at),
         }
@@ -177,7 +245,7 @@ impl TargetLeafTables {
         proposed: &[Datum],
         new: &[Datum],
     ) -> SqlResult<()> {
-        let leaf = &self.all[at];
+        let leaf = self.get(at);
         match self.is_row_in_partition(at, new)? {
             true => Ok(()),
             false if *leaf.to_leaf_layout(proposed) == *new => Err(outside_bound(&leaf.table, new)),
@@ -197,34 +265,34 @@ impl TargetLeafTables {
     ) -> SqlResult<(usize, Vec<Datum>)> {
         let (at, mut own) = match from {
             Some((from, id)) if self.is_inheritance_parent() => {
-                (from, self.all[from].to_leaf_layout_with_stored_columns(id, &row, cx).await?.into_owned())
+                (from, self.get(from).to_leaf_layout_with_stored_columns(id, &row, cx).await?.into_owned())
+            }
+            _ if !self.has_child_tables() => (0, row),
+            Some((from, _)) if self.is_row_in_partition(from, &self.get(from).to_leaf_layout(&row))? => {
+                (from, self.get(from).owned_in_leaf_layout(row))
             }
             _ => {
-                let at = self.route_row(&row)?;
-                let own = match &self.all[at].columns {
-                    None => row,
-                    Some(_) => self.all[at].to_leaf_layout(&row).into_owned(),
-                };
-                (at, own)
+                let at = self.route(&row, cx).await?;
+                (at, self.get(at).owned_in_leaf_layout(row))
             }
         };
         if from.is_none_or(|(from, _)| from == at) {
             return self.validate_in_leaf((at, from.map(|(_, id)| id)), own, policies, cx).await;
         }
         // A row that moves is checked after the BEFORE INSERT triggers of its new partition.
-        self.all[at].constraints.compute_generated_columns(&mut own, cx).await?;
+        self.get(at).constraints.compute_generated_columns(&mut own, cx).await?;
         Ok((at, own))
     }
 
     /// Computes generated columns and checks policies and constraints for a row that is already in the layout of leaf `at`.
-    pub(crate) async fn validate_in_leaf(
+    pub async fn validate_in_leaf(
         &self,
         (at, updated): (usize, Option<RowId>),
         mut own: Vec<Datum>,
         policies: &[PolicyCheck],
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<(usize, Vec<Datum>)> {
-        let leaf = &self.all[at];
+        let leaf = self.get(at);
         leaf.constraints.compute_generated_columns(&mut own, cx).await?;
         if !policies.is_empty() {
             self.check_policies_in_leaf(at, &own, policies, cx).await?;
@@ -247,19 +315,21 @@ impl TargetLeafTables {
         policies: &[PolicyCheck],
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<()> {
-        let shared = self.all[at].to_target_layout(own.to_vec());
+        let shared = self.get(at).to_target_layout(own.to_vec());
         check_policies(self.table(), policies, (&shared, PolicyRowKind::New), cx).await
     }
 
     /// Routes and validates a batch of new rows, and appends those before the first error to `parts`. Consecutive
-    /// rows for the same leaf table form one batch.
+    /// rows for the same leaf table form one batch. Stops at a partition for which `takes_single_rows` holds, and returns the
+    /// remaining rows.
     pub(crate) async fn route_and_validate_all(
         &self,
         mut rows: RowBatch,
         policies: &[PolicyCheck],
+        takes_single_rows: &(dyn Fn(usize) -> bool + Sync),
         parts: &mut Vec<(usize, RowBatch)>,
         cx: &mut ExecCx<'_>,
-    ) -> SqlResult<()> {
+    ) -> SqlResult<Option<RowBatch>> {
         if !self.has_child_tables() && self.all[0].constraints.generated_columns.is_empty() {
             let (leaf, mut valid) = (&self.all[0], 0);
             let result = async {
@@ -273,17 +343,24 @@ impl TargetLeafTables {
             .await;
             rows.truncate(valid);
             parts.extend((valid > 0).then_some((0, rows)));
-            return result;
+            return result.map(|()| None);
         }
-        for row in rows.into_rows() {
-            let (at, own) = self.route_and_validate(row, None, policies, cx).await?;
-            if parts.last().is_none_or(|(last, _)| *last != at) {
-                parts.push((at, RowBatch::new(own.len())));
+        let mut rows = rows.into_rows();
+        while let Some(row) = rows.next() {
+            let at = self.route(&row, cx).await?;
+            let is_other_leaf = parts.last().is_none_or(|(last, _)| *last != at);
+            if is_other_leaf && takes_single_rows(at) {
+                let mut rest = RowBatch::from_row(row);
+                rows.for_each(|row| rest.push(row));
+                return Ok(Some(rest));
             }
-            if let Some((_, batch)) = parts.last_mut() {
-                batch.push(own);
+            let own = self.get(at).owned_in_leaf_layout(row);
+            let (_, own) = self.validate_in_leaf((at, None), own, policies, cx).await?;
+            match parts.last_mut() {
+                Some((_, batch)) if !is_other_leaf => batch.push(own),
+                _ => parts.push((at, RowBatch::from_row(own))),
             }
         }
-        Ok(())
+        Ok(None)
     }
 }

@@ -1,5 +1,6 @@
 //! INSERT, UPDATE, DELETE and MERGE, with the constraints, policies and triggers that they run.
 
+mod append_only;
 mod before_row;
 mod bulk_delete;
 pub mod bulk_insert;
@@ -9,6 +10,7 @@ pub mod constraints;
 pub mod deferred;
 pub(crate) mod dml;
 pub mod foreign_keys;
+pub(crate) mod hierarchy;
 mod insert;
 pub mod insert_series;
 mod insert_source;

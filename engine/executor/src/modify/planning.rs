@@ -11,7 +11,6 @@ use sextant_query::bind::{
 };
 use sextant_session::session::debug_switches::RewriteMode;
 
-use super::conflict::arbiters_of;
 use super::dml::{ModifyKind, ModifyTable, OnConflictPlan, SetClause};
 use super::insert_source::with_defaults_in_select_list;
 use super::leaves::TargetLeafTables;
@@ -52,9 +51,6 @@ impl ModifyTable {
         };
         let leaves = TargetLeafTables::new(bound.leaf_tables);
         let conflict = bound.on_conflict.map(|OnConflict { arbiter_index_oids, has_target, do_update }| {
-            let wanted = has_target.then_some(&arbiter_index_oids);
-            let arbiters =
-                leaves.as_slice().iter().map(|leaf| arbiters_of(&leaf.table, &bound.table, wanted));
             let do_update = do_update.map(|(sets, filter)| (SetClause::new(&bound.table, sets), filter));
             let reads_all =
                 bound.table.partitioning.is_some() || sees_all(&bound.table, &bound.foreign_key_graph);
@@ -66,7 +62,11 @@ impl ModifyTable {
                 filter.iter().for_each(|filter| filter.collect_columns(&mut columns));
                 columns
             });
-            OnConflictPlan { arbiters: arbiters.collect(), do_update, fetched_columns }
+            OnConflictPlan {
+                named_arbiters: has_target.then_some(arbiter_index_oids),
+                do_update,
+                fetched_columns,
+            }
         });
         ModifyTable {
             table: bound.table,

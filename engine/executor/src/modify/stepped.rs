@@ -121,7 +121,7 @@ impl SteppedChange {
     pub(super) async fn complete(&self, cx: &mut ExecCx<'_>) -> SqlResult<AfterEventQueue> {
         while self.next(cx).await?.is_some() {}
         let changed = self.take_state()?.changed;
-        self.change.record_activity(changed.count);
+        self.change.record_activity(changed.count, cx);
         Ok(changed.keys)
     }
 }

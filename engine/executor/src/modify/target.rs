@@ -193,7 +193,8 @@ impl TargetRowReader {
             }
             TargetRowReader::Current(table, cursor, filter) => {
                 let Some(cursor) = cursor.take() else { return Ok(None) };
-                let Some((at, id)) = current_row(cx, &cursor, table, leaves)? else { return Ok(None) };
+                let Some((oid, id)) = current_row(cx, &cursor, table, leaves)? else { return Ok(None) };
+                let at = leaves.open(oid, cx).await?;
                 let (leaf, mut bytes) = (leaves.get(at), Vec::new());
                 if !leaf.table.store.get(cx.snapshot, id, &mut bytes).await? {
                     return Ok(None);
@@ -208,15 +209,15 @@ impl TargetRowReader {
                 Ok(Some(found))
             }
             TargetRowReader::Joined(node, at, divided) => {
-                let rows = node.next_boxed(cx).await?;
-                for row in rows.iter().flat_map(RowBatch::rows) {
+                let Some(rows) = node.next_boxed(cx).await? else { return Ok(None) };
+                for row in rows.rows() {
                     let leaf = match row[*at + 1..].first().and_then(Datum::as_i64).filter(|_| *divided) {
-                        Some(oid) => leaves.index_of(oid)?,
+                        Some(oid) => leaves.open(oid as u32, cx).await?,
                         None => 0,
                     };
                     ids.push(row[*at].as_i64().map(|id| (leaf, RowId(id as u64))));
                 }
-                Ok(rows)
+                Ok(Some(rows))
             }
         }
     }
@@ -239,14 +240,14 @@ fn reject_ctid_matches(condition: &mut Expr, id: usize) {
     }
 }
 
-/// Returns the leaf and the id of the row on which a cursor is positioned, or `None` if that row is in another partition or child
+/// Returns the leaf's OID and the id of the row on which a cursor is positioned, or `None` if that row is in another partition or child
 /// table than those of the target.
 fn current_row(
     cx: &ExecCx<'_>,
     cursor: &str,
     table: &TableInfo,
     leaves: &TargetLeafTables,
-) -> SqlResult<Option<(usize, RowId)>> {
+) -> SqlResult<Option<(u32, RowId)>> {
     const INVALID_CURSOR_NAME: &str = "34000";
     const INVALID_CURSOR_STATE: &str = "24000";
     let Some(info) = cx.routines.cursor(cx.txn, cursor) else {
@@ -254,7 +255,7 @@ fn current_row(
     };
     let wrong = |message: String| Err(SqlError::new(INVALID_CURSOR_STATE, message));
     let not_on_row = || wrong(format!("cursor \"{cursor}\" is not positioned on a row"));
-    let leaf_of = |oid: u32| leaves.as_slice().iter().position(|leaf| leaf.table.oid == oid);
+    let leaf_of = |oid: u32| leaves.contains(oid).then_some(oid);
     let is_current = info.at.iter().flatten().any(|place| leaf_of(place.table).is_some());
     let is_below =
         || cx.db.catalog.view(None).parents_of(table).iter().any(|parent| info.tables.contains(&parent.oid));

@@ -135,7 +135,7 @@ impl Binder<'_> {
         while let Some(up) = of {
             let parent = self.catalog_snapshot.table(up.parent)?;
             let places = parent.columns.iter().map(|column| table.column_position(&column.name)).collect();
-            levels.push((self.catalog_snapshot.partitions(parent)?, child, places));
+            levels.push((self.catalog_snapshot.partitions_with_pending(parent)?, child, places));
             (child, of) = (parent.oid, parent.partition_of.clone());
         }
         (!levels.is_empty()).then_some(PartitionConstraint(levels))

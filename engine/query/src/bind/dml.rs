@@ -91,8 +91,8 @@ impl Binder<'_> {
                 binder.returning((&update.returning_names, &update.returning), &target, &dml_scope, false)?;
             let policy_checks = binder.apply_target_policies(&mut target, Command::Update)?;
             let found = binder.found(wanted, &target, others)?;
-            let leaves = binder.bind_leaf_tables(&target.table, target.parts.clone())?;
-            let foreign_key_graph = binder.foreign_key_graph(&target.table, target.parts.as_deref())?;
+            let leaves = binder.bind_target_tables(&target.table, target.parts.clone())?;
+            let foreign_key_graph = binder.foreign_key_graph(&target.table, None)?;
             let table = target.table;
             binder.reject_bypass(&update.table.name, TriggerEventSet::UPDATE)?;
             Ok(BoundUpdate {
@@ -120,8 +120,8 @@ impl Binder<'_> {
                 binder.returning((&delete.returning_names, &delete.returning), &target, &dml_scope, false)?;
             binder.apply_target_policies(&mut target, Command::Delete)?;
             let found = binder.found(wanted, &target, others)?;
-            let leaves = binder.bind_leaf_tables(&target.table, target.parts.clone())?;
-            let foreign_key_graph = binder.foreign_key_graph(&target.table, target.parts.as_deref())?;
+            let leaves = binder.bind_target_tables(&target.table, target.parts.clone())?;
+            let foreign_key_graph = binder.foreign_key_graph(&target.table, None)?;
             binder.reject_bypass(&delete.table.name, TriggerEventSet::DELETE)?;
             Ok(BoundDelete {
                 table: target.table,

@@ -232,8 +232,8 @@ impl Binder<'_> {
         let policy_checks = self.with_privileges_of(target.whose, |binder| {
             binder.insert_policy_checks(&table, &target.write_path, updates)
         })?;
-        let leaves = self.bind_leaf_tables(&table, target.parts.clone())?;
-        let foreign_key_graph = self.foreign_key_graph(&table, target.parts.as_deref())?;
+        let leaves = self.bind_target_tables(&table, target.parts.clone())?;
+        let foreign_key_graph = self.foreign_key_graph(&table, None)?;
         self.reject_bypass(&insert.table, TriggerEventSet::INSERT)?;
         Ok(BoundInsert {
             table,

@@ -162,8 +162,8 @@ impl Binder<'_> {
             semi_joins,
             divided: target.parts.is_some(),
         };
-        let leaves = self.bind_leaf_tables(&target.table, target.parts.clone())?;
-        let foreign_key_graph = self.foreign_key_graph(&target.table, target.parts.as_deref())?;
+        let leaves = self.bind_target_tables(&target.table, target.parts.clone())?;
+        let foreign_key_graph = self.foreign_key_graph(&target.table, None)?;
         Ok(BoundMerge {
             table: target.table,
             leaf_tables: leaves,

@@ -1,15 +1,17 @@
-//! Binds scans of partitioned tables, and collects the partitions that writes are routed to.
+//! Binds scans of partitioned tables, and the partitions that writes are routed to.
 
 use std::sync::Arc;
 
-use sextant_catalog::{PartitionColumnMap, Partitions, TableInfo, is_identity_mapping};
+use sextant_catalog::{
+    PartitionColumnMap, Partitions, TableInfo, TriggerEventSet, TriggerFiringTime, is_identity_mapping,
+};
 use sextant_expr::Expr;
 use sextant_expr::rel::Rel;
 use sextant_parser::ast;
 use sextant_planner::PartitionRecorder;
 use sextant_tables::txn::TableLock;
 use sextant_values::cast::Context;
-use sextant_values::{Datum, SqlResult, SqlType};
+use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::constraints::{PartitionAncestor, PartitionConstraint, RowConstraints};
 use super::{Binder, Scope};
@@ -22,6 +24,16 @@ pub struct LeafTables {
     pub partition_constraint: Option<PartitionConstraint>,
     /// Each leaf table, with its row constraints and the positions of the target's columns in it.
     pub tables: Vec<(Arc<TableInfo>, RowConstraints, PartitionColumnMap)>,
+    /// Set if `tables` is empty because the executor binds each table when a row needs it.
+    pub unbound: Option<HierarchyTraits>,
+}
+
+/// What an INSERT must know about partitions before it has bound any.
+#[derive(Debug)]
+pub struct HierarchyTraits {
+    pub has_before_insert_triggers: bool,
+    /// Whether a CHECK constraint or a trigger's condition may read the session's state, as `currval` does.
+    pub may_use_session_state: bool,
 }
 
 impl Binder<'_> {
@@ -71,15 +83,18 @@ impl Binder<'_> {
         Rel::Partitions { of: of.clone(), inputs, width }
     }
 
-    /// Collects the leaf tables that a write may modify. A row routed through a partitioned table needs no check of the leaf's
-    /// bounds.
-    pub fn bind_leaf_tables(
+    /// Binds the table that a statement writes. Its partitions or child tables are left to [`Binder::bind_hierarchy_member`].
+    pub fn bind_target_tables(
         &mut self,
         table: &Arc<TableInfo>,
         parts: Option<Arc<Partitions>>,
     ) -> SqlResult<LeafTables> {
         if self.db.is_some() && !self.is_stored_action {
-            self.catalog_snapshot.require_routing_privileges(table, self.ctx.role())?;
+            let view = &self.catalog_snapshot;
+            let levels = view.partition_ancestors(table.oid).into_iter().filter_map(|oid| view.table(oid));
+            for level in levels.filter(|level| level.partitioning.is_some()) {
+                level.require_key_privileges(view, Some(self.ctx.role()))?;
+            }
         }
         let Some(partitions) = parts else {
             let own = (0..table.columns.len()).map(Some).collect();
@@ -87,26 +102,76 @@ impl Binder<'_> {
                 partitions: None,
                 partition_constraint: None,
                 tables: vec![(table.clone(), self.bind_row_constraints(table)?, own)],
+                unbound: None,
             });
         };
-        let mut levels = vec![&partitions];
-        while let Some(level) = levels.pop() {
-            for below in level.children.iter().filter_map(|part| part.subpartitions.as_ref()) {
-                self.table_locks.push((below.parent_table.oid, TableLock::RowExclusive));
-                levels.push(below);
-            }
-        }
-        let mut tables = Vec::new();
-        for (leaf, columns) in partitions.leaf_partitions() {
-            self.table_locks.push((leaf.oid, TableLock::RowExclusive));
-            let rules = self.rules_without_bound(&leaf)?;
-            tables.push((leaf, rules, columns));
-        }
         Ok(LeafTables {
+            unbound: Some(self.hierarchy_traits(&partitions)?),
             partitions: Some(partitions),
             partition_constraint: self.partition_constraint(table),
-            tables,
+            tables: Vec::new(),
         })
+    }
+
+    fn hierarchy_traits(&mut self, of: &Partitions) -> SqlResult<HierarchyTraits> {
+        let triggers = of.row_triggers(&self.catalog_snapshot);
+        self.observes_modifying_ctes |= !self.modifying_ctes.is_empty()
+            && triggers.iter().any(|one| one.time == TriggerFiringTime::Before);
+        let on_insert = || triggers.iter().filter(|one| one.events.contains(TriggerEventSet::INSERT));
+        let mut may_use_session_state = on_insert().any(|one| one.condition.is_some());
+        for check in &of.parent_table.checks {
+            may_use_session_state |= self.bind_stored_check(&of.parent_table, check)?.uses_session_state();
+        }
+        let has_before_insert_triggers = on_insert().any(|one| one.time == TriggerFiringTime::Before);
+        Ok(HierarchyTraits { has_before_insert_triggers, may_use_session_state })
+    }
+
+    /// Binds a partition or child table of `target` for writing. The constraints lack the bounds, which a routed row satisfies.
+    pub fn bind_hierarchy_member(
+        &mut self,
+        target: &TableInfo,
+        oid: u32,
+    ) -> SqlResult<(Arc<TableInfo>, RowConstraints, PartitionColumnMap)> {
+        // The lock on the target stops other sessions, but not a routine that the statement calls.
+        let altered = || {
+            let message = format!(
+                "cannot change \"{}\" because it is being used by active queries in this session",
+                target.name
+            );
+            SqlError::new(sqlstate::OBJECT_IN_USE, message)
+        };
+        let table = self.catalog_snapshot.table(oid).cloned().ok_or_else(altered)?;
+        let places = target.column_map_to(&table);
+        if !target
+            .live_columns()
+            .all(|(n, column)| places[n].is_some_and(|at| table.columns[at].ty.oid == column.ty.oid))
+        {
+            return Err(altered());
+        }
+        if table.partitioning.is_some() {
+            table.require_key_privileges(&self.catalog_snapshot, Some(self.ctx.role()))?;
+            return Ok((table, RowConstraints::default(), places));
+        }
+        let constraints = self.rules_without_bound(&table)?;
+        Ok((table, constraints, places))
+    }
+
+    /// Binds and locks all leaf tables that a write may modify.
+    #[deprecated(since = "0.4.0", note = "use `bind_target_tables`")]
+    pub fn bind_leaf_tables(
+        &mut self,
+        table: &Arc<TableInfo>,
+        parts: Option<Arc<Partitions>>,
+    ) -> SqlResult<LeafTables> {
+        let mut bound = LeafTables { unbound: None, ..self.bind_target_tables(table, parts.clone())? };
+        if let Some(parts) = parts {
+            let all = self.catalog_snapshot.table_and_descendants(table.oid);
+            self.table_locks.extend(all.into_iter().map(|oid| (oid, TableLock::RowExclusive)));
+            for (leaf, _) in parts.leaf_partitions() {
+                bound.tables.push(self.bind_hierarchy_member(table, leaf.oid)?);
+            }
+        }
+        Ok(bound)
     }
 
     /// Evaluates one value of a partition bound, unless it calls a function that runs statements.
@@ -153,9 +218,9 @@ impl RowConstraints {
         let Some((top, _, places)) = self.topmost_ancestor(counts) else { return Ok(None) };
         let shared = above(places, row);
         let leaf = top.leaf_for_row(&shared)?;
-        let columns = top.leaf_partitions().into_iter().find(|(table, _)| table.oid == leaf.oid);
+        let columns = top.parent_table.column_map_to(leaf);
         let mut own = vec![Datum::Null; leaf.columns.len()];
-        for (value, at) in shared.into_iter().zip(columns.iter().flat_map(|(_, columns)| columns.iter())) {
+        for (value, at) in shared.into_iter().zip(columns.iter()) {
             if let Some(at) = at {
                 own[*at] = value;
             }
