@@ -24,6 +24,18 @@ impl Binder<'_> {
             self.untyped_fields = literals.map(|field| field.at.0).collect();
         }
         let mut bound = self.bind_query(query)?;
+        // A Boolean constant has no name in PostgreSQL 15. Elsewhere it is `bool`, because stored queries may use that name.
+        if let QueryBody::Select(select) = &query.body
+            && self.variables.is_none()
+        {
+            for (target, column) in select.targets.iter().zip(&mut bound.columns) {
+                match (&target.value.kind, &target.alias) {
+                    (ExprKind::Star(_) | ExprKind::AllFields(_), _) => break,
+                    (ExprKind::Literal(Literal::Bool(_)), None) => column.name = "?column?".into(),
+                    _ => {}
+                }
+            }
+        }
         // PostgreSQL describes a domain as its base type, but an array of a domain as itself.
         for (column, domain) in bound.columns.iter_mut().zip(&bound.domains) {
             let info = domain.for_column(column.ty, &self.catalog_snapshot);
