@@ -24,6 +24,7 @@ mod excerpts;
 mod explain;
 mod expressions;
 mod extended_statistics;
+mod foreign_key_locks;
 mod foreign_keys;
 mod generator;
 mod gist;
