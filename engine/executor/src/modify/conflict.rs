@@ -45,6 +45,10 @@ impl ModifyTable {
         let arbiters = arbiters.as_ref().map_err(Clone::clone)?;
         loop {
             let Some(other) = relation::insert_or_find(cx.txn, table, arbiters, &row).await? else {
+                if conflict.do_update.is_none() {
+                    changed.keys.checked_indexes.clear();
+                    changed.keys.checked_indexes.extend(arbiters.iter());
+                }
                 return self.after_insert(leaf, (RowBatch::from_row(row), &[]), cx, changed).await;
             };
             match &conflict.do_update {

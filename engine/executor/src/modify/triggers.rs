@@ -4,7 +4,9 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use sextant_catalog::deferred::DeferredChecks;
-use sextant_catalog::{TriggerEventSet, TriggerFiringTime, TriggerInfo, check_exclusion};
+use sextant_catalog::{
+    TriggerEventSet, TriggerFiringTime, TriggerInfo, check_exclusion, passes_exclusion_at_once,
+};
 use sextant_query::bind::{BoundTrigger, TriggerAction, Triggers};
 use sextant_session::TransitionTable;
 use sextant_tables::table::RowId;
@@ -374,6 +376,37 @@ impl AfterRowEvent {
     /// Whether one of the row's triggers is a constraint that may be deferred.
     pub(crate) fn is_deferrable(&self) -> bool {
         self.places.iter().any(|n| self.triggers.in_firing_order[*n].info.deferral_mode().is_deferrable())
+    }
+
+    /// Removes the checks of the exclusion constraints that have these indexes.
+    pub(crate) fn skip_exclusion_checks(&mut self, indexes: &[u32]) {
+        let all = &self.triggers.in_firing_order;
+        self.places.retain(|n| {
+            !(matches!(all[*n].action, TriggerAction::CheckExclusion) && indexes.contains(&all[*n].info.oid))
+        });
+    }
+
+    /// Removes the deferred exclusion checks that the row passes already. As in PostgreSQL, only the later of two conflicting writers
+    /// then waits at its commit.
+    pub(crate) async fn skip_passed_exclusion_checks(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<()> {
+        let Some(new) = &self.new_row else { return Ok(()) };
+        let mut passed = Vec::new();
+        for place in &self.places {
+            let one = &self.triggers.in_firing_order[*place];
+            if !matches!(one.action, TriggerAction::CheckExclusion) || !is_deferred(one, cx) {
+                continue;
+            }
+            let view = cx.db.catalog.view(Some(cx.txn));
+            let Some(table) = view.table(self.triggers.relation_identity.2) else { continue };
+            let Some(index) = table.indexes.iter().find(|index| index.oid == one.info.oid) else { continue };
+            bulk_insert::flush_pending_keys(cx.txn).await?;
+            let is_unchanged = self.old_row.as_ref().is_some_and(|old| index.has_same_inputs(old, new));
+            if is_unchanged || Box::pin(passes_exclusion_at_once(cx.txn, table, index, new)).await? {
+                passed.push(index.oid);
+            }
+        }
+        self.skip_exclusion_checks(&passed);
+        Ok(())
     }
 
     /// Moves the deferred triggers to the queue for COMMIT.

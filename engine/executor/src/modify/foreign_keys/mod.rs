@@ -92,6 +92,8 @@ pub struct AfterEventQueue {
     pub assigned_columns: Option<Arc<[usize]>>,
     /// The id of the row whose change is recorded next.
     pub row_id: Option<RowId>,
+    /// The arbiter indexes against which ON CONFLICT has checked that row.
+    pub(crate) checked_indexes: Vec<u32>,
     /// The statement's transition tables, if a trigger uses them.
     pub transition_tables: Option<Arc<TransitionTables>>,
     /// Whether the target has partitions or child tables. If so, transition tables are filled by [`AfterEventQueue::record_transition_row`].
@@ -165,7 +167,8 @@ impl AfterEventQueue {
         };
         let set = self.assigned_columns.as_deref();
         let fired = Box::pin(AfterRowEvent::for_row(triggers, (old, new), set, before_keys, cx)).await?;
-        if let Some(fired) = fired {
+        if let Some(mut fired) = fired {
+            fired.skip_exclusion_checks(&self.checked_indexes);
             self.todo.push(AfterEvent::Fire(Box::new(AfterRowEvent { row_id: self.row_id, ..fired })));
         }
         Ok(())

@@ -219,8 +219,11 @@ impl<'a> EventRunner<'a> {
 async fn queue_deferred(events: &mut EventList, cx: &mut ExecCx<'_>) -> SqlResult<()> {
     let mut all = std::mem::take(events);
     while let Some(batch) = all.next_batch().await? {
-        for event in batch {
+        for mut event in batch {
             yielding::yield_if_due_amortized().await;
+            if let AfterEvent::Fire(row) = &mut event {
+                row.skip_passed_exclusion_checks(cx).await?;
+            }
             if let Some(immediate) = unless_deferred(event, cx)? {
                 events.push(immediate);
             }
