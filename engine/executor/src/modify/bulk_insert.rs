@@ -11,6 +11,7 @@
 //!   that violation.
 //! - The buffer is attached to the transaction, so that code which calls a routine can flush it. A rollback discards it.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use sextant_catalog::{RowBatch, TableInfo, relation, stored};
@@ -32,7 +33,9 @@ pub(super) const UNBUFFERED_ROWS: u64 = 16;
 /// The index keys of a statement's inserted rows that are not yet in their indexes.
 #[derive(Default)]
 pub(crate) struct PendingIndexKeys {
-    tables: Vec<Part>,
+    tables: BTreeMap<u32, Part>,
+    /// The memory that `tables` holds, in bytes.
+    held: usize,
     unwritten: Option<UnwrittenRows>,
     pub(super) changes: Option<UnwrittenChanges>,
     pub(super) series: InsertSeries,
@@ -99,6 +102,7 @@ impl TransactionAttachment for PendingIndexKeys {
 
     fn rollback_to(&mut self, _: usize) {
         self.tables.clear();
+        self.held = 0;
         self.unwritten = None;
         self.changes = None;
         self.series = InsertSeries::default();
@@ -118,23 +122,19 @@ impl PendingIndexKeys {
         !self.tables.is_empty() || self.unwritten.is_some()
     }
 
-    fn held(&self) -> usize {
-        let of_part =
-            |part: &Part| part.numbers.held() + part.keys.iter().map(KeyBuffer::memory_bytes).sum::<usize>();
-        self.tables.iter().map(of_part).sum()
-    }
-
     fn part(&mut self, table: &Arc<TableInfo>) -> &mut Part {
-        let at = self.tables.iter().position(|part| part.table.oid == table.oid).unwrap_or_else(|| {
+        self.tables.entry(table.oid).or_insert_with(|| {
             let keys = table.indexes.iter().map(|_| KeyBuffer::default()).collect();
-            self.tables.push(Part { table: table.clone(), keys, numbers: Numbers::default() });
-            self.tables.len() - 1
-        });
-        &mut self.tables[at]
+            Part { table: table.clone(), keys, numbers: Numbers::default() }
+        })
     }
 }
 
 impl Part {
+    fn held(&self) -> usize {
+        self.numbers.held() + self.keys.iter().map(KeyBuffer::memory_bytes).sum::<usize>()
+    }
+
     /// Buffers the index keys of `rows`. An error is returned with the ordinal of the row that caused it.
     async fn note(
         &mut self,
@@ -235,12 +235,15 @@ async fn write_rows(
     let before = loading.rows;
     loading.rows += rows.len() as u64;
     let number = |n: usize| numbers.and_then(|numbers| numbers.get(n).copied()).unwrap_or(before + n as u64);
-    if let Err((number, error)) = loading.part(table).note(rows, first, number).await {
+    let part = loading.part(table);
+    let held = part.held();
+    if let Err((number, error)) = part.note(rows, first, number).await {
         loading.failed = Some(number);
         return Err(error);
     }
-    let is_much =
-        loading.held() >= most.min(KeyBuffer::BYTES_MAX).min(sextant_resources::operator_limit() / 2);
+    let added = part.held().saturating_sub(held);
+    loading.held += added;
+    let is_much = loading.held >= most.min(KeyBuffer::BYTES_MAX).min(sextant_resources::operator_limit() / 2);
     relation::insert_method_entries(txn, table, first, rows).await?;
     if is_much { Box::pin(enter_all(txn)).await } else { Ok(()) }
 }
@@ -313,8 +316,9 @@ struct RejectedEntry {
 
 async fn enter_all(txn: &mut Transaction) -> SqlResult<()> {
     let tables = std::mem::take(&mut PendingIndexKeys::of(txn).tables);
+    PendingIndexKeys::of(txn).held = 0;
     let mut left = Vec::new();
-    for Part { table, keys, numbers } in tables {
+    for Part { table, keys, numbers } in tables.into_values() {
         for (at, (index, keys)) in table.indexes.iter().zip(keys).enumerate() {
             if keys.is_empty() {
                 continue;
