@@ -40,6 +40,7 @@ mod levels;
 mod loads;
 mod old_definitions;
 mod online_rewrite;
+mod partitions;
 mod paths;
 mod plan_files;
 mod plans;
