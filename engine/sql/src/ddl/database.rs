@@ -193,7 +193,7 @@ pub(crate) async fn change_databases(
     lock_timeout: Option<Duration>,
     notices: &mut Vec<Notice>,
 ) -> SqlResult<()> {
-    let mut txn = db.txns.begin(Isolation::ReadCommitted);
+    let mut txn = ctx.begin_inner(&db.txns, Isolation::ReadCommitted);
     txn.set_lock_timeout(lock_timeout);
     txn.begin_statement();
     let mut ddl = Ddl { source, ..Ddl::new(db, ctx, &mut txn, notices) };
@@ -223,7 +223,7 @@ pub(crate) async fn rename_database(
     (from, to): (&str, &str),
     lock_timeout: Option<Duration>,
 ) -> SqlResult<()> {
-    let mut txn = db.txns.begin(Isolation::ReadCommitted);
+    let mut txn = ctx.begin_inner(&db.txns, Isolation::ReadCommitted);
     txn.set_lock_timeout(lock_timeout);
     txn.begin_statement();
     let mut notices = Vec::new();

@@ -159,7 +159,11 @@ impl Session {
             SnapshotAction::Use => self.check_can_use_snapshot().map(|()| self.block.used = true)?,
             SnapshotAction::Nothing => {}
         }
-        let mut own = self.block.txn.is_none().then(|| self.db.txns.begin(Isolation::RepeatableRead));
+        let mut own = self
+            .block
+            .txn
+            .is_none()
+            .then(|| self.context.begin_inner(&self.db.txns, Isolation::RepeatableRead));
         let txn = own
             .as_mut()
             .or(self.block.txn.as_mut())
