@@ -2,6 +2,7 @@
 
 use std::collections::HashMap;
 
+use sextant_catalog::CatalogSnapshot;
 use sextant_catalog::rows::BOOTSTRAP_OWNER;
 use sextant_tables::txn::{LockObject, LockOwner, LockStatus, LockTarget, PreparedInfo};
 use sextant_values::{Datum, SqlResult};
@@ -59,7 +60,26 @@ fn locks(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<V
         );
         relation.row(&set)
     };
-    Ok(seen.cx.db()?.txns.lock_status().into_iter().map(row).collect())
+    let mut all = seen.cx.db()?.txns.lock_status();
+    let on_indexes: Vec<LockStatus> =
+        all.iter().flat_map(|lock| on_covered_indexes(*lock, &seen.view)).collect();
+    all.extend(on_indexes);
+    Ok(all.into_iter().map(row).collect())
+}
+
+/// Repeats the table lock of a query or a write for each index of the table, because that lock is what keeps DDL off the indexes.
+fn on_covered_indexes(lock: LockStatus, view: &CatalogSnapshot) -> Vec<LockStatus> {
+    let LockObject::InDatabase(database, LockTarget::Table(oid)) = lock.object else { return Vec::new() };
+    let covers = lock.granted
+        && database == view.current_database_oid()
+        && matches!(lock.mode, "AccessShareLock" | "RowShareLock" | "RowExclusiveLock");
+    let table = view.table(oid).filter(|table| covers && table.partitioning.is_none());
+    let on_index = |oid: u32| {
+        let mut covered = lock;
+        covered.object = LockObject::InDatabase(database, LockTarget::Table(oid));
+        covered
+    };
+    table.iter().flat_map(|table| &table.indexes).map(|index| on_index(index.oid)).collect()
 }
 
 fn virtual_id(owner: LockOwner) -> Datum {

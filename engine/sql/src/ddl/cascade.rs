@@ -32,10 +32,9 @@ impl DropBehavior {
 }
 
 /// Returns the OID to lock so that no other transaction can create a dependency on `object`. Returns `None`
-/// for an object without a lock of its own, such as an index or a constraint.
-fn own_lock(catalog: &CatalogSnapshot, object: ObjectId) -> Option<u32> {
+/// for an object without a lock of its own, such as a constraint.
+fn own_lock(object: ObjectId) -> Option<u32> {
     match object {
-        ObjectId::Relation(oid) if matches!(catalog.relation(oid), Some(Relation::Index(_))) => None,
         ObjectId::Relation(_)
         | ObjectId::Column(..)
         | ObjectId::Schema(_)
@@ -149,7 +148,7 @@ impl Ddl<'_> {
                 // If RESTRICT will make the DROP fail anyway, do not wait for locks on tables that it would
                 // only alter.
                 let owner = owner_lock(&catalog, object).filter(|_| !is_refused);
-                let own = own_lock(&catalog, object).map(|oid| (oid, TableLock::AccessExclusive));
+                let own = own_lock(object).map(|oid| (oid, TableLock::AccessExclusive));
                 // A row trigger also fires on the partitions of its table, so lock them too.
                 let partitions = match object {
                     ObjectId::Trigger(table, oid)

@@ -141,6 +141,11 @@ impl Ddl<'_> {
             self.must_own_or_schema(own, found.name().0)?;
             self.lock_parent_of(&found).await?;
             self.lock_oid(locked, TableLock::AccessExclusive).await?;
+            // All partitions are locked from the top down before any of their indexes.
+            if kind == ObjectKind::Index {
+                self.lock_oid(found.oid(), TableLock::AccessExclusive).await?;
+                self.lock_with_partitions(locked, TableLock::AccessExclusive).await?;
+            }
             // Look the relation up again now that the lock is held.
             if self.find(name)?.is_some_and(|again| again.oid() == found.oid()) {
                 self.must_own_or_schema(own, found.name().0)?;
