@@ -3,7 +3,7 @@
 //! A CHECK constraint also accepts a row for which it is NULL, whereas [`implies`] reasons from conditions that
 //! are true. So `CHECK (a < 5)` becomes the fact `a < 5 OR a IS NULL`.
 
-use sextant_values::{Comparison, Datum, SqlType, oids};
+use sextant_values::{Comparison, Datum, SqlType, USECS_PER_DAY, oids};
 
 use super::immutable::constant;
 use super::{Expr, implies};
@@ -100,6 +100,14 @@ impl ConstantTest<'_> {
             }
             _ => (condition, Comparison::Eq, vec![Datum::Bool(true)], SqlType::BOOL),
         };
+        // A date is compared with a timestamp in `day < date '2024-01-01' + interval '1 month'`.
+        if let (Expr::Cast(cast), [Datum::Timestamp(at)]) = (operand, &values[..])
+            && cast.source_type.oid == oids::DATE
+            && at % USECS_PER_DAY == 0
+        {
+            let values = vec![Datum::Date((at / USECS_PER_DAY).try_into().ok()?)];
+            return Some(ConstantTest { operand: &cast.expr, op, values, ty: SqlType::DATE });
+        }
         let is_strict = !ty.is_row() && !values.iter().any(Datum::is_null);
         (is_strict && (1..=LIST_ITEMS_MAX).contains(&values.len())).then_some(ConstantTest {
             operand,

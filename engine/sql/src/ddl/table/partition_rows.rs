@@ -79,9 +79,15 @@ impl Ddl<'_> {
         let (mut pending, mut leaves) = (vec![table], Vec::new());
         while let Some(oid) = pending.pop() {
             self.lock_oid(oid, TableLock::AccessExclusive).await?;
-            let Some(table) = self.view().table(oid).cloned() else { continue };
-            let facts = self.row_facts(&table)?;
-            if condition(&table).is_some_and(|condition| facts.prove(&condition)) {
+            let view = self.view();
+            let Some(table) = view.table(oid).cloned() else { continue };
+            // After ALTER TABLE ONLY ... VALIDATE, a constraint is valid for a table but not for its partitions.
+            let mut is_proven = true;
+            for part in view.table_and_descendants(oid).into_iter().filter_map(|oid| view.table(oid)) {
+                let facts = self.row_facts(part)?;
+                is_proven = is_proven && condition(part).is_some_and(|condition| facts.prove(&condition));
+            }
+            if is_proven {
                 continue;
             }
             match self.view().partitions_with_pending(&table) {

@@ -29,6 +29,7 @@ fn keeps_bytes(from: SqlType, to: SqlType, is_utc: bool) -> bool {
     use oids::{CIDR, CITEXT, INET, TEXT, TIMESTAMP, TIMESTAMPTZ, VARBIT, VARCHAR};
     let is_same_kind = match (from.oid, to.oid) {
         (TEXT | VARCHAR | CITEXT, TEXT | VARCHAR | CITEXT) | (CIDR, INET) | (oids::BIT, VARBIT) => true,
+        (oids::XML, TEXT | VARCHAR) => true,
         (TIMESTAMP, TIMESTAMPTZ) | (TIMESTAMPTZ, TIMESTAMP) => is_utc,
         (from, to) => from == to,
     };
@@ -36,7 +37,10 @@ fn keeps_bytes(from: SqlType, to: SqlType, is_utc: bool) -> bool {
         return is_same_kind;
     }
     // The low 16 bits of a type modifier hold the fractional-second precision. For intervals, the high bits hold the field mask.
-    let fields = |ty: SqlType| (ty.typmod >> 16) & 0x7fff;
+    // Only the smallest field truncates a value. These are the bits from SECOND to YEAR.
+    let smallest = |ty: SqlType| {
+        [12, 11, 10, 3, 1, 2].into_iter().position(|bit: i32| (ty.typmod >> (16 + bit)) & 1 != 0)
+    };
     let digits = |ty: SqlType| (ty.typmod & 0xffff).min(6);
     match to.oid {
         // The padding of char(n) is derived from the declared length, so the same stored bytes could read as
@@ -44,7 +48,9 @@ fn keeps_bytes(from: SqlType, to: SqlType, is_utc: bool) -> bool {
         _ if to.element().unwrap_or(to).oid == oids::BPCHAR => false,
         _ if to.typmod < 0 => true,
         TIMESTAMP | TIMESTAMPTZ | oids::TIME | oids::TIMETZ => digits(to) >= digits(from),
-        oids::INTERVAL => fields(from) & !fields(to) == 0 && digits(to) >= digits(from),
+        oids::INTERVAL => {
+            smallest(to) <= smallest(from) && (smallest(from) > Some(0) || digits(to) >= digits(from))
+        }
         VARCHAR | VARBIT => from.typmod >= 0 && to.typmod >= from.typmod,
         oids::NUMERIC => from
             .precision_and_scale()
