@@ -11,6 +11,7 @@
 
 mod answers;
 mod append;
+mod ddl_matrix;
 mod kills;
 mod player;
 mod postgres;
