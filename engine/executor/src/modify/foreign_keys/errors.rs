@@ -13,6 +13,14 @@ fn shown(table: &TableInfo, columns: &[usize], key: &[Datum]) -> String {
     format!("({})=({})", names.join(", "), values.join(", "))
 }
 
+fn shown_as_referencing(link: &ForeignKeyLink, key: &[Datum]) -> String {
+    shown(
+        &link.referencing_table,
+        &link.foreign_key.columns,
+        link.search_values(key).as_deref().unwrap_or(key),
+    )
+}
+
 pub(super) fn refers_to_nothing(link: &ForeignKeyLink) -> SqlError {
     let (table, name) = (&link.referencing_table.name, &link.foreign_key.name);
     let message = format!("insert or update on table \"{table}\" violates foreign key constraint \"{name}\"");
@@ -20,7 +28,7 @@ pub(super) fn refers_to_nothing(link: &ForeignKeyLink) -> SqlError {
 }
 
 pub(super) fn not_there(link: &ForeignKeyLink, key: &[Datum]) -> SqlError {
-    let key = shown(&link.referencing_table, &link.foreign_key.columns, key);
+    let key = shown_as_referencing(link, key);
     let parent = &link.referenced_table.name;
     refers_to_nothing(link)
         .detail(format!("Key is not present in table \"{parent}\"."))
@@ -33,7 +41,8 @@ pub(super) fn still_needed(link: &ForeignKeyLink, key: &[Datum], view: &CatalogS
     let message = format!(
         "update or delete on table \"{parent}\" violates foreign key constraint \"{name}\" on table \"{child}\""
     );
-    with_referenced_key(violation(link, name, message), link, key)
+    let key = shown(&link.referenced_table, &link.foreign_key.parent_columns, key);
+    with_referenced_key(violation(link, name, message), link, &key)
 }
 
 pub(super) fn partition_still_needed(
@@ -43,11 +52,10 @@ pub(super) fn partition_still_needed(
 ) -> SqlError {
     let (partition, name) = (&link.referenced_table.name, link.name_on_referenced_side(view));
     let message = format!("removing partition \"{partition}\" violates foreign key constraint \"{name}\"");
-    with_referenced_key(violation(link, name, message), link, key)
+    with_referenced_key(violation(link, name, message), link, &shown_as_referencing(link, key))
 }
 
-fn with_referenced_key(error: SqlError, link: &ForeignKeyLink, key: &[Datum]) -> SqlError {
-    let key = shown(&link.referenced_table, &link.foreign_key.parent_columns, key);
+fn with_referenced_key(error: SqlError, link: &ForeignKeyLink, key: &str) -> SqlError {
     let child = &link.referencing_table.name;
     error.detail(format!("Key is still referenced from table \"{child}\".")).row_detail(
         link.referenced_table.oid,

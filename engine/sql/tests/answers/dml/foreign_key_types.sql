@@ -205,11 +205,11 @@ create table c9 (k pair unique);
 
 insert into p9 values ('(1,)'), ('(1,2)');
 
-insert into c9 values ('(1,)'), ('(2,)'), (null);
+insert into c9 values ('(1,)'), ('(2,2)'), (null);
 
 alter table c9 add foreign key (k) references p9;
 
-delete from c9 where k = '(2,)'::pair;
+delete from c9 where k = '(2,2)'::pair;
 
 alter table c9 add foreign key (k) references p9 on delete cascade;
 

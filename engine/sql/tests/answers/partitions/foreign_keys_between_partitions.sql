@@ -1,7 +1,7 @@
 -- Errors name the declaring table, and the constraint that PostgreSQL derives for a referenced partition.
 create table pk (a int, b int, primary key (a, b)) partition by list (a);
 
-create table pk2 partition of pk for values in (2) partition by hash (b);
+create table pk2 partition of pk for values in (2) partition by hash (a);
 
 create table pk21 partition of pk2 for values with (modulus 1, remainder 0);
 
@@ -73,7 +73,7 @@ alter table many add w int default 9, add foreign key (x, w) references pk;
 
 alter table many add w int, add foreign key (x, w) references pk;
 
-alter table pk alter b type int using b;
+alter table pk alter b type numeric;
 
 truncate fk, fk3;
 
