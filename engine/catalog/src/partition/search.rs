@@ -1,7 +1,7 @@
 //! Finds partitions by key and by OID in logarithmic time.
 
 use std::cmp::Ordering;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};
 
 use sextant_values::{Datum, SqlType, compare};
@@ -9,6 +9,7 @@ use sextant_values::{Datum, SqlType, compare};
 use super::{
     PartitionBound, PartitionColumnMap, PartitionEntry, Partitions, Strategy, compare_to_range_bound,
 };
+use crate::snapshot::{LinkKind, Lookup};
 use crate::{CatalogSnapshot, TableInfo, TriggerInfo};
 
 /// The search structures of a [`Partitions`], each built on first use.
@@ -19,6 +20,7 @@ pub(crate) struct PartitionSearch {
     /// The positions of the hash partitions, by modulus and remainder.
     remainders: OnceLock<BTreeMap<u64, BTreeMap<u64, usize>>>,
     leaves: OnceLock<Vec<Arc<TableInfo>>>,
+    linked_tables: OnceLock<BTreeSet<u32>>,
     row_triggers: OnceLock<Vec<Arc<TriggerInfo>>>,
 }
 
@@ -99,14 +101,30 @@ impl Partitions {
     /// Returns the row-level triggers that may fire for a leaf. `view` must be the snapshot that returned the hierarchy.
     pub fn row_triggers(&self, view: &CatalogSnapshot) -> &[Arc<TriggerInfo>] {
         self.search.row_triggers.get_or_init(|| {
-            let (mut tables, mut levels) = (view.partition_ancestors(self.parent_table.oid), vec![self]);
-            while let Some(level) = levels.pop() {
-                tables.extend(level.children.iter().map(|part| part.table.oid));
-                levels.extend(level.children.iter().filter_map(|part| part.subpartitions.as_deref()));
-            }
-            let triggers = tables.into_iter().flat_map(|oid| view.triggers_on(oid));
+            let tables =
+                view.partition_ancestors(self.parent_table.oid).into_iter().chain(self.descendants());
+            let triggers = tables.flat_map(|oid| view.triggers_on(oid));
             triggers.filter(|trigger| trigger.each_row).cloned().collect()
         })
+    }
+
+    /// Makes the plan that is being bound depend on the tables that foreign keys link to any partition.
+    pub fn record_linked_tables(&self, view: &CatalogSnapshot) {
+        let linked = self.search.linked_tables.get_or_init(|| {
+            let referenced = self.leaves().iter().flat_map(|leaf| &leaf.foreign_keys).map(|key| key.parent);
+            let referrers = |oid| view.links.targets(LinkKind::DeclaredReferrer, oid);
+            referenced.chain(self.descendants().into_iter().flat_map(referrers)).collect()
+        });
+        linked.iter().for_each(|oid| Lookup::Relation(*oid).record());
+    }
+
+    fn descendants(&self) -> Vec<u32> {
+        let (mut tables, mut levels) = (Vec::new(), vec![self]);
+        while let Some(level) = levels.pop() {
+            tables.extend(level.children.iter().map(|part| part.table.oid));
+            levels.extend(level.children.iter().filter_map(|part| part.subpartitions.as_deref()));
+        }
+        tables
     }
 }
 

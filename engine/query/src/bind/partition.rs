@@ -105,6 +105,8 @@ impl Binder<'_> {
                 unbound: None,
             });
         };
+        // The plan keeps every binding of a partition, so it must not outlive them.
+        partitions.record_linked_tables(&self.catalog_snapshot);
         Ok(LeafTables {
             unbound: Some(self.hierarchy_traits(&partitions)?),
             partitions: Some(partitions),
