@@ -29,6 +29,7 @@
 //! | [`scaling`] | replicas are autoscaled without disturbing clients |
 //! | [`healing`] | storage nodes repair missing or damaged data from their peers, without an engine |
 //! | [`kept_aging`] | the data folder of format 25 opens intact, and its garbage is purged |
+//! | [`kept_partitions`] | the data folder of format 26 keeps its hash routing and its pending detach |
 //! | [`kept_data`] | data folders of earlier formats open intact |
 //! | [`kept_encodings`] | messages and archive objects keep their encodings |
 //! | [`checking`] | a broken definition affects no others, and `sextant check` shows how to repair it |
@@ -82,6 +83,7 @@ mod health;
 mod kept_aging;
 mod kept_data;
 mod kept_encodings;
+mod kept_partitions;
 mod kubernetes_runner;
 mod large_calls;
 mod large_transactions;
