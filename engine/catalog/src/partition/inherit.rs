@@ -108,14 +108,14 @@ impl CatalogSnapshot {
             }
         };
         let partitioning = Arc::new(Partitioning { strategy: Strategy::List, keys: Vec::new() });
-        let parts = all.into_iter().map(part).collect();
+        let parts: Vec<_> = all.into_iter().map(part).collect();
         Some(Arc::new(Partitions {
             parent_table: table.clone(),
             partitioning,
+            search: super::search::PartitionSearch::new(self, table.oid, &parts),
             children: parts,
             is_inheritance: true,
             load_error: None,
-            search: Default::default(),
         }))
     }
 }

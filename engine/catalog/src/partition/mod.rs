@@ -375,10 +375,10 @@ impl CatalogSnapshot {
         Some(Arc::new(Partitions {
             parent_table: table.clone(),
             partitioning,
+            search: search::PartitionSearch::new(self, table.oid, &parts),
             children: parts,
             is_inheritance: false,
             load_error: broken,
-            search: Default::default(),
         }))
     }
 }

@@ -12,7 +12,7 @@ use super::{
 use crate::snapshot::{LinkKind, Lookup};
 use crate::{CatalogSnapshot, TableInfo, TriggerInfo};
 
-/// The search structures of a [`Partitions`], each built on first use.
+/// The search structures of a [`Partitions`].
 #[derive(Debug, Default)]
 pub(crate) struct PartitionSearch {
     /// The listed values in ascending order, each with the position of its partition.
@@ -21,7 +21,23 @@ pub(crate) struct PartitionSearch {
     remainders: OnceLock<BTreeMap<u64, BTreeMap<u64, usize>>>,
     leaves: OnceLock<Vec<Arc<TableInfo>>>,
     linked_tables: OnceLock<BTreeSet<u32>>,
-    row_triggers: OnceLock<Vec<Arc<TriggerInfo>>>,
+    row_triggers: Vec<Arc<TriggerInfo>>,
+}
+
+impl PartitionSearch {
+    pub(super) fn new(view: &CatalogSnapshot, parent: u32, children: &[PartitionEntry]) -> PartitionSearch {
+        let tables =
+            view.partition_ancestors(parent).into_iter().chain(children.iter().map(|part| part.table.oid));
+        let own = tables.flat_map(|oid| view.triggers_on(oid)).filter(|trigger| trigger.each_row);
+        let below = children
+            .iter()
+            .filter_map(|part| part.subpartitions.as_deref())
+            .flat_map(Partitions::row_triggers);
+        let mut row_triggers: Vec<_> = own.chain(below).cloned().collect();
+        row_triggers.sort_by_key(|trigger| trigger.oid);
+        row_triggers.dedup_by_key(|trigger| trigger.oid);
+        PartitionSearch { row_triggers, ..PartitionSearch::default() }
+    }
 }
 
 fn nulls_last(a: &Datum, b: &Datum, ty: SqlType) -> Ordering {
@@ -98,14 +114,9 @@ impl Partitions {
         leaves.binary_search_by_key(&oid, |leaf| leaf.oid).ok().map(|n| &leaves[n])
     }
 
-    /// Returns the row-level triggers that may fire for a leaf. `view` must be the snapshot that returned the hierarchy.
-    pub fn row_triggers(&self, view: &CatalogSnapshot) -> &[Arc<TriggerInfo>] {
-        self.search.row_triggers.get_or_init(|| {
-            let tables =
-                view.partition_ancestors(self.parent_table.oid).into_iter().chain(self.descendants());
-            let triggers = tables.flat_map(|oid| view.triggers_on(oid));
-            triggers.filter(|trigger| trigger.each_row).cloned().collect()
-        })
+    /// Returns the row-level triggers that may fire for a leaf.
+    pub fn row_triggers(&self) -> &[Arc<TriggerInfo>] {
+        &self.search.row_triggers
     }
 
     /// Makes the plan that is being bound depend on the tables that foreign keys link to any partition.

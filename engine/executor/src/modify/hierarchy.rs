@@ -8,15 +8,17 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use sextant_catalog::{CatalogSnapshot, PartitionBound, Partitions, TableInfo};
-use sextant_query::bind::{Binder, ForeignKeyGraph, HierarchyTraits, LateBound, PartitionConstraint};
+use sextant_catalog::{
+    CatalogSnapshot, PartitionBound, Partitions, TableInfo, TriggerEventSet, TriggerFiringTime,
+};
+use sextant_query::bind::{Binder, ForeignKeyGraph, LateBound, PartitionConstraint, RowConstraints};
 use sextant_session::OpenDatabase;
 use sextant_tables::txn::{TableLock, Transaction};
 use sextant_values::{Datum, SqlResult};
 
 use super::append_only::AppendOnly;
 use super::constraints::check_bound;
-use super::leaves::LeafTable;
+use super::leaves::{HierarchyTraits, LeafTable};
 use crate::ExecCx;
 
 /// A partition at any level, or a table of an inheritance tree.
@@ -64,7 +66,14 @@ impl OpenedTables {
 }
 
 impl Hierarchy {
-    pub(super) fn new(of: Arc<Partitions>, traits: HierarchyTraits) -> Hierarchy {
+    pub(super) fn new(of: Arc<Partitions>, of_parent: &RowConstraints) -> Hierarchy {
+        let on_insert =
+            || of.row_triggers().iter().filter(|one| one.events.contains(TriggerEventSet::INSERT));
+        let traits = HierarchyTraits {
+            has_before_insert_triggers: on_insert().any(|one| one.time == TriggerFiringTime::Before),
+            may_use_session_state: on_insert().any(|one| one.condition.is_some())
+                || of_parent.checks.iter().any(|check| check.condition.uses_session_state()),
+        };
         Hierarchy { of, traits, members: AppendOnly::default(), latest: Mutex::default() }
     }
 

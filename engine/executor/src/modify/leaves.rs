@@ -6,9 +6,7 @@ use std::sync::{Arc, OnceLock};
 
 use sextant_catalog::{PartitionColumnMap, Partitions, RowBatch, TableInfo, is_identity_mapping, stored};
 use sextant_query::bind;
-use sextant_query::bind::{
-    ForeignKeyGraph, HierarchyTraits, PartitionConstraint, PolicyCheck, RowConstraints, Triggers,
-};
+use sextant_query::bind::{ForeignKeyGraph, PartitionConstraint, PolicyCheck, RowConstraints, Triggers};
 use sextant_tables::table::RowId;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
@@ -43,6 +41,14 @@ pub struct TargetLeafTables {
     /// The tables that were bound with the statement. Empty if there is a `hierarchy`.
     all: Vec<LeafTable>,
     hierarchy: Option<Box<Hierarchy>>,
+}
+
+/// What an INSERT must know about partitions before it has bound any.
+#[derive(Debug)]
+pub struct HierarchyTraits {
+    pub has_before_insert_triggers: bool,
+    /// Whether a CHECK constraint of the parent or a trigger's condition may read the session's state, as `currval` does.
+    pub may_use_session_state: bool,
 }
 
 impl LeafTable {
@@ -118,10 +124,18 @@ impl LeafTable {
 }
 
 impl TargetLeafTables {
-    pub fn new(bound: bind::LeafTables) -> TargetLeafTables {
-        let hierarchy = bound.partitions.clone().zip(bound.unbound);
+    pub fn new(mut bound: bind::LeafTables) -> TargetLeafTables {
+        let hierarchy = match (&bound.partitions, &bound.tables[..]) {
+            (Some(of), [(table, constraints, _)]) if table.oid == of.parent_table.oid => {
+                Some(Box::new(Hierarchy::new(of.clone(), constraints)))
+            }
+            _ => None,
+        };
+        if hierarchy.is_some() {
+            bound.tables.clear();
+        }
         TargetLeafTables {
-            hierarchy: hierarchy.map(|(of, traits)| Box::new(Hierarchy::new(of, traits))),
+            hierarchy,
             partitions: bound.partitions,
             above: bound.partition_constraint,
             all: bound.tables.into_iter().map(LeafTable::new).collect(),

@@ -160,7 +160,7 @@ pub use insert::{BoundInsert, InsertSource, resolve_column_positions};
 pub use instead_of::BoundInsteadOfDml;
 pub use late::LateBound;
 pub use merge::{BoundMerge, MergeAction, MergeWhenClause, SourcePresence};
-pub use partition::{HierarchyTraits, LeafTables};
+pub use partition::LeafTables;
 pub use policy::{PolicyCheck, RowSecurityChecks};
 pub(crate) use predicate::mixes_bpchar_and_citext;
 pub(crate) use privileges::extension_function_oid;

@@ -2,9 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{
-    PartitionColumnMap, Partitions, TableInfo, TriggerEventSet, TriggerFiringTime, is_identity_mapping,
-};
+use sextant_catalog::{PartitionColumnMap, Partitions, TableInfo, TriggerFiringTime, is_identity_mapping};
 use sextant_expr::Expr;
 use sextant_expr::rel::Rel;
 use sextant_parser::ast;
@@ -22,18 +20,9 @@ pub struct LeafTables {
     pub partitions: Option<Arc<Partitions>>,
     /// The bounds of a partitioned table that is itself a partition.
     pub partition_constraint: Option<PartitionConstraint>,
-    /// Each leaf table, with its row constraints and the positions of the target's columns in it.
+    /// Each leaf table, with its row constraints and the positions of the target's columns in it. If the only entry is
+    /// the parent of `partitions`, the executor binds each table when a row needs it.
     pub tables: Vec<(Arc<TableInfo>, RowConstraints, PartitionColumnMap)>,
-    /// Set if `tables` is empty because the executor binds each table when a row needs it.
-    pub unbound: Option<HierarchyTraits>,
-}
-
-/// What an INSERT must know about partitions before it has bound any.
-#[derive(Debug)]
-pub struct HierarchyTraits {
-    pub has_before_insert_triggers: bool,
-    /// Whether a CHECK constraint or a trigger's condition may read the session's state, as `currval` does.
-    pub may_use_session_state: bool,
 }
 
 impl Binder<'_> {
@@ -96,36 +85,21 @@ impl Binder<'_> {
                 level.require_key_privileges(view, Some(self.ctx.role()))?;
             }
         }
-        let Some(partitions) = parts else {
-            let own = (0..table.columns.len()).map(Some).collect();
-            return Ok(LeafTables {
-                partitions: None,
-                partition_constraint: None,
-                tables: vec![(table.clone(), self.bind_row_constraints(table)?, own)],
-                unbound: None,
-            });
-        };
-        // The plan keeps every binding of a partition, so it must not outlive them.
-        partitions.record_linked_tables(&self.catalog_snapshot);
-        Ok(LeafTables {
-            unbound: Some(self.hierarchy_traits(&partitions)?),
-            partitions: Some(partitions),
-            partition_constraint: self.partition_constraint(table),
-            tables: Vec::new(),
-        })
-    }
-
-    fn hierarchy_traits(&mut self, of: &Partitions) -> SqlResult<HierarchyTraits> {
-        let triggers = of.row_triggers(&self.catalog_snapshot);
-        self.observes_modifying_ctes |= !self.modifying_ctes.is_empty()
-            && triggers.iter().any(|one| one.time == TriggerFiringTime::Before);
-        let on_insert = || triggers.iter().filter(|one| one.events.contains(TriggerEventSet::INSERT));
-        let mut may_use_session_state = on_insert().any(|one| one.condition.is_some());
-        for check in &of.parent_table.checks {
-            may_use_session_state |= self.bind_stored_check(&of.parent_table, check)?.uses_session_state();
+        let mut constraints = self.bind_row_constraints(table)?;
+        let mut partition_constraint = None;
+        if let Some(parts) = &parts {
+            partition_constraint = constraints.partition_constraint.take();
+            self.observes_modifying_ctes |= !self.modifying_ctes.is_empty()
+                && parts.row_triggers().iter().any(|one| one.time == TriggerFiringTime::Before);
+            // The plan keeps every binding of a partition, so it must not outlive them.
+            parts.record_linked_tables(&self.catalog_snapshot);
         }
-        let has_before_insert_triggers = on_insert().any(|one| one.time == TriggerFiringTime::Before);
-        Ok(HierarchyTraits { has_before_insert_triggers, may_use_session_state })
+        let own = (0..table.columns.len()).map(Some).collect();
+        Ok(LeafTables {
+            partitions: parts,
+            partition_constraint,
+            tables: vec![(table.clone(), constraints, own)],
+        })
     }
 
     /// Binds a partition or child table of `target` for writing. The constraints lack the bounds, which a routed row satisfies.
@@ -165,10 +139,11 @@ impl Binder<'_> {
         table: &Arc<TableInfo>,
         parts: Option<Arc<Partitions>>,
     ) -> SqlResult<LeafTables> {
-        let mut bound = LeafTables { unbound: None, ..self.bind_target_tables(table, parts.clone())? };
+        let mut bound = self.bind_target_tables(table, parts.clone())?;
         if let Some(parts) = parts {
             let all = self.catalog_snapshot.table_and_descendants(table.oid);
             self.table_locks.extend(all.into_iter().map(|oid| (oid, TableLock::RowExclusive)));
+            bound.tables.clear();
             for (leaf, _) in parts.leaf_partitions() {
                 bound.tables.push(self.bind_hierarchy_member(table, leaf.oid)?);
             }
