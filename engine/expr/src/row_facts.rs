@@ -36,6 +36,10 @@ impl RowFacts {
     /// Returns a comparison with a constant in the form that the facts have.
     #[must_use]
     pub fn comparison(operand: &Expr, op: Comparison, value: Datum, ty: SqlType) -> Expr {
+        let (op, value) = match (op, value) {
+            (Comparison::Ne, Datum::Bool(value)) => (Comparison::Eq, Datum::Bool(!value)),
+            other => other,
+        };
         let ty = if ty.oid == oids::VARCHAR { SqlType { oid: oids::TEXT, ..ty } } else { ty };
         Expr::Compare(op, ty, Box::new((without_widening(operand).clone(), Expr::Const(value))))
     }

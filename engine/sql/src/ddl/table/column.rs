@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use sextant_catalog::stored_expr::BinderResolutions;
 use sextant_catalog::{ColumnInfo, NewColumn, TableInfo, stored_expr};
+use sextant_expr::Expr;
 use sextant_parser::ast;
 use sextant_parser::ast::ObjectName;
 use sextant_session::Notice;
@@ -233,7 +234,9 @@ impl Ddl<'_> {
         }
         // For a domain column of an empty table, do not evaluate the default: no row receives it, so it must not cause a domain
         // violation.
-        if column.domain().is_none() || self.has_rows(&table).await? {
+        let is_checked =
+            value.any_subexpr(&mut |part| matches!(part, Expr::Domain(_, rules) if !rules.is_empty()));
+        if column.domain().is_none() || !is_checked || self.has_rows(&table).await? {
             self.binder()?.require_calls(&value)?;
             let snapshot = self.txn.snapshot();
             let mut cx = plain_cx(self.db, self.ctx, self.txn, &snapshot);
