@@ -152,7 +152,7 @@ impl Mirror {
         }
         let (own, source) = (self.copy.allocate_row_ids(0).await?, self.source.allocate_row_ids(0).await?);
         self.copy.allocate_row_ids(source.0.saturating_sub(own.0)).await?;
-        if deadline.is_none() {
+        if deadline.is_none() && self.has_work() {
             // Every commit waits for the log before it, so the mirror stays within two steps of storage.
             let store = system.pool().store();
             let earlier = std::mem::replace(&mut self.logged, store.last());

@@ -13,8 +13,8 @@ use crate::ddl::Ddl;
 
 /// The copies have caught up when a round takes no longer than this.
 const SHORT_ROUND: Duration = Duration::from_millis(50);
-/// The most rounds between two attempts.
-const ROUNDS_MAX: usize = 32;
+/// After this many rounds that were not clearly shorter than the one before, slowing the writers does not help any more.
+const STALLS_MAX: usize = 4;
 /// The first attempt's limit for getting the locks, which doubles with each further attempt.
 const LOCK_WAIT_MIN: Duration = Duration::from_millis(50);
 const LOCK_WAIT_MAX: Duration = Duration::from_millis(400);
@@ -73,16 +73,16 @@ impl Rewrite<'_> {
     /// Copies changed rows until few are left. Writers are slowed down if the rounds do not get shorter by themselves.
     async fn converge(&mut self, ddl: &mut Ddl<'_>) -> SqlResult<()> {
         self.report.enter_phase("catching up");
-        let (mut previous, mut is_throttled) = (Duration::MAX, false);
-        for _ in 0..ROUNDS_MAX {
+        let (mut previous, mut stalls) = (Duration::MAX, 0);
+        while stalls < STALLS_MAX {
             let began = Instant::now();
-            self.throttle.set(is_throttled);
+            self.throttle.set(stalls > 0);
             self.round(ddl, None).await?;
             let took = began.elapsed();
             if took <= SHORT_ROUND {
                 break;
             }
-            is_throttled |= took > previous / 4 * 3;
+            stalls += usize::from(took > previous / 4 * 3);
             previous = took;
         }
         self.throttle.set(false);
