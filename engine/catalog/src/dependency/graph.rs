@@ -74,7 +74,7 @@ impl<'a> Graph<'a> {
             Some(Relation::Sequence(_)) => self.search(BY_NAME),
             // A foreign key mentions only the root of the partitions that it refers to.
             Some(Relation::Table(table)) if table.partition_of.is_some() => {
-                for (referencing, _) in catalog.referencing_foreign_keys(oid) {
+                for (referencing, _) in catalog.declared_foreign_keys_to(oid) {
                     self.load(ObjectId::Relation(referencing.oid));
                 }
             }

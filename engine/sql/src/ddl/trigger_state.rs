@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{ForeignKeyInfo, ObjectAddress, PrivilegeSet, TableInfo, TriggerInfo};
+use sextant_catalog::{
+    ForeignKeyInfo, ObjectAddress, PrivilegeSet, TRIGGER_FIRES_ON_ORIGIN, TableInfo, TriggerInfo,
+};
 use sextant_parser::ast::{FiringState, ObjectName, TriggerSelection};
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
@@ -107,8 +109,14 @@ impl Ddl<'_> {
     /// Sets the firing state of the foreign keys from and to a table, for the table and its partitions.
     async fn set_keys(&mut self, table: &Arc<TableInfo>, below: &[u32], state: &str) -> SqlResult<()> {
         let view = self.view();
-        let referring: Vec<_> =
-            view.referencing_foreign_keys(table.oid).into_iter().map(|(_, key)| key).collect();
+        // Only earlier releases read the states of the keys that partitions inherit. Those that they have stored are kept current.
+        let is_upgraded = self.db.txns.pool().has_online_ddl_format();
+        let referring = view.referencing_foreign_keys(table.oid).into_iter().filter(|(child, key)| {
+            !is_upgraded
+                || view.parent_foreign_key(child.oid, key.oid).is_none()
+                || view.foreign_key_state(key, table.oid) != TRIGGER_FIRES_ON_ORIGIN
+        });
+        let referring: Vec<_> = referring.map(|(_, key)| key).collect();
         let first =
             referring.first().map(|key| ('a', key)).or(table.foreign_keys.first().map(|key| ('c', key)));
         if let Some((end, key)) = first.filter(|_| !self.is_superuser()) {
