@@ -266,7 +266,7 @@ impl CatalogSnapshot {
 
     /// Applies [`TableInfo::require_key_privileges`] to the partitioned tables above and below a table, and to itself if it is one.
     pub fn require_routing_privileges(&self, table: &TableInfo, writer: u32) -> SqlResult<()> {
-        let below = table.partitioning.as_ref().map(|_| self.table_and_descendants(table.oid));
+        let below = table.partitioning.as_ref().map(|_| self.partitioned_levels(table.oid));
         let above = table.partition_of.as_ref().map(|_| self.partition_ancestors(table.oid));
         let tables = below.into_iter().chain(above).flatten().filter_map(|oid| self.table(oid));
         tables

@@ -350,7 +350,15 @@ fn relation_links(relation: Option<&Relation>) -> Vec<Link> {
     links.extend(relation.columns().iter().filter_map(held_by).map(|held| (LinkKind::HeldBy, held, oid)));
     let Relation::Table(table) = relation else { return links };
     links.extend(table.foreign_keys.iter().map(|key| (LinkKind::Referrer, key.parent, oid)));
-    links.extend(table.partition_of.iter().map(|of| (LinkKind::Partition, of.parent, oid)));
+    if let Some(of) = &table.partition_of {
+        links.push((LinkKind::Partition, of.parent, oid));
+        if of.bound == crate::PartitionBound::Default {
+            links.push((LinkKind::DefaultPartition, of.parent, oid));
+        }
+        if table.partitioning.is_some() {
+            links.push((LinkKind::PartitionedPartition, of.parent, oid));
+        }
+    }
     links.extend(table.inherits.iter().map(|parent| (LinkKind::Child, *parent, oid)));
     let keys = table.indexes.iter().flat_map(|index| &index.columns);
     let keys = keys.chain(table.partitioning.iter().flat_map(|by| &by.keys));

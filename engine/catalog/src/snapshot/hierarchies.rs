@@ -8,7 +8,7 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 
 use super::validity::without_recording;
-use super::{CatalogSnapshot, Lookup};
+use super::{CatalogSnapshot, LinkKind, Lookup};
 use crate::{Partitions, Relation, TableInfo};
 
 /// A hierarchy, and the stamp of the whole snapshot that it was built from.
@@ -19,6 +19,24 @@ type Stamped = (u64, Arc<Partitions>);
 pub(super) struct HierarchyCache([Mutex<Option<Stamped>>; 2]);
 
 impl CatalogSnapshot {
+    pub fn default_partition_oid(&self, table: u32) -> Option<u32> {
+        Lookup::Relation(table).record();
+        self.links.targets(LinkKind::DefaultPartition, table).next()
+    }
+
+    /// Returns a table and the partitioned tables below it.
+    pub(crate) fn partitioned_levels(&self, table: u32) -> Vec<u32> {
+        Lookup::Relation(table).record();
+        let (mut levels, mut next) = (vec![table], 0);
+        while let Some(level) = levels.get(next).copied() {
+            levels.extend(
+                self.links.targets(LinkKind::PartitionedPartition, level).filter(|oid| *oid != table),
+            );
+            next += 1;
+        }
+        levels
+    }
+
     /// Invalidates the plans and hierarchies that contain a relation.
     pub(super) fn touch_relation(&mut self, mut oid: u32) {
         // The parents in a damaged catalog may form a cycle.

@@ -49,6 +49,10 @@ pub(crate) enum LinkKind {
     DetachPending,
     /// From such a partition to itself, in the catalog of a transaction whose snapshot is older than the detach.
     StillAttached,
+    /// From a partitioned table to its default partition.
+    DefaultPartition,
+    /// From a partitioned table to a partition that is itself partitioned.
+    PartitionedPartition,
 }
 
 pub(crate) type Link = (LinkKind, u32, u32);

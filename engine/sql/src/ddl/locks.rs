@@ -12,8 +12,7 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use sextant_catalog::{
-    CatalogSnapshot, DependencyTarget, PartitionBound, TableInfo, concurrent_ddl_error, dropped_role,
-    is_concurrent_ddl,
+    CatalogSnapshot, DependencyTarget, TableInfo, concurrent_ddl_error, dropped_role, is_concurrent_ddl,
 };
 use sextant_session::{Notice, OpenDatabase, SessionContext};
 use sextant_tables::txn::{LockWait, RowLock, TableLock, Transaction, TxnError};
@@ -121,14 +120,9 @@ impl Ddl<'_> {
     /// Locks and returns the default partition of an already locked table. Its bound changes whenever another partition is added
     /// or removed.
     pub(super) async fn lock_default_partition(&mut self, table: u32) -> SqlResult<Option<Arc<TableInfo>>> {
-        let is_default = |part: &Arc<TableInfo>| {
-            part.partition_of.as_ref().is_some_and(|of| of.bound == PartitionBound::Default)
-        };
-        let Some(part) = self.view().direct_partitions(table).into_iter().find(is_default) else {
-            return Ok(None);
-        };
-        self.lock_oid(part.oid, TableLock::AccessExclusive).await?;
-        Ok(self.view().table(part.oid).cloned())
+        let Some(oid) = self.view().default_partition_oid(table) else { return Ok(None) };
+        self.lock_oid(oid, TableLock::AccessExclusive).await?;
+        Ok(self.view().table(oid).cloned())
     }
 
     /// Locks an object exclusively to remove it, or in a shared mode to prevent its removal.
