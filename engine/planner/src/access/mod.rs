@@ -137,7 +137,8 @@ pub(super) fn choose(table: &TableInfo, filters: &[Expr], output: Output<'_>) ->
     // Prefer a B-tree scan with an equality, which is assumed to be more selective than the condition of an index method. Otherwise
     // prefer the method, because a range or ordered scan may return every row.
     if !path.index().is_some_and(IndexAccess::has_equality)
-        && Method::BitmapScan.is_enabled()
+        && (Method::BitmapScan.is_enabled()
+            || !Method::SeqScan.is_enabled() && matches!(path, AccessPath::Table))
         && let Some(access) = index_method::choose(table, filters)
         && (path.index().is_none() || !access.has_only_comparisons())
     {
