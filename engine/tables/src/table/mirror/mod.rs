@@ -42,6 +42,8 @@ use crate::txn::{Snapshot, Transaction, TxnError};
 const LEAVES_PER_STEP: usize = 32;
 /// The number of changed rows that are copied under one snapshot.
 const ROWS_PER_STEP: usize = 512;
+/// The same before a deadline, which cannot interrupt the reads and index insertions of a step.
+const ROWS_PER_SHORT_STEP: usize = 32;
 
 /// Converts rows of a table into rows of its copy.
 pub trait RowConverter: Sync {
@@ -185,7 +187,8 @@ impl Mirror {
         pass: &Pass<'_>,
         deadline: Option<Instant>,
     ) -> SqlResult<()> {
-        let keys: Vec<[u8; 8]> = self.round.iter().take(ROWS_PER_STEP).map(row_key).collect();
+        let count = if deadline.is_some() { ROWS_PER_SHORT_STEP } else { ROWS_PER_STEP };
+        let keys: Vec<[u8; 8]> = self.round.iter().take(count).map(row_key).collect();
         let (values, heads) = (read_rows(&self.source, &keys).await?, read_rows(&self.copy, &keys).await?);
         for ((key, value), head) in keys.into_iter().zip(values).zip(heads) {
             let (row, head) = (u64::from_be_bytes(key), head.as_deref().and_then(Version::decode));

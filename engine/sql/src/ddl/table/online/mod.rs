@@ -56,6 +56,8 @@ struct Rewrite<'a> {
     /// The copies of those tables that need more than a catalog change.
     copies: Vec<TableCopy<'a>>,
     throttle: WriteThrottle,
+    /// Whether the writers have once been about as fast as the copies, so that all later rounds slow them down.
+    is_outrun: bool,
     report: RewriteReport,
 }
 
@@ -136,7 +138,7 @@ impl Ddl<'_> {
             copy.fill(self, &report).await?;
         }
         let sequences = self.retyped_sequences(root, goal);
-        Rewrite { goal, tables, sequences, copies, throttle, report }.swap(self).await
+        Rewrite { goal, tables, sequences, copies, throttle, is_outrun: false, report }.swap(self).await
     }
 
     fn locked_table(&mut self, oid: u32) -> SqlResult<Arc<TableInfo>> {

@@ -18,8 +18,8 @@ const STALLS_MAX: usize = 4;
 /// The first attempt's limit for getting the locks, which doubles with each further attempt.
 const LOCK_WAIT_MIN: Duration = Duration::from_millis(50);
 const LOCK_WAIT_MAX: Duration = Duration::from_millis(400);
-/// The limit for copying the last changes under the locks.
-const LAST_ROUND_MAX: Duration = Duration::from_millis(200);
+/// The time for copying the last changes under the locks, in addition to what the lock wait has left over.
+const LAST_ROUND: Duration = Duration::from_millis(200);
 /// The pause after a failed attempt, as a multiple of its duration.
 const PAUSE_FACTOR: u32 = 4;
 /// The time by which a wait outlasts `deadlock_timeout`, before the copies catch up again.
@@ -76,13 +76,14 @@ impl Rewrite<'_> {
         let (mut previous, mut stalls) = (Duration::MAX, 0);
         while stalls < STALLS_MAX {
             let began = Instant::now();
-            self.throttle.set(stalls > 0);
+            self.throttle.set(self.is_outrun);
             self.round(ddl, None).await?;
             let took = began.elapsed();
             if took <= SHORT_ROUND {
                 break;
             }
             stalls += usize::from(took > previous / 4 * 3);
+            self.is_outrun |= stalls > 0;
             previous = took;
         }
         self.throttle.set(false);
@@ -138,9 +139,9 @@ impl Rewrite<'_> {
         lock_wait: Duration,
     ) -> SqlResult<bool> {
         self.report.enter_phase("swapping relation files");
-        let mark = ddl.txn.lock_mark();
+        let (mark, deadline) = (ddl.txn.lock_mark(), Instant::now() + lock_wait + LAST_ROUND);
         let is_swapped = Self::lock(ddl, relations, lock_wait).await?
-            && self.complete_copies(ddl).await?
+            && self.complete_copies(ddl, deadline).await?
             && self.install(ddl).await?;
         if !is_swapped {
             ddl.txn.release_locks_since(mark);
@@ -162,9 +163,9 @@ impl Rewrite<'_> {
         Ok(true)
     }
 
-    async fn complete_copies(&mut self, ddl: &mut Ddl<'_>) -> SqlResult<bool> {
+    async fn complete_copies(&mut self, ddl: &mut Ddl<'_>, deadline: Instant) -> SqlResult<bool> {
         self.retry_undecided();
-        if !self.round(ddl, Some(Instant::now() + LAST_ROUND_MAX)).await? {
+        if !self.round(ddl, Some(deadline)).await? {
             return Ok(false);
         }
         if let Some(copy) = self.copies.iter().find(|copy| copy.mirror.has_undecided_rows()) {
