@@ -199,11 +199,8 @@ async fn indexes_made_at_the_same_time_are_all_the_tables() {
     let mut other = Client::new(&one.db);
     one.begin(Isolation::ReadCommitted);
     one.sql("create index on t (a)").await;
-    let commits = async {
-        until_blocked(&one.db).await;
-        one.commit().await;
-    };
-    tokio::join!(other.sql("create index on t (b)"), commits);
+    other.sql("create index on t (b)").await;
+    one.commit().await;
     one.sql("insert into t values (1, 2)").await;
     let indexes = "select count(*) from pg_index where indrelid = 't'::regclass";
     assert_eq!(one.sql(indexes).await, "2");

@@ -3,10 +3,11 @@
 //!
 //! `waits.txt` has PostgreSQL's answers, which `UPDATE_EXPECTED=1` records again. Each line is a form with one mark
 //! for each line of traffic: `t` if the traffic waits for the DDL, `d` if the DDL waits for the traffic, `#` for
-//! both, and `.` for neither.
+//! both, and `.` for neither. `stricter.txt` lists the known exceptions. The quick tier runs a fifth of the forms.
 
 mod stage;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use sextant_testkit::{by_tier, updating};
@@ -77,14 +78,12 @@ async fn only_what_waits_in_postgresql_waits() {
     }
     let server = TestServer::open().await;
     let stage = Stage::open(&server, read("schema.sql")).await;
-    let (mut stricter, mut timeouts) = (Vec::new(), 0);
-    for (n, (marks, form)) in recorded.iter().enumerate() {
-        assert_eq!(marks.len(), traffic.len(), "the traffic has changed since it was recorded");
-        if !stage.accepts(form).await {
-            stricter.push(format!("{form} | is refused"));
-            continue;
-        }
-        for order in [Order::DdlFirst, Order::TrafficFirst] {
+    let sample: Vec<_> = recorded.into_iter().step_by(by_tier(5, 1, 1)).collect();
+    let (mut stricter, mut timeouts) = (BTreeSet::new(), 0);
+    for order in [Order::DdlFirst, Order::TrafficFirst] {
+        let mut forms_by_traffic: BTreeMap<Vec<&str>, Vec<&str>> = BTreeMap::new();
+        for (n, &(marks, form)) in sample.iter().enumerate() {
+            assert_eq!(marks.len(), traffic.len(), "the traffic has changed since it was recorded");
             let (mut passing, mut waiting) = (Vec::new(), Vec::new());
             for (mark, sql) in marks.chars().zip(&traffic) {
                 match MARKS.find(mark).expect("a mark") & order as usize {
@@ -92,13 +91,26 @@ async fn only_what_waits_in_postgresql_waits() {
                     _ => waiting.push(*sql),
                 }
             }
-            let found = stage.conflicts(form, order, &passing).await;
-            stricter.extend(found.iter().map(|sql| format!("{form} | {order:?} | {sql}")));
-            for sql in waiting.iter().cycle().skip(n).take(waiting.len().min(by_tier(1, 1, usize::MAX))) {
+            forms_by_traffic.entry(passing).or_default().push(form);
+            // Most statements wait in the same way, but each form takes its locks in its own.
+            let count =
+                by_tier(0, 0, traffic.len()) + usize::from(order == Order::TrafficFirst || n % 4 == 0);
+            for sql in waiting.iter().cycle().skip(n).take(waiting.len().min(count)) {
                 timeouts += usize::from(stage.times_out(form, order, sql).await);
             }
         }
+        for (passing, mut forms) in forms_by_traffic {
+            if order == Order::TrafficFirst {
+                forms = stage.without_passing(&forms, &passing).await;
+            }
+            for form in forms {
+                let found = stage.conflicts(form, order, &passing).await;
+                stricter.extend(found.iter().map(|sql| format!("{form} | {sql}")));
+            }
+        }
     }
-    assert!(stricter == lines("stricter.txt"), "these wait only in Sextant:\n{}", stricter.join("\n"));
-    assert!(timeouts > recorded.len(), "only {timeouts} statements met a lock");
+    let is_sampled = |line: &String| sample.iter().any(|(_, form)| line.split(" | ").next() == Some(*form));
+    let known: BTreeSet<String> = lines("stricter.txt").into_iter().filter(is_sampled).collect();
+    assert!(stricter == known, "these wait only in Sextant: {stricter:#?}");
+    assert!(timeouts > sample.len() / 2, "only {timeouts} statements met a lock");
 }

@@ -86,6 +86,21 @@ impl Stage {
         }
     }
 
+    /// Returns the forms that may wait for `traffic`, which runs only once for all of them.
+    pub(super) async fn without_passing<'f>(&self, forms: &[&'f str], traffic: &[&str]) -> Vec<&'f str> {
+        let together = traffic.join("; ");
+        let (mut left, in_block): (Vec<&str>, Vec<&str>) =
+            forms.iter().copied().partition(|form| obstacle(form).is_some());
+        self.application.run(&format!("begin; {together}")).await;
+        for form in in_block {
+            self.begin_ddl(form).await;
+            left.extend(self.waits(&self.admin, (form, &together), Stop::Cancel).await.then_some(form));
+            self.undo_ddl(form).await;
+        }
+        self.application.run("rollback").await;
+        left
+    }
+
     /// Whether `lock_timeout` ends the second statement. Panics if that statement does not end at all.
     pub(super) async fn times_out(&self, form: &str, order: Order, sql: &str) -> bool {
         !self.waiting(form, order, &[sql], Stop::LockTimeout).await.is_empty()
@@ -129,7 +144,8 @@ impl Stage {
 
     async fn undo_ddl(&self, form: &str) {
         self.admin.run("rollback; reset lock_timeout").await;
-        if obstacle(form).is_some() {
+        // The other forms outside a transaction block leave the definitions as they were.
+        if obstacle(form).is_some() && form.contains("concurrently") {
             self.admin.run(&self.schema).await;
         }
     }
