@@ -84,6 +84,7 @@ async fn run_by_partition(
     db.catalog.commit_ddl_step(txn).await?;
     for (table, indexes) in targets {
         let mut txn = step();
+        txn.wait_for_lockers(&[table.oid], TableLock::Share).await?;
         Ddl::new(db, ctx, &mut txn, &mut notices).lock_oid(table.oid, TableLock::AccessExclusive).await?;
         let Some(table) = db.catalog.view(Some(&mut txn)).table(table.oid).cloned() else { continue };
         db.catalog.rebuild_indexes(&mut txn, &table, &indexes, ctx.maintenance_memory()).await?;
@@ -226,6 +227,10 @@ impl Ddl<'_> {
             }
             let named = ObjectAddress::Relation(found.as_ref().map_or(oid, Relation::oid), 0);
             self.must_maintain(named)?;
+            // As in PostgreSQL, readers do not queue behind a REINDEX that waits for a writer.
+            if lock == TableLock::AccessExclusive {
+                self.txn.wait_for_lockers(&[oid], TableLock::Share).await?;
+            }
             self.lock_with_partitions(oid, lock).await?;
             // Look the relation up again now that the lock is held.
             let view = self.view();
