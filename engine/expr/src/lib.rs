@@ -75,6 +75,7 @@ pub use routine::{
 };
 pub use row_codec::encode_values;
 pub use row_facts::RowFacts;
+pub use row_facts::negator;
 pub use scan_keys::{KeyCx, WaitingKeys};
 pub use sequence::next_value;
 pub use set_returning::{ColumnMapping, FunctionScanItem, RowsSource, SetReturningCall};

@@ -122,7 +122,7 @@ impl ConstantTest<'_> {
     }
 }
 
-fn negator(op: Comparison) -> Comparison {
+pub fn negator(op: Comparison) -> Comparison {
     match op {
         Comparison::Eq => Comparison::Ne,
         Comparison::Ne => Comparison::Eq,

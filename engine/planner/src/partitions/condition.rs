@@ -1,20 +1,27 @@
 //! Extracts from a scan's filters what they say about a partition key.
 
 use sextant_catalog::IndexColumn;
-use sextant_expr::Expr;
-use sextant_values::Comparison;
+use sextant_expr::{Cast, Expr, negator};
+use sextant_values::{Comparison, SqlType, oids};
 
 use crate::access::Bounds;
-use crate::term::{Term, TermKind, term, terms};
+use crate::term::{Term, TermKind, is_value_of, term, terms};
 
-/// A restriction on one key column. Only `Null` allows NULL.
+/// A restriction on one key column. Only `Null` and `NoElementOf` allow NULL.
 #[derive(Debug)]
 pub(super) enum Restriction {
     OneOf(Vec<Expr>),
     /// The key equals an element of this array.
     AnyOf(Expr),
     NoneOf(Vec<Expr>),
+    NoElementOf(Expr),
     Within(Vec<Bounds>),
+    /// A `date` or `timestamp` key is compared with a `timestamp`. If that `is_zoned`, it is the local time of a `timestamptz`.
+    Time {
+        op: Comparison,
+        value: Expr,
+        is_zoned: bool,
+    },
     Null,
 }
 
@@ -48,9 +55,55 @@ impl Restriction {
     fn of_negated(kind: &TermKind<'_>) -> Option<Restriction> {
         match Restriction::of(kind)? {
             Restriction::OneOf(values) => Some(Restriction::NoneOf(values)),
+            Restriction::AnyOf(array) => Some(Restriction::NoElementOf(array)),
             _ => None,
         }
     }
+
+    /// Returns the restriction for `left op value`, if `left` casts the key to a timestamp type.
+    fn of_time(key: &IndexColumn, left: &Expr, op: Comparison, value: &Expr) -> Option<Restriction> {
+        let Expr::Cast(cast) = left else { return None };
+        let is_zoned = match (key.ty.oid, cast.target_type.oid) {
+            (oids::DATE, oids::TIMESTAMP) => false,
+            (oids::DATE | oids::TIMESTAMP, oids::TIMESTAMPTZ) => true,
+            _ => return None,
+        };
+        if !is_value_of(key, &cast.expr) || !value.is_runtime_constant() {
+            return None;
+        }
+        let mut value = value.clone();
+        if is_zoned {
+            let (source_type, target_type) = (SqlType::TIMESTAMPTZ, SqlType::TIMESTAMP);
+            value = Expr::Cast(Box::new(Cast {
+                expr: value,
+                source_type,
+                target_type,
+                is_compared: false,
+                ..Cast::clone(cast)
+            }));
+        }
+        Some(Restriction::Time { op, value, is_zoned })
+    }
+}
+
+/// Moves a NOT one level down into `condition`.
+fn negated(condition: &Expr) -> Option<Expr> {
+    let each = |parts: &[Expr]| parts.iter().map(|part| Expr::Not(Box::new(part.clone()))).collect();
+    Some(match condition {
+        Expr::Not(inner) => Expr::clone(inner),
+        Expr::And(parts) => Expr::Or(each(parts)),
+        Expr::Or(parts) => Expr::And(each(parts)),
+        Expr::Compare(op, ty, sides) if !ty.is_row() => Expr::Compare(negator(*op), *ty, sides.clone()),
+        Expr::In(key, list, ty, is_negated) => Expr::In(key.clone(), list.clone(), *ty, !is_negated),
+        Expr::IsNull(is_negated, key) => Expr::IsNull(!is_negated, key.clone()),
+        Expr::IsBool(value, is_negated, key) => Expr::IsBool(*value, !is_negated, key.clone()),
+        Expr::Quantified(of) => {
+            let mut opposite = of.clone();
+            (opposite.requires_all, opposite.comparison) = (!of.requires_all, negated(&of.comparison)?);
+            Expr::Quantified(opposite)
+        }
+        _ => return None,
+    })
 }
 
 impl KeyCondition {
@@ -76,16 +129,29 @@ impl KeyCondition {
                     self.add_terms(keys, terms(filter), Restriction::of);
                 }
             }
-            Expr::Compare(Comparison::Ne, ty, sides) => {
-                let equality = Expr::Compare(Comparison::Eq, *ty, sides.clone());
-                self.add_terms(keys, term(&equality), Restriction::of_negated);
+            Expr::Not(inner) => match negated(inner) {
+                Some(condition) => self.add(keys, &condition),
+                None => self.add_terms(keys, term(filter), Restriction::of),
+            },
+            Expr::IsBool(value, true, key) => {
+                let others = vec![Expr::IsBool(!value, false, key.clone()), Expr::IsNull(false, key.clone())];
+                self.add(keys, &Expr::Or(others));
             }
-            Expr::In(key, list, ty, true) => {
-                let membership = Expr::In(key.clone(), list.clone(), *ty, false);
-                self.add_terms(keys, term(&membership), Restriction::of_negated);
+            Expr::Compare(Comparison::Ne, ..) | Expr::In(.., true) => self.add_exclusion(keys, filter),
+            Expr::Quantified(of) if of.requires_all => self.add_exclusion(keys, filter),
+            Expr::Compare(op, _, sides) => {
+                for (key, column) in keys.iter().zip(&mut self.columns) {
+                    column.extend(Restriction::of_time(key, &sides.0, *op, &sides.1));
+                    column.extend(Restriction::of_time(key, &sides.1, op.commutator(), &sides.0));
+                }
+                self.add_terms(keys, term(filter), Restriction::of);
             }
             _ => self.add_terms(keys, term(filter), Restriction::of),
         }
+    }
+
+    fn add_exclusion(&mut self, keys: &[IndexColumn], filter: &Expr) {
+        self.add_terms(keys, negated(filter).as_ref().and_then(term), Restriction::of_negated);
     }
 
     fn add_terms<'a>(
@@ -112,7 +178,9 @@ impl KeyCondition {
         for restriction in self.columns.iter().flatten() {
             match restriction {
                 Restriction::OneOf(values) | Restriction::NoneOf(values) => values.iter().for_each(&mut *f),
-                Restriction::AnyOf(array) => f(array),
+                Restriction::AnyOf(value)
+                | Restriction::NoElementOf(value)
+                | Restriction::Time { value, .. } => f(value),
                 Restriction::Within(ranges) => {
                     let ends = ranges.iter().flat_map(|range| range.lower.iter().chain(&range.upper));
                     ends.for_each(|(value, _)| f(value));

@@ -27,7 +27,12 @@ const LAYOUTS: [(&str, &[&str]); 4] = [
     ),
 ];
 
-const CONDITIONS: [&str; 18] = [
+const CONDITIONS: [&str; 23] = [
+    "not (a < $1 or b = $2)",
+    "not (a in ($1, 2) and b >= $2)",
+    "a <> all (array[$1, $2])",
+    "not a = any (array_remove(array[$1], $2))",
+    "(a > $1) is not true and not b <> $2",
     "a = $1 and b = $2",
     "a >= $1 and a < $2",
     "a > $1 and a <= $2",
@@ -83,6 +88,33 @@ async fn pruning_keeps_every_matching_row() {
             let lateral = query.replace("$1", "x").replace("$2", "y");
             let wrong = c.sql(&format!("select count(*) from plain o (x, y) where ({lateral}) <> 0")).await;
             assert_eq!(wrong, "0", "{key}: {condition}");
+        }
+        c.sql("drop table t").await;
+    }
+}
+
+#[tokio::test]
+async fn a_key_is_pruned_by_values_of_a_wider_time_type() {
+    let mut c = fresh().await;
+    for key in ["date", "timestamp"] {
+        c.sql(&format!("create table t (k {key}) partition by range (k)")).await;
+        for day in 1..8 {
+            let bound = format!("from ('2020-01-0{day}') to ('2020-01-0{}')", day + 1);
+            c.sql(&format!("create table t{day} partition of t for values {bound}")).await;
+        }
+        c.sql("insert into t select date '2020-01-01' + n from generate_series(0, 6) n").await;
+        for ty in ["timestamp", "timestamptz"] {
+            for (op, counts) in [("<", "3 4"), ("<=", "4 4"), ("=", "1 0"), (">=", "4 3"), (">", "3 3")] {
+                let count =
+                    |time: &str| format!("(select count(*) from t where k {op} {ty} '2020-01-04 {time}')");
+                let found = c.sql(&format!("select {} || ' ' || {}", count("00:00"), count("12:00"))).await;
+                assert_eq!(found, counts, "{key} {op} {ty}");
+            }
+            // Reading the first partition would divide by zero.
+            let guarded = format!(
+                "select count(*) from t where 9 / (k::date - '2020-01-01') > 0 and k >= {ty} '2020-01-04'"
+            );
+            assert_eq!(c.sql(&guarded).await, "4");
         }
         c.sql("drop table t").await;
     }
