@@ -1,8 +1,9 @@
 //! CREATE SCHEMA and its elements, and ALTER SCHEMA.
 
-use sextant_catalog::{DependencyTarget, ObjectAddress, PG_CATALOG, PrivilegeSet, Relation};
+use sextant_catalog::{ObjectAddress, PG_CATALOG, PrivilegeSet, Relation};
 use sextant_parser::ast::{CreateSchema, ObjectName, Statement};
 use sextant_session::Notice;
+use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::{Ddl, undefined_schema};
@@ -75,8 +76,8 @@ impl Ddl<'_> {
             let message = format!("schema \"{to}\" already exists");
             return Err(SqlError::new(sqlstate::DUPLICATE_SCHEMA, message));
         }
-        // As in PostgreSQL, wait for transactions that create objects in the schema.
-        self.lock_to_remove(DependencyTarget::Local(oid)).await?;
+        // Objects that other transactions are creating get the new name when their changes are applied.
+        self.lock_oid(oid, TableLock::ShareUpdateExclusive).await?;
         for relation in view.relations_in(oid) {
             if let Relation::Sequence(sequence) = relation {
                 self.reference_sequence_by_oid(sequence.oid).await?;

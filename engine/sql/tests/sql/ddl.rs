@@ -214,6 +214,21 @@ async fn indexes_made_at_the_same_time_are_all_the_tables() {
 }
 
 #[tokio::test]
+async fn a_table_follows_a_schema_that_is_renamed_before_its_commit() {
+    let store = MemoryStore::new();
+    let mut one = open(&store).await;
+    one.sql("create schema s").await;
+    let mut other = Client::new(&one.db);
+    one.begin(Isolation::ReadCommitted);
+    one.run(&["create type s.e as enum ('x')", "create table s.t (id serial, e s.e default 'x'::s.e)"]).await;
+    other.sql("alter schema s rename to z").await;
+    one.commit().await;
+    let insert = [("insert into z.t default values returning e", "x")];
+    other.check(&insert).await;
+    open(&store.crash_after(store.batches().len())).await.check(&insert).await;
+}
+
+#[tokio::test]
 async fn an_indexed_function_cannot_come_to_read_a_table() {
     let mut c = open(&MemoryStore::new()).await;
     let function = |body: &str| {
