@@ -230,12 +230,14 @@ async fn partitions_are_swapped_together() {
 #[tokio::test(flavor = "multi_thread")]
 async fn what_cannot_run_online_is_refused_with_its_reason() {
     let (front, c) = with_table().await;
-    ask(&c, "create table slots (n int, exclude (n with =))").await;
+    ask(&c, "create table slots (n int, m int, exclude (n with =, (m / 2) with =))").await;
     let client = migrator(&front).await;
+    ask(&client, "alter table slots alter n type bigint").await;
     for (sql, reason) in [
         ("alter table t alter id type bigint using id + 1", "foreign key \"child_id_fkey\""),
         ("alter table child alter id type bigint using id + 1", "foreign key \"child_id_fkey\""),
         ("alter table slots alter n type bigint using n / 2", "exclusion constraint"),
+        ("alter table slots alter m type numeric", "exclusion constraint"),
         ("alter table t alter n type float8 using random()", "volatile"),
         ("alter table t alter n type bigint, alter n set not null", "combined only with"),
         ("alter table t add luck float8 default random()", "only ALTER COLUMN TYPE and VACUUM FULL"),

@@ -1,7 +1,8 @@
 //! The definition that an online rewrite gives a table, and the reasons why it may be unable to.
 
-use sextant_catalog::TableInfo;
+use sextant_catalog::{IndexColumn, IndexInfo, TableInfo};
 use sextant_expr::Expr;
+use sextant_expr::immutable::index_expr_tree;
 use sextant_parser::ast::AlterTableAction as Action;
 use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 
@@ -51,6 +52,20 @@ fn keeps_number(n: usize, value: &Expr) -> bool {
     }
 }
 
+/// Whether an expression or the predicate of an index reads column `n`. Its result may depend on the type, as that of a division does.
+fn computes_with(index: &IndexInfo, n: usize) -> bool {
+    let mut columns = Vec::new();
+    for key in index.columns.iter().filter_map(IndexColumn::expression).chain(&index.predicate) {
+        index_expr_tree(key).collect_columns(&mut columns);
+    }
+    columns.contains(&n)
+}
+
+fn may_violate(table: &TableInfo, n: usize, kind: &str, name: &str) -> SqlError {
+    let column = &table.columns[n].name;
+    refusal(table, &format!("the new values of column \"{column}\" may violate {kind} \"{name}\""))
+}
+
 impl Ddl<'_> {
     /// Returns the table's new definition, and the expressions that compute its retyped columns from the old row.
     pub(super) async fn online_target(
@@ -88,8 +103,17 @@ impl Ddl<'_> {
                     "the USING expression is volatile, and a row may be converted more than once",
                 ));
             }
-            if !keeps_number(*n, value) && !self.keeps_values(&table, &changed, *n, value) {
-                self.refuse_constraints_across_rows(&table, *n)?;
+            let keeps_equality = keeps_number(*n, value) || self.keeps_values(&table, &changed, *n, value);
+            let keeps_type = table.columns[*n].ty.oid == changed.columns[*n].ty.oid;
+            for index in
+                table.indexes.iter().filter(|index| index.exclusion.is_some() && index.inputs.contains(n))
+            {
+                if !keeps_equality || !keeps_type && computes_with(index, *n) {
+                    return Err(may_violate(&table, *n, "exclusion constraint", &index.name));
+                }
+            }
+            if !keeps_equality {
+                self.refuse_foreign_keys_on(&table, *n)?;
             }
         }
         Ok((changed, values))
@@ -106,17 +130,9 @@ impl Ddl<'_> {
         alter.actions.iter().filter_map(sequence).collect()
     }
 
-    /// Rejects new values for a column that has a foreign key or an exclusion constraint. Writers enforce those only for the old values.
-    fn refuse_constraints_across_rows(&mut self, table: &TableInfo, n: usize) -> SqlResult<()> {
+    /// Rejects new values for a column of a foreign key, which writers enforce only for the old values.
+    fn refuse_foreign_keys_on(&mut self, table: &TableInfo, n: usize) -> SqlResult<()> {
         let (view, column) = (self.view(), &table.columns[n].name);
-        let refused = |kind: &str, name: &str| {
-            refusal(table, &format!("the new values of column \"{column}\" may violate {kind} \"{name}\""))
-        };
-        if let Some(index) =
-            table.indexes.iter().find(|index| index.exclusion.is_some() && index.inputs.contains(&n))
-        {
-            return Err(refused("exclusion constraint", &index.name));
-        }
         let outgoing = table.foreign_keys.iter().filter(|key| key.columns.contains(&n)).cloned();
         let incoming =
             view.referencing_foreign_keys(table.oid).into_iter().map(|(_, key)| key).filter(|key| {
@@ -124,7 +140,7 @@ impl Ddl<'_> {
                 referenced.is_some_and(|n| key.parent_columns.contains(&n))
             });
         match outgoing.chain(incoming).find(|key| key.valid) {
-            Some(key) => Err(refused("foreign key", &key.name).hint(
+            Some(key) => Err(may_violate(table, n, "foreign key", &key.name).hint(
                 "Drop the constraint, change the type, add the constraint as NOT VALID, and validate it.",
             )),
             None => Ok(()),
