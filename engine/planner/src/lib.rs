@@ -49,6 +49,7 @@ mod system_join;
 mod system_scan;
 mod table_scan;
 mod term;
+mod time_bounds;
 mod unoptimized;
 mod waiting_keys;
 mod window;

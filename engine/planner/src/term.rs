@@ -7,6 +7,7 @@ use sextant_values::{Comparison, Datum, SqlType};
 
 use super::access::{Bounds, KeyValues};
 use super::system_scan::regex_start;
+use super::time_bounds::WidenedTime;
 
 /// The most branches of an OR that get their own key ranges.
 const BRANCHES_MAX: usize = 10_000;
@@ -36,13 +37,19 @@ pub(super) enum TermKind<'a> {
     InSubquery(usize),
     /// The value lies in one of these ranges.
     Ranges(Vec<Bounds>),
+    /// The value lies in this range, which other conditions may narrow.
+    Within(Bounds),
 }
 
 /// Returns the indexable conditions that `filter` implies.
 pub(super) fn terms(filter: &Expr) -> Vec<Term<'_>> {
     match filter {
         Expr::Or(ways) => either(ways),
-        _ => term(filter).into_iter().collect(),
+        _ => {
+            let own = term(filter);
+            let below_cast = own.as_ref().and_then(Term::below_time_cast);
+            own.into_iter().chain(below_cast).collect()
+        }
     }
 }
 
@@ -200,7 +207,20 @@ fn range_of(of: &Expr, ty: SqlType, way: &Expr) -> Option<Bounds> {
     (bounds.ends() > 0).then_some(bounds)
 }
 
-impl Term<'_> {
+impl<'a> Term<'a> {
+    /// Returns what this condition implies for a `date` or `timestamp` that it casts to a wider type.
+    fn below_time_cast(&self) -> Option<Term<'a>> {
+        let time = WidenedTime::of(self.of)?;
+        let kind = match self.kind {
+            TermKind::Compare(op, value) => TermKind::Within(time.range(op, value)),
+            TermKind::In(list) if list.len() <= BRANCHES_MAX => {
+                TermKind::Ranges(list.iter().map(|value| time.range(Comparison::Eq, value)).collect())
+            }
+            _ => return None,
+        };
+        Some(Term { of: time.key, kind, compared: Some(time.key_type()) })
+    }
+
     /// Whether this condition can be evaluated with the index column `part`.
     pub(super) fn matches_index_column(&self, part: &IndexColumn) -> bool {
         let is_equality = match &self.kind {
@@ -210,7 +230,7 @@ impl Term<'_> {
             TermKind::Ranges(ranges) => ranges.iter().all(|of| of.lower.is_some() && of.lower == of.upper),
             // A composite value whose fields are all NULL is NULL too, and one with any NULL field is not "NOT NULL".
             TermKind::Null | TermKind::NotNull if part.ty.is_row() => return false,
-            TermKind::Null | TermKind::NotNull => false,
+            TermKind::Null | TermKind::NotNull | TermKind::Within(_) => false,
         };
         let is_ordered_as = |compared: SqlType| {
             let by_order = part.ty.text_order() == compared.text_order();
@@ -232,7 +252,9 @@ impl Term<'_> {
             TermKind::AnyOf(array) => KeyValues::Elements(array.clone()),
             TermKind::InSubquery(n) => KeyValues::Subquery(n),
             TermKind::Null => KeyValues::Null,
-            TermKind::Compare(..) | TermKind::NotNull | TermKind::Ranges(_) => return None,
+            TermKind::Compare(..) | TermKind::NotNull | TermKind::Ranges(_) | TermKind::Within(_) => {
+                return None;
+            }
         })
     }
 

@@ -7,7 +7,7 @@ use sextant_expr::Expr;
 use sextant_values::key;
 
 use super::index::{Bounds, IndexAccess, KeyValues, VALUES_FEW};
-use crate::term::{Term, TermKind, branches, term};
+use crate::term::{Term, TermKind, branches};
 
 /// The most combinations of other columns' values beside a list that may be long, and beside each branch of an OR.
 const COMBINATIONS_FEW: usize = 16;
@@ -41,7 +41,7 @@ pub(super) fn with_alternatives(index: &Arc<IndexInfo>, filters: &[Expr], terms:
         let branches = branches(filter)?;
         let shared: Vec<&Term<'_>> = terms.iter().filter(is_shared).take(SHARED_TERMS_MAX).collect();
         let of_branch = |conditions: &Vec<&Expr>| {
-            let own = conditions.iter().filter_map(|condition| term(condition));
+            let own = conditions.iter().flat_map(|condition| crate::term::terms(condition));
             let one = key_conditions(index, &own.chain(shared.iter().copied().cloned()).collect::<Vec<_>>());
             (depth(&one) > 2 * access.equality_prefix.len() && one.many_values().is_none()).then_some(one)
         };
@@ -115,14 +115,19 @@ fn has_room_for(access: &IndexAccess, count: Option<usize>) -> bool {
 /// Returns the ranges that the conditions on one column allow, or an empty list if they do not restrict it. A range without ends
 /// excludes only NULL.
 fn bounds<'t>(of_column: impl Iterator<Item = &'t Term<'t>>) -> Vec<Bounds> {
-    let (mut one, mut is_not_null) = (Bounds::default(), false);
+    let (mut one, mut inexact, mut is_not_null) = (Bounds::default(), Vec::new(), false);
     for term in of_column {
         match &term.kind {
             TermKind::Ranges(several) => return several.clone(),
             TermKind::Compare(op, value) => one.narrow(*op, value),
+            TermKind::Within(range) => inexact.push(range),
             TermKind::NotNull => is_not_null = true,
             TermKind::In(_) | TermKind::AnyOf(_) | TermKind::InSubquery(_) | TermKind::Null => {}
         }
+    }
+    for range in inexact {
+        one.lower = one.lower.or_else(|| range.lower.clone());
+        one.upper = one.upper.or_else(|| range.upper.clone());
     }
     if one.ends() > 0 || is_not_null { vec![one] } else { Vec::new() }
 }

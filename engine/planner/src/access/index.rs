@@ -8,7 +8,7 @@ use sextant_values::Comparison;
 use sextant_values::key::KeyOrder;
 
 use crate::ordering::WantedOrder;
-use crate::term::{TermKind, is_value_of, terms};
+use crate::term::{TermKind, is_value_of, term};
 
 /// The set of values that an index column must equal.
 #[derive(Debug)]
@@ -165,11 +165,7 @@ impl IndexAccess {
     /// Whether every row in the scanned ranges satisfies `filter`. Comparisons qualify only for types whose keys
     /// compare exactly like their values.
     pub(super) fn enforces(&self, filter: &Expr) -> bool {
-        if matches!(filter, Expr::Or(_)) {
-            return false;
-        }
-        let terms = terms(filter);
-        let [term] = terms.as_slice() else { return false };
+        let Some(term) = term(filter) else { return false };
         let Some(at) = self.index.columns.iter().position(|part| term.matches_index_column(part)) else {
             return false;
         };

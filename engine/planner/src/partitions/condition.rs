@@ -1,11 +1,11 @@
 //! Extracts from a scan's filters what they say about a partition key.
 
 use sextant_catalog::IndexColumn;
-use sextant_expr::{Cast, Expr, negator};
-use sextant_values::{Comparison, SqlType, oids};
+use sextant_expr::{Expr, negator};
+use sextant_values::Comparison;
 
 use crate::access::Bounds;
-use crate::term::{Term, TermKind, is_value_of, term, terms};
+use crate::term::{Term, TermKind, term, terms};
 
 /// A restriction on one key column. Only `Null` and `NoElementOf` allow NULL.
 #[derive(Debug)]
@@ -16,12 +16,6 @@ pub(super) enum Restriction {
     NoneOf(Vec<Expr>),
     NoElementOf(Expr),
     Within(Vec<Bounds>),
-    /// A `date` or `timestamp` key is compared with a `timestamp`. If that `is_zoned`, it is the local time of a `timestamptz`.
-    Time {
-        op: Comparison,
-        value: Expr,
-        is_zoned: bool,
-    },
     Null,
 }
 
@@ -46,6 +40,7 @@ impl Restriction {
             TermKind::In(values) => Restriction::OneOf(values.to_vec()),
             TermKind::AnyOf(array) => Restriction::AnyOf((*array).clone()),
             TermKind::Ranges(ranges) => Restriction::Within(ranges.clone()),
+            TermKind::Within(range) => Restriction::Within(vec![range.clone()]),
             TermKind::Null => Restriction::Null,
             TermKind::NotNull => Restriction::NoneOf(Vec::new()),
             TermKind::InSubquery(_) => return None,
@@ -58,31 +53,6 @@ impl Restriction {
             Restriction::AnyOf(array) => Some(Restriction::NoElementOf(array)),
             _ => None,
         }
-    }
-
-    /// Returns the restriction for `left op value`, if `left` casts the key to a timestamp type.
-    fn of_time(key: &IndexColumn, left: &Expr, op: Comparison, value: &Expr) -> Option<Restriction> {
-        let Expr::Cast(cast) = left else { return None };
-        let is_zoned = match (key.ty.oid, cast.target_type.oid) {
-            (oids::DATE, oids::TIMESTAMP) => false,
-            (oids::DATE | oids::TIMESTAMP, oids::TIMESTAMPTZ) => true,
-            _ => return None,
-        };
-        if !is_value_of(key, &cast.expr) || !value.is_runtime_constant() {
-            return None;
-        }
-        let mut value = value.clone();
-        if is_zoned {
-            let (source_type, target_type) = (SqlType::TIMESTAMPTZ, SqlType::TIMESTAMP);
-            value = Expr::Cast(Box::new(Cast {
-                expr: value,
-                source_type,
-                target_type,
-                is_compared: false,
-                ..Cast::clone(cast)
-            }));
-        }
-        Some(Restriction::Time { op, value, is_zoned })
     }
 }
 
@@ -139,14 +109,7 @@ impl KeyCondition {
             }
             Expr::Compare(Comparison::Ne, ..) | Expr::In(.., true) => self.add_exclusion(keys, filter),
             Expr::Quantified(of) if of.requires_all => self.add_exclusion(keys, filter),
-            Expr::Compare(op, _, sides) => {
-                for (key, column) in keys.iter().zip(&mut self.columns) {
-                    column.extend(Restriction::of_time(key, &sides.0, *op, &sides.1));
-                    column.extend(Restriction::of_time(key, &sides.1, op.commutator(), &sides.0));
-                }
-                self.add_terms(keys, term(filter), Restriction::of);
-            }
-            _ => self.add_terms(keys, term(filter), Restriction::of),
+            _ => self.add_terms(keys, terms(filter), Restriction::of),
         }
     }
 
@@ -178,9 +141,7 @@ impl KeyCondition {
         for restriction in self.columns.iter().flatten() {
             match restriction {
                 Restriction::OneOf(values) | Restriction::NoneOf(values) => values.iter().for_each(&mut *f),
-                Restriction::AnyOf(value)
-                | Restriction::NoElementOf(value)
-                | Restriction::Time { value, .. } => f(value),
+                Restriction::AnyOf(value) | Restriction::NoElementOf(value) => f(value),
                 Restriction::Within(ranges) => {
                     let ends = ranges.iter().flat_map(|range| range.lower.iter().chain(&range.upper));
                     ends.for_each(|(value, _)| f(value));

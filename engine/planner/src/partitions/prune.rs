@@ -8,8 +8,8 @@ use sextant_catalog::{
     PartitionBound, PartitionEntry, Partitions, RangeLimit, Strategy, compare_range_bounds,
     compare_to_range_bound,
 };
-use sextant_expr::{Expr, immutable};
-use sextant_values::{Comparison, Datum, SqlType, USECS_PER_DAY, compare, oids};
+use sextant_expr::Expr;
+use sextant_values::{Datum, SqlType, compare};
 
 use super::condition::{KeyCondition, Restriction};
 use super::positions::Positions;
@@ -58,31 +58,6 @@ fn is_inside(value: &Datum, end: &End, inward: Ordering, ty: SqlType) -> bool {
     })
 }
 
-/// Returns a range of keys that covers [`Restriction::Time`], or `None` if the timestamp `at` is infinite.
-fn time_range(key: SqlType, op: Comparison, at: i64, is_zoned: bool) -> Option<Bounds> {
-    // Local time has jumped by up to a day.
-    let margin = if is_zoned { USECS_PER_DAY + USECS_PER_DAY / 24 } else { 0 };
-    let (before, after) = (at.checked_sub(margin + 1)?, at.checked_add(margin + 1)?);
-    let first_key_after = |time: i64| {
-        Expr::Const(match key.oid {
-            oids::DATE => Datum::Date(time.div_euclid(USECS_PER_DAY) as i32 + 1),
-            _ => Datum::Timestamp(time + 1),
-        })
-    };
-    let (lower, upper) = match op {
-        Comparison::Eq => (Some(before), Some(after - 1)),
-        Comparison::Ge => (Some(before), None),
-        Comparison::Gt => (Some(before + 1), None),
-        Comparison::Le => (None, Some(after - 1)),
-        Comparison::Lt => (None, Some(after - 2)),
-        Comparison::Ne => return None,
-    };
-    Some(Bounds {
-        lower: lower.map(|time| (first_key_after(time), true)),
-        upper: upper.map(|time| (first_key_after(time), false)),
-    })
-}
-
 /// What the known restrictions allow in one key column.
 struct Allowed {
     ty: SqlType,
@@ -116,16 +91,6 @@ impl Allowed {
                 Restriction::NoElementOf(array) => {
                     if let Some(Datum::Array(array)) = known(array) {
                         excluded.extend(array.items.iter().cloned());
-                    }
-                }
-                Restriction::Time { op, value, is_zoned } => {
-                    if let Some(Datum::Timestamp(at)) = known(value)
-                        && let Some(range) = time_range(ty, *op, at, *is_zoned)
-                    {
-                        intervals = intervals
-                            .iter()
-                            .filter_map(|own| own.narrowed(&range, ty, &immutable::constant))
-                            .collect();
                     }
                 }
             }

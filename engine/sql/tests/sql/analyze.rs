@@ -88,7 +88,7 @@ async fn an_index_is_left_alone_where_it_leads_to_most_rows() {
     for (condition, scan, wanted) in [
         ("kind = 'rare'", "Index Scan using t_kind on t", 40..=40),
         // The comparison is on timestamps, but the statistics are for dates.
-        ("at < date '2026-01-01' + interval '40 days'", "Seq Scan on t", 390..=410),
+        ("at < date '2026-01-01' + interval '40 days'", "Index Scan using t_at on t", 390..=410),
         (
             "at >= date '2026-01-11' and at < date '2026-01-11' + interval '1 month'",
             "Index Scan using t_at on t",

@@ -120,6 +120,17 @@ async fn a_key_is_pruned_by_values_of_a_wider_time_type() {
     }
 }
 
+#[tokio::test]
+async fn an_index_serves_values_of_a_wider_time_type() {
+    let mut c = fresh().await;
+    c.sql("create table t (at timestamp unique, day date unique)").await;
+    for condition in ["at > now() - interval '1 day'", "now() = day", "day > current_date - interval '1 day'"]
+    {
+        let plan = c.sql(&format!("explain select * from t where {condition}")).await;
+        assert!(plan.contains("Index Scan"), "{plan}");
+    }
+}
+
 async fn with_forty_partitions() -> Client {
     let mut c = fresh().await;
     c.sql("create table t (k int primary key, v int) partition by list (k)").await;
