@@ -122,6 +122,11 @@ impl Session {
         }
     }
 
+    /// Whether the engine is a replica, whatever point in time the session reads.
+    pub(super) fn is_on_replica(&self) -> bool {
+        self.travel.home.as_ref().unwrap_or(&self.db).is_replica()
+    }
+
     /// Switches the session back to the current database.
     pub(super) fn return_to_present(&mut self) {
         if let Some(home) = self.travel.home.take() {

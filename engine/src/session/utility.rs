@@ -135,6 +135,12 @@ impl Session {
                 copied
             }
             K::Listen(channel) => {
+                if self.is_on_replica() {
+                    let message = "LISTEN on a replica does not receive the writer's notifications";
+                    let warning = SqlError::new(sqlstate::WARNING, message)
+                        .hint("Connect to the writer to receive them.");
+                    self.notify("WARNING", &warning, wire);
+                }
                 self.mailbox.listen(channel);
                 Ok("LISTEN".into())
             }
