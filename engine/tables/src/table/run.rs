@@ -10,6 +10,7 @@ use sextant_redo::PAGE_SIZE;
 
 use super::index::split_entry;
 use super::long_key::{ROW_ID_BYTES, shorten_in_place};
+use super::pacing::keep_pace;
 use super::{Index, RowId, Table};
 use crate::txn::{KeyRange, Transaction, TxnError};
 use crate::yielding;
@@ -40,6 +41,7 @@ pub(super) async fn put_run(pool: &BufferPool, tree: &Tree, run: &[RunEntry<'_>]
         let step = |mtr: &mut MiniTxn<'_>| tree.insert_sorted(mtr, rest, &mut RunFilter::New);
         let done = pool.write_with_reservation(log, step).await?.0;
         rest = &rest[done..];
+        keep_pace(pool).await?;
     }
     Ok(())
 }

@@ -30,6 +30,7 @@ pub use self::changes::WriteThrottle;
 use self::indexes::MirrorIndex;
 use self::versions::{Pass, Version};
 use super::leaves::copy_rows;
+use super::pacing::keep_pace;
 use super::prefetch::TreePrefetch;
 use super::purge::PurgePause;
 use super::run::put_run;
@@ -76,8 +77,6 @@ pub struct Mirror {
     /// New rows of the copy that are not written yet, in ascending order.
     unwritten: Vec<([u8; 8], Vec<u8>)>,
     complete_from: Lsn,
-    /// The end of the log after the previous step.
-    logged: Lsn,
     /// Purge cannot reach the copy yet. The pause keeps its backlog from slowing the mirror down.
     _pause: PurgePause,
 }
@@ -100,7 +99,6 @@ impl Mirror {
             undecided: RoaringTreemap::new(),
             unwritten: Vec::new(),
             complete_from: Lsn::ZERO,
-            logged: Lsn::ZERO,
             _pause: copy.pause_purge().await,
         })
     }
@@ -149,17 +147,12 @@ impl Mirror {
             false => self.copy_changed_rows(txn, &pass, deadline).await?,
         }
         self.write_new_rows().await?;
+        keep_pace(system.pool()).await?;
         for index in &mut self.indexes {
             index.flush(txn, &self.copy).await?;
         }
         let (own, source) = (self.copy.allocate_row_ids(0).await?, self.source.allocate_row_ids(0).await?);
         self.copy.allocate_row_ids(source.0.saturating_sub(own.0)).await?;
-        if deadline.is_none() && self.has_work() {
-            // Every commit waits for the log before it, so the mirror stays within two steps of storage.
-            let store = system.pool().store();
-            let earlier = std::mem::replace(&mut self.logged, store.last());
-            store.durable(earlier).await.map_err(|error| TxnError::Storage(error.into()))?;
-        }
         Ok(())
     }
 

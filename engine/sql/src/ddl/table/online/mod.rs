@@ -20,7 +20,7 @@ use sextant_catalog::{Relation, TableInfo};
 use sextant_parser::ast::{AlterTable, AlterTableAction as Action, ObjectKind, Statement};
 use sextant_redo::Lsn;
 use sextant_tables::stats::rewrite::RewriteReport;
-use sextant_tables::table::WriteThrottle;
+use sextant_tables::table::{WriteThrottle, paced};
 use sextant_tables::txn::{TableLock, TransactionAttachment};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
@@ -135,7 +135,7 @@ impl Ddl<'_> {
             copies.extend(TableCopy::begin(self, *oid, goal, &throttle).await?);
         }
         for copy in &mut copies {
-            copy.fill(self, &report).await?;
+            paced(Box::pin(copy.fill(self, &report))).await?;
         }
         let sequences = self.retyped_sequences(root, goal);
         Rewrite { goal, tables, sequences, copies, throttle, is_outrun: false, report }.swap(self).await

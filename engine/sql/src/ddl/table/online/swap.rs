@@ -5,6 +5,7 @@
 
 use std::time::{Duration, Instant};
 
+use sextant_tables::table::paced;
 use sextant_tables::txn::{LockWait, TableLock, TxnError};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
@@ -77,7 +78,7 @@ impl Rewrite<'_> {
         while stalls < STALLS_MAX {
             let began = Instant::now();
             self.throttle.set(self.is_outrun);
-            self.round(ddl, None).await?;
+            paced(Box::pin(self.round(ddl, None))).await?;
             let took = began.elapsed();
             if took <= SHORT_ROUND {
                 break;
