@@ -57,6 +57,23 @@ fn sleep(seconds: f64) -> Step<Datum> {
     })
 }
 
+/// Cancels or terminates a session. A statement that signals its own session yields, so that it stops at this call.
+fn signal(cx: &EvalCx<'_>, pid: &Datum, terminates: bool) -> Step<Datum> {
+    let pid = pid.as_i64().and_then(|n| i32::try_from(n).ok()).unwrap_or_default();
+    super::privileges::may_signal(cx, pid, if terminates { "terminate" } else { "cancel" })?;
+    let is_sent =
+        cx.ctx.sessions().is_some_and(|all| if terminates { all.terminate(pid) } else { all.cancel(pid) });
+    if pid != cx.ctx.session().backend_pid {
+        return Ok(Datum::Bool(is_sent));
+    }
+    wait(move |_| {
+        Box::pin(async move {
+            tokio::task::yield_now().await;
+            Ok(Datum::Bool(is_sent))
+        })
+    })
+}
+
 fn set_seed(cx: &EvalCx<'_>, seed: &Datum) -> SqlResult<Datum> {
     let Datum::Float8(seed) = seed else { return nothing() };
     if !(-1.0..=1.0).contains(seed) {
@@ -294,6 +311,8 @@ pub(super) static ALL: &[SessionFunction] = &[
 ];
 
 pub(super) static WAITING: &[WaitingFunction] = &[
+    function!(volatile "pg_cancel_backend", [INT4] -> BOOL, |cx, a| signal(cx, &a[0], false)),
+    function!(volatile "pg_terminate_backend", [INT4] -> BOOL, |cx, a| signal(cx, &a[0], true)),
     function!(volatile "pg_sleep", [FLOAT8] -> VOID, |_, a| {
         sleep(if let Datum::Float8(seconds) = a[0] { seconds } else { 0.0 })
     }),

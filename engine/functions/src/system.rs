@@ -13,7 +13,6 @@ use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, function, oids,
 
 use super::SessionFunction;
 use super::definitions::{definition_function, key_with_clauses};
-use super::privileges::may_signal;
 
 /// The result of `version()`. It starts like PostgreSQL 15's, because clients parse it, and then names Sextant.
 pub(crate) const VERSION: &str = concat!("PostgreSQL 15.0 (Sextant ", env!("CARGO_PKG_VERSION"), ")");
@@ -202,10 +201,6 @@ fn current_schemas(cx: &EvalCx<'_>, implicit: bool) -> SqlResult<Datum> {
     )))
 }
 
-fn pid(datum: &Datum) -> i32 {
-    datum.as_i64().and_then(|n| i32::try_from(n).ok()).unwrap_or_default()
-}
-
 pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "to_regclass", [TEXT] -> REGCLASS, |cx, a| to_oid(cx, SqlType::REGCLASS, &a[0])),
     function!(stable "to_regtype", [TEXT] -> REGTYPE, |cx, a| to_oid(cx, SqlType::REGTYPE, &a[0])),
@@ -272,14 +267,6 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "col_description", [OID, INT4] -> TEXT, |cx, a| {
         let column = a[1].as_i64().map_or(0, |n| n as i32);
         Ok(comment(cx.visible_catalog()?.comment(ObjectAddress::Relation(oid(&a[0]), column).object_key())))
-    }),
-    function!(volatile "pg_cancel_backend", [INT4] -> BOOL, |cx, a| {
-        may_signal(cx, pid(&a[0]), "cancel")?;
-        Ok(Datum::Bool(cx.ctx.sessions().is_some_and(|all| all.cancel(pid(&a[0])))))
-    }),
-    function!(volatile "pg_terminate_backend", [INT4] -> BOOL, |cx, a| {
-        may_signal(cx, pid(&a[0]), "terminate")?;
-        Ok(Datum::Bool(cx.ctx.sessions().is_some_and(|all| all.terminate(pid(&a[0])))))
     }),
     function!(stable "pg_get_userbyid", [OID] -> NAME, |cx, a| role_name(cx, oid(&a[0]))),
     function!(stable "pg_encoding_to_char", [INT4] -> NAME, |_, a| {

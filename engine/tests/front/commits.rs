@@ -45,6 +45,15 @@ fn told(said: &[Message]) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_query_that_signals_its_own_session_returns_no_row() {
+    let (_front, _, mut victim, _) = stage().await;
+    let (_, said) = victim.ask(&query("select pg_cancel_backend(pg_backend_pid())")).await;
+    assert_eq!(told(&said).trim_start_matches("T "), "57014 Z");
+    victim.send(&query("select pg_terminate_backend(pg_backend_pid())")).await;
+    assert_eq!(told(&victim.until_closed().await).trim_start_matches("T "), "57P01");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_terminated_session_commits_nothing_more() {
     let (front, boss, mut victim, _) = stage().await;
     victim.send(&query("insert into t select 1 where pg_terminate_backend(pg_backend_pid())")).await;
