@@ -106,6 +106,16 @@ impl Hierarchy {
     }
 
     async fn lock_and_bind(&self, oid: u32, cx: &mut ExecCx<'_>) -> SqlResult<usize> {
+        // If a routine has altered the target, that is the error, and not what the new definition rejects.
+        if let Some(view) = cx.ctx.catalog_snapshot()
+            && view.version != cx.db.catalog.version(Some(&*cx.txn))
+        {
+            cx.db.catalog.check_not_altered_in_use(
+                cx.txn,
+                view,
+                std::iter::once(self.of.parent_table.oid),
+            )?;
+        }
         let cell = self.latest.lock().entry(oid).or_default().clone();
         let index =
             *cx.lock_and_bind(&cell, (oid, TableLock::RowExclusive), |binder| self.bind(oid, binder)).await?;
