@@ -4,7 +4,9 @@ use super::*;
 
 /// Returns the tables with names that start with `t_` on which a statement takes a lock.
 async fn locked_by(c: &mut Client, sql: &str) -> String {
-    let tables = c.sql("select relname from pg_class where relname ~ '^t_' and relkind in ('r', 'p') order by 1").await;
+    let tables = c
+        .sql("select relname from pg_class where relname ~ '^t_' and relkind in ('r', 'p') order by 1")
+        .await;
     let (mut other, mut locked) = (Client::new(&c.db), Vec::new());
     c.begin(Isolation::ReadCommitted);
     c.sql(sql).await;
@@ -149,6 +151,7 @@ async fn a_new_column_without_a_value_is_not_validated() {
     let store = prepared_store();
     let _writer = posts(&store).await;
     let proved = cold_reads(&store, "alter table posts add editor int references users (id)").await;
-    let scanned = cold_reads(&store, "alter table posts add editor int default 1 references users (id)").await;
+    let scanned =
+        cold_reads(&store, "alter table posts add editor int default 1 references users (id)").await;
     assert!(proved * 2 < scanned, "{proved} of {scanned} pages");
 }

@@ -40,7 +40,11 @@ impl QueuedValidations {
 impl Ddl<'_> {
     /// Fails with 23503 if a row of `table` itself violates a foreign key. ALTER TABLE only queues this. The referenced table and
     /// its partitions must be locked.
-    pub(crate) async fn validate_foreign_key(&mut self, table: &TableInfo, key: &ForeignKeyInfo) -> SqlResult<()> {
+    pub(crate) async fn validate_foreign_key(
+        &mut self,
+        table: &TableInfo,
+        key: &ForeignKeyInfo,
+    ) -> SqlResult<()> {
         let is_postponed = self.validations.is_some();
         let id = LinkId { constraint: key.oid, referencing: table.oid, referenced: key.parent };
         self.validations.get_or_insert_default().links.insert(id);
