@@ -7,7 +7,7 @@
 //! is detected from the engine's count of waiting transactions, so the tests do not depend on timing.
 //!
 //! PostgreSQL 15 runs `scripts/` in the same way. `stricter/` has the scenarios in which PostgreSQL corrupts its catalog or needs no lock, and
-//! Sextant waits instead.
+//! Sextant waits or fails instead.
 
 mod answers;
 mod append;
