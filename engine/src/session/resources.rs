@@ -13,8 +13,9 @@ use tokio::runtime::{Handle, RuntimeFlavor};
 use super::guard::Deadlines;
 use super::{Interrupt, Session, Settings};
 
-/// How long a session waits for a new thread to take over the other sessions of its thread.
-const HAND_OVER_TIMEOUT: Duration = Duration::from_millis(50);
+/// How long a session waits for a new thread to take over the other sessions of its thread. It tries only once, so
+/// this must cover the start of a thread on an overloaded host.
+const HAND_OVER_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Upper estimates of the memory that a session keeps between transactions.
 const BYTES_PER_STATEMENT: usize = 64 << 10;
