@@ -1,6 +1,6 @@
 //! Collects the ids of the rows that writers change while their table is mirrored.
 //!
-//! Invariant: a writer records a row after it has written the version, and before it commits. Whoever takes the id and then
+//! Invariant: a writer records a row after it has written the version, and before it commits. A mirror that takes the id and then
 //! reads the row therefore sees that version.
 
 use std::ops::Range;
