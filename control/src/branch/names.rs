@@ -8,6 +8,7 @@ use sextant_meta::{MetaClient, MetaError, VolumeInfo};
 
 use super::{ArchiveLocation, BranchError};
 use crate::caretaker;
+use crate::health::unless_older;
 use crate::notices::Notices;
 use crate::region::keep_archive_of_replaced;
 
@@ -35,13 +36,12 @@ pub(crate) async fn replace_damaged(
     has_quorum: bool,
     notices: &Notices,
 ) -> Result<(), BranchError> {
+    let followed = unless_older(client.vitals(VitalsRequest::Leader).await)?.followed;
+    let is_followed = followed.contains(&client.volume(name).await?.id);
     let time = client.cluster_time().await;
     exchange(client, name, other).await?;
     let exchanged = time.now_micros();
     let volume = client.volume(name).await.ok();
-    let followed =
-        client.vitals(VitalsRequest::Leader).await.map(|vitals| vitals.followed).unwrap_or_default();
-    let is_followed = volume.as_ref().is_some_and(|volume| followed.contains(&volume.id));
     if let Some(ms) = volume.as_ref().and_then(|volume| volume.region.rpo_ms) {
         notices.send(&format!(
             "\"{name}\" keeps its bound of {ms} ms on loss between regions, so its commits wait until another \
