@@ -49,7 +49,8 @@ pub(crate) async fn for_writer(pool: &BufferPool, meta: &[SocketAddr]) -> SqlRes
 /// Raises the volume's format as the cluster's feature level rises. Never returns.
 pub(crate) async fn follow_cluster(pool: &BufferPool, meta: &[SocketAddr]) {
     let client = MetaClient::new(meta.to_vec()).with_call_timeout(META_TIMEOUT);
-    while !pool.has_online_ddl_format() {
+    let newest = space::format_for_level(FeatureLevel::CURRENT);
+    while pool.run(|| space::format_version(pool)).await.ok() < newest {
         if let Some(format) = client.fetch_cluster_level().await.ok().and_then(space::format_for_level)
             && let Err(error) = raise_format(pool, format).await
         {
