@@ -1,5 +1,7 @@
 //! Tests of `hnsw` and `ivfflat` indexes: recall, filters, concurrent writers and crashes.
 
+use sextant_volume_interface::LogStore;
+
 use super::inverted::Prng;
 use super::*;
 
@@ -88,6 +90,55 @@ async fn hnsw_keeps_its_recall() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn ivfflat_keeps_its_recall_with_rounded_points() {
     survives_writers_and_a_crash("ivfflat (v vector_cosine_ops) with (lists = 12)", "<=>", 70).await;
+}
+
+/// Storage stalls, which stops the build in the middle of writing its graph or its centers.
+#[tokio::test]
+async fn a_concurrent_build_neither_blocks_writers_nor_loses_their_vectors() {
+    const DIMENSIONS: usize = 1000;
+    let rows = |range: &str| {
+        let padding = format!("array_fill(0, array[{}])::vector", DIMENSIONS - 8);
+        format!("insert into d select id, {} || {padding} from generate_series({range}) id", vector("id", 8))
+    };
+    for index in
+        ["hnsw (v vector_l2_ops) with (m = 8, ef_construction = 32)", "ivfflat (v) with (lists = 200)"]
+    {
+        let store = prepared_store();
+        let mut c = open(&store).await;
+        let table = format!("create table d (id int, v vector({DIMENSIONS}))");
+        c.run(&["create extension vector", &table, &rows("1, 200")]).await;
+        c.begin(Isolation::ReadCommitted);
+        c.sql("delete from d where false").await;
+        let (mut builder, create) =
+            (Client::new(&c.db), format!("create index concurrently on d using {index}"));
+        let build = tokio::spawn(async move { builder.try_sql(&create).await });
+        until_blocked(&c.db).await;
+        let mut writer = Client::new(&c.db);
+        writer.begin(Isolation::ReadCommitted);
+        writer.sql(&rows("201, 210")).await;
+        store.hold_vdl(true);
+        c.rollback();
+        eventually("the build waits for storage", async || {
+            (store.last().0 - store.vdl().0 > 256 << 10).then_some(())
+        })
+        .await;
+        let later = rows("211, 230");
+        let write = tokio::spawn(async move {
+            writer.sql(&later).await;
+            writer
+        });
+        eventually("the writer finishes", async || write.is_finished().then_some(())).await;
+        store.hold_vdl(false);
+        write.await.unwrap().commit().await;
+        build.await.unwrap().unwrap();
+        assert_eq!(c.sql("select findings from sextant_check_rows('d', 0, 1000)").await, "[]");
+        c.run(&["set enable_seqscan = off", "set hnsw.iterative_scan = off"]).await;
+        for id in 195..=230 {
+            let own = c.sql(&format!("select v from d where id = {id}")).await;
+            let nearest = c.sql(&format!("select id from d order by v <-> '{own}' limit 1")).await;
+            assert_eq!(nearest, id.to_string(), "{index}");
+        }
+    }
 }
 
 #[tokio::test]

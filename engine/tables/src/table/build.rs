@@ -13,7 +13,7 @@ use super::prefetch::TreePrefetch;
 use super::run::put_run;
 use super::scan::row_of;
 use super::values::is_value;
-use super::{Index, IndexKey, KeyBuffer, KeyExtractor, RowId, Table};
+use super::{Index, IndexKey, KeyBuffer, KeyExtractor, RowId, Table, paced};
 use crate::spill::{Budget, Payload, SortedReader, Sorter};
 use crate::stats::progress::{self, Command};
 use crate::txn::version::Header;
@@ -182,7 +182,7 @@ impl Index {
         // Rows are read at different times, so two of them may show a key that they never had at once.
         let unchecked = Index { unique: false, ..self.clone() };
         let build = unchecked.build_in_bulk(table, BuildOptions { memory, is_concurrent: true });
-        self.without_purge(txn, table, build).await.map(drop)
+        self.without_purge(txn, table, paced(Box::pin(build))).await.map(drop)
     }
 
     /// Inserts the keys of the rows as writers do, and returns their number.

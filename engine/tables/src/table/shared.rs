@@ -22,6 +22,8 @@ pub(crate) struct Shared {
     pub(super) visibility: VisibilityMaps,
     /// See `IndexStorage::structure`.
     pub(super) index_structure: tokio::sync::RwLock<()>,
+    /// The OID of the index whose structure a build has reserved. The table's lock admits one concurrent build at a time.
+    pub(super) reserved_index: Mutex<Option<u32>>,
     /// The number of times that an index build has found keys that only an older row version has.
     pub(super) old_keys_indexed: AtomicU64,
     pub(super) recent_deletions: AtomicU64,

@@ -179,9 +179,9 @@ impl IndexMethod for IvfFlat {
                 .flat_map(|(list, center)| center_set(at).entries(list, center))
                 .collect();
             // A concurrent insertion must see either all centers or none.
-            let exclusive = at.structure().write().await;
+            let reservation = if options.is_concurrent { Some(at.reserve_structure().await) } else { None };
             at.insert_sorted(&entries).await?;
-            drop(exclusive);
+            drop(reservation);
             let (mut scan, mut count) = (KeyScan::new(at).await?, 0);
             progress::enter_phase(LOADING);
             loop {
@@ -204,7 +204,7 @@ impl IndexMethod for IvfFlat {
     fn insert<'a>(&'a self, at: IndexStorage<'a>, keys: &'a [(RowId, Vec<u8>)]) -> Pending<'a, ()> {
         Box::pin(async move {
             let shared = at.structure().read().await;
-            let centers = read_centers(at).await?;
+            let centers = if at.is_structure_reserved() { Centers::new() } else { read_centers(at).await? };
             drop(shared);
             for (row, key) in keys {
                 crate::yielding::yield_if_due().await;

@@ -23,6 +23,15 @@ pub struct IndexStorage<'a> {
 /// A key and its value.
 pub(super) type Entry = (Vec<u8>, Vec<u8>);
 
+/// See [`IndexStorage::reserve_structure`].
+pub(super) struct Reservation<'a>(&'a Table);
+
+impl Drop for Reservation<'_> {
+    fn drop(&mut self) {
+        *self.0.shared.reserved_index.lock() = None;
+    }
+}
+
 impl<'a> IndexStorage<'a> {
     pub(super) fn pool(self) -> &'a BufferPool {
         self.table.system.pool()
@@ -31,6 +40,20 @@ impl<'a> IndexStorage<'a> {
     /// Returns the lock that separates changes of an index's structure from insertions. Scans do not take it.
     pub(super) fn structure(self) -> &'a tokio::sync::RwLock<()> {
         &self.table.shared.index_structure
+    }
+
+    /// Reserves the links or centers of an index for its concurrent build. Until the result is dropped, writers store their points
+    /// without using them, and so need not wait. Nothing records this durably, because an interrupted build leaves an invalid index.
+    pub(super) async fn reserve_structure(self) -> Reservation<'a> {
+        *self.table.shared.reserved_index.lock() = Some(self.index.oid);
+        let reservation = Reservation(self.table);
+        drop(self.structure().write().await);
+        reservation
+    }
+
+    /// If this returns false under the structure lock, no build changes the structure until that lock is released.
+    pub(super) fn is_structure_reserved(self) -> bool {
+        *self.table.shared.reserved_index.lock() == Some(self.index.oid)
     }
 
     pub(super) fn count_scan(self) {

@@ -1,5 +1,7 @@
 //! Builds the graph of an `hnsw` index in memory on all processors, and then writes it in key order. Rows that do not fit in memory
 //! are inserted one at a time afterwards.
+//!
+//! During a concurrent build, writers store their points without links until the graph is written. The build then links those points.
 
 use std::cell::RefCell;
 use std::pin::pin;
@@ -151,30 +153,15 @@ impl MemoryGraph {
         Ok(())
     }
 
-    /// Links the points that writers added during a concurrent build, and that so far form a graph of their own.
-    async fn merge_concurrent_points(
-        &self,
-        stored: &StoredGraph<'_>,
-        added: Vec<PointId>,
-    ) -> Result<(), TxnError> {
-        let entry = self.entry.lock().map(|(n, top)| (self.stored_ids[n as usize], top));
-        let mut search = Search::default();
-        for id in added {
-            let own = stored.layers_of(id).await?;
-            let level = own.len().checked_sub(1).map_or(stored.method.level_of(id), |top| top as u8);
-            // The stored links of a point that is in both graphs lack those from the build.
-            if let Ok(n) = self.stored_ids.binary_search(&id) {
-                for (layer, links) in (0..).zip(own) {
-                    stored
-                        .set_links(
-                            (id, layer),
-                            None,
-                            &[self.stored_links(n, layer).unwrap_or_default(), links].concat(),
-                        )
-                        .await?;
-                }
+    /// Links the stored points that are not in this graph, and that their writers have left without links.
+    async fn link_other_points(&self, stored: &StoredGraph<'_>) -> Result<(), TxnError> {
+        let (mut others, mut search) = (Vec::<PointId>::new(), Search::default());
+        let is_other = |id: PointId| self.stored_ids.binary_search(&id).is_err();
+        stored.points().for_each(|id, _| others.extend(is_other(id).then_some(id))).await?;
+        for id in others {
+            if stored.layers_of(id).await?.is_empty() {
+                stored.link(&mut search, id).await?;
             }
-            stored.method.link(stored, &mut search, (id, level), entry).await?;
             crate::yielding::yield_if_due().await;
         }
         Ok(())
@@ -183,6 +170,12 @@ impl MemoryGraph {
 
 pub(super) async fn build(stored: &StoredGraph<'_>, options: BuildOptions) -> Result<u64, BuildError> {
     let (method, at) = (stored.method, stored.at);
+    let mut reservation = None;
+    if options.is_concurrent {
+        reservation = Some(at.reserve_structure().await);
+        // The points that writers have added so far form a graph of their own, which would stay an island.
+        stored.clear_links().await?;
+    }
     let (mut scan, mut graph) = (KeyScan::new(at).await?, MemoryGraph::default());
     let (mut bytes, mut count) = (0, 0);
     while bytes < options.memory
@@ -207,21 +200,22 @@ pub(super) async fn build(stored: &StoredGraph<'_>, options: BuildOptions) -> Re
         let shared = graph.clone();
         parallel::map(graph.points.len(), move |n| pass(&shared, &method, n)).await?;
     }
+    graph.write(stored).await?;
+    drop(reservation);
     if options.is_concurrent {
-        let mut added = Vec::new();
-        // Writers wait while the graph is written, so that all points from before that are known.
-        let exclusive = at.structure().write().await;
-        stored.points().for_each(|id, _| added.push(id)).await?;
-        graph.write(stored).await?;
-        drop(exclusive);
-        graph.merge_concurrent_points(stored, added).await?;
-    } else {
-        graph.write(stored).await?;
+        graph.link_other_points(stored).await?;
     }
     drop(graph);
     while let Some(keys) = scan.next().await? {
         count += keys.len() as u64;
-        method.insert(at, &keys).await?;
+        // If it linked the rows of writers again, the scan might never reach the end of a growing table.
+        let mut missing = Vec::new();
+        for (row, key) in keys {
+            if !(options.is_concurrent && method.contains(at, row, &key).await?) {
+                missing.push((row, key));
+            }
+        }
+        method.insert(at, &missing).await?;
     }
     Ok(count)
 }

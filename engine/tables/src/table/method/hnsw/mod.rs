@@ -81,13 +81,11 @@ impl IndexMethod for Hnsw {
                     graph.without_distance().put(id, point).await?;
                     continue;
                 }
-                // The first point is inserted alone, or two could each start a graph.
-                let _locks = match graph.entry().await? {
-                    Some(_) => (Some(at.structure().read().await), None),
-                    None => (None, Some(at.structure().write().await)),
-                };
+                // The point is stored first, so that a build finds it after its reservation has ended.
                 graph.points().put(id, point).await?;
-                self.link(&graph, &mut search, (id, self.level_of(id)), graph.entry().await?).await?;
+                if !at.is_structure_reserved() {
+                    graph.link(&mut search, id).await?;
+                }
             }
             Ok(())
         })

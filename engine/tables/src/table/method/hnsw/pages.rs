@@ -70,6 +70,28 @@ impl<'a> StoredGraph<'a> {
         Ok(layers)
     }
 
+    /// Links a stored point, unless a build has reserved the graph and will do so.
+    pub(super) async fn link(&self, search: &mut Search, id: PointId) -> Result<(), TxnError> {
+        // The first point is linked alone, or two could each start a graph.
+        let _locks = match self.entry().await? {
+            Some(_) => (Some(self.at.structure().read().await), None),
+            None => (None, Some(self.at.structure().write().await)),
+        };
+        if self.at.is_structure_reserved() {
+            return Ok(());
+        }
+        self.method.link(self, search, (id, self.method.level_of(id)), self.entry().await?).await
+    }
+
+    /// Removes all links, and keeps the points.
+    pub(super) async fn clear_links(&self) -> Result<(), TxnError> {
+        while let Some((id, layer)) = self.entry().await? {
+            self.at.delete(&links_key(id, layer)).await?;
+            crate::yielding::yield_if_due().await;
+        }
+        Ok(())
+    }
+
     /// Repairs the points that have lost an eighth of their links. A removal finds only the links that the removed point returns.
     pub(super) async fn repair(&self) -> Result<(), TxnError> {
         let mut ids = Vec::new();
