@@ -489,11 +489,18 @@ impl CopyIn {
             self.keys.has_child_tables = self.leaves.has_child_tables();
             let snapshot = txn.snapshot();
             let mut cx = plain_cx(&self.db, &self.ctx, txn, &snapshot);
-            for row in rows.rows() {
+            for (row, number) in rows.rows().zip(numbers) {
                 let triggers = self.foreign_key_graph.triggers.get(&self.table_name.oid);
                 self.keys.row_id = ids.next().map(sextant_tables::table::RowId);
                 self.keys.record_transition_row(triggers, &self.leaves, None, Some((n, row)));
-                self.keys.record_row_change(graph, leaf.table.oid, None, Some(row), &mut cx).await?;
+                let recorded =
+                    self.keys.record_row_change(graph, leaf.table.oid, None, Some(row), &mut cx).await;
+                if recorded.is_err() {
+                    self.error_location = CopyErrorLocation::Written(
+                        bulk_insert::take_failed_row_number(cx.txn).unwrap_or(number),
+                    );
+                    return recorded;
+                }
             }
         }
         Ok(())

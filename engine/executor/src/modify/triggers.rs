@@ -252,12 +252,12 @@ async fn exclude(
     let view = cx.db.catalog.view(Some(cx.txn));
     let Some(table) = view.table(triggers.relation_identity.2) else { return Ok(()) };
     let Some(index) = table.indexes.iter().find(|one| one.oid == index) else { return Ok(()) };
+    if old.is_some_and(|old| index.has_same_inputs(old, new)) {
+        return Ok(());
+    }
     // Flush the buffered index keys first, because the row's own key may be among them.
     bulk_insert::flush_pending_keys(cx.txn).await?;
-    match old.is_some_and(|old| index.has_same_inputs(old, new)) {
-        true => Ok(()),
-        false => Box::pin(check_exclusion(cx.txn, table, index, new, false)).await,
-    }
+    Box::pin(check_exclusion(cx.txn, table, index, new, false)).await
 }
 
 /// Returns the transition tables that the trigger's REFERENCING clause names.
@@ -384,6 +384,22 @@ impl AfterRowEvent {
         self.places.retain(|n| {
             !(matches!(all[*n].action, TriggerAction::CheckExclusion) && indexes.contains(&all[*n].info.oid))
         });
+    }
+
+    /// Runs and removes the checks of the exclusion constraints that are not deferrable. Like a unique key, such a constraint must hold
+    /// after each row.
+    pub(crate) async fn check_immediate_exclusions(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<()> {
+        let Some(new) = &self.new_row else { return Ok(()) };
+        let all = &self.triggers.in_firing_order;
+        let is_immediate = |n: usize| {
+            matches!(all[n].action, TriggerAction::CheckExclusion)
+                && !all[n].info.deferral_mode().is_deferrable()
+        };
+        let immediate: Vec<usize> = self.places.extract_if(.., |n| is_immediate(*n)).collect();
+        for n in immediate {
+            Box::pin(exclude(&self.triggers, all[n].info.oid, self.old_row.as_deref(), new, cx)).await?;
+        }
+        Ok(())
     }
 
     /// Removes the deferred exclusion checks that the row passes already. As in PostgreSQL, only the later of two conflicting writers

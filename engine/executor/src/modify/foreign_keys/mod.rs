@@ -153,7 +153,7 @@ impl AfterEventQueue {
     }
 
     /// Queues a row's AFTER ROW triggers: with `before_keys` those that fire before its foreign key checks
-    /// and actions, otherwise the rest.
+    /// and actions, otherwise the rest. Exclusion constraints that are not deferrable are checked at once.
     async fn queue_triggers(
         &mut self,
         triggers: Option<&Arc<Triggers>>,
@@ -166,10 +166,15 @@ impl AfterEventQueue {
             return Ok(());
         };
         let set = self.assigned_columns.as_deref();
-        let fired = Box::pin(AfterRowEvent::for_row(triggers, (old, new), set, before_keys, cx)).await?;
+        let fired =
+            Box::pin(AfterRowEvent::for_row(triggers, (old, new), set, before_keys, cx)).await?.map(Box::new);
         if let Some(mut fired) = fired {
             fired.skip_exclusion_checks(&self.checked_indexes);
-            self.todo.push(AfterEvent::Fire(Box::new(AfterRowEvent { row_id: self.row_id, ..fired })));
+            fired.row_id = self.row_id;
+            fired.check_immediate_exclusions(cx).await?;
+            if !fired.places.is_empty() {
+                self.todo.push(AfterEvent::Fire(fired));
+            }
         }
         Ok(())
     }
