@@ -5,7 +5,9 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use sextant_sql::{CopyEncoding, IsolationLevel, ParsedStatement, PreparedPlan, RowBatch, StatementKind};
+use sextant_sql::{
+    CopyEncoding, IsolationLevel, ParsedStatement, PreparedPlan, RowBatch, SessionContext, StatementKind,
+};
 use sextant_tables::yielding;
 use sextant_values::{Datum, FormatSettings, SqlError, SqlResult, sqlstate};
 
@@ -78,6 +80,12 @@ impl DerivedSettings {
             encoding: CopyEncoding::from_name(settings.get("client_encoding")).unwrap_or(CopyEncoding::Utf8),
             consistency: Consistency::of(settings),
         }
+    }
+
+    /// Writes the notices that a running statement has queued, and returns whether it wrote any.
+    pub(super) fn write_queued_notices(&self, context: &SessionContext, wire: &mut Wire) -> bool {
+        let notices = context.take_notices();
+        notices.iter().filter(|notice| self.write_notice(notice.severity, &notice.fields, wire)).count() > 0
     }
 
     /// Writes a notice and returns true, unless `client_min_messages` suppresses it.
@@ -271,14 +279,7 @@ impl Session {
         let lent = self.lend_cursors();
         let txn = self.block.txn.as_mut().ok_or_else(no_transaction)?;
         let (context, derived) = (&self.context, &self.derived);
-        let write_notices = |wire: &mut Wire| {
-            let notices = context.take_notices();
-            notices
-                .iter()
-                .filter(|notice| derived.write_notice(notice.severity, &notice.fields, wire))
-                .count()
-                > 0
-        };
+        let write_notices = |wire: &mut Wire| derived.write_queued_notices(context, wire);
         let client = match client {
             Connection::Shared(wire) => Client::Watched(wire),
             Connection::Exclusive(wire) => Client::Notified(wire, &write_notices),

@@ -16,6 +16,7 @@ use sextant_values::{
 };
 
 use super::block::State;
+use super::guard::Client;
 use super::portal::{Portal, Statement};
 use super::rows::Formats;
 use super::run::{PortalOutcome, Tag};
@@ -589,7 +590,9 @@ impl Session {
             let limit = self.derived.lock_timeout;
             let work = sextant_sql::vacuum_with_lock_timeout(&self.db, &self.context, txn, spec, limit);
             let work = pin!(beyond_size_limit(work));
-            self.guard.run(wire, work).await
+            let (context, derived) = (&self.context, &self.derived);
+            let write_notices = |wire: &mut Wire| derived.write_queued_notices(context, wire);
+            self.guard.run_for(Client::Notified(wire, &write_notices), work).await
         };
         self.send_pending_notices(wire);
         Ok(Cow::Borrowed(tag?))

@@ -1,10 +1,12 @@
 //! Tests of `sextant.online_rewrite` beside other sessions.
 
+use std::future::poll_fn;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 use sextant_testkit::by_tier;
 use tokio::task::JoinHandle;
-use tokio_postgres::{Client, Error, SimpleQueryMessage};
+use tokio_postgres::{AsyncMessage, Client, Error, NoTls, SimpleQueryMessage};
 
 use crate::front::harness::{Front, in_time, until_true};
 
@@ -208,6 +210,54 @@ async fn a_cancel_a_deadlock_and_a_lock_timeout_end_only_the_rewrite() {
     let impatient = session(&front, "set sextant.online_rewrite = on; set lock_timeout = 20").await;
     assert_eq!(code(in_time(impatient.batch_execute(TO_BIGINT)).await), "55P03");
     assert_eq!(ask(&c, TYPE_OF_ID).await, "integer");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn lock_timeout_lets_the_swap_outwait_overlapping_transactions() {
+    const ENTER: &str = "begin; lock t in access share mode nowait";
+    let (front, c) = with_table().await;
+    let (mut holder, mut next) = (session(&front, ENTER).await, front.connect().await);
+    let patient = session(&front, "set sextant.online_rewrite = on; set lock_timeout = '1min'").await;
+    // A transaction ends only when the next has begun, or when the swap has kept the next one out for over half a second.
+    let overlap = async {
+        let mut refusals = 0;
+        while refusals < 25 {
+            refusals += 1;
+            if next.batch_execute(ENTER).await.is_ok() {
+                std::mem::swap(&mut holder, &mut next);
+                refusals = 0;
+            }
+            ask(&next, "rollback").await;
+            tokio::time::sleep(Duration::from_millis(22)).await;
+        }
+        ask(&holder, "commit").await;
+    };
+    tokio::join!(ask(&patient, TO_BIGINT), in_time(overlap));
+    assert_eq!(ask(&c, TYPE_OF_ID).await, "bigint");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_rewrite_that_cannot_swap_says_why_while_it_runs() {
+    let warns = async |sql: &'static str| {
+        let (front, reader) = with_table().await;
+        ask(&reader, "begin; lock t in access share mode").await;
+        let config = format!("host=127.0.0.1 port={} user=tester dbname=postgres", front.addr.port());
+        let (client, mut connection) = tokio_postgres::connect(&config, NoTls).await.unwrap();
+        let rewrite = tokio::spawn(async move {
+            ask(&client, "set sextant.online_rewrite = on").await;
+            ask(&client, sql).await
+        });
+        let message = in_time(poll_fn(|cx| connection.poll_message(cx))).await;
+        let Some(Ok(AsyncMessage::Notice(warning))) = message else { panic!("{sql}: {message:?}") };
+        assert_eq!(
+            warning.detail(),
+            Some("A long transaction, possibly a prepared one, is using the table.")
+        );
+        tokio::spawn(connection);
+        ask(&reader, "commit").await;
+        rewrite.await.unwrap();
+    };
+    tokio::join!(warns(TO_BIGINT), warns("vacuum full t"));
 }
 
 #[tokio::test(flavor = "multi_thread")]

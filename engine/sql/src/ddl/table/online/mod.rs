@@ -6,10 +6,12 @@
 //! | `target` | the new definition of a table, and what rules an online rewrite out |
 //! | `copy` | the copy of one table |
 //! | `swap` | catching up, and the attempts to lock |
+//! | `patience` | the time limits of those attempts, and the reports of their failure |
 //!
 //! A rewrite is one transaction. Unless it commits, the table is untouched and the pending drop list frees the copy.
 
 mod copy;
+mod patience;
 mod swap;
 mod target;
 
@@ -138,7 +140,9 @@ impl Ddl<'_> {
             paced(Box::pin(copy.fill(self, &report))).await?;
         }
         let sequences = self.retyped_sequences(root, goal);
-        Rewrite { goal, tables, sequences, copies, throttle, is_outrun: false, report }.swap(self).await
+        Rewrite { goal, tables, sequences, copies, throttle, is_outrun: false, report }
+            .swap(self, &root.name)
+            .await
     }
 
     fn locked_table(&mut self, oid: u32) -> SqlResult<Arc<TableInfo>> {

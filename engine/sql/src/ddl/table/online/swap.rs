@@ -7,8 +7,9 @@ use std::time::{Duration, Instant};
 
 use sextant_tables::table::paced;
 use sextant_tables::txn::{LockWait, TableLock, TxnError};
-use sextant_values::{SqlError, SqlResult, sqlstate};
+use sextant_values::{SqlResult, sqlstate};
 
+use super::patience::{LOCK_WAIT_MIN, Obstacle, Patience};
 use super::{Rewrite, refusal};
 use crate::ddl::Ddl;
 
@@ -16,14 +17,11 @@ use crate::ddl::Ddl;
 const SHORT_ROUND: Duration = Duration::from_millis(50);
 /// After this many rounds that were not clearly shorter than the one before, slowing the writers does not help any more.
 const STALLS_MAX: usize = 4;
-/// The first attempt's limit for getting the locks, which doubles with each further attempt.
-const LOCK_WAIT_MIN: Duration = Duration::from_millis(50);
-const LOCK_WAIT_MAX: Duration = Duration::from_millis(400);
 /// The time for copying the last changes under the locks, in addition to what the lock wait has left over.
 const LAST_ROUND: Duration = Duration::from_millis(200);
 /// The pause after a failed attempt, as a multiple of its duration.
 const PAUSE_FACTOR: u32 = 4;
-/// The time by which a wait outlasts `deadlock_timeout`, before the copies catch up again.
+/// The time by which a wait without `lock_timeout` outlasts `deadlock_timeout`, before the copies catch up again.
 const WAIT_MARGIN: Duration = Duration::from_millis(250);
 
 /// Turns the end of a bounded lock wait into `false`.
@@ -36,38 +34,48 @@ fn unless_timed_out(result: Result<(), TxnError>) -> SqlResult<bool> {
 }
 
 impl Rewrite<'_> {
-    /// Replaces the tables with their filled copies. The session's `lock_timeout` limits the sum of the waits.
-    pub(super) async fn swap(&mut self, ddl: &mut Ddl<'_>) -> SqlResult<()> {
-        let lock_timeout = ddl.txn.lock_timeout();
+    /// Replaces the tables with their filled copies. `name` is that of the statement's table.
+    pub(super) async fn swap(&mut self, ddl: &mut Ddl<'_>, name: &str) -> SqlResult<()> {
         // An INSERT locks the table before its sequence, and a client that calls `nextval` first does the reverse.
         let (tables, sequences) = (&self.tables[..], &self.sequences[..]);
         let mut orders = [[tables, sequences].concat(), [sequences, tables].concat()];
-        let (mut patience, mut lock_wait) = (lock_timeout.unwrap_or(Duration::MAX), LOCK_WAIT_MIN);
-        let mut may_lock = false;
+        let mut patience = Patience::new(ddl.txn.lock_timeout());
+        let (mut may_lock, mut first_try) = (false, None::<Instant>);
         loop {
             self.converge(ddl).await?;
             let began = Instant::now();
             let result = match may_lock {
-                true => Box::pin(self.attempt(ddl, &orders[0], lock_wait)).await,
-                false => self.wait_for_users(ddl, &orders[0], patience).await,
+                true => Box::pin(self.attempt(ddl, &orders[0], patience.lock_wait())).await,
+                false => self.wait_for_users(ddl, &orders[0], patience.remaining_wait()).await,
             };
             ddl.txn.use_session_lock_timeout();
-            let (has_succeeded, took) = (result?, began.elapsed());
-            if has_succeeded && may_lock {
-                return Ok(());
+            let Some(obstacle) = result? else {
+                if may_lock {
+                    return Ok(());
+                }
+                may_lock = true;
+                continue;
+            };
+            match may_lock {
+                true => patience.record_failed_attempt(),
+                false => patience.record_failed_wait(began.elapsed()),
             }
-            patience = patience.saturating_sub(took);
-            if !has_succeeded && patience.is_zero() {
-                return Err(SqlError::from(TxnError::LockTimeout).detail(
-                    "The online rewrite could not lock the table to swap it. The table is unchanged.",
-                ));
+            if patience.is_exhausted() {
+                return Err(obstacle.timeout(name));
             }
-            if may_lock {
+            if patience.take_warning(first_try.get_or_insert(began).elapsed()) {
+                tracing::warn!(
+                    table = name,
+                    ?obstacle,
+                    "an online rewrite cannot swap its table yet, and keeps trying"
+                );
+                ddl.ctx.queue_notice(obstacle.warning(name));
+            }
+            if std::mem::take(&mut may_lock) {
                 orders.reverse();
-                lock_wait = LOCK_WAIT_MAX.min(lock_wait * 2);
-                tokio::time::sleep(took * PAUSE_FACTOR).await;
+                self.report.enter_phase("waiting to retry the swap");
+                tokio::time::sleep(began.elapsed() * PAUSE_FACTOR).await;
             }
-            may_lock = has_succeeded;
         }
     }
 
@@ -105,15 +113,15 @@ impl Rewrite<'_> {
         self.copies.iter_mut().for_each(|copy| copy.mirror.retry_undecided());
     }
 
-    /// Waits a while for the snapshots that the copies cannot serve, or else for the present users of the tables. Returns true
+    /// Waits a while for the snapshots that the copies cannot serve, or else for the present users of the tables. Returns `None`
     /// if none of them is left.
     async fn wait_for_users(
         &mut self,
         ddl: &mut Ddl<'_>,
         relations: &[u32],
-        patience: Duration,
-    ) -> SqlResult<bool> {
-        let limit = patience.min(ddl.txn.deadlock_timeout() + WAIT_MARGIN);
+        limit: Option<Duration>,
+    ) -> SqlResult<Option<Obstacle>> {
+        let limit = limit.unwrap_or(ddl.txn.deadlock_timeout() + WAIT_MARGIN);
         ddl.txn.set_lock_timeout(Some(limit));
         let awaited = self.copies.iter().filter_map(|copy| copy.mirror.awaited_commit()).max();
         if let Some(commit) = awaited {
@@ -121,7 +129,7 @@ impl Rewrite<'_> {
             unless_timed_out(ddl.txn.wait_for_older_snapshots(commit).await)?;
             // The snapshots of replicas can only be polled.
             tokio::time::sleep(SHORT_ROUND).await;
-            return Ok(false);
+            return Ok(Some(Obstacle::OldSnapshot));
         }
         self.report.enter_phase("waiting for lockers");
         let have_ended =
@@ -129,26 +137,32 @@ impl Rewrite<'_> {
         if have_ended {
             self.retry_undecided();
         }
-        Ok(have_ended)
+        Ok((!have_ended).then_some(Obstacle::LongTransaction))
     }
 
-    /// Tries to swap the tables. If that takes too long, it unlocks them and returns false.
+    /// Tries to swap the tables. If that takes too long, it unlocks them and returns the reason.
     async fn attempt(
         &mut self,
         ddl: &mut Ddl<'_>,
         relations: &[u32],
         lock_wait: Duration,
-    ) -> SqlResult<bool> {
+    ) -> SqlResult<Option<Obstacle>> {
         self.report.enter_phase("swapping relation files");
         let (mark, deadline) = (ddl.txn.lock_mark(), Instant::now() + lock_wait + LAST_ROUND);
-        let is_swapped = Self::lock(ddl, relations, lock_wait).await?
-            && self.complete_copies(ddl, deadline).await?
-            && self.install(ddl).await?;
-        if !is_swapped {
-            ddl.txn.release_locks_since(mark);
-            ddl.txn.end_statement();
-        }
-        Ok(is_swapped)
+        let obstacle = if !Self::lock(ddl, relations, lock_wait).await? {
+            Obstacle::OverlappingTransactions
+        } else if !self.complete_copies(ddl, deadline).await? {
+            Obstacle::ManyChanges
+        } else if self.copies.iter().any(|copy| copy.mirror.awaited_commit().is_some()) {
+            Obstacle::OldSnapshot
+        } else if !self.install(ddl, deadline).await? {
+            Obstacle::RelatedLock
+        } else {
+            return Ok(None);
+        };
+        ddl.txn.release_locks_since(mark);
+        ddl.txn.end_statement();
+        Ok(Some(obstacle))
     }
 
     async fn lock(ddl: &mut Ddl<'_>, relations: &[u32], limit: Duration) -> SqlResult<bool> {
@@ -172,11 +186,12 @@ impl Rewrite<'_> {
         if let Some(copy) = self.copies.iter().find(|copy| copy.mirror.has_undecided_rows()) {
             return Err(refusal(copy.definition(), "its own transaction has written to the table"));
         }
-        Ok(self.copies.iter().all(|copy| copy.mirror.awaited_commit().is_none()))
+        Ok(true)
     }
 
-    /// Changes the catalog. Returns false if that needs a lock which another transaction holds.
-    async fn install(&self, ddl: &mut Ddl<'_>) -> SqlResult<bool> {
+    /// Changes the catalog. Returns false if that needs a lock which another transaction holds beyond `deadline`.
+    async fn install(&self, ddl: &mut Ddl<'_>, deadline: Instant) -> SqlResult<bool> {
+        ddl.txn.set_lock_timeout(Some(LOCK_WAIT_MIN.max(deadline.saturating_duration_since(Instant::now()))));
         ddl.txn.begin_statement();
         let (savepoint, notices) = (ddl.txn.set_savepoint(), ddl.notices.len());
         let result = match ddl.install_copies(self).await {
