@@ -4,12 +4,14 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use super::table_statistics::LocalStatistics;
+use crate::partition::search::PartitionSearches;
 
 /// A table's counter of updated and deleted rows. All versions of the table's definition share it.
 #[derive(Debug, Default)]
 pub struct TableActivity {
     record_changes: AtomicU64,
     pub(super) local_statistics: LocalStatistics,
+    pub(crate) partition_searches: PartitionSearches,
 }
 
 impl TableActivity {

@@ -109,10 +109,9 @@ impl CatalogSnapshot {
         };
         let partitioning = Arc::new(Partitioning { strategy: Strategy::List, keys: Vec::new() });
         let parts: Vec<_> = all.into_iter().map(part).collect();
-        Some(Arc::new(Partitions {
+        Some(self.with_search(Partitions {
             parent_table: table.clone(),
             partitioning,
-            search: super::search::PartitionSearch::new(self, table.oid, &parts),
             children: parts,
             is_inheritance: true,
             load_error: None,

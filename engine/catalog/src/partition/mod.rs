@@ -5,7 +5,7 @@ pub(crate) mod detach;
 pub(crate) mod hash;
 pub(crate) mod indexes;
 pub(crate) mod inherit;
-mod search;
+pub(crate) mod search;
 
 use std::borrow::Cow;
 use std::cmp::Ordering;
@@ -84,7 +84,6 @@ pub struct Partitions {
     pub is_inheritance: bool,
     /// The error to raise when routing a row, if the key or a bound could not be loaded. No partition may be pruned in that case.
     pub load_error: Option<SqlError>,
-    search: search::PartitionSearch,
 }
 
 /// Maps each column of a partitioned table to its position in a partition, or to `None` if it was dropped.
@@ -372,10 +371,9 @@ impl CatalogSnapshot {
             .into_iter()
             .chain(bounds)
             .find_map(|one| self.require_loaded(one).err());
-        Some(Arc::new(Partitions {
+        Some(self.with_search(Partitions {
             parent_table: table.clone(),
             partitioning,
-            search: search::PartitionSearch::new(self, table.oid, &parts),
             children: parts,
             is_inheritance: false,
             load_error: broken,

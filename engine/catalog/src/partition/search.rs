@@ -1,9 +1,13 @@
 //! Finds partitions by key and by OID in logarithmic time.
+//!
+//! All fields of [`Partitions`] are public and released, so its search structures are kept with its parent table. They must not
+//! own a table, because that could form a cycle of references.
 
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, OnceLock, Weak};
 
+use parking_lot::RwLock;
 use sextant_values::{Datum, SqlType, compare};
 
 use super::{
@@ -14,29 +18,52 @@ use crate::{CatalogSnapshot, TableInfo, TriggerInfo};
 
 /// The search structures of a [`Partitions`].
 #[derive(Debug, Default)]
-pub(crate) struct PartitionSearch {
+struct PartitionSearch {
     /// The listed values in ascending order, each with the position of its partition.
     values: OnceLock<Vec<(Datum, usize)>>,
     /// The positions of the hash partitions, by modulus and remainder.
     remainders: OnceLock<BTreeMap<u64, BTreeMap<u64, usize>>>,
-    leaves: OnceLock<Vec<Arc<TableInfo>>>,
+    /// The OIDs of the leaves in ascending order, each with the position of the partition that is or contains it.
+    leaves: OnceLock<Arc<[(u32, usize)]>>,
     linked_tables: OnceLock<BTreeSet<u32>>,
-    row_triggers: Vec<Arc<TriggerInfo>>,
+    row_triggers: Arc<[Arc<TriggerInfo>]>,
 }
 
-impl PartitionSearch {
-    pub(super) fn new(view: &CatalogSnapshot, parent: u32, children: &[PartitionEntry]) -> PartitionSearch {
-        let tables =
-            view.partition_ancestors(parent).into_iter().chain(children.iter().map(|part| part.table.oid));
-        let own = tables.flat_map(|oid| view.triggers_on(oid)).filter(|trigger| trigger.each_row);
-        let below = children
-            .iter()
-            .filter_map(|part| part.subpartitions.as_deref())
-            .flat_map(Partitions::row_triggers);
-        let mut row_triggers: Vec<_> = own.chain(below).cloned().collect();
+/// The search structures of the hierarchies below one table.
+#[derive(Debug, Default)]
+pub(crate) struct PartitionSearches(RwLock<Searches>);
+
+#[derive(Debug, Default)]
+struct Searches {
+    /// The weak reference keeps the address from being reused.
+    by_address: BTreeMap<usize, (Weak<Partitions>, PartitionSearch)>,
+    /// The number of entries at which those of dropped hierarchies are removed.
+    sweep_at: usize,
+}
+
+impl CatalogSnapshot {
+    /// Gives a new hierarchy its search structures.
+    pub(super) fn with_search(&self, of: Partitions) -> Arc<Partitions> {
+        let children = of.children.iter().map(|part| part.table.oid);
+        let tables = self.partition_ancestors(of.parent_table.oid).into_iter().chain(children);
+        let own = tables.flat_map(|oid| self.triggers_on(oid)).filter(|trigger| trigger.each_row);
+        let mut row_triggers: Vec<Arc<TriggerInfo>> = own.cloned().collect();
+        for below in of.children.iter().filter_map(|part| part.subpartitions.as_deref()) {
+            row_triggers.extend_from_slice(&below.row_triggers());
+        }
         row_triggers.sort_by_key(|trigger| trigger.oid);
         row_triggers.dedup_by_key(|trigger| trigger.oid);
-        PartitionSearch { row_triggers, ..PartitionSearch::default() }
+        let search = PartitionSearch { row_triggers: row_triggers.into(), ..PartitionSearch::default() };
+
+        let of = Arc::new(of);
+        let mut all = of.parent_table.activity.partition_searches.0.write();
+        if all.by_address.len() >= all.sweep_at {
+            all.by_address.retain(|_, (hierarchy, _)| hierarchy.strong_count() > 0);
+            all.sweep_at = 2 * all.by_address.len();
+        }
+        all.by_address.insert(Arc::as_ptr(&of).addr(), (Arc::downgrade(&of), search));
+        drop(all);
+        of
     }
 }
 
@@ -45,6 +72,15 @@ fn nulls_last(a: &Datum, b: &Datum, ty: SqlType) -> Ordering {
 }
 
 impl Partitions {
+    /// Calls `f` with the search structures, which are temporary if the catalog has not built this hierarchy. Calls must not nest.
+    fn search<T>(&self, f: impl FnOnce(&PartitionSearch) -> T) -> T {
+        let all = self.parent_table.activity.partition_searches.0.read();
+        match all.by_address.get(&std::ptr::from_ref(self).addr()) {
+            Some((_, search)) => f(search),
+            None => f(&PartitionSearch::default()),
+        }
+    }
+
     /// Returns the position in `children` of the partition for a row with this key.
     pub fn position_for_key(&self, key: &[Datum]) -> Option<usize> {
         let by = &self.partitioning;
@@ -58,8 +94,11 @@ impl Partitions {
                 };
                 Some(self.children.partition_point(ends_before)).filter(contains)
             }
-            Strategy::List => self.list_candidate(key).filter(contains),
-            Strategy::Hash => self.hash_position(by.hash_of(key)),
+            Strategy::List => self.search(|search| self.list_candidate(search, key)).filter(contains),
+            Strategy::Hash => {
+                let hash = by.hash_of(key);
+                self.search(|search| self.hash_position(search, hash))
+            }
         };
         found.or_else(|| self.default_position())
     }
@@ -69,9 +108,9 @@ impl Partitions {
         self.children.len().checked_sub(1).filter(|n| self.children[*n].bound == PartitionBound::Default)
     }
 
-    fn list_candidate(&self, key: &[Datum]) -> Option<usize> {
+    fn list_candidate(&self, search: &PartitionSearch, key: &[Datum]) -> Option<usize> {
         let (key, ty) = (key.first()?, self.partitioning.keys.first()?.ty);
-        let values = self.search.values.get_or_init(|| {
+        let values = search.values.get_or_init(|| {
             let mut all = Vec::new();
             for (n, part) in self.children.iter().enumerate() {
                 if let PartitionBound::In(values) = &part.bound {
@@ -84,8 +123,8 @@ impl Partitions {
         values.get(values.partition_point(|(value, _)| nulls_last(value, key, ty).is_lt())).map(|(_, n)| *n)
     }
 
-    fn hash_position(&self, hash: u64) -> Option<usize> {
-        let by_modulus = self.search.remainders.get_or_init(|| {
+    fn hash_position(&self, search: &PartitionSearch, hash: u64) -> Option<usize> {
+        let by_modulus = search.remainders.get_or_init(|| {
             let mut all = BTreeMap::<u64, BTreeMap<u64, usize>>::new();
             for (n, part) in self.children.iter().enumerate() {
                 if let PartitionBound::Hash { modulus, remainder } = part.bound {
@@ -99,34 +138,66 @@ impl Partitions {
             .find_map(|(modulus, positions)| positions.get(&hash.checked_rem(*modulus)?).copied())
     }
 
+    fn leaf_positions(&self) -> Arc<[(u32, usize)]> {
+        let build = || {
+            let mut all = Vec::new();
+            for (n, part) in self.children.iter().enumerate() {
+                match &part.subpartitions {
+                    None => all.push((part.table.oid, n)),
+                    Some(below) => all.extend(below.leaf_partitions().iter().map(|(leaf, _)| (leaf.oid, n))),
+                }
+            }
+            all.sort_unstable();
+            Arc::<[(u32, usize)]>::from(all)
+        };
+        self.search(|search| search.leaves.get_or_init(build).clone())
+    }
+
     /// Returns the tables that store the rows, at any level, in the order of their OIDs.
-    pub fn leaves(&self) -> &[Arc<TableInfo>] {
-        self.search.leaves.get_or_init(|| {
-            let mut all: Vec<_> = self.leaf_partitions().into_iter().map(|(leaf, _)| leaf).collect();
-            all.sort_by_key(|leaf| leaf.oid);
-            all
-        })
+    pub fn leaves(&self) -> Vec<Arc<TableInfo>> {
+        let mut all: Vec<_> = self.leaf_partitions().into_iter().map(|(leaf, _)| leaf).collect();
+        all.sort_by_key(|leaf| leaf.oid);
+        all
+    }
+
+    pub fn leaf_count(&self) -> usize {
+        self.leaf_positions().len()
+    }
+
+    /// Returns every `step`th of [`Partitions::leaves`], from the last to the first.
+    pub fn sample_leaves(&self, step: usize) -> Vec<&Arc<TableInfo>> {
+        self.leaf_positions()
+            .iter()
+            .rev()
+            .step_by(step.max(1))
+            .filter_map(|(oid, _)| self.leaf(*oid))
+            .collect()
     }
 
     /// Returns the one of [`Partitions::leaves`] that has this OID.
     pub fn leaf(&self, oid: u32) -> Option<&Arc<TableInfo>> {
-        let leaves = self.leaves();
-        leaves.binary_search_by_key(&oid, |leaf| leaf.oid).ok().map(|n| &leaves[n])
+        let leaves = self.leaf_positions();
+        let (_, position) = leaves[leaves.binary_search_by_key(&oid, |(oid, _)| *oid).ok()?];
+        let part = &self.children[position];
+        part.subpartitions.as_ref().map_or(Some(&part.table), |below| below.leaf(oid))
     }
 
     /// Returns the row-level triggers that may fire for a leaf.
-    pub fn row_triggers(&self) -> &[Arc<TriggerInfo>] {
-        &self.search.row_triggers
+    pub fn row_triggers(&self) -> Arc<[Arc<TriggerInfo>]> {
+        self.search(|search| search.row_triggers.clone())
     }
 
     /// Makes the plan that is being bound depend on the tables that foreign keys link to any partition.
     pub fn record_linked_tables(&self, view: &CatalogSnapshot) {
-        let linked = self.search.linked_tables.get_or_init(|| {
-            let referenced = self.leaves().iter().flat_map(|leaf| &leaf.foreign_keys).map(|key| key.parent);
+        let build = || {
+            let leaves = self.leaves();
+            let referenced = leaves.iter().flat_map(|leaf| &leaf.foreign_keys).map(|key| key.parent);
             let referrers = |oid| view.links.targets(LinkKind::DeclaredReferrer, oid);
-            referenced.chain(self.descendants().into_iter().flat_map(referrers)).collect()
+            referenced.chain(self.descendants().into_iter().flat_map(referrers)).collect::<BTreeSet<u32>>()
+        };
+        self.search(|search| {
+            search.linked_tables.get_or_init(build).iter().for_each(|oid| Lookup::Relation(*oid).record())
         });
-        linked.iter().for_each(|oid| Lookup::Relation(*oid).record());
     }
 
     fn descendants(&self) -> Vec<u32> {

@@ -67,8 +67,8 @@ impl OpenedTables {
 
 impl Hierarchy {
     pub(super) fn new(of: Arc<Partitions>, of_parent: &RowConstraints) -> Hierarchy {
-        let on_insert =
-            || of.row_triggers().iter().filter(|one| one.events.contains(TriggerEventSet::INSERT));
+        let triggers = of.row_triggers();
+        let on_insert = || triggers.iter().filter(|one| one.events.contains(TriggerEventSet::INSERT));
         let traits = HierarchyTraits {
             has_before_insert_triggers: on_insert().any(|one| one.time == TriggerFiringTime::Before),
             may_use_session_state: on_insert().any(|one| one.condition.is_some())

@@ -51,7 +51,8 @@ pub(super) fn instantiate(template: &Rel, leaf: &Arc<TableInfo>) -> Rel {
 
 /// Returns the scans of evenly spread leaf partitions, for estimates.
 pub(crate) fn sample_scans(of: &Partitions, template: &Rel) -> Vec<Rel> {
-    let leaves = of.leaves();
-    let step = leaves.len().div_ceil(SAMPLE_MAX).max(1);
-    leaves.iter().rev().step_by(step).map(|leaf| instantiate(template, leaf)).collect()
+    of.sample_leaves(of.leaf_count().div_ceil(SAMPLE_MAX))
+        .into_iter()
+        .map(|leaf| instantiate(template, leaf))
+        .collect()
 }
