@@ -32,7 +32,7 @@ pub use session::{
 };
 pub use statement::{
     Column, ConstraintSettings, CopyErrorSkipping, CopyFormat, CopySpec, CursorOptions, NestedExecute,
-    Notice, ParsedStatement, ReindexObjectKind, ReindexSpec, StatementKind, VacuumSpec,
+    Notice, ParsedStatement, ReindexObjectKind, ReindexSpec, StatementKind, VacuumOptions, VacuumSpec,
 };
 pub use transaction_modes::{IsolationLevel, TransactionModes};
 pub use variables::{

@@ -329,6 +329,14 @@ pub struct VacuumSpec {
     pub vacuum: bool,
     /// False for a VACUUM without ANALYZE.
     pub analyze: bool,
+    /// The tables as (schema, name) pairs. An empty list means all tables.
+    pub tables: Vec<(Option<String>, String)>,
+}
+
+/// The options of VACUUM or ANALYZE that [`VacuumSpec`] lacks. [`ParsedStatement::vacuum_options`] returns them.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct VacuumOptions {
     /// Whether the tables are rewritten, so that partly empty pages are freed too.
     pub full: bool,
     /// Whether a table with a conflicting lock is skipped instead of awaited.
@@ -337,10 +345,8 @@ pub struct VacuumSpec {
     pub verbose: bool,
     /// The passes that INDEX_CLEANUP and PROCESS_TOAST select.
     pub passes: sextant_tables::table::VacuumPasses,
-    /// For each of `tables`, the columns to analyze. An empty list means all columns.
+    /// For each of [`VacuumSpec::tables`], the columns to analyze. An empty list means all columns.
     pub columns: Vec<Vec<String>>,
-    /// The tables as (schema, name) pairs. An empty list means all tables.
-    pub tables: Vec<(Option<String>, String)>,
 }
 
 /// The kind of object that REINDEX applies to.

@@ -72,10 +72,10 @@ pub use sextant_session::{
     LoginInfo, NestedExecute, Notice, NotifyChannels, OpenDatabase, ParsedStatement, PreparedInfo,
     PreparedStatements, ReindexObjectKind, ReindexSpec, RowLocation, SessionContext, SessionInfo,
     SessionSettings, SessionState, Sessions, SettingInfo, StatementKind, StatementStatsTable, TlsInfo,
-    TransactionModes, TransactionTimer, VacuumSpec, audited_failure, check_connect_privilege, checkpoint,
-    lookup_login, parse, parse_with_backslashes, resolve_identity,
+    TransactionModes, TransactionTimer, VacuumOptions, VacuumSpec, audited_failure, check_connect_privilege,
+    checkpoint, lookup_login, parse, parse_with_backslashes, resolve_identity,
 };
-pub use vacuum::{vacuum, vacuum_with_lock_timeout};
+pub use vacuum::{vacuum, vacuum_with_options};
 
 // Names that release 0.2.0 exported.
 #[deprecated(since = "0.3.0", note = "renamed to `CopyErrorLocation`")]

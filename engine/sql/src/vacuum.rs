@@ -12,7 +12,7 @@ use sextant_executor::analyze::{
     analyze_columns, is_analyzable, sample_row_count, store_partitioned_row_count, store_vacuumed_row_count,
 };
 use sextant_query::bind::find_relation;
-use sextant_session::{Notice, OpenDatabase, SessionContext, VacuumSpec};
+use sextant_session::{Notice, OpenDatabase, SessionContext, VacuumOptions, VacuumSpec};
 use sextant_tables::txn::{Isolation, LockWait, TableLock, Transaction, TxnError};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 use sextant_volume_interface::BoxFuture;
@@ -28,19 +28,21 @@ pub fn vacuum<'a>(
     spec: &'a VacuumSpec,
 ) -> BoxFuture<'a, SqlResult<&'static str>> {
     let lock_timeout = txn.as_deref().and_then(Transaction::lock_timeout);
-    vacuum_with_lock_timeout(db, ctx, txn, spec, lock_timeout)
+    Box::pin(async move {
+        vacuum_with_options(db, ctx, txn, (spec, &VacuumOptions::default()), lock_timeout).await
+    })
 }
 
-/// Like [`vacuum`], but waits at most `lock_timeout` for each lock.
-pub fn vacuum_with_lock_timeout<'a>(
+/// Like [`vacuum`], but applies further options and waits at most `lock_timeout` for each lock.
+pub fn vacuum_with_options<'a>(
     db: &'a Arc<OpenDatabase>,
     ctx: &'a SessionContext,
     txn: Option<&'a mut Transaction>,
-    spec: &'a VacuumSpec,
+    (spec, options): (&'a VacuumSpec, &'a VacuumOptions),
     lock_timeout: Option<Duration>,
 ) -> BoxFuture<'a, SqlResult<&'static str>> {
     let txn = txn.filter(|txn| !spec.vacuum && txn.id().is_some());
-    Box::pin(Maintenance { db, ctx, spec, lock_timeout, row_counts: BTreeMap::new() }.run(txn))
+    Box::pin(Maintenance { db, ctx, spec, options, lock_timeout, row_counts: BTreeMap::new() }.run(txn))
 }
 
 /// A running VACUUM or ANALYZE.
@@ -48,6 +50,7 @@ struct Maintenance<'a> {
     db: &'a Arc<OpenDatabase>,
     ctx: &'a SessionContext,
     spec: &'a VacuumSpec,
+    options: &'a VacuumOptions,
     lock_timeout: Option<Duration>,
     /// The number of rows in each table that the statement has sampled.
     row_counts: BTreeMap<u32, f64>,
@@ -107,7 +110,7 @@ impl<'a> Maintenance<'a> {
         for (at, (schema, name)) in spec.tables.iter().enumerate() {
             let Some(named) = self.resolve(txn, schema.as_deref(), name).await? else { continue };
             let view = self.db.catalog.view(Some(txn));
-            let columns = spec.columns.get(at).map_or(&[][..], Vec::as_slice);
+            let columns = self.options.columns.get(at).map_or(&[][..], Vec::as_slice);
             column_positions(&named, columns)?;
             for table in with_partitions(&view, &named) {
                 if self.may_process(&view, &table) {
@@ -176,7 +179,7 @@ impl<'a> Maintenance<'a> {
 
     /// Locks a table. Returns false if SKIP_LOCKED skips it.
     async fn lock(&self, txn: &mut Transaction, target: Target<'_>, mode: TableLock) -> SqlResult<bool> {
-        let wait = if self.spec.skip_locked { LockWait::NoWait } else { LockWait::Block };
+        let wait = if self.options.skip_locked { LockWait::NoWait } else { LockWait::Block };
         match txn.lock_table(target.oid, mode, wait).await {
             Ok(()) => Ok(true),
             Err(TxnError::LockNotAvailable) => {
@@ -199,7 +202,7 @@ impl<'a> Maintenance<'a> {
 
     async fn process(&mut self, txn: &mut Transaction, target: Target<'_>) -> SqlResult<()> {
         let Some(table) = self.current(txn, target) else { return Ok(()) };
-        let is_rewritten = self.spec.full && can_rewrite(&table);
+        let is_rewritten = self.options.full && can_rewrite(&table);
         if is_rewritten
             && !(self.rewrite(&table, target).await?
                 && self.current(txn, target).is_some()
@@ -229,9 +232,10 @@ impl<'a> Maintenance<'a> {
     /// Runs VACUUM FULL on one table. Returns false if SKIP_LOCKED skips it.
     async fn rewrite(&self, table: &TableInfo, target: Target<'_>) -> SqlResult<bool> {
         self.inform(format!("vacuuming \"{}.{}\"", table.schema, table.name));
-        let max_wait = if self.spec.skip_locked { Some(Duration::from_millis(1)) } else { self.lock_timeout };
+        let max_wait =
+            if self.options.skip_locked { Some(Duration::from_millis(1)) } else { self.lock_timeout };
         match vacuum_full(self.db, self.ctx, table.oid, max_wait).await {
-            Err(error) if self.spec.skip_locked && error.sqlstate == sqlstate::LOCK_NOT_AVAILABLE => {
+            Err(error) if self.options.skip_locked && error.sqlstate == sqlstate::LOCK_NOT_AVAILABLE => {
                 self.warn_of_skip(target, sqlstate::LOCK_NOT_AVAILABLE, "lock not available");
                 Ok(false)
             }
@@ -244,7 +248,7 @@ impl<'a> Maintenance<'a> {
         self.inform(format!("vacuuming \"{name}\""));
         let covering: Vec<_> = table.indexes.iter().filter_map(|index| table.covering_index(index)).collect();
         let (report, live) =
-            table.store.vacuum_and_count(&table.indexes_to_vacuum(), &covering, self.spec.passes).await?;
+            table.store.vacuum_and_count(&table.indexes_to_vacuum(), &covering, self.options.passes).await?;
         table.store.stats.record_vacuum(false);
         self.inform(format!(
             "finished vacuuming \"{name}\"\ntuples: {} removed, {live} live, {} dead or uncommitted but not yet removable\n\
@@ -295,7 +299,7 @@ impl<'a> Maintenance<'a> {
     }
 
     fn inform(&self, message: String) {
-        if self.spec.verbose {
+        if self.options.verbose {
             self.ctx.queue_notice(Notice { severity: "INFO", fields: SqlError::new("00000", message) });
         }
     }

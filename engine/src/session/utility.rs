@@ -123,7 +123,7 @@ impl Session {
             K::RenameDatabase { from, to } => self.rename_database(from, to, wire).await,
             K::CreateDatabase => self.change_databases("CREATE DATABASE", portal, wire).await,
             K::DropDatabase => self.change_databases("DROP DATABASE", portal, wire).await,
-            K::Vacuum(spec) => self.vacuum(spec, wire).await,
+            K::Vacuum(spec) => self.vacuum(spec, portal, wire).await,
             K::Reindex(spec) => self.reindex(spec, wire).await,
             K::CreateIndexConcurrently | K::DropIndexConcurrently | K::DetachConcurrently => {
                 self.run_concurrently(kind, portal, wire).await
@@ -581,14 +581,24 @@ impl Session {
         Ok("REINDEX".into())
     }
 
-    async fn vacuum(&mut self, spec: &sextant_sql::VacuumSpec, wire: &mut Wire) -> Result<Tag, Failure> {
+    async fn vacuum(
+        &mut self,
+        spec: &sextant_sql::VacuumSpec,
+        portal: &Portal,
+        wire: &mut Wire,
+    ) -> Result<Tag, Failure> {
         if spec.vacuum && self.block.is_explicit() {
             return Err(not_in_block("VACUUM").into());
         }
+        let options = match &portal.statement.parsed {
+            Some(statement) => statement.vacuum_options()?,
+            None => sextant_sql::VacuumOptions::default(),
+        };
         let txn = self.block.txn.as_mut();
         let tag = {
             let limit = self.derived.lock_timeout;
-            let work = sextant_sql::vacuum_with_lock_timeout(&self.db, &self.context, txn, spec, limit);
+            let work =
+                sextant_sql::vacuum_with_options(&self.db, &self.context, txn, (spec, &options), limit);
             let work = pin!(beyond_size_limit(work));
             let (context, derived) = (&self.context, &self.derived);
             let write_notices = |wire: &mut Wire| derived.write_queued_notices(context, wire);

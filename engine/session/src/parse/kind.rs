@@ -11,7 +11,7 @@ use sextant_parser::ast::{
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::explain::ExplainOptions;
-use super::vacuum::vacuum_spec;
+use super::vacuum::interpret_vacuum;
 use super::{copy, nested_execute, statement, tag};
 use crate::statement::{
     ConstraintSettings, CursorOptions, NestedExecute, ParsedStatement, ReindexObjectKind, ReindexSpec,
@@ -48,6 +48,9 @@ pub(super) fn of(source: &Arc<str>, tree: Statement) -> SqlResult<ClassifiedStat
             Kind::Declare { name, options, query }
         }
         Statement::Copy(copy) => return copy::classify_copy(source, *copy),
+        tree @ (Statement::Vacuum(_) | Statement::Analyze(_)) => {
+            return Ok((utility_kind(&tree)?, Some(tree)));
+        }
         tree => utility_kind(&tree)?,
     };
     Ok((kind, None))
@@ -288,8 +291,8 @@ fn utility_kind(tree: &Statement) -> SqlResult<Kind> {
             channel: notify.channel.clone(),
             payload: notify.payload.clone().unwrap_or_default(),
         },
-        Statement::Vacuum(vacuum) => Kind::Vacuum(vacuum_spec(vacuum, true)?),
-        Statement::Analyze(analyze) => Kind::Vacuum(vacuum_spec(analyze, false)?),
+        Statement::Vacuum(vacuum) => Kind::Vacuum(interpret_vacuum(vacuum, true)?.0),
+        Statement::Analyze(analyze) => Kind::Vacuum(interpret_vacuum(analyze, false)?.0),
         Statement::Reindex(reindex) => Kind::Reindex(reindexed(reindex)?),
         other => return Err(SqlError::unsupported(tag::of(other))),
     })

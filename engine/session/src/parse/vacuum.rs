@@ -1,28 +1,43 @@
 //! Checks and interprets the options of VACUUM and ANALYZE.
 
 use sextant_catalog::identifiers::to_qualified_name;
-use sextant_parser::ast::{OptionValue, Vacuum};
+use sextant_parser::ast::{OptionValue, Statement, Vacuum};
 use sextant_tables::table::VacuumPasses;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::boolean_option;
-use crate::statement::VacuumSpec;
+use crate::statement::{ParsedStatement, VacuumOptions, VacuumSpec};
 
 /// PostgreSQL's limit for the option PARALLEL.
 const WORKERS_MAX: i32 = 1024;
 
+impl Default for VacuumOptions {
+    fn default() -> VacuumOptions {
+        let passes = VacuumPasses { indexes: true, large_values: true };
+        VacuumOptions { full: false, skip_locked: false, verbose: false, passes, columns: Vec::new() }
+    }
+}
+
+impl ParsedStatement {
+    /// Returns the options of VACUUM or ANALYZE, or the defaults for another statement.
+    ///
+    /// # Errors
+    /// An option is invalid.
+    pub fn vacuum_options(&self) -> SqlResult<VacuumOptions> {
+        Ok(match self.tree.as_deref() {
+            Some(Statement::Vacuum(given)) => interpret_vacuum(given, true)?.1,
+            Some(Statement::Analyze(given)) => interpret_vacuum(given, false)?.1,
+            _ => VacuumOptions::default(),
+        })
+    }
+}
+
 /// Interprets VACUUM, or ANALYZE if `vacuum` is false. The last of repeated options counts.
-pub(super) fn vacuum_spec(given: &Vacuum, vacuum: bool) -> SqlResult<VacuumSpec> {
-    let mut spec = VacuumSpec {
-        vacuum,
-        analyze: !vacuum,
-        full: false,
-        skip_locked: false,
-        verbose: false,
-        passes: VacuumPasses { indexes: true, large_values: true },
-        columns: given.tables.iter().map(|(_, columns)| columns.clone()).collect(),
-        tables: given.tables.iter().map(|(name, _)| to_qualified_name(name)).collect(),
-    };
+pub(super) fn interpret_vacuum(given: &Vacuum, vacuum: bool) -> SqlResult<(VacuumSpec, VacuumOptions)> {
+    let (tables, columns) =
+        given.tables.iter().map(|(name, columns)| (to_qualified_name(name), columns.clone())).unzip();
+    let mut spec = VacuumSpec { vacuum, analyze: !vacuum, tables };
+    let mut options = VacuumOptions { columns, ..VacuumOptions::default() };
     // A vacuum always reads every page, and one task stays within any limit on workers.
     let (mut reads_all_pages, mut workers) = (false, 0);
     for option in &given.options {
@@ -31,17 +46,17 @@ pub(super) fn vacuum_spec(given: &Vacuum, vacuum: bool) -> SqlResult<VacuumSpec>
             boolean_option(value).ok_or_else(|| SqlError::syntax(format!("{name} requires a Boolean value")))
         };
         match name {
-            "verbose" => spec.verbose = is_on()?,
-            "skip_locked" => spec.skip_locked = is_on()?,
+            "verbose" => options.verbose = is_on()?,
+            "skip_locked" => options.skip_locked = is_on()?,
             _ if !vacuum => return Err(SqlError::syntax(format!("unrecognized ANALYZE option \"{name}\""))),
             "analyze" => spec.analyze = is_on()?,
-            "full" => spec.full = is_on()?,
+            "full" => options.full = is_on()?,
             "index_cleanup" => {
                 let is_auto =
                     value.and_then(OptionValue::text).is_some_and(|text| text.eq_ignore_ascii_case("auto"));
-                spec.passes.indexes = is_auto || is_on()?;
+                options.passes.indexes = is_auto || is_on()?;
             }
-            "process_toast" => spec.passes.large_values = is_on()?,
+            "process_toast" => options.passes.large_values = is_on()?,
             "disable_page_skipping" => reads_all_pages = is_on()?,
             "parallel" => workers = worker_count(value)?,
             // Transaction ids do not wrap around, and a table has no file to shorten.
@@ -50,13 +65,15 @@ pub(super) fn vacuum_spec(given: &Vacuum, vacuum: bool) -> SqlResult<VacuumSpec>
         }
     }
     let conflict = match () {
-        () if spec.full && workers > 0 => "VACUUM FULL cannot be performed in parallel",
-        () if !spec.analyze && spec.columns.iter().any(|columns| !columns.is_empty()) => {
+        () if options.full && workers > 0 => "VACUUM FULL cannot be performed in parallel",
+        () if !spec.analyze && options.columns.iter().any(|columns| !columns.is_empty()) => {
             "ANALYZE option must be specified when a column list is provided"
         }
-        () if spec.full && reads_all_pages => "VACUUM option DISABLE_PAGE_SKIPPING cannot be used with FULL",
-        () if spec.full && !spec.passes.large_values => "PROCESS_TOAST required with VACUUM FULL",
-        () => return Ok(spec),
+        () if options.full && reads_all_pages => {
+            "VACUUM option DISABLE_PAGE_SKIPPING cannot be used with FULL"
+        }
+        () if options.full && !options.passes.large_values => "PROCESS_TOAST required with VACUUM FULL",
+        () => return Ok((spec, options)),
     };
     Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, conflict))
 }

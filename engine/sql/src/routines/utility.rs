@@ -9,7 +9,7 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::refused;
 use super::runner::Runner;
-use crate::{reindex, set_constraints, vacuum};
+use crate::{reindex, set_constraints, vacuum_with_options};
 
 /// The settings whose names are not in lower case.
 const MIXED_CASE_SETTINGS: [&str; 3] = ["DateStyle", "IntervalStyle", "TimeZone"];
@@ -117,7 +117,10 @@ impl Runner<'_> {
             // ANALYZE does nothing on a replica, which uses the writer's statistics.
             StatementKind::Vacuum(spec) if !spec.vacuum && self.db.is_replica() => Ok(()),
             StatementKind::Vacuum(spec) if !spec.vacuum => {
-                vacuum(self.db, &self.ctx, Some(self.txn), spec).await.map(drop)
+                let (options, limit) = (statement.vacuum_options()?, self.txn.lock_timeout());
+                vacuum_with_options(self.db, &self.ctx, Some(self.txn), (spec, &options), limit)
+                    .await
+                    .map(drop)
             }
             StatementKind::Reindex(spec)
                 if matches!(spec.of, ReindexObjectKind::Index | ReindexObjectKind::Table)

@@ -202,7 +202,11 @@ impl Client {
                 return self.ctx.apply_set(&view, name, None, false).map(|_| "RESET".to_owned());
             }
             StatementKind::Vacuum(spec) => {
-                return vacuum(&self.db, &self.ctx, self.txn.as_mut(), spec).await.map(str::to_owned);
+                let (options, limit) =
+                    (parsed.vacuum_options()?, self.txn.as_ref().and_then(Transaction::lock_timeout));
+                return vacuum_with_options(&self.db, &self.ctx, self.txn.as_mut(), (spec, &options), limit)
+                    .await
+                    .map(str::to_owned);
             }
             StatementKind::CreateIndexConcurrently | StatementKind::DropIndexConcurrently => {
                 let told = run_concurrent_index_ddl(&self.db, &self.ctx, &parsed, None).await?;
