@@ -11,7 +11,7 @@ use sextant_catalog::{RowBatch, TableInfo, TriggerEventSet, relation};
 use sextant_expr::Expr;
 use sextant_logical::RowAction;
 use sextant_planner::{Instrumentation, Plan, Work};
-use sextant_query::bind::{BoundCheck, ForeignKeyGraph, RowSecurityChecks, Triggers};
+use sextant_query::bind::{BoundCheck, ForeignKeyCache, ForeignKeyGraph, RowSecurityChecks, Triggers};
 use sextant_tables::table::RowId;
 use sextant_tables::txn::RowLock;
 use sextant_values::{Datum, SqlResult};
@@ -40,6 +40,7 @@ pub struct ModifyTable {
     pub leaf_tables: TargetLeafTables,
     /// The foreign keys and triggers of the target. Each partition and child table has its own.
     pub foreign_key_graph: ForeignKeyGraph,
+    pub(super) foreign_key_cache: ForeignKeyCache,
     /// The RETURNING expressions, over the target row followed by the joined columns. Empty without RETURNING.
     pub returning: Vec<Expr>,
     /// Whether the old row, the new row and the action's name precede the columns that RETURNING reads.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use sextant_catalog::{TriggerEventSet, TriggerFiringTime};
 use sextant_planner::Instrumentation;
-use sextant_query::bind::{ForeignKeyGraph, Triggers};
+use sextant_query::bind::{ForeignKeyCache, ForeignKeyGraph, Triggers};
 use sextant_values::SqlResult;
 use sextant_volume_interface::BoxFuture;
 
@@ -84,7 +84,7 @@ impl<'c> PendingCteEvents<'c> {
             return Ok(());
         }
         let queues =
-            self.finished.into_iter().map(|(change, keys)| (&change.foreign_key_graph, keys)).collect();
+            self.finished.into_iter().map(|(change, keys)| (&change.foreign_key_cache, keys)).collect();
         Box::pin(run_queues(queues, cx)).await
     }
 }
@@ -152,8 +152,8 @@ impl ModifyTable {
 /// Runs the queued checks and AFTER triggers of a statement without CTEs.
 pub async fn end_statement(
     keys: AfterEventQueue,
-    foreign_key_graph: &ForeignKeyGraph,
+    _foreign_key_graph: &ForeignKeyGraph,
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
-    run_queues(vec![(foreign_key_graph, keys)], cx).await
+    run_queues(vec![(&ForeignKeyCache::default(), keys)], cx).await
 }

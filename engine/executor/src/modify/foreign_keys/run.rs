@@ -9,7 +9,7 @@ use std::sync::Arc;
 use sextant_catalog::deferred::DeferredChecks;
 use sextant_catalog::{ForeignAction, ObjectAddress};
 use sextant_pages::buffer::PrefetchWindow;
-use sextant_query::bind::{ForeignKeyCache, ForeignKeyGraph, ForeignKeyLink};
+use sextant_query::bind::{ForeignKeyCache, ForeignKeyLink};
 use sextant_tables::txn::TableLock;
 use sextant_tables::yielding;
 use sextant_values::SqlResult;
@@ -45,7 +45,7 @@ struct EventRunner<'a> {
 
 /// Runs the events of all parts of a statement, and those that they cause.
 pub(crate) async fn run_queues(
-    queues: Vec<(&ForeignKeyGraph, AfterEventQueue)>,
+    queues: Vec<(&ForeignKeyCache, AfterEventQueue)>,
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
     let mut runner = EventRunner {
@@ -54,16 +54,12 @@ pub(crate) async fn run_queues(
         statements: StatementTriggers::default(),
         may_be_outdated: has_run_others(cx),
     };
-    for (foreign_key_graph, mut queue) in queues {
+    for (cache, mut queue) in queues {
         if queue.todo.has_deferrable() {
             Box::pin(queue_deferred(&mut queue.todo, cx)).await?;
         }
         runner.queue_statement_triggers(&mut queue);
-        runner.push(Level {
-            cache: &foreign_key_graph.cache,
-            events: queue.todo,
-            tables: queue.transition_tables,
-        });
+        runner.push(Level { cache, events: queue.todo, tables: queue.transition_tables });
     }
     // Unique keys are checked first, because foreign key checks look them up.
     deferred::end_statement(cx).await?;

@@ -36,7 +36,6 @@ pub struct ForeignKeyGraph {
     pub tables: BTreeMap<u32, TableForeignKeys>,
     /// The triggers, by table OID.
     pub triggers: BTreeMap<u32, Arc<Triggers>>,
-    pub cache: ForeignKeyCache,
 }
 
 /// A table with its incoming and outgoing foreign keys.
