@@ -19,6 +19,8 @@ const SMALL_BYTES: usize = 1 << 20;
 const CHECKS_OVER_LIMIT_MAX: u32 = 64;
 /// After a session has held its thread for this long, the thread's other sessions move to a new thread.
 const HAND_OVER_AFTER: Duration = Duration::from_millis(5);
+/// A session works for this long before it repeats a hand-over that has failed.
+const HAND_OVER_RETRY_AFTER: Duration = Duration::from_millis(20);
 /// After a session has held its thread for this long, even its shortest calls may be stopped.
 const STOP_SHORT_CALLS_AFTER: Duration = Duration::from_millis(50);
 
@@ -77,6 +79,12 @@ pub trait Host: Send + Sync {
 
     /// Moves the other sessions of the current thread to a new thread.
     fn hand_over_thread(&self);
+
+    /// Like [`Host::hand_over_thread`], but returns false if the sessions may not have moved. It is then called again later.
+    fn try_hand_over_thread(&self) -> bool {
+        self.hand_over_thread();
+        true
+    }
 }
 
 /// The resources that one session uses.
@@ -106,7 +114,8 @@ pub(crate) struct Frame {
     pub(crate) abandoned: Option<Arc<AtomicBool>>,
     /// The time of the first check for interrupts.
     busy_since: Cell<Option<Instant>>,
-    has_handed_over: Cell<bool>,
+    /// The time from `busy_since` until the next hand-over, or `None` after one has succeeded.
+    hand_over_after: Cell<Option<Duration>>,
 }
 
 /// Restores the enclosing frame, also during unwinding.
@@ -225,8 +234,9 @@ impl Frame {
         let now = Instant::now();
         let since = self.busy_since.get().unwrap_or(now);
         self.busy_since.set(Some(since));
-        if now - since >= HAND_OVER_AFTER && self.abandoned.is_none() && !self.has_handed_over.replace(true) {
-            self.account().host.hand_over_thread();
+        if self.abandoned.is_none() && self.hand_over_after.get().is_some_and(|due| now - since >= due) {
+            let has_moved = self.account().host.try_hand_over_thread();
+            self.hand_over_after.set((!has_moved).then(|| since.elapsed() + HAND_OVER_RETRY_AFTER));
         }
         now - since
     }
@@ -269,7 +279,7 @@ impl Account {
             reserved: Cell::new(0),
             abandoned,
             busy_since: Cell::new(None),
-            has_handed_over: Cell::new(false),
+            hand_over_after: Cell::new(Some(HAND_OVER_AFTER)),
         };
         let _leave = frame.activate();
         work()

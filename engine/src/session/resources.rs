@@ -13,9 +13,8 @@ use tokio::runtime::{Handle, RuntimeFlavor};
 use super::guard::Deadlines;
 use super::{Interrupt, Session, Settings};
 
-/// How long a session waits for a new thread to take over the other sessions of its thread. It tries only once, so
-/// this must cover the start of a thread on an overloaded host.
-const HAND_OVER_TIMEOUT: Duration = Duration::from_secs(2);
+/// How long a session waits for a new thread to take over the other sessions of its thread. It notices no interrupt meanwhile.
+const HAND_OVER_TIMEOUT: Duration = Duration::from_millis(200);
 
 /// Upper estimates of the memory that a session keeps between transactions.
 const BYTES_PER_STATEMENT: usize = 64 << 10;
@@ -34,16 +33,21 @@ impl Host for SessionHost {
     }
 
     fn hand_over_thread(&self) {
-        let Ok(runtime) = Handle::try_current() else { return };
-        if runtime.runtime_flavor() == RuntimeFlavor::MultiThread {
-            // `block_in_place` offers the runtime to a new thread, and takes it back unless that thread has started. A task that
-            // has run shows that it has.
-            tokio::task::block_in_place(|| {
-                let (started, wait) = mpsc::sync_channel(1);
-                runtime.spawn(async move { started.send(()) });
-                let _ = wait.recv_timeout(HAND_OVER_TIMEOUT);
-            });
-        }
+        self.try_hand_over_thread();
+    }
+
+    fn try_hand_over_thread(&self) -> bool {
+        let runtime = Handle::try_current()
+            .ok()
+            .filter(|runtime| runtime.runtime_flavor() == RuntimeFlavor::MultiThread);
+        let Some(runtime) = runtime else { return true };
+        // `block_in_place` offers the runtime to a new thread, and takes it back unless that thread has started. A task that has
+        // run shows that it has. A runtime that is stopping drops the task.
+        tokio::task::block_in_place(|| {
+            let (started, wait) = mpsc::sync_channel(1);
+            runtime.spawn(async move { started.send(()) });
+            wait.recv_timeout(HAND_OVER_TIMEOUT) != Err(mpsc::RecvTimeoutError::Timeout)
+        })
     }
 }
 
@@ -94,5 +98,42 @@ impl Session {
                 + (locks + self.mailbox.listening().len()) * BYTES_PER_LOCK_OR_CHANNEL
                 + self.settings.lock().memory_bytes()
         });
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::AtomicBool;
+    use std::sync::atomic::Ordering::Relaxed;
+
+    use sextant_testkit::wait_until;
+
+    use super::*;
+
+    #[test]
+    fn a_hand_over_is_repeated_until_a_thread_takes_it() {
+        let runtime = tokio::runtime::Builder::new_multi_thread()
+            .worker_threads(1)
+            .max_blocking_threads(1)
+            .build()
+            .unwrap();
+        // No thread is free until `release` is dropped.
+        let (release, held) = mpsc::channel::<()>();
+        runtime.spawn_blocking(move || held.recv());
+        let host = SessionHost { interrupt: Arc::default(), deadlines: Mutex::default() };
+        let busy = runtime.spawn(accounted(Account::new(Arc::new(host)), async move {
+            let has_run = Arc::<AtomicBool>::default();
+            let neighbour = has_run.clone();
+            tokio::spawn(async move { neighbour.store(true, Relaxed) });
+            let work = || {
+                std::thread::sleep(Duration::from_millis(10));
+                sextant_resources::checkpoint_after(1 << 20);
+                has_run.load(Relaxed)
+            };
+            assert_eq!([work(), work()], [false; 2]);
+            drop(release);
+            wait_until("the neighbour runs", work);
+        }));
+        runtime.block_on(busy).unwrap();
     }
 }
