@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use sextant_expr::rel::{Cte, Subquery, SubqueryKind};
 use sextant_expr::{SubqueryResult, SubquerySlot, SubqueryValueSetBuilder};
-use sextant_planner::{Instrumentation, PlanShape, PlannedSubquery};
+use sextant_planner::{Instrumentation, PlanShape, PlannedSubquery, ReachableScans};
 use sextant_query::bind::BoundModifyingCte;
 use sextant_session::session::debug_switches::RewriteMode;
 use sextant_values::{Array, Datum, SqlError, SqlResult, sqlstate};
@@ -151,6 +151,13 @@ impl InitPlans {
     pub fn add_to_shape(&self, shape: &mut PlanShape) {
         self.subqueries.iter().for_each(|subquery| shape.add(&subquery.plan));
         self.modifying_ctes.iter().for_each(|cte| cte.change.add_to_shape(shape));
+    }
+
+    /// Starts the walk of a statement with its data-modifying CTEs, which run even if nothing reads them.
+    pub fn reachable_scans(&self) -> ReachableScans<'_> {
+        let mut scans = ReachableScans::new(&self.subqueries);
+        self.modifying_ctes.iter().for_each(|cte| cte.change.add_scans(&mut scans));
+        scans
     }
 
     /// Plans the subqueries and data-modifying CTEs that the binder collected. Each CTE comes with its reader.

@@ -64,7 +64,7 @@ pub use hashed_exists::HashedExists;
 pub use index_method::MethodAccess;
 pub use instrumentation::{Instrumentation, NodeStatistics, Work, format_millis};
 pub use lookup::{IndexLookupJoin, LookupTarget};
-pub use partitions::{PartitionLocks, PartitionPruning, PartitionRecorder};
+pub use partitions::{PartitionLocks, PartitionPruning, PartitionRecorder, ReachableScans};
 pub use row_marks::{RowMarks, can_lock_in_scan};
 pub use semi_join_recheck::SemiJoinRecheck;
 use sextant_catalog::{EntryDecoder, TableInfo};

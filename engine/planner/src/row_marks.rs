@@ -23,7 +23,7 @@ pub struct RowMarks {
     pub columns: Vec<usize>,
     pub marks: Vec<LockMark>,
     pub semi_joins: SemiJoinRecheck,
-    recheck: Rel,
+    pub(crate) recheck: Rel,
     recheck_plan: OnceLock<Plan>,
     hierarchies: Vec<Arc<Partitions>>,
 }

@@ -14,7 +14,7 @@ use sextant_values::{Comparison, Datum, RowShape, SqlType};
 #[derive(Debug, Default)]
 pub struct SemiJoinRecheck {
     /// Column `2n` is column `n` of the new version, and `2n + 1` is that of the old version.
-    conditions: Vec<Expr>,
+    pub(crate) conditions: Vec<Expr>,
 }
 
 impl SemiJoinRecheck {
@@ -117,10 +117,7 @@ fn same_match(conjunct: &Expr) -> Option<Expr> {
             let rel = Rel::Filter(Box::new(rows.clone()), Expr::And(vec![filter(0), filter(1)]));
             let exists = Subquery { rel, kind: SubqueryKind::Exists, ty: SqlType::BOOL };
             Some(Expr::SubPlan(Box::new(SubPlan {
-                query: crate::PartitionRecorder::note_subquery(CorrelatedSubquery::new(
-                    exists,
-                    plan.query.rewrites,
-                )),
+                query: Arc::new(CorrelatedSubquery::new(exists, plan.query.rewrites)),
                 outer_refs: plan.outer_refs.iter().flat_map(versions).collect(),
             })))
         }

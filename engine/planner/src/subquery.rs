@@ -54,6 +54,7 @@ impl PlannedSubquery {
 struct Cached {
     planned: OnceLock<PlannedSubquery>,
     hashed: OnceLock<Option<HashedExists>>,
+    is_hashed_in_use: OnceLock<()>,
 }
 
 /// The plans of a [`CorrelatedSubquery`], each of which is built on first use.
@@ -71,17 +72,24 @@ impl SubqueryPlans for CorrelatedSubquery {
     }
 
     fn hashed(&self) -> Option<&HashedExists> {
-        let Subquery { rel, kind, .. } = &self.bound_subquery;
-        let is_repeatable = !self.is_volatile && self.outer_working_tables.is_empty();
-        if *kind != SubqueryKind::Exists || !is_repeatable {
-            return None;
-        }
-        let build = || crate::plan_hashed_exists(rel.clone(), &self.planned().plan, self.rewrites);
-        self.plans.get::<Cached>().hashed.get_or_init(build).as_ref()
+        let hashed = plan_hashed(self)?;
+        self.plans.get::<Cached>().is_hashed_in_use.get_or_init(|| ());
+        Some(hashed)
     }
+}
+
+/// Returns the hashed form of a subquery, without showing it in EXPLAIN.
+pub(crate) fn plan_hashed(query: &CorrelatedSubquery) -> Option<&HashedExists> {
+    let Subquery { rel, kind, .. } = &query.bound_subquery;
+    let is_repeatable = !query.is_volatile && query.outer_working_tables.is_empty();
+    if *kind != SubqueryKind::Exists || !is_repeatable {
+        return None;
+    }
+    let build = || crate::plan_hashed_exists(rel.clone(), &query.planned().plan, query.rewrites);
+    query.plans.get::<Cached>().hashed.get_or_init(build).as_ref()
 }
 
 /// Returns the hashed form of a subquery if an execution has asked for it.
 pub(crate) fn hashed_if_planned(query: &CorrelatedSubquery) -> Option<&HashedExists> {
-    query.plans.get::<Cached>().hashed.get()?.as_ref()
+    query.plans.get::<Cached>().is_hashed_in_use.get().and_then(|()| plan_hashed(query))
 }

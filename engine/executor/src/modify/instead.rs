@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use sextant_catalog::{RowBatch, TriggerEventSet, TriggerFiringTime};
 use sextant_expr::Expr;
-use sextant_planner::Plan;
+use sextant_planner::{Plan, ReachableScans};
 use sextant_query::bind::{BoundCheck, BoundInsteadOfDml, Triggers};
 use sextant_session::session::debug_switches::RewriteMode;
 use sextant_tables::yielding;
@@ -41,6 +41,11 @@ impl InsteadOfPlan {
             returning: returning.exprs,
             view_checks,
         }
+    }
+
+    pub fn add_scans(&self, scans: &mut ReachableScans<'_>) {
+        scans.add_plan(&self.rows);
+        scans.add_exprs(self.view_checks.iter().map(|check| &check.condition).chain(&self.returning));
     }
 
     /// Runs the statement, firing the INSTEAD OF triggers for each row.

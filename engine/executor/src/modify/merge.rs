@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use sextant_catalog::{RowBatch, TableInfo, TriggerEventSet, relation};
 use sextant_expr::Expr;
-use sextant_planner::Instrumentation;
+use sextant_planner::{Instrumentation, ReachableScans};
 use sextant_query::bind::{MergeAction, MergeWhenClause, SourcePresence, TargetRowSource, Triggers};
 use sextant_session::session::debug_switches::RewriteMode;
 use sextant_tables::table::RowId;
@@ -69,6 +69,19 @@ impl Merge {
             joined_rows: TargetRows::new(table, found, None, rewrites),
             whens: whens.collect(),
             source_presence,
+        }
+    }
+
+    pub(super) fn add_scans(&self, scans: &mut ReachableScans<'_>) {
+        self.joined_rows.add_scans(scans);
+        scans.add_exprs(self.source_presence.iter().map(|presence| &presence.condition));
+        for (_, condition, action) in &self.whens {
+            scans.add_exprs(condition);
+            match action {
+                Action::Insert(row) => scans.add_exprs(row),
+                Action::Update(sets) => sets.add_scans(scans),
+                Action::Delete | Action::Nothing => {}
+            }
         }
     }
 

@@ -21,6 +21,7 @@ pub mod moving;
 pub(crate) mod plain_insert;
 mod planning;
 pub(crate) mod policies;
+mod reachable;
 pub(crate) mod refresh;
 pub(crate) mod returned;
 pub(crate) mod self_modified;

@@ -11,6 +11,7 @@ mod condition;
 mod locks;
 mod positions;
 mod prune;
+mod reachable;
 mod template;
 
 use std::borrow::Cow;
@@ -21,6 +22,7 @@ use condition::KeyCondition;
 pub use locks::{PartitionLocks, PartitionRecorder};
 use parking_lot::Mutex;
 use positions::Positions;
+pub use reachable::ReachableScans;
 use sextant_catalog::{PartitionEntry, Partitions, TableInfo};
 use sextant_expr::rel::Rel;
 use sextant_expr::{Expr, KeyCx, SortKey, WaitingKeys, immutable};
@@ -77,9 +79,7 @@ pub(crate) fn build(of: &Arc<Partitions>, mut inputs: Vec<Rel>, mut request: Req
     request.order = ordering::below_append(&request.order);
     let (root, template) = (of.parent_table.clone(), inputs.remove(0));
     let scan = Arc::new(PartitionedScan { root, template, request, switches: current_switches() });
-    let pruning = PartitionPruning::new(&scan, of, scan.filters());
-    locks::record_scan(&pruning);
-    pruning.plan_level()
+    PartitionPruning::new(&scan, of, scan.filters()).plan_level()
 }
 
 impl PartitionPruning {

@@ -6,7 +6,6 @@ use sextant_expr::rel::{CorrelatedSubquery, Rel, SubPlan, Subquery, SubqueryKind
 use sextant_expr::{Arm, Expr, InListId, Quantified, SimpleCase};
 use sextant_parser::ast;
 use sextant_parser::ast::ExprKind;
-use sextant_planner::PartitionRecorder;
 use sextant_planner::is_worth_looking_up;
 use sextant_session::session::debug_switches::RewriteMode;
 use sextant_values::cast::Context;
@@ -39,10 +38,7 @@ impl Binder<'_> {
             self.subqueries.push(subquery);
             return Expr::Subquery(self.subqueries.len() - 1);
         }
-        let query = PartitionRecorder::note_subquery(CorrelatedSubquery::new(
-            subquery,
-            self.ctx.execution_paths().rewrites,
-        ));
+        let query = Arc::new(CorrelatedSubquery::new(subquery, self.ctx.execution_paths().rewrites));
         Expr::SubPlan(Box::new(SubPlan { query, outer_refs: args }))
     }
 
@@ -172,7 +168,7 @@ impl Binder<'_> {
             list.rel = Rel::Values { rows: Vec::new(), width: 1 };
             let elements = Subquery { rel, kind: SubqueryKind::Elements, ty: list.ty };
             self.subqueries.truncate(if n + 1 == self.subqueries.len() { n } else { usize::MAX });
-            let query = PartitionRecorder::note_subquery(CorrelatedSubquery::new(elements, rewrites));
+            let query = Arc::new(CorrelatedSubquery::new(elements, rewrites));
             let array = Expr::SubPlan(Box::new(SubPlan { query, outer_refs: Vec::new() }));
             *conjunct = equals_any((**needle).clone(), array, *ty);
         }
@@ -256,10 +252,7 @@ impl Binder<'_> {
             fields_of(&Expr::Column(1), &types),
         )?;
         let elements = Subquery { rel: as_rows(bound), kind: SubqueryKind::Elements, ty: SqlType::RECORD };
-        let query = PartitionRecorder::note_subquery(CorrelatedSubquery::new(
-            elements,
-            self.ctx.execution_paths().rewrites,
-        ));
+        let query = Arc::new(CorrelatedSubquery::new(elements, self.ctx.execution_paths().rewrites));
         let left = Expr::Row(
             Arc::new(RowShape::anonymous(&left_types)),
             left.into_iter().map(|value| value.expr).collect(),

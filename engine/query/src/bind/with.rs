@@ -174,7 +174,7 @@ impl Binder<'_> {
             Cte::new(&table.name, rel, table.materialized, runs_once, self.ctx.execution_paths().rewrites);
         query.changes_rows = change.is_some();
         query.depth = depth;
-        let query = sextant_planner::PartitionRecorder::note_cte(query);
+        let query = Arc::new(query);
         let is_silent = change.is_some() && columns.is_empty();
         if let Some(change) = change {
             self.modifying_ctes.push((query.clone(), change));

@@ -31,7 +31,7 @@ impl Ddl<'_> {
             return Err(unsupported("materialized views cannot be unlogged"));
         }
         refuse_locking(query)?;
-        let mut source = self.source(SourceQuery::NewView(query)).await?;
+        let mut source = self.source(SourceQuery::NewView(query), create.with_data).await?;
         if !source.before.modifying_ctes.is_empty() {
             return Err(unsupported("materialized views must not use data-modifying statements in WITH"));
         }
@@ -81,14 +81,14 @@ impl Ddl<'_> {
         };
         if refresh.concurrently {
             let key = key_to_refresh_by(&table, of.populated)?;
-            let source = self.source(SourceQuery::View(&view)).await?;
+            let source = self.source(SourceQuery::View(&view), true).await?;
             return self.refresh_concurrently(&table, &key, source).await;
         }
         let mut changed = TableInfo::clone(&table);
         changed.materialized = Some(MaterializedViewState { populated: refresh.with_data, ..of });
         let changed = self.db.catalog.create_empty_copy(self.txn, &table, changed).await?;
         if refresh.with_data {
-            let source = self.source(SourceQuery::View(&view)).await?;
+            let source = self.source(SourceQuery::View(&view), true).await?;
             // Insert the rows frozen, so that older snapshots see them, as in PostgreSQL.
             let classes = self.view().table(system_tables::PG_CLASS.oid).map(|classes| classes.store.clone());
             let store = changed.store.with_frozen_inserts(classes.as_ref().unwrap_or(&table.store)).await?;
@@ -105,14 +105,13 @@ impl Ddl<'_> {
         key: &IndexInfo,
         source: BoundSource,
     ) -> SqlResult<()> {
-        let plan = sextant_planner::plan(source.rel, self.ctx.execution_paths().rewrites);
         let snapshot = self.txn.snapshot();
         let remembered = SubplanCache::default();
         let plain = plain_cx(self.db, self.ctx, self.txn, &snapshot);
         let mut cx = ExecCx { subplan_cache: Some(&remembered), ..plain };
         let (answers, pending) = source.before.start(&mut cx).await?;
         let mut cx = ExecCx { subquery_results: &answers, ..cx.reborrow() };
-        refresh_concurrently(table, key, &plan, &mut cx).await?;
+        refresh_concurrently(table, key, &source.plan, &mut cx).await?;
         pending.run_queued(&mut cx).await
     }
 }

@@ -573,7 +573,9 @@ async fn bind(
         InitPlans::new(binder.subqueries, binder.modifying_ctes, ctx.execution_paths().rewrites)
             .with_observed(&observed)
     })?;
-    let partition_locks = interruptible(|| partitions.finish())?;
+    let validity = Arc::new(recorder.finish(view.clone()));
+    let partition_locks =
+        interruptible(|| partitions.finish(&view, &tables, || task.reachable_scans(&before)))?;
     let tally = matches!(task, Task::Query(_) | Task::Change(_))
         .then(|| db.statements.get_or_create(&statement.text));
     Ok(Arc::new(PreparedPlan {
@@ -591,7 +593,7 @@ async fn bind(
         partition_locks,
         watched_row_types,
         wait,
-        validity: Arc::new(recorder.finish(view.clone())),
+        validity,
         view,
         session: ctx.session_info_arc().clone(),
         rewrites: ctx.execution_paths().rewrites,

@@ -4,10 +4,11 @@ use std::time::Instant;
 
 use sextant_catalog::{CatalogSnapshot, Language, ObjectAddress, PrivilegeSet};
 use sextant_executor::explain::{Explain, ExplainTarget};
+use sextant_executor::subquery::InitPlans;
 use sextant_executor::{InsteadOfPlan, ModifyTable};
 use sextant_expr::RoutineCall;
 use sextant_parser::ast;
-use sextant_planner::Plan;
+use sextant_planner::{Plan, ReachableScans};
 use sextant_query::bind::{Binder, BoundInsteadOfDml};
 use sextant_session::parse::explain::ExplainOptions;
 use sextant_session::session::debug_switches::RewriteMode;
@@ -31,6 +32,27 @@ pub(super) enum Task {
     Lock,
     /// FETCH or MOVE inside a routine.
     Fetch,
+}
+
+impl Task {
+    pub(super) fn reachable_scans<'p>(&self, before: &'p InitPlans) -> ReachableScans<'p> {
+        let mut scans = before.reachable_scans();
+        match self {
+            Task::Query(plan) => scans.add_plan(plan),
+            Task::Change(change) => change.add_scans(&mut scans),
+            Task::Instead(change) => change.add_scans(&mut scans),
+            Task::Explain(explain) => match &explain.target {
+                ExplainTarget::Query(plan) => scans.add_plan(plan),
+                ExplainTarget::Change(change) => change.add_scans(&mut scans),
+            },
+            Task::Call(call) => scans.add_exprs(&call.args),
+            // These prepare their queries separately.
+            Task::Rules(_) | Task::Do(_) | Task::Ddl | Task::Lock | Task::Fetch => {
+                return ReachableScans::new(&[]);
+            }
+        }
+        scans
+    }
 }
 
 /// Builds the task for a change to a view that INSTEAD OF triggers carry out.

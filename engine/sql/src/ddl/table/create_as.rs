@@ -10,9 +10,8 @@ use sextant_catalog::{
 };
 use sextant_executor::subquery::InitPlans;
 use sextant_executor::{ExecCx, Node, SubplanCache};
-use sextant_expr::rel::Rel;
 use sextant_parser::ast::{CreateTableAs, CreateTableSource, Persistence, Query};
-use sextant_planner::PartitionRecorder;
+use sextant_planner::{PartitionRecorder, Plan};
 use sextant_resources::interruptible;
 use sextant_session::{Column, ValueDomain};
 use sextant_tables::txn::TableLock;
@@ -36,9 +35,9 @@ pub(crate) enum SourceQuery<'q> {
     View(&'q Arc<ViewInfo>),
 }
 
-/// A bound query whose tables are locked.
+/// A planned query whose tables are locked.
 pub(crate) struct BoundSource {
-    pub(crate) rel: Rel,
+    pub(crate) plan: Plan,
     pub(crate) columns: Vec<Column>,
     domains: Vec<ValueDomain>,
     pub(crate) before: InitPlans,
@@ -86,7 +85,7 @@ impl Ddl<'_> {
         self.refuse_type_name(namespace, &name)?;
         let (source, materialized) = match create.materialized_view {
             true => self.source_of_view(create, query).await.map(|(source, of)| (source, Some(of)))?,
-            false => (self.source(SourceQuery::Query(query)).await?, None),
+            false => (self.source(SourceQuery::Query(query), create.with_data).await?, None),
         };
         self.check_column_type_usage(&source.columns)?;
         let mut columns = self.columns_of(&source.columns, &create.columns)?;
@@ -132,9 +131,10 @@ impl Ddl<'_> {
         Ok(Some(Cow::Owned(format!("SELECT {rows}"))))
     }
 
-    pub(crate) async fn source(&mut self, asked: SourceQuery<'_>) -> SqlResult<BoundSource> {
+    /// Plans a query and locks its tables. Without `will_run`, the plan is empty and no partition is locked.
+    pub(crate) async fn source(&mut self, asked: SourceQuery<'_>, will_run: bool) -> SqlResult<BoundSource> {
         loop {
-            let (version, rewrites) = (self.view().version, self.ctx.execution_paths().rewrites);
+            let (view, rewrites) = (self.view(), self.ctx.execution_paths().rewrites);
             let (tables, source) = {
                 let (params, partitions) = (self.params, PartitionRecorder::start());
                 let mut binder = self.binder()?;
@@ -159,25 +159,33 @@ impl Ddl<'_> {
                     binder.table_locks.iter().chain(of_bodies).filter(|(oid, _)| *oid >= FIRST_USER_OID);
                 let mut tables: Vec<_> = of_user.copied().collect();
                 let observed = binder.observed_ctes();
-                let source = bound.map(|(bound, meant)| {
+                let source = bound.and_then(|(bound, meant)| {
                     let before = InitPlans::new(binder.subqueries, binder.modifying_ctes, rewrites)
                         .with_observed(&observed);
-                    BoundSource {
-                        rel: bound.rel,
+                    let plan = match will_run {
+                        true => interruptible(|| sextant_planner::plan(bound.rel, rewrites))?,
+                        false => Plan::Values(Arc::default(), bound.columns.len()),
+                    };
+                    Ok(BoundSource {
+                        plan,
                         columns: bound.columns,
                         domains: bound.domains,
                         before,
                         tables: tables.clone(),
                         resolved_names: meant,
-                    }
+                    })
                 });
                 if let Ok(source) = &source
-                    && partitions.has_partitioned_table()
+                    && will_run
                 {
-                    // The query is planned again later, and keeps the same partitions.
+                    let scans = || {
+                        let mut scans = source.before.reachable_scans();
+                        scans.add_plan(&source.plan);
+                        scans
+                    };
                     tables.extend(interruptible(|| {
-                        let _plan = sextant_planner::plan(source.rel.clone(), rewrites);
-                        partitions.finish().map_or_else(Vec::new, |locks| locks.for_parameters(params.values))
+                        let locks = partitions.finish(&view, &source.tables, scans);
+                        locks.map_or_else(Vec::new, |locks| locks.for_parameters(params.values))
                     })?);
                 }
                 (tables, source)
@@ -185,7 +193,7 @@ impl Ddl<'_> {
             lock_tables(self.txn, &tables).await?;
             self.txn.begin_statement();
             // DDL that committed during the lock wait may have changed the query's meaning, even if binding failed.
-            if self.view().version == version {
+            if self.view().version == view.version {
                 return source;
             }
         }
@@ -226,7 +234,7 @@ impl Ddl<'_> {
 
     /// Inserts the rows of a query into a table without maintaining its indexes. Returns the row count.
     pub(crate) async fn fill(&mut self, table: &TableInfo, source: BoundSource) -> SqlResult<u64> {
-        let plan = interruptible(|| sextant_planner::plan(source.rel, self.ctx.execution_paths().rewrites))?;
+        let plan = source.plan;
         let snapshot = self.txn.snapshot();
         let (log, began) = (PlanLog::begin(self.db, self.ctx), Instant::now());
         let watch = log.as_ref().and_then(|log| log.watch.as_ref());
