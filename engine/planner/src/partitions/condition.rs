@@ -1,20 +1,29 @@
 //! Extracts from a scan's filters what they say about a partition key.
 
 use sextant_catalog::IndexColumn;
-use sextant_expr::{Expr, negator};
-use sextant_values::Comparison;
+use sextant_expr::{Expr, Quantified, immutable, negator};
+use sextant_values::{Comparison, Datum};
 
+use super::is_known_before_snapshot;
 use crate::access::Bounds;
 use crate::term::{Term, TermKind, term, terms};
 
-/// A restriction on one key column. Only `Null` and `NoElementOf` allow NULL.
+/// The most branches of an OR that also become ranges of a single key column.
+const RANGE_BRANCHES_MAX: usize = 100;
+
+/// A restriction on one key column.
 #[derive(Debug)]
 pub(super) enum Restriction {
     OneOf(Vec<Expr>),
     /// The key equals an element of this array.
     AnyOf(Expr),
     NoneOf(Vec<Expr>),
-    NoElementOf(Expr),
+    /// The key satisfies `each` for any or all elements of an array. The element is parameter 0 of `each`.
+    ForElements {
+        array: Expr,
+        requires_all: bool,
+        each: Vec<Restriction>,
+    },
     Within(Vec<Bounds>),
     Null,
 }
@@ -26,6 +35,8 @@ pub(super) struct KeyCondition {
     pub(super) columns: Vec<Vec<Restriction>>,
     /// The branches of each OR.
     pub(super) disjunctions: Vec<Vec<KeyCondition>>,
+    /// Conditions on constants and parameters, which hold for all rows or for none.
+    pub(super) guards: Vec<Expr>,
 }
 
 impl Restriction {
@@ -50,7 +61,6 @@ impl Restriction {
     fn of_negated(kind: &TermKind<'_>) -> Option<Restriction> {
         match Restriction::of(kind)? {
             Restriction::OneOf(values) => Some(Restriction::NoneOf(values)),
-            Restriction::AnyOf(array) => Some(Restriction::NoElementOf(array)),
             _ => None,
         }
     }
@@ -79,7 +89,7 @@ fn negated(condition: &Expr) -> Option<Expr> {
 impl KeyCondition {
     pub(super) fn new(keys: &[IndexColumn], filters: &[Expr]) -> KeyCondition {
         let columns = keys.iter().map(|_| Vec::new()).collect();
-        let mut condition = KeyCondition { columns, disjunctions: Vec::new() };
+        let mut condition = KeyCondition { columns, disjunctions: Vec::new(), guards: Vec::new() };
         filters.iter().for_each(|filter| condition.add(keys, filter));
         condition
     }
@@ -88,14 +98,23 @@ impl KeyCondition {
         sextant_resources::checkpoint();
         match filter {
             Expr::And(parts) => parts.iter().for_each(|part| self.add(keys, part)),
+            _ if is_known_before_snapshot(filter) => match immutable::constant(filter) {
+                Some(value) if value.is_true() => {}
+                value => self.guards.push(value.map_or_else(|| filter.clone(), Expr::Const)),
+            },
+            Expr::Compare(_, _, sides)
+                if matches!(**sides, (Expr::Const(Datum::Null), _) | (_, Expr::Const(Datum::Null))) =>
+            {
+                self.guards.push(Expr::Const(Datum::Null));
+            }
             Expr::Or(branches) => {
                 let branch = |branch: &Expr| {
                     Some(KeyCondition::new(keys, std::slice::from_ref(branch)))
                         .filter(KeyCondition::restricts)
                 };
                 self.disjunctions.extend(branches.iter().map(branch).collect::<Option<Vec<_>>>());
-                // A later key column helps only together with the restrictions outside the OR.
-                if keys.len() > 1 {
+                // Only together with the restrictions outside the OR can these use a later key column or exclude the default partition.
+                if keys.len() > 1 || branches.len() <= RANGE_BRANCHES_MAX {
                     self.add_terms(keys, terms(filter), Restriction::of);
                 }
             }
@@ -108,8 +127,28 @@ impl KeyCondition {
                 self.add(keys, &Expr::Or(others));
             }
             Expr::Compare(Comparison::Ne, ..) | Expr::In(.., true) => self.add_exclusion(keys, filter),
-            Expr::Quantified(of) if of.requires_all => self.add_exclusion(keys, filter),
+            Expr::Quantified(of) if of.requires_all || of.membership_test_type().is_none() => {
+                self.add_quantified(keys, of)
+            }
             _ => self.add_terms(keys, terms(filter), Restriction::of),
+        }
+    }
+
+    fn add_quantified(&mut self, keys: &[IndexColumn], of: &Quantified) {
+        let has_parameter = of.left_operand.any_subexpr(&mut |part| matches!(part, Expr::Param(_)));
+        if has_parameter || of.is_subquery || !of.array.is_runtime_constant() {
+            return;
+        }
+        let mut test = of.comparison.clone();
+        test.substitute_columns(&[of.left_operand.clone(), Expr::Param(0)]);
+        for (column, each) in self.columns.iter_mut().zip(KeyCondition::new(keys, &[test]).columns) {
+            if !each.is_empty() {
+                column.push(Restriction::ForElements {
+                    array: of.array.clone(),
+                    requires_all: of.requires_all,
+                    each,
+                });
+            }
         }
     }
 
@@ -133,15 +172,18 @@ impl KeyCondition {
     }
 
     fn restricts(&self) -> bool {
-        !self.disjunctions.is_empty() || self.columns.iter().any(|column| !column.is_empty())
+        !self.guards.is_empty()
+            || !self.disjunctions.is_empty()
+            || self.columns.iter().any(|column| !column.is_empty())
     }
 
-    /// Calls `f` on each expression with which a key is compared.
+    /// Calls `f` on each guard, and on each expression with which a key is compared.
     pub(super) fn for_each_value<'a>(&'a self, f: &mut dyn FnMut(&'a Expr)) {
+        self.guards.iter().for_each(&mut *f);
         for restriction in self.columns.iter().flatten() {
             match restriction {
                 Restriction::OneOf(values) | Restriction::NoneOf(values) => values.iter().for_each(&mut *f),
-                Restriction::AnyOf(value) | Restriction::NoElementOf(value) => f(value),
+                Restriction::AnyOf(array) | Restriction::ForElements { array, .. } => f(array),
                 Restriction::Within(ranges) => {
                     let ends = ranges.iter().flat_map(|range| range.lower.iter().chain(&range.upper));
                     ends.for_each(|(value, _)| f(value));

@@ -7,6 +7,7 @@
 //! Invariant: each step keeps a subset of the previous one. If the later steps can prune, a partition is planned only when an
 //! execution first reads it.
 
+mod allowed;
 mod condition;
 mod locks;
 mod positions;
@@ -234,15 +235,26 @@ fn row_count(part: &PartitionEntry) -> f64 {
     }
 }
 
-/// Evaluates an expression that depends only on parameters.
-fn value_before_snapshot(expr: &Expr, params: &[Datum]) -> Option<Datum> {
-    fn substitute(expr: &mut Expr, params: &[Datum]) {
+fn with_parameters(expr: &Expr, value: &dyn Fn(usize) -> Option<Datum>) -> Expr {
+    fn substitute(expr: &mut Expr, value: &dyn Fn(usize) -> Option<Datum>) {
         match expr {
-            Expr::Param(n) if *n < params.len() => *expr = Expr::Const(params[*n].clone()),
-            _ => expr.for_each_child_mut(&mut |part| substitute(part, params)),
+            Expr::Param(n) => *expr = value(*n).map_or(Expr::Param(*n), Expr::Const),
+            _ => expr.for_each_child_mut(&mut |part| substitute(part, value)),
         }
     }
     let mut expr = expr.clone();
-    substitute(&mut expr, params);
-    immutable::constant(&expr)
+    substitute(&mut expr, value);
+    expr
+}
+
+/// Whether an expression depends only on parameters.
+fn is_known_before_snapshot(expr: &Expr) -> bool {
+    expr.is_runtime_constant()
+        && !expr.can_wait()
+        && with_parameters(expr, &|_| Some(Datum::Null)).is_immutable()
+}
+
+/// Evaluates an expression that depends only on parameters.
+fn value_before_snapshot(expr: &Expr, params: &[Datum]) -> Option<Datum> {
+    immutable::constant(&with_parameters(expr, &|n| params.get(n).cloned()))
 }

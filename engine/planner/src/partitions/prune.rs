@@ -8,115 +8,19 @@ use sextant_catalog::{
     PartitionBound, PartitionEntry, Partitions, RangeLimit, Strategy, compare_range_bounds,
     compare_to_range_bound,
 };
-use sextant_expr::Expr;
-use sextant_values::{Datum, SqlType, compare};
+use sextant_values::Datum;
 
-use super::condition::{KeyCondition, Restriction};
+use super::allowed::{Allowed, COMBINATIONS_MAX, End, Interval, Known};
+use super::condition::KeyCondition;
 use super::positions::Positions;
-use crate::access::{Bound, Bounds};
-
-/// The most combinations of values or ranges that are examined for several restrictions.
-const COMBINATIONS_MAX: usize = 10_000;
-
-/// Returns the value of an expression, if it is known yet.
-pub(super) type Known<'a> = &'a dyn Fn(&Expr) -> Option<Datum>;
-
-/// An end of an interval: the value, and whether it is inclusive.
-type End = Option<(Datum, bool)>;
-
-#[derive(Default)]
-struct Interval {
-    lower: End,
-    upper: End,
-}
-
-impl Interval {
-    /// Returns the part that lies within `range`, if there is one.
-    fn narrowed(&self, range: &Bounds, ty: SqlType, known: Known<'_>) -> Option<Interval> {
-        let narrowed = |own: &End, bound: &Bound, inward: Ordering| -> Option<End> {
-            match bound.as_ref().and_then(|(value, included)| Some((known(value)?, *included))) {
-                Some((Datum::Null, _)) => None,
-                Some(end) if is_inside(&end.0, own, inward, ty) => Some(Some(end)),
-                _ => Some(own.clone()),
-            }
-        };
-        let lower = narrowed(&self.lower, &range.lower, Ordering::Greater)?;
-        let upper = narrowed(&self.upper, &range.upper, Ordering::Less)?;
-        let has_values = lower.as_ref().is_none_or(|(low, _)| is_inside(low, &upper, Ordering::Less, ty));
-        has_values.then_some(Interval { lower, upper })
-    }
-
-    fn contains(&self, value: &Datum, ty: SqlType) -> bool {
-        is_inside(value, &self.lower, Ordering::Greater, ty)
-            && is_inside(value, &self.upper, Ordering::Less, ty)
-    }
-}
-
-fn is_inside(value: &Datum, end: &End, inward: Ordering, ty: SqlType) -> bool {
-    end.as_ref().is_none_or(|(limit, included)| {
-        compare(value, limit, ty).is_none_or(|order| order == inward || *included && order.is_eq())
-    })
-}
-
-/// What the known restrictions allow in one key column.
-struct Allowed {
-    ty: SqlType,
-    values: Option<Vec<Datum>>,
-    intervals: Vec<Interval>,
-    excluded: Vec<Datum>,
-    allows_null: bool,
-}
-
-impl Allowed {
-    fn new(restrictions: &[Restriction], ty: SqlType, known: Known<'_>) -> Allowed {
-        let (mut lists, mut intervals) = (Vec::<Vec<Datum>>::new(), vec![Interval::default()]);
-        let mut excluded = Vec::new();
-        for restriction in restrictions {
-            match restriction {
-                Restriction::Null => lists.push(vec![Datum::Null]),
-                Restriction::OneOf(values) => {
-                    lists.extend(values.iter().map(known).collect::<Option<Vec<_>>>())
-                }
-                Restriction::AnyOf(array) => match known(array) {
-                    Some(Datum::Array(array)) => lists.push(array.items.to_vec()),
-                    Some(Datum::Null) => lists.push(Vec::new()),
-                    _ => {}
-                },
-                Restriction::NoneOf(values) => excluded.extend(values.iter().filter_map(known)),
-                Restriction::Within(ranges) if intervals.len() * ranges.len() <= COMBINATIONS_MAX => {
-                    let pairs = intervals.iter().flat_map(|own| ranges.iter().map(move |range| (own, range)));
-                    intervals = pairs.filter_map(|(own, range)| own.narrowed(range, ty, known)).collect();
-                }
-                Restriction::Within(_) => {}
-                Restriction::NoElementOf(array) => {
-                    if let Some(Datum::Array(array)) = known(array) {
-                        excluded.extend(array.items.iter().cloned());
-                    }
-                }
-            }
-        }
-        excluded.retain(|value: &Datum| !value.is_null());
-        excluded.sort_by(|a, b| compare(a, b, ty).unwrap_or(Ordering::Equal));
-        let allows_null = restrictions
-            .iter()
-            .all(|restriction| matches!(restriction, Restriction::Null | Restriction::NoElementOf(_)));
-        Allowed { ty, values: lists.into_iter().min_by_key(Vec::len), intervals, excluded, allows_null }
-    }
-
-    fn admits(&self, value: &Datum) -> bool {
-        if value.is_null() {
-            return self.allows_null;
-        }
-        let order = |other: &Datum| compare(other, value, self.ty).unwrap_or(Ordering::Less);
-        self.intervals.iter().any(|interval| interval.contains(value, self.ty))
-            && self.excluded.binary_search_by(order).is_err()
-    }
-}
 
 /// Returns the positions in `of.children` of the partitions that may have matching rows.
 pub(super) fn matching(of: &Partitions, condition: &KeyCondition, known: Known<'_>) -> Positions {
     if of.load_error.is_some() {
         return Positions::from_ranges(Some(0..of.children.len()));
+    }
+    if condition.guards.iter().filter_map(known).any(|value| !value.is_true()) {
+        return Positions::default();
     }
     let columns = condition.columns.iter().zip(&of.partitioning.keys);
     let columns: Vec<Allowed> = columns.map(|(own, key)| Allowed::new(own, key.ty, known)).collect();
