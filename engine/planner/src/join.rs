@@ -7,6 +7,7 @@ use sextant_expr::rel::{JoinKind, Rel};
 use sextant_values::{Comparison, SqlType};
 
 use super::apply::Lateral;
+use super::partitions::fixed_keys::{has_partitioned_table, implied_by_conjunct, implied_by_rows};
 use super::placement::runs_last;
 use super::pushdown::{implied, implied_by_coalesce, implied_by_constant};
 use super::remapped::RemappedPlan;
@@ -116,6 +117,12 @@ pub(super) fn build(
         }
     }
     for (key, ty) in here.iter().filter_map(|equality| equated_columns(equality, left_width)) {
+        if kind == JoinKind::Semi && has_partitioned_table(&left) {
+            let fixed =
+                to_right.iter().find_map(|condition| implied_by_conjunct(condition, (key.1, key.0), ty));
+            let fixed = fixed.or_else(|| implied_by_rows(&right, (key.1 - left_width, key.0), ty));
+            to_left.extend(fixed.filter(|fixed| !to_left.contains(fixed)));
+        }
         if kind == JoinKind::Full {
             for [on_left, on_right] in above.iter().filter_map(|filter| implied_by_coalesce(filter, key, ty))
             {
@@ -124,7 +131,8 @@ pub(super) fn build(
             }
         } else if order::table_of(&right).is_none() {
             to_right.extend(to_left.iter().filter_map(|condition| implied(condition, key, ty)));
-            to_right.extend(implied_by_constant(&left, key, ty));
+            let by_rows = || implied_by_rows(&left, key, ty).filter(|_| has_partitioned_table(&right));
+            to_right.extend(implied_by_constant(&left, key, ty).or_else(by_rows));
         }
     }
     for condition in above.iter().chain(&here) {

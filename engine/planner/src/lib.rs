@@ -64,6 +64,7 @@ pub use hashed_exists::HashedExists;
 pub use index_method::MethodAccess;
 pub use instrumentation::{Instrumentation, NodeStatistics, Work, format_millis};
 pub use lookup::{IndexLookupJoin, LookupTarget};
+pub use partitions::fixed_keys::share_fixed_keys;
 pub use partitions::{PartitionLocks, PartitionPruning, PartitionRecorder, ReachableScans};
 pub use row_marks::{RowMarks, can_lock_in_scan};
 pub use semi_join_recheck::SemiJoinRecheck;

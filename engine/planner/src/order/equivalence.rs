@@ -6,6 +6,7 @@ use sextant_expr::rel::Rel;
 use sextant_values::{Comparison, SqlType};
 
 use super::Set;
+use crate::partitions::fixed_keys::{has_partitioned_table, implied_by_rows};
 use crate::pushdown::{implied, implied_by_constant};
 
 /// A column of the join group: its relation (`leaf`) and its position among the group's columns.
@@ -97,12 +98,20 @@ impl EquivalenceClasses {
         let mut found = Vec::new();
         for (class, ty) in self.classes.iter().zip(&self.types) {
             for to in class.iter().filter(|column| super::table_of(&leaves[column.leaf].1).is_none()) {
+                let is_partitioned = has_partitioned_table(&leaves[to.leaf].1);
                 let fixing = |from: &Column| {
                     let (first, rel) = &leaves[from.leaf];
                     alone[from.leaf]
                         .iter()
                         .find_map(|condition| implied(condition, (from.place, to.place), *ty))
                         .or_else(|| implied_by_constant(rel, (from.place - first, to.place), *ty))
+                        .or_else(|| {
+                            implied_by_rows(
+                                is_partitioned.then_some(rel)?,
+                                (from.place - first, to.place),
+                                *ty,
+                            )
+                        })
                 };
                 if fixing(to).is_none() {
                     found.extend(class.iter().find_map(fixing).map(|condition| (to.leaf, condition)));

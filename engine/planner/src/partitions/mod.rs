@@ -9,6 +9,7 @@
 
 mod allowed;
 mod condition;
+pub(crate) mod fixed_keys;
 mod locks;
 mod positions;
 mod prune;

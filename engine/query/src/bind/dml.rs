@@ -246,8 +246,10 @@ impl Binder<'_> {
 
     pub(super) fn filter(&mut self, condition: Option<&ast::Expr>, scope: &Scope) -> SqlResult<Option<Expr>> {
         let Some(condition) = condition else { return Ok(None) };
+        let first = self.subqueries.len();
         let typed = self.expr(condition, scope)?;
         let condition = self.where_condition(typed)?;
+        let condition = self.with_fixed_keys(condition, first);
         Ok(Some(self.with_parameter_values(condition)))
     }
 

@@ -307,9 +307,11 @@ impl Binder<'_> {
             JoinCondition::None => return Ok((None, Vec::new())),
             JoinCondition::On(condition) => {
                 let why = "set-returning functions are not allowed in JOIN conditions";
+                let first = self.subqueries.len();
                 let bind = |binder: &mut Self| binder.without_lateral(|binder| binder.expr(condition, scope));
                 let typed = self.without_sets(why, bind)?;
                 let condition = factor_volatile_or(self.condition(typed, "JOIN/ON")?);
+                let condition = self.with_fixed_keys(condition, first);
                 return Ok((Some(self.with_parameter_values(condition)), Vec::new()));
             }
             JoinCondition::Using(columns, alias) => (columns.clone(), alias.as_deref()),

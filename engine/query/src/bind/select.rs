@@ -71,9 +71,11 @@ impl Binder<'_> {
             let why =
                 std::mem::replace(&mut self.no_aggregate, "aggregate functions are not allowed in WHERE");
             let no_sets = "set-returning functions are not allowed in WHERE";
+            let first = self.subqueries.len();
             let typed = self.without_sets(no_sets, |binder| binder.expr(condition, &scope))?;
             self.no_aggregate = why;
-            let mut condition = self.where_condition(typed)?;
+            let condition = self.where_condition(typed)?;
+            let mut condition = self.with_fixed_keys(condition, first);
             if locks.is_empty() {
                 self.prefer_semi_joins(&mut condition);
             }

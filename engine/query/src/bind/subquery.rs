@@ -6,7 +6,7 @@ use sextant_expr::rel::{CorrelatedSubquery, Rel, SubPlan, Subquery, SubqueryKind
 use sextant_expr::{Arm, Expr, InListId, Quantified, SimpleCase};
 use sextant_parser::ast;
 use sextant_parser::ast::ExprKind;
-use sextant_planner::is_worth_looking_up;
+use sextant_planner::{is_worth_looking_up, share_fixed_keys};
 use sextant_session::session::debug_switches::RewriteMode;
 use sextant_values::cast::Context;
 use sextant_values::{Comparison, Datum, RowShape, SqlError, SqlResult, SqlType, oids, sqlstate};
@@ -131,6 +131,15 @@ impl Binder<'_> {
         let array = self.subquery_expr(elements, args);
         let any = equals_any(needle, array, ty);
         Ok(condition(if not { Expr::Not(Box::new(any)) } else { any }))
+    }
+
+    /// Applies [`share_fixed_keys`] to a condition whose subqueries begin at number `first`.
+    pub(super) fn with_fixed_keys(&mut self, condition: Expr, first: usize) -> Expr {
+        if self.db.is_none() || self.describe_only || self.ctx.execution_paths().rewrites == RewriteMode::Off
+        {
+            return condition;
+        }
+        share_fixed_keys(condition, &mut self.subqueries, first)
     }
 
     /// Turns the uncorrelated IN subqueries among the conjuncts of a WHERE clause into subplans if they are large and indexed. The

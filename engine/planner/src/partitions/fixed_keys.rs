@@ -1,0 +1,131 @@
+//! Carries `column = value` into and out of subqueries, so that partitions on the other side are pruned before they are locked.
+
+use std::sync::Arc;
+
+use sextant_expr::Expr;
+use sextant_expr::rel::{CorrelatedSubquery, JoinKind, Rel, SubPlan, Subquery, SubqueryKind};
+use sextant_values::{Comparison, SqlType};
+
+use super::{PartitionRecorder, is_known_before_snapshot};
+use crate::pushdown::{implied, implied_by_constant};
+
+pub(crate) fn has_partitioned_table(rel: &Rel) -> bool {
+    sextant_resources::checkpoint();
+    let mut is_found = match rel {
+        Rel::Partitions { of, .. } => return !of.is_inheritance,
+        Rel::CteScan(cte, _) => cte.inlined().is_some_and(has_partitioned_table),
+        _ => false,
+    };
+    rel.each_input(&mut |input| is_found = is_found || has_partitioned_table(input));
+    is_found
+}
+
+/// Whether the value of an implied equality can prune locks. It then means the same at every query level.
+fn has_known_value(equality: &Expr) -> bool {
+    matches!(equality, Expr::Compare(_, _, sides) if is_known_before_snapshot(&sides.1))
+}
+
+/// Like [`implied`], for any conjunct of `condition`.
+pub(crate) fn implied_by_conjunct(condition: &Expr, key: (usize, usize), ty: SqlType) -> Option<Expr> {
+    sextant_resources::checkpoint();
+    match condition {
+        Expr::And(parts) => parts.iter().find_map(|part| implied_by_conjunct(part, key, ty)),
+        _ => implied(condition, key, ty).filter(has_known_value),
+    }
+}
+
+/// If column `from` has one value in all rows of `rel` and equals column `to` as type `ty`, returns the implied condition on `to`.
+pub(crate) fn implied_by_rows(rel: &Rel, (from, to): (usize, usize), ty: SqlType) -> Option<Expr> {
+    let below = |input: &Rel, column: usize| implied_by_rows(input, (column, to), ty);
+    match rel {
+        Rel::Filter(input, condition) => {
+            implied_by_conjunct(condition, (from, to), ty).or_else(|| below(input, from))
+        }
+        Rel::Project(input, exprs) if let Expr::Column(n) = &exprs[from] => below(input, *n),
+        Rel::Sort(input, _) | Rel::Distinct(input, _) => below(input, from),
+        Rel::CteScan(cte, _) => below(cte.inlined()?, from),
+        Rel::Join { kind, left, right, on } => {
+            let is_inner = *kind == JoinKind::Inner;
+            let own = on.as_ref().filter(|_| is_inner).and_then(|on| implied_by_conjunct(on, (from, to), ty));
+            own.or_else(|| match from.checked_sub(left.width()) {
+                None if *kind != JoinKind::Full => below(left, from),
+                Some(n) if is_inner => below(right, n),
+                _ => None,
+            })
+        }
+        _ => implied_by_constant(rel, (from, to), ty).filter(has_known_value),
+    }
+}
+
+/// Adds the equalities that follow between the conjuncts of a WHERE or ON clause and its IN and EXISTS subqueries, if the statement
+/// scans a partitioned table. The clause's own uncorrelated subqueries are those from number `first` on.
+pub fn share_fixed_keys(condition: Expr, subqueries: &mut [Subquery], first: usize) -> Expr {
+    if !PartitionRecorder::has_partitioned_table() || !condition.can_wait() || condition.is_volatile() {
+        return condition;
+    }
+    let (mut conjuncts, mut added) = (Vec::new(), Vec::new());
+    condition.clone().collect_conjuncts(&mut conjuncts);
+    for conjunct in &mut conjuncts {
+        match conjunct {
+            Expr::InSubquery(needle, n, ty, false) if *n >= first => {
+                let rel = &mut subqueries[*n].rel;
+                if rel.is_volatile() || rel.locks_rows() || needle.can_wait() {
+                    continue;
+                }
+                if let Some(mut equality) = implied_by_rows(rel, (0, 0), *ty) {
+                    equality.substitute_columns(std::slice::from_ref(&**needle));
+                    added.push(equality);
+                } else if let Expr::Column(column) = **needle
+                    && let Some(equality) = implied_by_conjunct(&condition, (column, 0), *ty)
+                    && has_partitioned_table(rel)
+                {
+                    *rel = Rel::Filter(Box::new(std::mem::replace(rel, Rel::SingleRow)), equality);
+                }
+            }
+            Expr::SubPlan(plan) => restrict_exists(plan, &condition),
+            Expr::Not(inner) => {
+                if let Expr::SubPlan(plan) = &mut **inner {
+                    restrict_exists(plan, &condition);
+                }
+            }
+            _ => {}
+        }
+    }
+    conjuncts.append(&mut added);
+    Expr::from_conjuncts(conjuncts).unwrap_or(condition)
+}
+
+/// Fixes the columns that an EXISTS subquery equates with fixed columns of the `outer` condition. A semi join would do so too,
+/// but not the recheck of a concurrently updated row.
+fn restrict_exists(plan: &mut SubPlan, outer: &Expr) {
+    let bound = &plan.query.bound_subquery;
+    if bound.kind != SubqueryKind::Exists || !has_partitioned_table(&bound.rel) {
+        return;
+    }
+    let mut bound = bound.clone();
+    let Some(condition) = where_clause(&mut bound.rel) else { return };
+    let mut conjuncts = Vec::new();
+    condition.clone().collect_conjuncts(&mut conjuncts);
+    let fixed = |conjunct: &Expr| {
+        let Expr::Compare(Comparison::Eq, ty, sides) = conjunct else { return None };
+        let ((Expr::Column(own), Expr::Outer(n)) | (Expr::Outer(n), Expr::Column(own))) = &**sides else {
+            return None;
+        };
+        let Expr::Column(column) = plan.outer_refs.get(*n)? else { return None };
+        implied_by_conjunct(outer, (*column, *own), *ty)
+    };
+    let added: Vec<Expr> = conjuncts.iter().filter_map(fixed).collect();
+    if !added.is_empty() {
+        conjuncts.extend(added);
+        *condition = Expr::And(conjuncts);
+        plan.query = Arc::new(CorrelatedSubquery::new(bound, plan.query.rewrites));
+    }
+}
+
+fn where_clause(rel: &mut Rel) -> Option<&mut Expr> {
+    match rel {
+        Rel::Project(input, _) | Rel::Sort(input, _) | Rel::Limit { input, .. } => where_clause(input),
+        Rel::Filter(_, condition) => Some(condition),
+        _ => None,
+    }
+}
