@@ -9,6 +9,7 @@ use sextant_testkit::{DEADLINE, eventually, eventually_ok, wait_for_log, wait_fo
 
 use crate::panels;
 use crate::prometheus::{self, Prometheus};
+use crate::replicas::text;
 
 fn sextant(cluster: &Cluster, arguments: &[&str]) -> (bool, String) {
     let (status, printed) = cluster.run(arguments);
@@ -117,6 +118,7 @@ async fn a_statement_has_one_id_in_all_logs() {
     std::fs::remove_file(cluster.data().join("engine-1.pages")).expect("a list of what it had");
     cluster.start(&options);
     let client = cluster.connect().await;
+    a_long_lock_wait_is_logged(&cluster).await;
     client.batch_execute("SET log_min_duration_statement = 0").await.expect("set");
     client.batch_execute("SELECT count(a) FROM t").await.expect("counted");
     client.batch_execute("UPDATE t SET a = 'y' WHERE id = 7").await.expect("changed");
@@ -156,4 +158,20 @@ async fn a_statement_has_one_id_in_all_logs() {
         asked > 20 && pages("segment", "read of multiple pages") >= asked
     });
     cluster.stop();
+}
+
+async fn a_long_lock_wait_is_logged(cluster: &Cluster) {
+    let (holder, waiter, log) = (cluster.connect().await, cluster.connect().await, cluster.engine().log);
+    let (blocker, pid) =
+        (text(&holder, "SELECT pg_backend_pid()").await, text(&waiter, "SELECT pg_backend_pid()").await);
+    let lock = "SELECT pg_advisory_lock(7)";
+    holder.batch_execute(lock).await.expect("locked");
+    waiter.batch_execute("SET log_lock_waits = on; SET deadlock_timeout = 1").await.expect("set");
+    let waiting = tokio::spawn(async move { waiter.batch_execute(lock).await });
+    let logged =
+        wait_for_log(&log, &format!("process {pid} still waiting for ExclusiveLock on advisory lock ["));
+    assert!(logged.contains(&format!("blocked_by=[{blocker}]")) && logged.contains(lock), "{logged}");
+    drop(holder);
+    waiting.await.expect("ended").expect("locked");
+    wait_for_log(&log, &format!("process {pid} acquired ExclusiveLock on advisory lock ["));
 }

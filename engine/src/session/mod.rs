@@ -15,6 +15,7 @@
 //! | `guard`, `interrupt`, `resources` | timeouts, cancellation and memory limits |
 //! | `report`, `codes`, `metrics` | errors, SQLSTATEs, counters |
 //! | `slow`, `audit` | the slow statement log and auditing |
+//! | `lock_waits` | the time limits and the log of lock waits |
 //! | `consistency` | waits for commits before reading on a replica |
 //! | `replica_start` | starts queries on a replica |
 //! | `replication` | the commands of the replication protocol |
@@ -44,6 +45,7 @@ mod extended;
 mod function_call;
 mod guard;
 mod interrupt;
+mod lock_waits;
 mod metrics;
 mod outcomes;
 mod plans;
@@ -87,7 +89,7 @@ pub(crate) use settings::printable_ascii;
 pub use settings::{SERVER_VERSION, Settings};
 use sextant_sql::{AuditTrail, CopyEncoding, Database, LoginInfo, SessionContext, Sessions};
 use sextant_tables::stats::DatabaseCounter;
-use sextant_tables::txn::{LockTimeouts, Transaction};
+use sextant_tables::txn::{LockWaitReporter, Transaction};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 use slow::{Part, Stopwatch};
 use travel::Travel;
@@ -129,6 +131,7 @@ pub struct Session {
     is_unnamed_statement_new: bool,
     /// The session's pg_stat_activity record.
     activity: Arc<Activity>,
+    wait_reporter: Option<Arc<dyn LockWaitReporter>>,
     stopwatch: Stopwatch,
     /// The time travel state (`sextant.as_of`).
     travel: Travel,
@@ -161,16 +164,7 @@ impl Session {
             session.in_recovery = db.is_replica();
         });
         let settings = Arc::<SharedSettings>::default();
-        // A wait reads the settings when it begins, because a routine may change them in the middle of a statement.
-        let (locks, current) = (db.txns.new_session_locks(), settings.clone());
-        locks.read_timeouts_with(move || {
-            let current = current.lock();
-            LockTimeouts {
-                lock: current.timeout("lock_timeout"),
-                deadlock: current.timeout("deadlock_timeout").unwrap_or_default(),
-            }
-        });
-        context.set_advisory_locks(locks);
+        context.set_advisory_locks(lock_waits::new_session_locks(&db, &settings));
         settings.lock().set_server_setting("session_authorization", user);
         if db.is_replica() {
             // Clients use this setting to distinguish a replica from the writer.
@@ -195,6 +189,7 @@ impl Session {
             skipping: false,
             is_unnamed_statement_new: false,
             activity: Arc::default(),
+            wait_reporter: None,
             stopwatch: Stopwatch::default(),
             travel: Travel::default(),
             routed: None,
@@ -249,12 +244,6 @@ impl Session {
         self.publish_lock_owner();
     }
 
-    fn publish_lock_owner(&self) {
-        if let Some(locks) = self.context.advisory_locks_arc() {
-            self.activity.set_lock_owner(locks.owner());
-        }
-    }
-
     /// Counts the errors that `pg_stat_database` shows.
     fn count_error(&self, error: &SqlError) {
         let counter = match error.sqlstate {
@@ -272,6 +261,7 @@ impl Session {
 
     /// Gives the session access to the engine's other sessions.
     pub fn set_session_registry(&mut self, sessions: Arc<dyn Sessions>) {
+        self.report_lock_waits(sessions.clone());
         self.context.set_sessions(sessions);
     }
 

@@ -157,6 +157,7 @@ impl Session {
             portals: _,
             mailbox: _,
             travel: _,
+            wait_reporter: _,
         } = self;
         let now = self.db.catalog.version(None);
         if version.replace(now) != Some(now) {

@@ -12,7 +12,7 @@ use sextant_redo::Lsn;
 use sextant_volume::LogStore;
 
 /// The maximum number of characters logged of a statement.
-const QUERY_CHARS_MAX: usize = 2048;
+pub(super) const QUERY_CHARS_MAX: usize = 2048;
 
 /// A separately measured part of a statement's time.
 #[derive(Debug, Clone, Copy)]

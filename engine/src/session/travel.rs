@@ -131,13 +131,14 @@ impl Session {
     pub(super) fn return_to_present(&mut self) {
         if let Some(home) = self.travel.home.take() {
             self.move_to(home);
+            self.publish_lock_owner();
             (self.travel.past, self.travel.micros) = (None, None);
         }
     }
 
     fn move_to(&mut self, database: Arc<Database>) {
         self.detach_transaction();
-        self.context.set_advisory_locks(database.txns.new_session_locks());
+        self.context.set_advisory_locks(super::lock_waits::new_session_locks(&database, &self.settings));
         let follows = database.is_replica();
         self.context.update_session_info(|session| session.in_recovery = follows);
         self.settings.lock().set_server_setting("in_hot_standby", if follows { "on" } else { "off" });

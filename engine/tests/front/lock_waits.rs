@@ -96,3 +96,25 @@ async fn upserts_and_updates_of_a_hot_row_all_count() {
     in_time(clients.join_all()).await;
     assert_eq!(watcher.query_one("select n from t", &[]).await.unwrap().get::<_, i32>(0), 360);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_deadlock_names_its_processes_and_locks() {
+    let front = Front::start().await;
+    let (victim, other) = (front.connect().await, front.connect().await);
+    victim.batch_execute(TABLES).await.unwrap();
+    let pid: i32 = other.query_one("select pg_backend_pid()", &[]).await.unwrap().get(0);
+    let expected = format!(
+        "select format('Process %1$s waits for ShareLock on advisory lock [%2$s,0,7,1]; blocked by process {pid}.\n\
+         Process {pid} waits for AccessShareLock on relation %3$s of database %2$s; blocked by process %1$s.',
+         pg_backend_pid(), oid, 't'::regclass::oid) from pg_database where datname = current_database()"
+    );
+    let expected: String = victim.query_one(&expected, &[]).await.unwrap().get(0);
+    victim.batch_execute("set deadlock_timeout = 1; begin; lock t").await.unwrap();
+    other.batch_execute("set deadlock_timeout = '1h'; select pg_advisory_lock(7)").await.unwrap();
+    let (read, error) = tokio::join!(in_time(other.batch_execute("select from t")), async {
+        until_true(&victim, &format!("select pg_blocking_pids({pid}) = array[pg_backend_pid()]")).await;
+        in_time(victim.batch_execute("select pg_advisory_lock_shared(7)")).await.unwrap_err()
+    });
+    read.unwrap();
+    assert_eq!(error.as_db_error().unwrap().detail(), Some(&*expected));
+}

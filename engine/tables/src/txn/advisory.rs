@@ -14,6 +14,7 @@ use parking_lot::Mutex;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::lock::{AcquiredLock, LockTimeouts, Mode, WaitLimits};
+use super::wait_reports::{LockWaitReporter, WaitReports};
 use super::{DatabaseNumber, LockKey, LockOwner, LockWait, TransactionSystem, TxnError};
 
 /// How long an advisory lock is held.
@@ -63,6 +64,7 @@ pub struct SessionLocks {
     /// False until the first advisory lock, so that sessions without any pay only an atomic load.
     used: AtomicBool,
     timeouts: OnceLock<Box<dyn Fn() -> LockTimeouts + Send + Sync>>,
+    reporter: OnceLock<Arc<dyn LockWaitReporter>>,
 }
 
 impl std::fmt::Debug for SessionLocks {
@@ -79,12 +81,22 @@ impl SessionLocks {
             counts: Mutex::default(),
             used: AtomicBool::new(false),
             timeouts: OnceLock::new(),
+            reporter: OnceLock::new(),
         }
     }
 
     /// Sets the function that each of the session's lock waits calls for its time limits. Only the first call has an effect.
     pub fn read_timeouts_with(&self, read: impl Fn() -> LockTimeouts + Send + Sync + 'static) {
         let _ = self.timeouts.set(Box::new(read));
+    }
+
+    /// Sets the receiver of reports on the session's waits. Only the first call has an effect.
+    pub fn report_waits_to(&self, reporter: Arc<dyn LockWaitReporter>) {
+        let _ = self.reporter.set(reporter);
+    }
+
+    pub(super) fn wait_reports(&self) -> Option<WaitReports<'_>> {
+        Some(WaitReports { system: &self.system, reporter: &**self.reporter.get()? })
     }
 
     pub(super) fn timeouts(&self) -> LockTimeouts {

@@ -25,6 +25,9 @@ pub enum TxnError {
     /// The transaction was part of a cycle of transactions that wait for each other.
     #[error("deadlock detected")]
     Deadlock,
+    /// Like [`TxnError::Deadlock`], with a description of the cycle. Only a session with a [`crate::txn::LockWaitReporter`] gets it.
+    #[error("deadlock detected")]
+    DeadlockCycle(Box<str>),
     /// Another live row has the same key.
     #[error("duplicate key value violates unique constraint (index {index}, row {row})")]
     UniqueViolation {
@@ -81,7 +84,7 @@ impl TxnError {
             TxnError::Storage(StorageError::TempFile { sqlstate, .. }) => sqlstate,
             TxnError::Storage(_) => "58030",
             TxnError::Serialization | TxnError::RowMoved | TxnError::Dependencies => "40001",
-            TxnError::Deadlock => "40P01",
+            TxnError::Deadlock | TxnError::DeadlockCycle(_) => "40P01",
             TxnError::UniqueViolation { .. } => "23505",
             TxnError::LockTimeout | TxnError::LockNotAvailable => "55P03",
             TxnError::CommitUnknown(_) => "08007",
@@ -98,6 +101,7 @@ impl TxnError {
                 | TxnError::RowMoved
                 | TxnError::Dependencies
                 | TxnError::Deadlock
+                | TxnError::DeadlockCycle(_)
                 | TxnError::LockTimeout
                 | TxnError::LockNotAvailable
         )
@@ -112,6 +116,7 @@ impl From<TxnError> for SqlError {
             TxnError::Deadlock => reported
                 .detail("This transaction and another were waiting for each other, and this one was chosen as the victim.")
                 .hint("Roll back and retry the transaction."),
+            TxnError::DeadlockCycle(cycle) => reported.detail(cycle).hint("Roll back and retry the transaction."),
             _ => reported,
         }
     }

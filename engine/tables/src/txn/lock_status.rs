@@ -99,6 +99,16 @@ fn describe(key: LockKey) -> (DatabaseNumber, LockTarget, &'static [&'static str
     }
 }
 
+/// Returns PostgreSQL's name for the mode that a wait asks for.
+pub(super) fn awaited_mode(awaited: &Awaited) -> &'static str {
+    match awaited {
+        Awaited::Grant(key, _, mode) => {
+            describe(*key).2.get(mode.bit.trailing_zeros() as usize).copied().unwrap_or("ExclusiveLock")
+        }
+        Awaited::End(..) | Awaited::Release(_) => "ShareLock",
+    }
+}
+
 impl TransactionSystem {
     /// Returns the locks that are held or awaited, with one entry per mode. It omits the row locks that large transactions hold in
     /// bitmaps and versions.
@@ -134,7 +144,7 @@ impl TransactionSystem {
                 Awaited::End(_, id) => ids.insert(*id),
                 Awaited::Release(release) => awaited_sessions.insert(release.session),
             };
-            add(self.awaited_object(&wait.awaited), *session, "ShareLock", false, false);
+            add(self.awaited_object(&wait.awaited), *session, awaited_mode(&wait.awaited), false, false);
         }
         let writers =
             ids.into_iter().filter_map(|id| Some((LockObject::Transaction(id), self.owner_of(id)?)));
@@ -178,7 +188,7 @@ impl TransactionSystem {
         LockObject::InDatabase(self.databases.lock().get(&database).copied().unwrap_or_default(), target)
     }
 
-    fn awaited_object(&self, awaited: &Awaited) -> LockObject {
+    pub(super) fn awaited_object(&self, awaited: &Awaited) -> LockObject {
         match awaited {
             Awaited::Grant(key, ..) => self.lock_object(*key),
             Awaited::End(_, id) => LockObject::Transaction(*id),

@@ -24,6 +24,7 @@
 //! | `waits` | waits for other transactions, their table locks and their snapshots |
 //! | `inner` | transactions that a statement runs beside its session's |
 //! | `receipt` | whether a session has committed anything, for a router that lost its engine |
+//! | `wait_reports` | the text that describes deadlocks and long waits |
 //! | `advisory` | advisory locks |
 //! | `savepoint`, `own` | subtransactions, and which ids belong to a transaction |
 //! | `transaction`, `system`, `attached` | one transaction; the shared state; state attached by higher layers |
@@ -79,6 +80,7 @@ mod transaction;
 pub(crate) mod undo;
 pub mod version;
 pub(crate) mod visibility;
+mod wait_reports;
 mod waits;
 
 pub use active::CommitLogStatus;
@@ -105,6 +107,7 @@ pub use states::Outcome;
 pub use system::TransactionSystem;
 pub(crate) use system_tree::SystemTree;
 pub use transaction::{SuspendedStatement, Transaction};
+pub use wait_reports::LockWaitReporter;
 
 // Names that release 0.2.0 exported.
 #[deprecated(since = "0.3.0", note = "renamed to `AdvisoryLockRequest`")]

@@ -98,6 +98,12 @@ pub(super) fn check(graph: &mut impl WaitGraph, session: LockOwner) -> Verdict {
     Verdict::Clear
 }
 
+/// Returns the sessions of a deadlock, starting with `session`. Each waits for the next, and the last for the first.
+pub(super) fn cycle_of(graph: &impl WaitGraph, session: LockOwner) -> Vec<LockOwner> {
+    let cycle = Node::of(graph, session).and_then(|start| find_path(graph, start, start, Edges::Hard));
+    cycle.into_iter().flatten().map(|step| step.node.session).collect()
+}
+
 /// Follows hard edges from a node on a cycle to one whose cycles all start with a soft edge.
 fn held_up_only_by_order(graph: &impl WaitGraph, mut node: Node) -> Option<Node> {
     let mut seen = BTreeSet::new();

@@ -11,7 +11,7 @@ use foldhash::HashMap;
 use parking_lot::MutexGuard;
 use sextant_pages::waits::WaitTimer;
 use tokio::sync::watch;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
 use super::deadlock::{self, Blocked, Verdict, WaitGraph};
 use super::queue::Queue;
@@ -184,7 +184,7 @@ impl LockManager {
     ) -> Result<T, TxnError> {
         let mut waiting = self.register(owner, awaited, limits.yields);
         let timeouts = limits.read();
-        let checked = self.wait_unless_deadlocked(waiting.session, event, timeouts.deadlock, limits.yields);
+        let checked = self.wait_unless_deadlocked(&waiting, event, timeouts.deadlock, limits);
         let outcome = match timeouts.lock {
             None => checked.await?,
             Some(limit) => timeout(limit, checked).await.map_err(|_| TxnError::LockTimeout)??,
@@ -222,31 +222,48 @@ impl LockManager {
 
     async fn wait_unless_deadlocked<T>(
         &self,
-        session: LockOwner,
+        waiting: &Waiting<'_>,
         event: impl Future<Output = T>,
-        mut delay: Duration,
-        yields: bool,
+        delay: Duration,
+        limits: WaitLimits<'_>,
     ) -> Result<T, TxnError> {
         let mut event = pin!(event);
-        loop {
-            if !delay.is_zero()
-                && let Ok(outcome) = timeout(delay, event.as_mut()).await
-            {
-                return Ok(outcome);
-            }
-            match self.check_for_deadlock(session) {
-                Verdict::Clear if !yields => return Ok(event.await),
-                Verdict::Deadlock => {
-                    METRICS.deadlocks.inc();
-                    return Err(TxnError::Deadlock);
-                }
-                Verdict::Clear | Verdict::Undecided => delay = delay.max(RECHECK_DELAY_MIN),
-            }
+        if !delay.is_zero()
+            && let Ok(outcome) = timeout(delay, event.as_mut()).await
+        {
+            return Ok(outcome);
         }
+        let (reports, first_check) = (limits.session.and_then(SessionLocks::wait_reports), Instant::now());
+        let log = |progress: &str| {
+            if let (Some(reports), Some(awaited)) = (&reports, &waiting.awaited) {
+                reports.log(waiting.session, progress, awaited, delay + first_check.elapsed());
+            }
+        };
+        let mut is_first_check = true;
+        let outcome = loop {
+            let (verdict, cycle) = self.check_for_deadlock(waiting.session);
+            if verdict == Verdict::Deadlock {
+                METRICS.deadlocks.inc();
+                log("detected deadlock while waiting for");
+                return Err(reports.as_ref().map_or(TxnError::Deadlock, |reports| reports.deadlock(&cycle)));
+            }
+            if std::mem::take(&mut is_first_check) {
+                log("still waiting for");
+            }
+            if verdict == Verdict::Clear && !limits.yields {
+                break event.await;
+            }
+            if let Ok(outcome) = timeout(delay.max(RECHECK_DELAY_MIN), event.as_mut()).await {
+                break outcome;
+            }
+        };
+        log("acquired");
+        Ok(outcome)
     }
 
-    /// Runs a check. A victim stops waiting before the next check can start, so that a cycle has only one.
-    fn check_for_deadlock(&self, session: LockOwner) -> Verdict {
+    /// Runs a check, and also returns the waits that form a deadlock. A victim stops waiting before the next check can start, so
+    /// that a cycle has only one.
+    fn check_for_deadlock(&self, session: LockOwner) -> (Verdict, Vec<(LockOwner, Awaited)>) {
         let waits = self.waits.lock();
         let mut frozen = Frozen {
             manager: self,
@@ -258,14 +275,18 @@ impl LockManager {
         if let Some(wait) = frozen.waits.by_session.get_mut(&session) {
             wait.is_checked = verdict == Verdict::Clear;
         }
-        if verdict == Verdict::Deadlock
-            && let Some(wait) = frozen.waits.by_session.remove(&session)
+        if verdict != Verdict::Deadlock {
+            return (verdict, Vec::new());
+        }
+        let with_wait = |one: LockOwner| Some((one, frozen.waits.by_session.get(&one)?.awaited.clone()));
+        let cycle = deadlock::cycle_of(&frozen, session).into_iter().filter_map(with_wait).collect();
+        if let Some(wait) = frozen.waits.by_session.remove(&session)
             && let Awaited::Grant(key, owner, mode) = wait.awaited
             && let Some(queue) = frozen.queue_mut(key)
         {
             queue.give_up(owner, mode);
         }
-        verdict
+        (verdict, cycle)
     }
 
     /// Returns the wait of each blocked session. A waiter that was woken but has not run yet does not count.

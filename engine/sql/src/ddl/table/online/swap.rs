@@ -170,7 +170,9 @@ impl Rewrite<'_> {
         for oid in relations {
             ddl.txn.set_lock_timeout(Some(limit.saturating_sub(began.elapsed())));
             match ddl.txn.lock_table(*oid, TableLock::AccessExclusive, LockWait::Block).await {
-                Err(TxnError::LockTimeout | TxnError::Deadlock) => return Ok(false),
+                Err(TxnError::LockTimeout | TxnError::Deadlock | TxnError::DeadlockCycle(_)) => {
+                    return Ok(false);
+                }
                 locked => locked?,
             }
         }
