@@ -12,7 +12,7 @@ use tokio_postgres::{AsyncMessage, Client, NoTls, SimpleQueryMessage};
 use crate::replicas::until;
 
 /// Logs in as `user`. Returns the session and its notices.
-async fn log_in(port: u16, user: &str) -> (Client, UnboundedReceiver<String>) {
+pub(crate) async fn log_in(port: u16, user: &str) -> (Client, UnboundedReceiver<String>) {
     let settings = format!("host=127.0.0.1 port={port} user={user} dbname=postgres");
     let (client, mut connection) = tokio_postgres::connect(&settings, NoTls).await.expect("logged in");
     let (sender, notices) = unbounded_channel();
