@@ -9,8 +9,8 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use sextant_catalog::{RowBatch, TableInfo};
-use sextant_expr::rel::{LockMarkKind, RowLocking};
+use sextant_catalog::{CatalogSnapshot, RowBatch, TableInfo};
+use sextant_expr::rel::{KeyValue, LockMarkKind, RowLocking, SystemSource};
 use sextant_planner::RowMarks;
 use sextant_tables::table::{LockOutcome, RowId};
 use sextant_tables::txn::{RowLock, TxnError};
@@ -41,13 +41,53 @@ pub(super) async fn lock_row(
         Ok(LockOutcome::Updated) if locking.skip_updated => Ok(None),
         Ok(LockOutcome::Updated) => Ok(Some(true)),
         Ok(LockOutcome::Gone | LockOutcome::SelfModified) => Ok(None),
-        Err(TxnError::LockNotAvailable) if locking.skip_locked => Ok(None),
-        Err(TxnError::LockNotAvailable) => Err(SqlError::new(
-            sqlstate::LOCK_NOT_AVAILABLE,
-            format!("could not obtain lock on row in relation \"{}\"", table.name),
-        )),
-        Err(error) => Err(error.into()),
+        Err(error) => skip_or_fail(error, locking, &table.name),
     }
+}
+
+fn skip_or_fail(error: TxnError, locking: RowLocking, relation: &str) -> SqlResult<Option<bool>> {
+    match error {
+        TxnError::LockNotAvailable if locking.skip_locked => Ok(None),
+        TxnError::LockNotAvailable => Err(SqlError::new(
+            sqlstate::LOCK_NOT_AVAILABLE,
+            format!("could not obtain lock on row in relation \"{relation}\""),
+        )),
+        error => Err(error.into()),
+    }
+}
+
+/// Like [`lock_row`], for a row of `pg_class`. A replica runs no DDL, so it has nothing to lock against.
+async fn lock_class_row(
+    cx: &mut ExecCx<'_>,
+    source: &dyn SystemSource,
+    row: &mut [Datum],
+) -> SqlResult<Option<bool>> {
+    let (Some(locking), Some(&Datum::Oid(oid)), false) = (source.locking(), row.first(), cx.db.is_replica())
+    else {
+        return Ok(Some(false));
+    };
+    let (seen, held) = (cx.eval_context().visible_catalog()?, cx.txn.lock_mark());
+    if let Err(error) = cx.db.catalog.lock_class_row(cx.txn, oid, locking.lock, locking.wait_policy).await {
+        return skip_or_fail(error, locking, source.name);
+    }
+    let (eval, wanted) = (cx.eval_context(), vec![true; row.len()]);
+    let row_in = |view: Arc<CatalogSnapshot>| -> SqlResult<Option<Vec<Datum>>> {
+        let objects = source.key(0).and_then(|key| key.find(&view, &KeyValue::Oid(oid), None));
+        let rows = source.compute_rows(view, &eval, objects.as_deref(), &wanted)?;
+        Ok(rows.into_iter().find(|row| row.first() == Some(&Datum::Oid(oid))))
+    };
+    let newest = row_in(cx.db.catalog.snapshot_for(Some(&*cx.txn)))?;
+    if cx.txn.isolation().uses_transaction_snapshot() {
+        let is_current = locking.lock == RowLock::KeyShare && newest.is_some() || newest == row_in(seen)?;
+        return if is_current { Ok(Some(false)) } else { Err(TxnError::Serialization.into()) };
+    }
+    let Some(newest) = newest else {
+        cx.txn.release_locks_since(held);
+        return Ok(None);
+    };
+    let is_newer = *row != *newest;
+    row.clone_from_slice(&newest);
+    Ok(Some(is_newer))
 }
 
 /// The executor node that locks the rows of a query result, like PostgreSQL's LockRows.
@@ -91,8 +131,14 @@ impl LockRowsNode {
         for mark in &self.marks.marks {
             let row = match &mark.kind {
                 LockMarkKind::Copy { width } => {
-                    let copy = &marked[mark.row_identity_column..][..*width];
-                    EpqTuple::Copy((!copy[0].is_null()).then(|| copy.to_vec()))
+                    let mut copy = marked[mark.row_identity_column..][..*width].to_vec();
+                    if let Some(source) = self.marks.locked_catalog(mark) {
+                        match Box::pin(lock_class_row(cx, source, &mut copy[1..])).await? {
+                            Some(is_newer) => changed |= is_newer,
+                            None => return Ok(None),
+                        }
+                    }
+                    EpqTuple::Copy((!copy[0].is_null()).then_some(copy))
                 }
                 LockMarkKind::Rows { tables, table, locking } => {
                     let oid = table.map_or(Some(0), |column| marked[column].as_i64());

@@ -9,7 +9,7 @@ use std::sync::{Arc, OnceLock};
 
 use sextant_catalog::{Partitions, TableInfo};
 use sextant_expr::Expr;
-use sextant_expr::rel::{JoinKind, LockMark, LockMarkKind, Rel};
+use sextant_expr::rel::{JoinKind, LockMark, LockMarkKind, Rel, SystemSource};
 use sextant_values::Datum;
 
 use super::ordering::WantedOrder;
@@ -26,12 +26,19 @@ pub struct RowMarks {
     pub(crate) recheck: Rel,
     recheck_plan: OnceLock<Plan>,
     hierarchies: Vec<Arc<Partitions>>,
+    /// The locked system catalogs, by the first column of their marks.
+    catalogs: BTreeMap<usize, &'static dyn SystemSource>,
 }
 
 impl RowMarks {
     /// Returns a partition of a marked table. A mark lists only the partitioned table.
     pub fn partition(&self, oid: u32) -> Option<&Arc<TableInfo>> {
         self.hierarchies.iter().find_map(|of| of.leaf(oid))
+    }
+
+    /// Returns the system catalog whose row a mark has copied, if that row is to be locked.
+    pub fn locked_catalog(&self, mark: &LockMark) -> Option<&'static dyn SystemSource> {
+        self.catalogs.get(&mark.row_identity_column).copied()
     }
 
     /// Returns the plan that recomputes an input row. It has no rewrites, so every scan in it belongs to a mark.
@@ -71,9 +78,16 @@ pub(super) fn build(input: Rel, mut order: WantedOrder, plan: impl FnOnce(Rel, W
     let mut marker = Marker::default();
     let Marked { rel, recheck, columns, carried } = marker.mark(input, true);
     order.keys.iter_mut().for_each(|key| key.expr.shift_columns(&|n| columns[n]));
-    let Marker { marks, semi_joins, hierarchies, .. } = marker;
-    let marks =
-        RowMarks { columns: carried, marks, semi_joins, recheck, recheck_plan: OnceLock::new(), hierarchies };
+    let Marker { marks, semi_joins, hierarchies, catalogs, .. } = marker;
+    let marks = RowMarks {
+        columns: carried,
+        marks,
+        semi_joins,
+        recheck,
+        recheck_plan: OnceLock::new(),
+        hierarchies,
+        catalogs,
+    };
     let locked = Plan::Lock(Box::new(plan(rel, order)), Arc::new(marks));
     Plan::Project(Box::new(locked), Arc::new(columns.into_iter().map(Expr::Column).collect()))
 }
@@ -105,6 +119,8 @@ impl Marked {
 #[derive(Default)]
 struct Marker {
     hierarchies: Vec<Arc<Partitions>>,
+    /// The locked system catalogs, by the first column of their marks.
+    catalogs: BTreeMap<usize, &'static dyn SystemSource>,
     marks: Vec<LockMark>,
     semi_joins: SemiJoinRecheck,
     /// The number of columns in the mark row so far.
@@ -122,6 +138,10 @@ impl Marker {
                 Marked { rel, recheck: Rel::SingleRow, columns: Vec::new(), carried: Vec::new() }
             }
             Rel::Table { .. } | Rel::Partitions { .. } => self.table(rel),
+            Rel::System(source, _) if source.locking().is_some() => {
+                self.catalogs.insert(self.width, source);
+                self.copy(rel)
+            }
             Rel::Lock(input) => self.mark(*input, is_top),
             Rel::Filter(input, condition) => {
                 let mut input = self.mark(*input, is_top);

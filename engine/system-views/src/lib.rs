@@ -10,6 +10,7 @@
 //! | module | shows |
 //! | --- | --- |
 //! | `relations` | tables, columns, indexes, constraints |
+//! | `locked_classes` | `pg_class` under a locking clause |
 //! | `properties` | storage parameters and other properties of relations and columns |
 //! | `types` | types, enum labels, operator classes |
 //! | `casts` | casts |
@@ -43,6 +44,7 @@ mod extensions;
 mod host_rules;
 mod joint_statistics;
 pub(crate) mod keys;
+mod locked_classes;
 mod locks;
 mod node_tree;
 mod ownership;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_redo::Lsn;
-use sextant_tables::txn::{LockWait, RowLock, Transaction, TransactionAttachment};
+use sextant_tables::txn::{LockWait, RowLock, Transaction, TransactionAttachment, TxnError};
 use sextant_values::{Datum, SqlResult};
 
 use super::Catalog;
@@ -103,6 +103,17 @@ impl Catalog {
         lock_owner(txn, on, RowLock::NoKeyUpdate).await
     }
 
+    /// Locks a relation's row of `pg_class`, on which changes of its owner and privileges take their locks too.
+    pub async fn lock_class_row(
+        &self,
+        txn: &mut Transaction,
+        oid: u32,
+        lock: RowLock,
+        wait: LockWait,
+    ) -> Result<(), TxnError> {
+        txn.lock_row_id(system_tables::PG_CLASS.oid, ownership_key(oid), lock, wait).await
+    }
+
     /// Changes an object's owner. The new owner also replaces the old one in the ACLs of the object and its columns.
     pub async fn set_owner(&self, txn: &mut Transaction, on: ObjectAddress, owner: u32) -> SqlResult<()> {
         lock_owner(txn, on, RowLock::Update).await?;
@@ -196,8 +207,13 @@ impl Catalog {
     }
 }
 
-/// Locks the ownership of an object, as a row of the object's catalog. The high bit keeps the key distinct from real row IDs.
+/// Locks the ownership of an object, as a row of the object's catalog.
 async fn lock_owner(txn: &mut Transaction, on: ObjectAddress, lock: RowLock) -> SqlResult<()> {
     let (class, oid, _) = on.object_key();
-    Ok(txn.lock_row_id(class, 1 << 61 | u64::from(oid), lock, LockWait::Block).await?)
+    Ok(txn.lock_row_id(class, ownership_key(oid), lock, LockWait::Block).await?)
+}
+
+/// Returns the row ID that stands for an object. The high bit keeps it distinct from real row IDs.
+fn ownership_key(oid: u32) -> u64 {
+    1 << 61 | u64::from(oid)
 }

@@ -402,7 +402,8 @@ impl Rel {
 
     /// Whether the relation or any of its inputs locks rows.
     pub fn locks_rows(&self) -> bool {
-        let mut found = matches!(self, Rel::Lock(..) | Rel::Table { locking: Some(_), .. });
+        let mut found = matches!(self, Rel::Lock(..) | Rel::Table { locking: Some(_), .. })
+            || matches!(self, Rel::System(source, _) if source.locking().is_some());
         self.each_input(&mut |input| found = found || input.locks_rows());
         found
     }

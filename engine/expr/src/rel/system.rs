@@ -8,6 +8,7 @@ use std::sync::Arc;
 use sextant_catalog::CatalogSnapshot;
 use sextant_values::{Datum, SqlResult, SqlType, like};
 
+use super::RowLocking;
 use crate::EvalCx;
 
 /// The identity and columns of a system relation.
@@ -26,6 +27,11 @@ pub trait SystemSource: Deref<Target = SystemHeading> + Debug + Sync {
     /// Whether the rows come from the context's list of cursors, which the executor must bring up to date.
     fn reads_cursors(&self) -> bool {
         false
+    }
+
+    /// Returns the lock that a query takes on each row that it returns. The first column is then the OID of a relation.
+    fn locking(&self) -> Option<RowLocking> {
+        None
     }
 
     /// Computes the current rows of the objects `sources`, or of all objects. Columns that are not `wanted`

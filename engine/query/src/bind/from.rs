@@ -403,7 +403,10 @@ impl Binder<'_> {
         if self.recorded_relation(name.schema(), name.name()).is_none()
             && let Some(relation) = sextant_system_views::find(name.schema(), name.name())
         {
-            locks.refuse(shown, "a system catalog")?;
+            let locked = locks.lock_for(shown).and_then(|locking| relation.with_locking(locking));
+            if locked.is_none() {
+                locks.refuse(shown, "a system catalog")?;
+            }
             if self.ctx.computes_key() {
                 let message = "a function in an index or partition key cannot read system catalogs";
                 return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
@@ -412,11 +415,14 @@ impl Binder<'_> {
             self.note_in(|notes| {
                 notes.relations.insert(name.at.0, relation.oid);
             });
-            let read =
+            let mut read =
                 match self.catalog_snapshot.table(relation.oid).filter(|_| is_read_on_demand(relation.oid)) {
                     Some(table) => self.large_object_catalog(relation, table.clone(), shown)?,
                     None => of_system(relation, &self.catalog_snapshot, shown),
                 };
+            if let (Rel::System(source, _), Some(locked)) = (&mut read.0, locked) {
+                *source = locked;
+            }
             return aliased(read, alias);
         }
         let found =
