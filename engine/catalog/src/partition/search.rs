@@ -27,6 +27,7 @@ struct PartitionSearch {
     leaves: OnceLock<Arc<[(u32, usize)]>>,
     linked_tables: OnceLock<BTreeSet<u32>>,
     row_triggers: Arc<[Arc<TriggerInfo>]>,
+    has_stateful_checks: OnceLock<bool>,
 }
 
 /// The search structures of the hierarchies below one table.
@@ -185,6 +186,15 @@ impl Partitions {
     /// Returns the row-level triggers that may fire for a leaf.
     pub fn row_triggers(&self) -> Arc<[Arc<TriggerInfo>]> {
         self.search(|search| search.row_triggers.clone())
+    }
+
+    /// Whether a CHECK constraint that the parent lacks may use the session's state. `None` until the binder has recorded it.
+    pub fn has_stateful_checks(&self) -> Option<bool> {
+        self.search(|search| search.has_stateful_checks.get().copied())
+    }
+
+    pub fn record_stateful_checks(&self, has_any: bool) {
+        self.search(|search| _ = search.has_stateful_checks.set(has_any));
     }
 
     /// Makes the plan that is being bound depend on the tables that foreign keys link to any partition.

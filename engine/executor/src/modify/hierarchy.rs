@@ -72,6 +72,7 @@ impl Hierarchy {
         let traits = HierarchyTraits {
             has_before_insert_triggers: on_insert().any(|one| one.time == TriggerFiringTime::Before),
             may_use_session_state: on_insert().any(|one| one.condition.is_some())
+                || !of.is_inheritance && of.has_stateful_checks() != Some(false)
                 || of_parent.checks.iter().any(|check| check.condition.uses_session_state()),
         };
         Hierarchy { of, traits, members: AppendOnly::default(), latest: Mutex::default() }

@@ -4,7 +4,7 @@ use sextant_catalog::{RowBatch, TriggerEventSet, TriggerFiringTime, relation};
 use sextant_expr::Expr;
 use sextant_planner::{Instrumentation, Plan};
 use sextant_tables::yielding;
-use sextant_values::{Datum, SqlResult};
+use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::bulk_insert::{self, UNBUFFERED_ROWS};
 use super::dml::{ModifyKind, ModifyProgress, ModifyTable, OnConflictPlan, RoutedRow};
@@ -57,6 +57,32 @@ impl ModifyTable {
         checks.chain(triggers.filter_map(|trigger| trigger.condition.as_ref())).any(test)
     }
 
+    /// Whether the source has effects that no partition could notice when the statement was planned.
+    fn has_unobserved_source(&self) -> bool {
+        self.leaf_tables
+            .hierarchy_traits()
+            .is_some_and(|traits| !traits.may_use_session_state && !traits.has_before_insert_triggers)
+            && matches!(&self.kind, ModifyKind::Insert(source, _) if source.has_ordered_effects())
+    }
+
+    /// Returns the name of a leaf's CHECK constraint that uses the session's state.
+    fn stateful_check(&self, leaf: usize) -> Option<&str> {
+        let checks = &self.leaf_tables.get(leaf).constraints.checks;
+        checks.iter().find(|check| check.condition.uses_session_state()).map(|check| check.name.as_str())
+    }
+
+    /// Fails with 40001 if a row's partition has since gained a constraint that would see the effects of later rows.
+    async fn refuse_new_check(&self, row: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<()> {
+        let leaf = self.leaf_tables.route(row, cx).await?;
+        let Some(check) = self.stateful_check(leaf) else { return Ok(()) };
+        let table = &self.leaf_tables.get(leaf).table.name;
+        let message = format!(
+            "check constraint \"{check}\" was added to partition \"{table}\" while the statement ran"
+        );
+        Err(SqlError::new(sqlstate::SERIALIZATION_FAILURE, message)
+            .hint("No row was inserted. Retry the transaction."))
+    }
+
     pub(super) async fn run_insert(
         &self,
         node: Node,
@@ -89,14 +115,19 @@ impl ModifyTable {
             && let Some(mut batch) = node.next_boxed(cx).await?
         {
             progress.record_batch(&batch);
-            if !one_by_one && batch.len() > 1 && !self.sees_earlier_rows() {
+            let is_batch = batch.len() > 1;
+            if !one_by_one && is_batch && !self.sees_earlier_rows() {
                 match Box::pin(self.insert_rows(batch, conflict, progress, cx, changed)).await? {
                     Some(rest) => batch = rest,
                     None => continue,
                 }
             }
+            let has_run_ahead = is_batch && self.has_unobserved_source();
             for row in batch.into_rows() {
                 yielding::yield_if_due_amortized().await;
+                if has_run_ahead {
+                    Box::pin(self.refuse_new_check(&row, cx)).await?;
+                }
                 let command = cx.txn.command_id();
                 let routed =
                     self.row_to_insert(row, cx).await.inspect_err(|_| progress.has_rejected = true)?;
@@ -186,6 +217,7 @@ impl ModifyTable {
         let takes_single_rows = |leaf: usize| {
             self.before_row_triggers(leaf, TriggerEventSet::INSERT).is_some()
                 || self.any_condition_of(leaf, Expr::can_see_earlier_row_changes)
+                || self.stateful_check(leaf).is_some() && self.has_unobserved_source()
         };
         let validated =
             self.leaf_tables.route_and_validate_all(rows, policies, &takes_single_rows, &mut parts, cx).await;

@@ -47,7 +47,7 @@ pub struct TargetLeafTables {
 #[derive(Debug)]
 pub struct HierarchyTraits {
     pub has_before_insert_triggers: bool,
-    /// Whether a CHECK constraint of the parent or a trigger's condition may read the session's state, as `currval` does.
+    /// Whether a CHECK constraint or a trigger's condition may read the session's state, as `currval` does.
     pub may_use_session_state: bool,
 }
 

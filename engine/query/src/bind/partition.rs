@@ -89,8 +89,16 @@ impl Binder<'_> {
         let mut partition_constraint = None;
         if let Some(parts) = &parts {
             partition_constraint = constraints.partition_constraint.take();
-            self.observes_modifying_ctes |= !self.modifying_ctes.is_empty()
-                && parts.row_triggers().iter().any(|one| one.time == TriggerFiringTime::Before);
+            let follows_cte = !self.modifying_ctes.is_empty();
+            // No new row is routed to a child table, so only a CTE can run ahead of its constraints.
+            let has_stateful_checks =
+                (follows_cte || !parts.is_inheritance) && self.has_stateful_checks(parts)?;
+            self.observes_modifying_ctes |= follows_cte
+                && (has_stateful_checks
+                    || parts
+                        .row_triggers()
+                        .iter()
+                        .any(|one| one.time == TriggerFiringTime::Before || one.condition.is_some()));
             // The plan keeps every binding of a partition, so it must not outlive them.
             parts.record_linked_tables(&self.catalog_snapshot);
         }
@@ -100,6 +108,25 @@ impl Binder<'_> {
             partition_constraint,
             tables: vec![(table.clone(), constraints, own)],
         })
+    }
+
+    /// Computes [`Partitions::has_stateful_checks`] once for each hierarchy, without locks or privileges. Any routine counts,
+    /// because replacing it does not renew the hierarchy.
+    fn has_stateful_checks(&self, parts: &Partitions) -> SqlResult<bool> {
+        let known = parts.has_stateful_checks();
+        let (None, Some(db)) = (known, self.db) else { return Ok(known.unwrap_or(true)) };
+        let is_stateful = |check: Expr| {
+            check.uses_session_state() || check.any_subexpr(&mut |part| matches!(part, Expr::Routine(_)))
+        };
+        let is_inherited =
+            |name: &str| parts.parent_table.checks.iter().any(|check| !check.alone && check.name == name);
+        let mut binder = Binder::new(db, self.ctx, self.catalog_snapshot.clone(), &[])?;
+        let has_any = parts.leaves().iter().any(|leaf| {
+            let mut own = leaf.checks.iter().filter(|check| !is_inherited(&check.name));
+            own.any(|check| binder.bind_stored_check(leaf, check).ok().is_none_or(is_stateful))
+        });
+        parts.record_stateful_checks(has_any);
+        Ok(has_any)
     }
 
     /// Binds a partition or child table of `target` for writing. The constraints lack the bounds, which a routed row satisfies.
