@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use sextant_tables::txn::Transaction;
-use sextant_values::{RowField, TypeCatalog};
+use sextant_values::TypeCatalog;
 
 use super::model::{CatalogSnapshot, Change, Relation};
 use crate::lookup::NameResolver;
@@ -118,10 +118,14 @@ impl CatalogSnapshot {
     /// Returns the attributes that the composite type `oid` has lost in `now`.
     fn dropped_attributes(&self, now: &CatalogSnapshot, oid: u32) -> Option<Vec<EventObject>> {
         let info = self.type_info(oid)?;
-        let (old, new) = (info.row_shape()?, now.type_info(oid)?.row_shape()?);
-        let is_gone = |name: &str| new.fields.iter().all(|field| field.name != name);
-        let gone = old.fields.iter().enumerate().filter(|(_, field)| is_gone(&field.name));
-        let object = |(n, field): (usize, &RowField)| {
+        let (old, new) = (self.fields_of(oid), now.fields_of(now.type_info(oid)?.oid));
+        // Before format 26, a dropped attribute leaves no slot.
+        let is_gone = |n: usize, name: &str| match new.len() < old.len() {
+            true => new.iter().all(|field| field.name != name),
+            false => new[n].dropped,
+        };
+        let gone = old.iter().enumerate().filter(|(n, field)| !field.dropped && is_gone(*n, &field.name));
+        let object = |(n, field): (usize, &crate::ColumnInfo)| {
             let address = vec![info.schema.clone(), info.name.clone(), field.name.clone()];
             EventObject::new(
                 (system_tables::PG_CLASS.oid, oid, n as i32 + 1),
@@ -129,8 +133,7 @@ impl CatalogSnapshot {
                 address,
             )
         };
-        // RENAME ATTRIBUTE keeps the number of attributes.
-        (new.fields.len() < old.fields.len()).then(|| gone.map(object).collect())
+        Some(gone.map(object).collect())
     }
 
     /// Returns the policies, statistics objects, collations and extensions with the given OIDs that `before` lacks.

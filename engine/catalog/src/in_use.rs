@@ -27,7 +27,13 @@ impl Catalog {
             let parts = view.partition_children(then.oid);
             let is_divided_alike = parts == before.partition_children(then.oid)
                 || parts == self.view(None).partition_children(then.oid);
-            !is_divided_alike || view.table(then.oid).is_none_or(|now| !is_written_alike(then, now))
+            let lost_in = |later: &CatalogSnapshot| {
+                before.row_types_with_lost_fields(later, before.field_types(then.oid))
+            };
+            let has_dropped_field = lost_in(&view).iter().any(|oid| !lost_in(&self.view(None)).contains(oid));
+            !is_divided_alike
+                || has_dropped_field
+                || view.table(then.oid).is_none_or(|now| !is_written_alike(then, now))
         };
         let Some(table) = written.filter_map(|oid| before.table(oid)).map(|table| &**table).find(is_remade)
         else {

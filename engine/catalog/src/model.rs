@@ -363,11 +363,15 @@ impl TableInfo {
     /// Returns the row layout for these columns.
     #[must_use]
     pub fn row_layout_for(columns: &[ColumnInfo]) -> RowLayout {
-        let (mut enums, mut rows) = (Vec::new(), Vec::new());
-        let declared = columns.iter().filter_map(|column| column.declared.as_ref());
-        declared.for_each(|declared| declared.collect_decoding_types(&mut enums, &mut rows));
+        let (mut enums, mut rows, mut slots) = (Vec::new(), Vec::new(), Vec::new());
+        // The first definition of a type counts, and that of a dropped column may be outdated.
+        let live_first = columns.iter().filter(|c| !c.dropped).chain(columns.iter().filter(|c| c.dropped));
+        for declared in live_first.filter_map(|column| column.declared.as_ref()) {
+            declared.collect_decoding_types(&mut enums, &mut rows);
+            declared.collect_dropped_slots(&mut slots);
+        }
         let layout = RowLayout::new(columns.iter().map(|c| (c.ty, c.missing.clone())));
-        layout.with_user_types(UserTypes::new(enums, rows))
+        layout.with_user_types(UserTypes::new(enums, rows).with_dropped_slots(slots))
     }
 
     /// Returns the zero-based position of the named column, ignoring dropped columns.

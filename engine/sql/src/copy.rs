@@ -135,7 +135,7 @@ impl CopyIn {
             let targets = targets(&table, &spec.columns)?;
             let view = db.catalog.view(Some(txn));
             let parts = view.partitions(&table);
-            let mut binder = Binder::new(db, ctx, view, &[])?;
+            let mut binder = Binder::new(db, ctx, view.clone(), &[])?;
             let rules = binder.bind_row_constraints(&table)?;
             let leaves = TargetLeafTables::new(binder.bind_target_tables(&table, parts)?);
             let defaults = binder.bind_copy_defaults(&table, &targets)?;
@@ -171,7 +171,9 @@ impl CopyIn {
                     )
                     .await?;
             }
-            let view = db.catalog.view(Some(txn));
+            // Composite values must be parsed with the fields that `table` encodes.
+            let latest = db.catalog.view(Some(txn));
+            let view = if latest.has_same_dropped_fields(&view) { latest } else { view };
             let user_types = UserTypes::collect_from(
                 targets.iter().map(|n| table.columns[*n].ty),
                 &NameResolver::new(Some(&view), &ctx.session().search_path).for_role(ctx.role()),

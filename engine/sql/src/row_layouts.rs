@@ -153,7 +153,7 @@ impl<'a> RowConverter<'a> {
         let find = || {
             let (old, new) = (shape_in(from, ty)?, shape_in(to, ty)?);
             let sources =
-                table_sources(from, to, ty).unwrap_or_else(|| sources_by_name(&old.fields, &new.fields));
+                sources_by_number(from, to, ty).unwrap_or_else(|| sources_by_name(&old.fields, &new.fields));
             let is_unchanged = old == new && sources.iter().enumerate().all(|(n, source)| *source == Some(n));
             (!is_unchanged).then(|| Arc::new(Change { old, new, sources }))
         };
@@ -161,14 +161,20 @@ impl<'a> RowConverter<'a> {
     }
 }
 
-/// Matches the columns of a table by their numbers. Returns `None` if the type does not belong to a table.
-fn table_sources(from: &CatalogSnapshot, to: &CatalogSnapshot, ty: SqlType) -> Option<Vec<Option<usize>>> {
+/// Matches the fields of a row type by their numbers. Returns `None` if a drop may have renumbered them.
+fn sources_by_number(
+    from: &CatalogSnapshot,
+    to: &CatalogSnapshot,
+    ty: SqlType,
+) -> Option<Vec<Option<usize>>> {
     let oid = ty.oid.checked_sub(ROW_TYPE_OID_OFFSET)?;
-    let old: Vec<usize> = from.table(oid)?.live_columns().map(|(n, _)| n).collect();
-    Some(to.table(oid)?.live_columns().map(|(n, _)| old.binary_search(&n).ok()).collect())
+    let fields = [from.fields_of(oid), to.fields_of(oid)];
+    let is_numbered = from.table(oid).is_some() || fields.into_iter().flatten().any(|field| field.dropped);
+    let [old, new] = fields.map(|all| (0..all.len()).filter(|n| !all[*n].dropped).collect::<Vec<usize>>());
+    is_numbered.then(|| new.iter().map(|n| old.binary_search(n).ok()).collect())
 }
 
-/// Matches the attributes of a composite type, which have no lasting numbers. They keep their positions unless one was dropped.
+/// Matches the attributes of a composite type, which have no lasting numbers before format 26. They keep their positions unless one was dropped.
 fn sources_by_name(old: &[RowField], new: &[RowField]) -> Vec<Option<usize>> {
     let position = |field: &RowField| old.iter().position(|known| known.name == field.name);
     let by_name: Vec<Option<usize>> = new.iter().map(position).collect();

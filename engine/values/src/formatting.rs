@@ -258,12 +258,32 @@ impl TypeCatalog for NoCatalog {
 pub struct UserTypes {
     enums: Vec<Arc<EnumType>>,
     rows: Vec<Arc<RowShape>>,
+    dropped_slots: Vec<(u32, Vec<usize>)>,
 }
 
 impl UserTypes {
     #[must_use]
     pub fn new(enums: Vec<Arc<EnumType>>, rows: Vec<Arc<RowShape>>) -> UserTypes {
-        UserTypes { enums, rows }
+        UserTypes { enums, rows, dropped_slots: Vec::new() }
+    }
+
+    /// Sets the slots that dropped fields occupy in stored values: ascending and zero-based, by the OID of the row type.
+    #[must_use]
+    pub fn with_dropped_slots(self, mut dropped_slots: Vec<(u32, Vec<usize>)>) -> UserTypes {
+        dropped_slots.retain(|(_, slots)| !slots.is_empty());
+        UserTypes { dropped_slots, ..self }
+    }
+
+    pub(crate) fn dropped_slots(&self, row_type: SqlType) -> &[usize] {
+        self.dropped_slots
+            .iter()
+            .find(|(oid, _)| *oid == row_type.oid)
+            .map_or(&[][..], |(_, slots)| &slots[..])
+    }
+
+    /// Returns the greatest number of dropped slots in one of the row types.
+    pub(crate) fn dropped_slots_max(&self) -> usize {
+        self.dropped_slots.iter().map(|(_, slots)| slots.len()).max().unwrap_or(0)
     }
 
     /// Collects the user-defined types among `types`, recursing into array elements and composite fields.

@@ -3,7 +3,7 @@
 //!
 //! ```text
 //! array       u8 dimensions, i32 length and i32 lower bound of each, then the elements
-//! row         u16 fields, then their values
+//! row         u16 slots, then their values; the slot of a dropped field is skipped, and written as NULL
 //! value       u32 length (all bits set: NULL), then the bytes as stored in a column
 //! range       u8 flags: 1 empty, 2 lower inclusive, 4 upper inclusive; unless empty, both bound values (NULL if infinite)
 //! multirange  its ranges, each prefixed with its length like a value
@@ -14,48 +14,48 @@ use std::sync::Arc;
 
 use crate::array::Dimension;
 use crate::row::{corrupt_row_error, get_fixed, get_var, head, put_fixed, put_var};
-use crate::{Array, Bound, Datum, Multirange, Range, SqlResult, SqlType, TypeCatalog, UserTypes};
+use crate::{Array, Bound, Datum, Multirange, Range, Record, SqlResult, SqlType, TypeCatalog, UserTypes};
 
 const NULL: u32 = u32::MAX;
 
 /// Estimates the stored size of a value in bytes.
-pub(crate) fn estimated_stored_size(datum: &Datum) -> usize {
-    let all = |values: &[Datum]| values.iter().map(|value| 20 + estimated_stored_size(value)).sum::<usize>();
+pub(crate) fn estimated_stored_size(datum: &Datum, user_types: &UserTypes) -> usize {
+    let all = |values: &[Datum]| {
+        values.iter().map(|value| 20 + estimated_stored_size(value, user_types)).sum::<usize>()
+    };
     match datum {
         Datum::Array(array) => 1 + 8 * array.dims.len() + all(&array.items),
-        Datum::Record(record) => 2 + all(&record.values),
-        Datum::Range(range) => range_size(range),
-        Datum::Multirange(of) => of.ranges().iter().map(|range| 4 + range_size(range)).sum(),
+        Datum::Record(record) => 2 + 4 * user_types.dropped_slots_max() + all(&record.values),
+        Datum::Range(range) => range_size(range, user_types),
+        Datum::Multirange(of) => of.ranges().iter().map(|range| 4 + range_size(range, user_types)).sum(),
         other => other.heap_bytes(),
     }
 }
 
-fn range_size(range: &Range) -> usize {
+fn range_size(range: &Range, user_types: &UserTypes) -> usize {
     let bounds = range.bounds.iter().flat_map(|(lower, upper)| [&lower.value, &upper.value]);
-    1 + bounds.map(|value| 20 + value.as_ref().map_or(0, estimated_stored_size)).sum::<usize>()
+    let size = |value: &Datum| estimated_stored_size(value, user_types);
+    1 + bounds.map(|value| 20 + value.as_ref().map_or(0, size)).sum::<usize>()
 }
 
 /// Appends an array, a composite value, a range or a multirange in storage format.
-pub(crate) fn encode_nested(datum: &Datum, out: &mut Vec<u8>) {
+pub(crate) fn encode_nested(datum: &Datum, ty: SqlType, user_types: &UserTypes, out: &mut Vec<u8>) {
     match datum {
         Datum::Array(array) => {
             out.push(array.dims.len() as u8);
             for n in array.dims.iter().flat_map(|dim| [dim.len, dim.lower]) {
                 out.extend_from_slice(&n.to_le_bytes());
             }
-            array.items.iter().for_each(|item| put_value(item, array.element, out));
+            let element = stored_type(array.element, ty.element());
+            array.items.iter().for_each(|item| put_value(item, element, user_types, out));
         }
-        Datum::Record(record) => {
-            out.extend_from_slice(&(record.values.len() as u16).to_le_bytes());
-            let fields = record.values.iter().zip(&record.shape.fields);
-            fields.for_each(|(value, field)| put_value(value, field.ty, out));
-        }
-        Datum::Range(range) => put_range(range, out),
+        Datum::Record(record) => put_row(record, ty, user_types, out),
+        Datum::Range(range) => put_range(range, user_types, out),
         Datum::Multirange(of) => {
             for range in of.ranges() {
                 let start = out.len() + 4;
                 out.extend_from_slice(&[0; 4]);
-                put_range(range, out);
+                put_range(range, user_types, out);
                 let len = (out.len() - start) as u32;
                 out[start - 4..start].copy_from_slice(&len.to_le_bytes());
             }
@@ -64,16 +64,38 @@ pub(crate) fn encode_nested(datum: &Datum, out: &mut Vec<u8>) {
     }
 }
 
+/// Returns the type with which an element or field is encoded. An anonymous row must get the slots of the type that will decode it.
+fn stored_type(own: SqlType, declared: Option<SqlType>) -> SqlType {
+    declared.filter(|ty| ty.is_row() || ty.is_array()).unwrap_or(own)
+}
+
+fn put_row(record: &Record, ty: SqlType, user_types: &UserTypes, out: &mut Vec<u8>) {
+    let shape = if user_types.dropped_slots_max() > 0 { user_types.row_shape(ty.oid) } else { None };
+    let mut dropped = user_types.dropped_slots(ty).iter().copied().peekable();
+    let (start, mut slot) = (out.len(), 0);
+    out.extend_from_slice(&[0; 2]);
+    for (n, (value, field)) in record.values.iter().zip(&record.shape.fields).enumerate() {
+        while dropped.next_if_eq(&slot).is_some() {
+            out.extend_from_slice(&NULL.to_le_bytes());
+            slot += 1;
+        }
+        let declared = shape.as_ref().and_then(|shape| shape.fields.get(n)).map(|field| field.ty);
+        put_value(value, stored_type(field.ty, declared), user_types, out);
+        slot += 1;
+    }
+    out[start..start + 2].copy_from_slice(&(slot as u16).to_le_bytes());
+}
+
 const EMPTY: u8 = 1;
 const HAS_LOWER: u8 = 2;
 const HAS_UPPER: u8 = 4;
 
-fn put_range(range: &Range, out: &mut Vec<u8>) {
+fn put_range(range: &Range, user_types: &UserTypes, out: &mut Vec<u8>) {
     let Some((lower, upper)) = &range.bounds else { return out.push(EMPTY) };
     let flag = |bound: &Bound, flag: u8| if bound.inclusive { flag } else { 0 };
     out.push(flag(lower, HAS_LOWER) | flag(upper, HAS_UPPER));
     for bound in [lower, upper] {
-        put_value(bound.value.as_ref().unwrap_or(&Datum::Null), range.element, out);
+        put_value(bound.value.as_ref().unwrap_or(&Datum::Null), range.element, user_types, out);
     }
 }
 
@@ -94,7 +116,7 @@ pub(crate) fn decode_stored_range(bytes: &[u8], ty: SqlType) -> SqlResult<Datum>
     Ok(Datum::Multirange(Multirange::new(element, ranges).into()))
 }
 
-fn put_value(datum: &Datum, ty: SqlType, out: &mut Vec<u8>) {
+fn put_value(datum: &Datum, ty: SqlType, user_types: &UserTypes, out: &mut Vec<u8>) {
     if datum.is_null() {
         return out.extend_from_slice(&NULL.to_le_bytes());
     }
@@ -104,7 +126,7 @@ fn put_value(datum: &Datum, ty: SqlType, out: &mut Vec<u8>) {
         out.resize(start + ty.len() as usize, 0);
         put_fixed(datum, &mut out[start..]);
     } else {
-        put_var(datum, ty, out);
+        put_var(datum, ty, user_types, out);
     }
     let len = (out.len() - start) as u32;
     out[start - 4..start].copy_from_slice(&len.to_le_bytes());
@@ -134,20 +156,26 @@ struct Rest<'a> {
     user_types: &'a UserTypes,
 }
 
-impl Rest<'_> {
+impl<'a> Rest<'a> {
     fn take<const N: usize>(&mut self) -> SqlResult<[u8; N]> {
         let taken = head(self.bytes)?;
         self.bytes = &self.bytes[N..];
         Ok(taken)
     }
 
-    fn value(&mut self, ty: SqlType) -> SqlResult<Datum> {
+    /// Returns the bytes of the next value, or `None` if it is NULL.
+    fn value_bytes(&mut self) -> SqlResult<Option<&'a [u8]>> {
         let len = u32::from_le_bytes(self.take()?);
         if len == NULL {
-            return Ok(Datum::Null);
+            return Ok(None);
         }
         let (bytes, rest) = self.bytes.split_at_checked(len as usize).ok_or_else(corrupt_row_error)?;
         self.bytes = rest;
+        Ok(Some(bytes))
+    }
+
+    fn value(&mut self, ty: SqlType) -> SqlResult<Datum> {
+        let Some(bytes) = self.value_bytes()? else { return Ok(Datum::Null) };
         if ty.is_fixed_length() {
             get_fixed(bytes, ty, self.user_types)
         } else {
@@ -169,8 +197,14 @@ impl Rest<'_> {
         let shape = self.user_types.row_shape(ty.oid).ok_or_else(corrupt_row_error)?;
         let count = usize::from(u16::from_le_bytes(self.take()?));
         let mut values = Vec::with_capacity(shape.fields.len());
-        for field in shape.fields.iter().take(count) {
-            values.push(self.value(field.ty)?);
+        let mut dropped = self.user_types.dropped_slots(ty).iter().copied().peekable();
+        for slot in 0..count {
+            let Some(field) = shape.fields.get(values.len()) else { break };
+            if dropped.next_if_eq(&slot).is_some() {
+                self.value_bytes()?;
+            } else {
+                values.push(self.value(field.ty)?);
+            }
         }
         // Fields that were added to the type after the value was stored are NULL.
         values.resize(shape.fields.len(), Datum::Null);
@@ -183,6 +217,26 @@ mod tests {
     use super::*;
     use crate::types::ROW_TYPE_OID_OFFSET;
     use crate::{EnumLabel, EnumType, FormatContext, RowField, RowShape, decode_text, to_text};
+
+    #[test]
+    fn definitions_before_and_after_a_drop_read_each_others_values() {
+        let ty = SqlType::from_oid_unchecked(20_002 + ROW_TYPE_OID_OFFSET);
+        let shape =
+            |count: usize| Arc::new(RowShape { ty, ..RowShape::anonymous(&vec![SqlType::INT4; count]) });
+        let old = UserTypes::new(Vec::new(), vec![shape(50)]);
+        let new =
+            UserTypes::new(Vec::new(), vec![shape(2)]).with_dropped_slots(vec![(ty.oid, (0..49).collect())]);
+        let pass = |values: Vec<Datum>, writer: &UserTypes, reader: &UserTypes| {
+            let (value, mut bytes) = (Datum::record(shape(values.len()), values), Vec::new());
+            encode_nested(&value, ty, writer, &mut bytes);
+            assert!(bytes.len() <= estimated_stored_size(&value, writer));
+            decode_nested(&bytes, ty, reader).unwrap().as_record().unwrap().values.clone()
+        };
+        let pair = vec![Datum::Int4(7), Datum::Int4(8)];
+        assert_eq!(pass((0..50).map(Datum::Int4).collect(), &old, &new), [Datum::Int4(49), Datum::Null]);
+        assert_eq!(pass(pair.clone(), &new, &new), pair);
+        assert_eq!(pass(pair, &new, &old)[48..], [Datum::Null, Datum::Int4(7)]);
+    }
 
     #[test]
     fn values_within_values_come_back_with_todays_names() {
@@ -206,7 +260,7 @@ mod tests {
         let text = r#"{"(1.50,\"{ok,NULL}\",7)",NULL,"(,{},)"}"#;
         let value = decode_text(text, rows, &f).unwrap();
         let mut bytes = Vec::new();
-        encode_nested(&value, &mut bytes);
+        encode_nested(&value, rows, &types, &mut bytes);
         assert_eq!(decode_nested(&bytes, rows, &types).unwrap(), value);
         let renamed = UserTypes::new(
             vec![Arc::new(mood.with_name_and_labels("mood", vec![label("fine")]))],

@@ -43,7 +43,7 @@ fn offsets_of(types: &[SqlType]) -> RowOffsets {
     RowOffsets::new(types.iter().copied().map(fixed_len))
 }
 
-/// Encodes a single value as it would be stored in a row, for storage outside a row.
+/// Encodes a single value as it would be stored in a row, for storage outside a row. Dropped fields get no slots.
 #[must_use]
 pub fn encode_value(datum: &Datum, ty: SqlType) -> Vec<u8> {
     let mut bytes = Vec::new();
@@ -51,7 +51,7 @@ pub fn encode_value(datum: &Datum, ty: SqlType) -> Vec<u8> {
         bytes.resize(ty.len() as usize, 0);
         put_fixed(datum, &mut bytes);
     } else {
-        put_var(datum, ty, &mut bytes);
+        put_var(datum, ty, &UserTypes::default(), &mut bytes);
     }
     bytes
 }
@@ -115,7 +115,7 @@ impl RowLayout {
     /// Returns an upper bound of the bytes that a value takes in the variable-length part of a row.
     #[must_use]
     pub fn value_size_bound(&self, column: usize, datum: &Datum) -> usize {
-        var_size(datum, self.types[column])
+        var_size(datum, self.types[column], &self.user_types)
     }
 
     /// Returns an upper bound of a row's encoded size in bytes.
@@ -123,7 +123,7 @@ impl RowLayout {
     pub fn size_bound(&self, row: &[Datum]) -> usize {
         let size = |(datum, ty): (&Datum, &SqlType)| match datum {
             Datum::Large(_) => POINTER_BYTES,
-            _ => var_size(datum, *ty),
+            _ => var_size(datum, *ty, &self.user_types),
         };
         2 + self.places.var_data_offset(true) + row.iter().zip(&self.types).map(size).sum::<usize>()
     }
@@ -152,7 +152,7 @@ impl RowLayout {
     /// as many as needed.
     #[must_use]
     pub fn choose_out_of_line_columns(&self, row: &[Datum], limit: usize) -> Vec<usize> {
-        let sizes = || row.iter().zip(&self.types).map(|(datum, ty)| var_size(datum, *ty));
+        let sizes = || row.iter().zip(&self.types).map(|(datum, ty)| var_size(datum, *ty, &self.user_types));
         let mut total = self.size_bound(row);
         if total <= limit {
             return Vec::new();
@@ -184,7 +184,7 @@ impl RowLayout {
             Datum::Jsonb(json) => json.bytes().into(),
             other => {
                 let mut bytes = Vec::new();
-                put_var(other, self.types[column], &mut bytes);
+                put_var(other, self.types[column], &self.user_types, &mut bytes);
                 bytes.into()
             }
         }
@@ -197,7 +197,8 @@ impl RowLayout {
             Datum::Large(at) => at.len as usize > limit,
             // The estimate is an upper bound, so the value is encoded only if the estimate exceeds the limit.
             _ => {
-                var_size(datum, self.types[column]) > limit && self.stored_bytes(column, datum).len() > limit
+                var_size(datum, self.types[column], &self.user_types) > limit
+                    && self.stored_bytes(column, datum).len() > limit
             }
         }
     }
@@ -208,7 +209,8 @@ impl RowLayout {
             return Err(SqlError::internal("a row's number of columns does not match its table's layout"));
         }
         let start = out.len();
-        let var_bytes: usize = row.iter().zip(&self.types).map(|(d, ty)| var_size(d, *ty)).sum();
+        let var_bytes: usize =
+            row.iter().zip(&self.types).map(|(d, ty)| var_size(d, *ty, &self.user_types)).sum();
         let wide = var_bytes > usize::from(u16::MAX);
         let (end_size, data) = (end_offset_size(wide), self.places.var_data_offset(wide));
         out.resize(start + data, 0);
@@ -226,7 +228,7 @@ impl RowLayout {
             match self.places.column_locations[n] {
                 ColumnLocation::Fixed { at, .. } => put_fixed(datum, &mut out[start + at..]),
                 ColumnLocation::Var { ordinal } => {
-                    put_var(datum, *ty, out);
+                    put_var(datum, *ty, &self.user_types, out);
                     let end = (out.len() - start - data) as u32;
                     let at = start + self.places.end_offsets_start + ordinal * end_size;
                     out[at..at + end_size].copy_from_slice(&end.to_le_bytes()[..end_size]);
@@ -374,7 +376,7 @@ impl RowReader<'_> {
     }
 }
 
-fn var_size(datum: &Datum, ty: SqlType) -> usize {
+fn var_size(datum: &Datum, ty: SqlType, user_types: &UserTypes) -> usize {
     match datum {
         _ if ty.is_fixed_length() => 0,
         Datum::Int8(_) => 8,
@@ -385,7 +387,7 @@ fn var_size(datum: &Datum, ty: SqlType) -> usize {
         described_datum!() => datum.described().map_or(0, |value| value.size_bytes()),
         Datum::Numeric(n) => 8 + 2 * n.digit_count(),
         Datum::Range(_) | Datum::Multirange(_) | Datum::Array(_) | Datum::Record(_) => {
-            nested::estimated_stored_size(datum)
+            nested::estimated_stored_size(datum, user_types)
         }
         Datum::Inet(_) => 18,
         Datum::Bits(bits) => 4 + bits.bytes().len(),
@@ -466,7 +468,7 @@ pub(crate) fn get_fixed(bytes: &[u8], ty: SqlType, user_types: &UserTypes) -> Sq
     })
 }
 
-pub(crate) fn put_var(datum: &Datum, ty: SqlType, out: &mut Vec<u8>) {
+pub(crate) fn put_var(datum: &Datum, ty: SqlType, user_types: &UserTypes, out: &mut Vec<u8>) {
     match datum {
         Datum::Text(s) if ty.is_blank_padded() => out.extend_from_slice(trim_blanks(s).as_bytes()),
         Datum::Text(s) => out.extend_from_slice(s.as_bytes()),
@@ -486,7 +488,7 @@ pub(crate) fn put_var(datum: &Datum, ty: SqlType, out: &mut Vec<u8>) {
             out.extend_from_slice(inet.bytes());
         }
         Datum::Range(_) | Datum::Multirange(_) | Datum::Array(_) | Datum::Record(_) => {
-            nested::encode_nested(datum, out)
+            nested::encode_nested(datum, ty, user_types, out)
         }
         _ => {}
     }

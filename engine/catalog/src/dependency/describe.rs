@@ -315,9 +315,6 @@ impl CatalogSnapshot {
 
     /// Returns a zero-based column of a relation or composite type.
     pub fn column_at(&self, relation: u32, n: usize) -> Option<&ColumnInfo> {
-        match self.type_info(relation).map(|info| &info.kind) {
-            Some(TypeKind::Composite(fields)) => fields.get(n),
-            _ => self.relation(relation)?.columns().get(n),
-        }
+        self.fields_of(relation).get(n)
     }
 }

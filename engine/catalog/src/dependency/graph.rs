@@ -167,12 +167,11 @@ impl CatalogSnapshot {
             };
             for definition in self.dependencies.mentioning(used) {
                 let user = definition.base_oid();
-                let table = self.table(user).filter(|table| {
-                    definition == ObjectId::Relation(user) && table.columns.iter().any(stores)
-                });
-                if (table.is_some() || matches!(definition, ObjectId::Type(_))) && types.insert(user) {
+                let has_column = definition == ObjectId::Relation(user)
+                    && self.relation(user).is_some_and(|relation| relation.columns().iter().any(stores));
+                if (has_column || matches!(definition, ObjectId::Type(_))) && types.insert(user) {
                     pending.push(user);
-                    tables.extend(table.cloned());
+                    tables.extend(self.table(user).filter(|_| has_column).cloned());
                 }
             }
         }

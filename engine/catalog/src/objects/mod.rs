@@ -11,6 +11,7 @@ pub(crate) mod comment;
 pub(crate) mod covering;
 pub(crate) mod database;
 pub(crate) mod domain;
+pub(crate) mod dropped_fields;
 pub(crate) mod event_trigger;
 pub(crate) mod exclusion;
 pub(crate) mod extended_statistics;

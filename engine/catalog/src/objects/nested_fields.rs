@@ -13,8 +13,10 @@ fn row_type_of(column: &ColumnInfo) -> Option<u32> {
     row_type_in(column.ty).filter(|_| !column.dropped)
 }
 
-fn row_type_in(ty: SqlType) -> Option<u32> {
-    let ty = ty.element().unwrap_or(ty);
+fn row_type_in(mut ty: SqlType) -> Option<u32> {
+    while let Some(element) = ty.element() {
+        ty = element;
+    }
     ty.is_composite().then(|| ty.oid.checked_sub(ROW_TYPE_OID_OFFSET).unwrap_or(ty.oid))
 }
 
@@ -41,16 +43,30 @@ impl CatalogSnapshot {
     /// Returns the tables whose row types a value of type `ty` may contain, at any depth.
     #[must_use]
     pub fn tables_in_type(&self, ty: SqlType) -> Vec<u32> {
-        let (mut pending, mut seen) = (Vec::from_iter(row_type_in(ty)), BTreeSet::new());
+        let all = self.row_types_in([ty]);
+        all.into_iter().filter(|oid| self.table(*oid).is_some_and(|table| !table.is_system())).collect()
+    }
+
+    /// Returns the composite types and relations whose rows the values of `types` may contain, at any depth.
+    pub fn row_types_in(&self, types: impl IntoIterator<Item = SqlType>) -> BTreeSet<u32> {
+        let mut pending: Vec<u32> = types.into_iter().filter_map(row_type_in).collect();
+        let mut seen = BTreeSet::new();
         while let Some(oid) = pending.pop() {
             if seen.insert(oid) {
                 pending.extend(self.fields_of(oid).iter().filter_map(row_type_of));
             }
         }
-        seen.into_iter().filter(|oid| self.table(*oid).is_some_and(|table| !table.is_system())).collect()
+        seen
     }
 
-    fn fields_of(&self, oid: u32) -> &[ColumnInfo] {
+    /// Returns the types of the live fields of a composite type or relation.
+    pub fn field_types(&self, oid: u32) -> impl Iterator<Item = SqlType> {
+        self.fields_of(oid).iter().filter(|field| !field.dropped).map(|field| field.ty)
+    }
+
+    /// Returns the fields of a composite type or the columns of a relation, including dropped ones.
+    #[must_use]
+    pub fn fields_of(&self, oid: u32) -> &[ColumnInfo] {
         match (self.type_info(oid).map(|info| &info.kind), self.relation(oid)) {
             (Some(TypeKind::Composite(fields)), _) => fields,
             (_, Some(relation)) => relation.columns(),

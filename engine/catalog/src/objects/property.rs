@@ -10,7 +10,7 @@ use crate::model::CatalogSnapshot;
 use crate::object_tables::PROPERTIES;
 
 /// A kind of property. The numbers are stored, and formats before 16 have room for those up to 15. Pending detaches use 12,
-/// and file numbers 13.
+/// file numbers 13, and the slots of dropped columns 16.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Property {
     /// The `relpersistence` letter of an UNLOGGED table or sequence.

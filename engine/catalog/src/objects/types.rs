@@ -26,7 +26,7 @@ pub struct TypeInfo {
 pub enum TypeKind {
     Enum(Arc<EnumType>),
     Domain(Arc<DomainInfo>),
-    /// A composite type and its fields.
+    /// A composite type and its fields, including the dropped ones that have slots in stored values.
     Composite(Arc<[ColumnInfo]>),
     /// A range or multirange type. Its OID holds its whole definition.
     Range,
@@ -48,13 +48,16 @@ impl CatalogSnapshot {
     pub fn row_type(&self, relation: u32) -> Option<Arc<TypeInfo>> {
         let of = self.relation(relation).filter(|of| of.has_row_type())?;
         let (namespace, name) = of.name();
-        let fields = of.columns().iter().filter(|column| !column.dropped).cloned();
+        let fields = of.columns().iter().enumerate().filter_map(|(n, column)| match column.dropped {
+            true => self.keeps_slot(relation, n).then(|| ColumnInfo::dropped_field(n)),
+            false => Some(self.resolve_row_fields(column.clone())),
+        });
         Some(Arc::new(TypeInfo {
             oid: relation + ROW_TYPE_OID_OFFSET,
             namespace,
             schema: self.namespace_name(namespace).unwrap_or_default().to_owned(),
             name: name.to_owned(),
-            kind: TypeKind::Composite(fields.map(|column| self.resolve_row_fields(column)).collect()),
+            kind: TypeKind::Composite(fields.collect()),
         }))
     }
 
@@ -109,7 +112,8 @@ impl TypeInfo {
             TypeKind::Enum(_) | TypeKind::Range => None,
             TypeKind::Domain(domain) => domain.below.as_ref()?.row_shape(),
             TypeKind::Composite(fields) => {
-                let fields = fields.iter().map(|field| RowField { name: field.name.clone(), ty: field.ty });
+                let live = fields.iter().filter(|field| !field.dropped);
+                let fields = live.map(|field| RowField { name: field.name.clone(), ty: field.ty });
                 Some(Arc::new(RowShape { ty: self.value_type(), fields: fields.collect() }))
             }
         }

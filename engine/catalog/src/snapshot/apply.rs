@@ -12,6 +12,7 @@ use crate::object_tables::{
     FOREIGN_KEY_STATES, PROPERTIES, STATISTICS_OBJECTS, TABLE_STATISTICS, TRIGGER_STATES,
 };
 use crate::objects::database::DatabaseChange;
+use crate::objects::dropped_fields::KEPT_SLOT_KIND;
 use crate::objects::object_row::RowKey;
 use crate::objects::text_search::{PG_TS_CONFIG, PG_TS_DICT, UserTextSearch};
 use crate::partition::detach::PENDING_KIND;
@@ -225,7 +226,7 @@ impl CatalogSnapshot {
     }
 
     fn put_object_row(&mut self, key: RowKey, row: Option<&Arc<[Datum]>>) {
-        match row {
+        let old = match row {
             Some(row) => self.object_rows.insert(key, row.clone()),
             None => self.object_rows.remove(&key),
         };
@@ -241,6 +242,10 @@ impl CatalogSnapshot {
         } else if key.table == PROPERTIES.oid && third == u32::from(PENDING_KIND) {
             self.links.set((LinkKind::DetachPending, first, first), row.is_some());
             self.stamps.touch(Lookup::Everything);
+        } else if key.table == PROPERTIES.oid && third == u32::from(KEPT_SLOT_KIND) {
+            if old.is_some() != row.is_some() {
+                self.dropped_fields.toggle(first, second as usize);
+            }
         } else if key.table == TABLE_STATISTICS.oid {
             self.refresh_statistics(first);
         } else if key.table == crate::PG_PUBLICATION {
@@ -324,6 +329,9 @@ impl CatalogSnapshot {
         let [before, after] = [old, new].map(|info| info.map(|info| (info.namespace, info.name.as_str())));
         self.type_names.rename(oid, before, after);
         self.links.replace(type_links(old), type_links(new));
+        for slot in old.into_iter().chain(new).flat_map(TypeInfo::dropped_slots) {
+            self.dropped_fields.toggle(oid, slot);
+        }
         old.is_some()
     }
 }

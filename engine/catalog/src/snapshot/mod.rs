@@ -103,6 +103,7 @@ pub struct CatalogSnapshot {
     /// The transaction system of the database that the snapshot describes.
     pub(crate) system: std::sync::Weak<sextant_tables::txn::TransactionSystem>,
     pub(crate) stamps: Stamps,
+    pub(crate) dropped_fields: crate::objects::dropped_fields::DroppedFieldsHash,
     hierarchies: OrdMap<u32, Arc<hierarchies::HierarchyCache>>,
     /// See [`crate::Catalog::work_count`]. All snapshots of a catalog share the counter.
     pub(crate) work: Arc<AtomicU64>,

@@ -329,7 +329,7 @@ pub(crate) async fn decode_newest_columns(
     is_fetched: impl Fn(usize) -> bool,
     cx: &ExecCx<'_>,
 ) -> SqlResult<Vec<Datum>> {
-    let newer = cx.db.catalog.table_with_latest_types(cx.txn, table);
+    let newer = cx.db.catalog.table_for_newest_rows(cx.txn, table)?;
     stored::decode(newer.as_deref().unwrap_or(table), id, bytes, is_fetched).await
 }
 

@@ -111,7 +111,7 @@ pub(crate) async fn decode_newest(
     cx: &mut ExecCx<'_>,
     out: &mut RowBatch,
 ) -> SqlResult<bool> {
-    let Some(table) = cx.db.catalog.table_with_latest_types(cx.txn, &scan.table) else {
+    let Some(table) = cx.db.catalog.table_for_newest_rows(cx.txn, &scan.table)? else {
         return Ok(decode(scan, scan.filter.as_ref(), id, bytes, cx, out).await?.is_some());
     };
     let mut row = stored::decode(&table, id, bytes, |_| true).await?;

@@ -46,6 +46,18 @@ impl<T> Binding<T> {
         let locks = locks.filter(|(oid, _)| *oid >= FIRST_USER_OID).copied().collect();
         Ok(Binding { value, locks, validity: recorder.finish(view), session: session_state(ctx) })
     }
+
+    /// Fails if the composite values of a table have lost a field since the statement was bound. The statement and its triggers
+    /// would read and write their fields at the former positions.
+    fn refuse_lost_fields(&self, ctx: &SessionContext, table: u32) -> SqlResult<()> {
+        let version = self.validity.catalog_version();
+        let Some(bound) = ctx.catalog_snapshot().filter(|bound| bound.version != version) else {
+            return Ok(());
+        };
+        let now = self.validity.catalog_snapshot();
+        let lost = bound.row_types_with_lost_fields(&now, now.field_types(table));
+        lost.first().map_or(Ok(()), |oid| Err(bound.lost_field_error(*oid)))
+    }
 }
 
 impl<T: Send + Sync> LateBound<T> {
@@ -64,6 +76,9 @@ impl<T: Send + Sync> LateBound<T> {
                 txn.lock_table(*oid, *lock, LockWait::Block).await?;
             }
             if binding.locks.is_empty() || binding.validity.is_current(&db.catalog, Some(&*txn)) {
+                if mode >= TableLock::RowExclusive {
+                    binding.refuse_lost_fields(ctx, table)?;
+                }
                 db.catalog.wait_until_durable_for(txn).await?;
                 return Ok(binding.value.clone());
             }

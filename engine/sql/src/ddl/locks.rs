@@ -192,7 +192,23 @@ impl Ddl<'_> {
         }
         let changed = self.db.catalog.changed_oids(self.txn, attempt.changes, before);
         changed.iter().try_for_each(|oid| refuse_changed_row(*oid, before, &view))?;
-        view.check_nested_fields(changed)?;
+        view.check_nested_fields(changed.iter().copied())?;
+        // A change of a row type must see every table that stores its values, also inside other types.
+        for oid in changed {
+            let held = before.row_types_in(before.field_types(oid));
+            for nested in view.row_types_in(view.field_types(oid)) {
+                if nested >= sextant_catalog::FIRST_USER_OID && !held.contains(&nested) {
+                    self.lock_oid(nested, TableLock::AccessShare).await?;
+                    let now = self.db.catalog.view(None);
+                    let [then, now] = [committed, &*now].map(|view| {
+                        (view.fields_of(nested).len(), view.field_types(nested).collect::<Vec<_>>())
+                    });
+                    if then != now {
+                        return Err(concurrent_ddl_error());
+                    }
+                }
+            }
+        }
         self.db.catalog.reload_changed_objects(self.txn, attempt.changes).await?;
         self.adopt_level_of_changes(attempt.changes, before).await?;
         self.warn_of_unportable_definitions(attempt.changes, before);

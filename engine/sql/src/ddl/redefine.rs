@@ -136,6 +136,8 @@ impl<'a> Ddl<'a> {
     ) -> SqlResult<()> {
         let users = |view: &CatalogSnapshot| view.transitive_dependent_oids(old.oid);
         let after = Arc::new(self.view().with_type(new.clone()));
+        let mut edit = DefinitionEditor::new(self.db, self.ctx, self.view(), edit);
+        edit.keeps_attribute_numbers = !new.dropped_slots().is_empty();
         let edit = self.lock_edited(edit, &users, &after).await?;
         self.db.catalog.alter_type(self.txn, old, new).await?;
         let all = rewritten(&edit, &users(&edit.catalog_before_edit), &self.view())?;
@@ -146,11 +148,10 @@ impl<'a> Ddl<'a> {
     /// snapshot taken after locking.
     async fn lock_edited(
         &mut self,
-        edit: DefinitionEdit,
+        mut edit: DefinitionEditor<'a>,
         users: &(dyn Fn(&CatalogSnapshot) -> BTreeSet<u32> + Sync),
         after: &Arc<CatalogSnapshot>,
     ) -> SqlResult<DefinitionEditor<'a>> {
-        let mut edit = DefinitionEditor::new(self.db, self.ctx, self.view(), edit);
         for one in rewritten(&edit, &users(&edit.catalog_before_edit), after)? {
             self.lock_oid(one.lock_target(), EDIT_LOCK).await?;
         }
@@ -228,7 +229,9 @@ impl<'a> Ddl<'a> {
             casts.iter().flat_map(of_cast).filter(|oid| !dropped.contains(oid)).collect()
         };
         let view = self.view();
-        let edit = self.lock_edited(DefinitionEdit::PinCasts(casts.clone()), &users, &view).await?;
+        let edit =
+            DefinitionEditor::new(self.db, self.ctx, view.clone(), DefinitionEdit::PinCasts(casts.clone()));
+        let edit = self.lock_edited(edit, &users, &view).await?;
         self.store_all(rewritten(&edit, &users(&edit.catalog_before_edit), &edit.catalog_before_edit)?)
             .await?;
         self.txn.begin_statement();

@@ -8,6 +8,7 @@ use sextant_parser::ast::AttributeChange;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::Ddl;
+use super::types::holders::is_in_key;
 
 /// Whether an object needs no step of its own, because it is stored as part of another object that is dropped too.
 fn is_removed_with_owner(catalog: &CatalogSnapshot, deletion: &DeletionPlan, object: ObjectId) -> bool {
@@ -40,7 +41,7 @@ impl Ddl<'_> {
                         self.lock_default_partition(of.parent).await?;
                     }
                 }
-                ObjectId::Column(..) => self.refuse_stored_rows(table, deletion)?,
+                ObjectId::Column(..) => self.prepare_stored_rows(table, deletion).await?,
                 _ => {}
             }
         }
@@ -51,13 +52,18 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Rejects dropping a column of `table` while another column, which is not being dropped, has the table's
-    /// row type. Stored composite values identify their fields by position.
-    fn refuse_stored_rows(&mut self, table: &TableInfo, deletion: &DeletionPlan) -> SqlResult<()> {
-        let users = self.columns_using_row_type(table);
-        let Some((other, n)) =
-            users.iter().find(|(other, n)| !deletion.contains(ObjectId::Column(other.oid, *n)))
-        else {
+    /// Locks the tables that store the row type of `table`, before it loses a column. Fails if one of them keeps values that have no
+    /// slots for dropped fields: keys, missing values (`attmissingval`), and all values before format 26.
+    async fn prepare_stored_rows(&mut self, table: &TableInfo, deletion: &DeletionPlan) -> SqlResult<()> {
+        let has_slots = self.db.txns.pool().has_online_ddl_format();
+        self.lock_holders(table.oid, true).await?;
+        let (users, view) = (self.columns_using_row_type(table), self.view());
+        let Some((other, n)) = users.iter().find(|(other, n)| {
+            !deletion.contains(ObjectId::Column(other.oid, *n))
+                && (!has_slots
+                    || is_in_key(&view, other, *n, table.oid)
+                    || !other.columns[*n].missing.is_null())
+        }) else {
             return Ok(());
         };
         let message = format!(
@@ -84,6 +90,11 @@ impl Ddl<'_> {
             },
             ObjectId::Column(oid, n) => {
                 if let Some(table) = view.table(oid).filter(|table| !table.columns[n].dropped) {
+                    if self.db.txns.pool().has_online_ddl_format()
+                        && !view.tables_storing_type(oid).is_empty()
+                    {
+                        catalog.keep_slot(self.txn, oid, n).await?;
+                    }
                     catalog.alter_table(self.txn, table, without_column(table, n)).await?;
                     self.txn.begin_statement();
                     self.move_row_fields(view.clone(), oid).await?;
@@ -196,6 +207,11 @@ fn without_column(table: &TableInfo, n: usize) -> TableInfo {
     column.name = format!("........pg.dropped.{}........", n + 1);
     (column.dropped, column.not_null, column.generated) = (true, false, false);
     (column.default, column.identity, column.missing) = (None, None, Datum::Null);
+    with_current_layout(changed)
+}
+
+/// Returns a table whose row layout and indexes match its changed columns.
+pub(super) fn with_current_layout(mut changed: TableInfo) -> TableInfo {
     changed.layout = TableInfo::row_layout_for(&changed.columns);
     for index in &mut changed.indexes {
         *index = index.with_root_and_columns(index.store.tree.root, &changed.columns);

@@ -3,8 +3,9 @@
 use std::sync::Arc;
 
 use sextant_catalog::{CatalogSnapshot, NameResolver};
-use sextant_plpgsql::Frame;
 use sextant_plpgsql::code::{Code, Destination, Evaluation, Source, VariableKind};
+use sextant_plpgsql::{CallTypes, Frame};
+use sextant_values::row::encode_value;
 use sextant_values::{Datum, RowShape, SqlResult, SqlType, TypeCatalog};
 
 use crate::PreparedPlan;
@@ -41,6 +42,39 @@ fn is_same_value(a: &Datum, b: &Datum) -> bool {
         (Datum::Array(a), Datum::Array(b)) => Arc::ptr_eq(a, b),
         _ => false,
     }
+}
+
+/// Adapts the result of a call during which fields were dropped to its caller, which is `bound` with the former fields. A trigger's
+/// row gets them back as NULL. Any other result with a composite type that another transaction has changed is refused (42804).
+pub(super) fn adapt_result(
+    result: &mut Datum,
+    types: &CallTypes,
+    [bound, now, committed]: [&CatalogSnapshot; 3],
+) -> SqlResult<()> {
+    let columns = || types.columns.iter().flat_map(|shape| &shape.fields).map(|field| field.ty);
+    let lost_in =
+        |later: &CatalogSnapshot| bound.row_types_with_lost_fields(later, columns().chain([types.result]));
+    let lost = lost_in(now);
+    if types.trigger_row.is_none() {
+        // The caller watches the row types of tables itself.
+        let refused =
+            lost.iter().find(|oid| bound.table(**oid).is_none() && lost_in(committed).contains(*oid));
+        return refused.map_or(Ok(()), |oid| Err(bound.lost_field_error(*oid)));
+    }
+    let (Some(oid), Some(row)) = (lost.first(), result.record_mut()) else { return Ok(()) };
+    let (mut back, mut forth) = (RowConverter::new(now, bound), RowConverter::new(bound, now));
+    for (value, ty) in row.values.iter_mut().zip(columns()) {
+        let Some(former) = back.convert(value, ty)? else { continue };
+        // The former fields have no room for a value in a field that was added too.
+        if forth
+            .convert(&former, ty)?
+            .is_some_and(|again| encode_value(&again, ty) != encode_value(value, ty))
+        {
+            return Err(bound.lost_field_error(*oid));
+        }
+        *value = former;
+    }
+    Ok(())
 }
 
 impl RowCatalogs {
@@ -109,7 +143,9 @@ impl RowCatalogs {
     /// Gives the variables the columns that their row types have in `now`. Returns whether any type changed.
     pub(super) fn adopt(&mut self, now: &Arc<CatalogSnapshot>, code: &Code, frame: &mut Frame) -> bool {
         let Some(before) = self.current.replace(now.clone()) else { return false };
-        let (mut converter, mut is_changed) = (RowConverter::new(&before, now), false);
+        let mut converter = RowConverter::new(&before, now);
+        // A query that is still open may return rows with a dropped field, even if no variable holds one yet.
+        let mut is_changed = !before.has_same_dropped_fields(now);
         for (variable, value) in code.variables.iter().zip(&mut frame.slots) {
             if let VariableKind::Row(declared) = &variable.kind
                 && let Some(shape) = NameResolver::new(Some(&before), &[]).row_shape(declared.ty.oid)
@@ -150,6 +186,20 @@ impl RowCatalogs {
             }
         }
         None
+    }
+
+    /// Converts a row of a cursor, which may have been opened before the call and before a field was dropped.
+    pub(super) fn convert_fetched(&self, values: &mut [Datum], query: &PreparedPlan) -> SqlResult<()> {
+        if !values.iter().any(|value| matches!(value, Datum::Record(_) | Datum::Array(_))) {
+            return Ok(());
+        }
+        let opened = query.catalog_snapshot();
+        let Some(now) = self.current.as_ref().filter(|now| !now.has_same_dropped_fields(&opened)) else {
+            return Ok(());
+        };
+        RowConverter::new(&opened, now)
+            .convert_all(values, query.columns.iter().map(|column| column.ty))
+            .map(drop)
     }
 
     /// Converts the values of a USING clause, which were computed before their statement waited for its locks.

@@ -16,6 +16,7 @@ use sextant_tables::txn::Transaction;
 use sextant_values::functions::Volatility;
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType};
 
+use super::altered_rows::adapt_result;
 use super::cache::{Activation, Instance, SessionRoutines};
 use super::check::{DoBlock, compilation_error, in_statement, recompilation_error};
 use super::open_set::OpenQuery;
@@ -195,7 +196,13 @@ pub(super) async fn run(
     instance.keep_if_current(call, cx.db, &ctx, cx.txn);
     cx.txn.resume(suspended);
     saved.restore(cx.ctx);
-    outcome.map_err(SqlError::without_position)
+    let mut outcome = outcome.map_err(SqlError::without_position)?;
+    if let (Some(bound), Some(now)) = (cx.ctx.catalog_snapshot(), ctx.catalog_snapshot())
+        && !bound.has_same_dropped_fields(now)
+    {
+        adapt_result(&mut outcome.value, &instance.types, [bound, now, &cx.db.catalog.view(None)])?;
+    }
+    Ok(outcome)
 }
 
 /// Runs a DO block.

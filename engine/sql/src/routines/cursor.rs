@@ -132,7 +132,7 @@ impl Runner<'_> {
     ) -> SqlResult<()> {
         let name = self.cursor_name(variable)?;
         let cursor = cursors::find(self.txn, &name).ok_or_else(|| undefined_cursor(&name))?;
-        let shape = cursor.row_shape().clone();
+        let (shape, query) = (cursor.row_shape().clone(), cursor.prepared.clone());
         let (count, row) = match to {
             FetchDirection::Forward(Some(1)) if cursor.has_computed_row() => {
                 (1, cursor.next_computed_row(true).await?)
@@ -142,7 +142,8 @@ impl Runner<'_> {
         let count = if into.is_some() { u64::from(row.is_some()) } else { count };
         self.frame().row_count = count;
         if let Some(slot) = into {
-            let values = row.unwrap_or_else(|| vec![Datum::Null; shape.fields.len()]);
+            let mut values = row.unwrap_or_else(|| vec![Datum::Null; shape.fields.len()]);
+            self.row_catalogs.convert_fetched(&mut values, &query)?;
             self.frame().set_temporary(slot, checked_row(shape, values)?, SqlType::RECORD);
         }
         Ok(())

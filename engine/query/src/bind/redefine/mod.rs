@@ -47,6 +47,8 @@ pub struct DefinitionEditor<'a> {
     /// The catalog before the edit.
     pub catalog_before_edit: Arc<CatalogSnapshot>,
     pub edit: DefinitionEdit,
+    /// Whether the attributes that the edit drops from a composite type keep their numbers, as they do from format 26.
+    pub keeps_attribute_numbers: bool,
     /// Whether the edit failed to rewrite a definition. Such a definition is reported as changed.
     has_failed: Arc<AtomicBool>,
 }
@@ -63,6 +65,7 @@ impl<'a> DefinitionEditor<'a> {
             ctx: ctx.clone(),
             catalog_before_edit: before,
             edit,
+            keeps_attribute_numbers: false,
             has_failed: Arc::default(),
         }
     }

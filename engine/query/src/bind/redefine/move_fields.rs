@@ -81,10 +81,12 @@ impl DefinitionEditor<'_> {
     }
 
     /// Removes the dropped attributes of a composite type from the column names that a view, policy or
-    /// function body has recorded. Unlike dropped table columns, they do not keep their positions. Returns
-    /// whether a reference changed.
+    /// function body has recorded, unless they keep their numbers. Returns whether a reference changed.
     pub(super) fn move_references(&self, references: &mut [ViewReference]) -> bool {
         let DefinitionEdit::MoveFields { row_type, sources, .. } = &self.edit else { return false };
+        if self.keeps_attribute_numbers {
+            return false;
+        }
         let owner = row_type - ROW_TYPE_OID_OFFSET;
         let mut is_changed = false;
         for reference in references

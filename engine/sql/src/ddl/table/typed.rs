@@ -38,7 +38,10 @@ fn has_rows_of(column: &ColumnInfo, table: u32) -> bool {
     let row = table + ROW_TYPE_OID_OFFSET;
     let of_type = |info: &Arc<TypeInfo>| match &info.kind {
         TypeKind::Composite(fields) => fields.iter().any(|field| has_rows_of(field, table)),
-        TypeKind::Domain(domain) => domain.base.oid == row || domain.base.oid == row + ARRAY_TYPE_OID_OFFSET,
+        TypeKind::Domain(domain) => has_rows_of(
+            &ColumnInfo { declared: domain.below.clone(), ..ColumnInfo::new("", domain.base) },
+            table,
+        ),
         TypeKind::Enum(_) | TypeKind::Range => false,
     };
     column.ty.oid == row
@@ -82,7 +85,7 @@ impl Ddl<'_> {
         let TypeKind::Composite(fields) = &info.kind else {
             return Err(SqlError::internal("could not find the fields of a composite type"));
         };
-        let fields = fields.clone();
+        let fields = fields.iter().filter(|field| !field.dropped).cloned().collect();
         Ok((info, fields))
     }
 
@@ -143,7 +146,7 @@ impl Ddl<'_> {
         if table.of_type != 0 {
             return Err(wrong_object(message.to_owned()));
         }
-        if matches!(action, Action::Inherit(_) | Action::NoInherit(_)) {
+        if matches!(action, Action::Inherit(_) | Action::NoInherit(_) | Action::DropColumn { .. }) {
             return Ok(());
         }
         if let Action::AddColumn { column: ColumnDefinition { ty: Some(ty), .. }, .. }

@@ -2,18 +2,25 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{ColumnInfo, ObjectId, TableInfo, TypeInfo, TypeKind};
-use sextant_expr::Expr;
+use sextant_catalog::{ColumnInfo, ObjectId, TypeInfo, TypeKind};
 use sextant_parser::ast::{AlterCompositeType, AttributeChange, ColumnDeclaration, ObjectName};
 use sextant_query::bind::{DefinitionEdit, undefined_type};
 use sextant_session::Notice;
 use sextant_tables::txn::TableLock;
-use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
+use sextant_values::{SqlError, SqlResult, sqlstate};
 
+use super::holders::is_in_key;
 use crate::ddl::Ddl;
 use crate::ddl::cascade::DropBehavior;
 use crate::ddl::table::create::duplicate_column_error;
-use crate::ddl::table::partition::{name_of, refuse_partition_key_column};
+use crate::ddl::table::partition::name_of;
+
+/// The maximum number of attributes, including dropped ones, that the header of a stored value and `attnum` can count.
+const SLOTS_MAX: usize = i16::MAX as usize;
+
+fn position_of(fields: &[ColumnInfo], name: &str) -> Option<usize> {
+    fields.iter().position(|field| !field.dropped && field.name == name)
+}
 
 impl Ddl<'_> {
     pub(crate) async fn create_composite(
@@ -48,7 +55,7 @@ impl Ddl<'_> {
         });
         let TypeKind::Composite(fields) = &info.kind else { return Ok(()) };
         for (name, cascade) in dropped {
-            let Some(n) = fields.iter().position(|field| field.name == *name) else { continue };
+            let Some(n) = position_of(fields, name) else { continue };
             self.typed_tables(&info, cascade)?;
             self.drop_dependents(ObjectId::Column(info.oid, n), DropBehavior::of(cascade)).await?;
         }
@@ -62,9 +69,14 @@ impl Ddl<'_> {
         changes: &[AttributeChange],
     ) -> SqlResult<()> {
         let is_retyped = changes.iter().any(|change| matches!(change, AttributeChange::SetType { .. }));
-        self.refuse_used(&info, !is_retyped)?;
-        let TypeKind::Composite(fields) = &info.kind else { return Ok(()) };
-        let mut fields = fields.to_vec();
+        let TypeKind::Composite(old_fields) = &info.kind else { return Ok(()) };
+        let drops_field = changes.iter().any(|change| {
+            matches!(change, AttributeChange::Drop { name, .. } if position_of(old_fields, name).is_some())
+        });
+        let has_slots = self.db.txns.pool().has_online_ddl_format();
+        self.lock_holders(info.oid, drops_field).await?;
+        self.refuse_used(&info, !is_retyped, has_slots)?;
+        let mut fields = old_fields.to_vec();
         let missing = |name: &str| {
             let message = format!("column \"{name}\" of relation \"{}\" does not exist", info.name);
             SqlError::new(sqlstate::UNDEFINED_COLUMN, message)
@@ -79,8 +91,6 @@ impl Ddl<'_> {
         for change in &changes {
             self.alter_typed(&info, change).await?;
         }
-        // The old position of each attribute that remains.
-        let mut remaining: Vec<usize> = (0..fields.len()).collect();
         for change in changes {
             match change {
                 AttributeChange::Add { attribute, .. } => {
@@ -91,21 +101,17 @@ impl Ddl<'_> {
                     }
                     fields.push(self.attribute(attribute).await?);
                 }
-                AttributeChange::Drop { if_exists, name, .. } => {
-                    let at = fields.iter().position(|field| field.name == *name);
-                    match at {
-                        Some(at) => _ = (fields.remove(at), remaining.remove(at)),
-                        None if *if_exists => {
-                            let notice = format!("{}, skipping", missing(name).message);
-                            self.notices.push(Notice::new(notice));
-                        }
-                        None => return Err(missing(name)),
+                AttributeChange::Drop { if_exists, name, .. } => match position_of(&fields, name) {
+                    Some(at) => fields[at] = ColumnInfo::dropped_field(at),
+                    None if *if_exists => {
+                        let notice = format!("{}, skipping", missing(name).message);
+                        self.notices.push(Notice::new(notice));
                     }
-                }
+                    None => return Err(missing(name)),
+                },
                 AttributeChange::SetType { attribute, .. } => {
-                    let at = fields.iter().position(|field| field.name == attribute.name);
-                    let at = at.ok_or_else(|| missing(&attribute.name))?;
-                    self.refuse_attribute_in_use(&info, remaining[at], &attribute.name)?;
+                    let at = position_of(&fields, &attribute.name).ok_or_else(|| missing(&attribute.name))?;
+                    self.refuse_attribute_in_use(&info, at, &attribute.name)?;
                     fields[at] = self.attribute(attribute).await?;
                 }
             }
@@ -121,21 +127,37 @@ impl Ddl<'_> {
             );
             return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
         }
-        let sources = (0..fields.len()).map(|n| remaining.get(n).copied()).collect();
-        let changed = TypeInfo { kind: TypeKind::Composite(fields.into()), ..(*info).clone() };
-        let has_dropped = info.row_shape().is_some_and(|shape| shape.fields.len() > remaining.len());
-        if has_dropped {
-            self.refuse_array_columns(&info)?;
-        }
-        let tables = if has_dropped { self.lock_tables_storing(&info).await? } else { Vec::new() };
+        sextant_catalog::limits::check_limit(
+            fields.len(),
+            SLOTS_MAX,
+            "composite type has too many attributes",
+        )?;
+        self.store_attributes(&info, fields, has_slots).await?;
+        self.refuse_stale_defaults(&info)
+    }
+
+    /// Gives a type the attributes `fields`, in which the existing ones have their former positions, and adapts what uses the type.
+    async fn store_attributes(
+        &mut self,
+        info: &TypeInfo,
+        mut fields: Vec<ColumnInfo>,
+        has_slots: bool,
+    ) -> SqlResult<()> {
+        let before = self.view();
+        let [old, new] = [before.fields_of(info.oid), &fields[..]]
+            .map(|all| (0..all.len()).filter(|n| !all[*n].dropped).collect::<Vec<usize>>());
+        let sources: Vec<Option<usize>> = new.iter().map(|n| old.binary_search(n).ok()).collect();
+        let remaining: Vec<usize> = sources.iter().flatten().copied().collect();
+        fields.retain(|field| has_slots || !field.dropped);
+        let changed = TypeInfo { kind: TypeKind::Composite(fields.into()), ..info.clone() };
         let edit =
             DefinitionEdit::MoveFields { row_type: info.value_type().oid, sources, new_columns: Vec::new() };
-        self.alter_type_and_definitions(&info, changed.clone(), edit).await?;
-        self.refuse_stale_defaults(&info)?;
-        for table in tables {
-            self.rewrite_values(&table, &changed, &remaining).await?;
+        if !has_slots && remaining.len() < old.len() {
+            return self.drop_attributes_by_rewrite((info, changed), edit, &remaining).await;
         }
-        Ok(())
+        let missing = self.take_missing_values(info.oid).await?;
+        self.alter_type_and_definitions(info, changed, edit).await?;
+        self.restore_missing_values(&missing, &before).await
     }
 
     /// Rejects changing the type of attribute `n` while a stored definition selects it.
@@ -147,54 +169,6 @@ impl Ddl<'_> {
         let message = format!("cannot alter type of attribute \"{name}\" because {user} uses it");
         Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
             .hint("Drop that object first, and create it again afterwards."))
-    }
-
-    /// Rejects dropping attributes while a column holds arrays of the type, whose elements would have to be rewritten.
-    fn refuse_array_columns(&mut self, info: &TypeInfo) -> SqlResult<()> {
-        let is_array = |column: &ColumnInfo| !column.dropped && info.is_element_of(column.ty);
-        let tables = self.view().tables_storing_type(info.oid);
-        tables.iter().find(|table| table.columns.iter().any(is_array)).map_or(Ok(()), |table| {
-            let message = format!("cannot alter type \"{}\" because \"{}\" uses it", info.name, table.name);
-            Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
-                .hint("Drop that object first, and create it again afterwards."))
-        })
-    }
-
-    /// Locks the tables that have a column of the type, and returns their definitions.
-    async fn lock_tables_storing(&mut self, info: &TypeInfo) -> SqlResult<Vec<Arc<TableInfo>>> {
-        let mut stored = self.view().tables_storing_type(info.oid);
-        stored.retain(|table| columns_of_type(table, info).next().is_some());
-        let oids: Vec<u32> = stored.iter().map(|table| table.oid).collect();
-        let mut tables = Vec::with_capacity(oids.len());
-        for oid in oids {
-            self.lock_oid(oid, TableLock::AccessExclusive).await?;
-            tables.extend(self.view().table(oid).cloned());
-        }
-        Ok(tables)
-    }
-
-    /// Rewrites the stored values of a type that has lost attributes, because values store their fields by position. `old` is the
-    /// table's definition from before the type was changed.
-    async fn rewrite_values(
-        &mut self,
-        old: &Arc<TableInfo>,
-        info: &TypeInfo,
-        remaining: &[usize],
-    ) -> SqlResult<()> {
-        let (Some(shape), Some(new)) = (info.row_shape(), self.view().table(old.oid).cloned()) else {
-            return Ok(());
-        };
-        let null = || Expr::Const(Datum::Null);
-        let value = |n: usize| {
-            let field = |at: usize| {
-                remaining.get(at).map_or_else(null, |old| Expr::Field(Box::new(Expr::Column(n)), *old))
-            };
-            let row = Expr::Row(shape.clone(), (0..shape.fields.len()).map(field).collect());
-            let is_present = Expr::Distinct(false, old.columns[n].ty, Box::new((Expr::Column(n), null())));
-            (n, Expr::Case(vec![(is_present, row)], Box::new(null())))
-        };
-        let values: Vec<(usize, Expr)> = columns_of_type(old, info).map(value).collect();
-        self.reencode(old, TableInfo::clone(&new), &values).await.map(drop)
     }
 
     /// Rejects the change if a column default lists the type's fields and no longer matches the type.
@@ -233,9 +207,10 @@ impl Ddl<'_> {
             let message = format!("column \"{to}\" of relation \"{}\" already exists", info.name);
             return Err(SqlError::new(sqlstate::DUPLICATE_COLUMN, message));
         }
-        let field = fields.iter_mut().find(|field| field.name == from).ok_or_else(|| {
-            SqlError::new(sqlstate::UNDEFINED_COLUMN, format!("column \"{from}\" does not exist"))
-        })?;
+        let field =
+            fields.iter_mut().find(|field| !field.dropped && field.name == from).ok_or_else(|| {
+                SqlError::new(sqlstate::UNDEFINED_COLUMN, format!("column \"{from}\" does not exist"))
+            })?;
         to.clone_into(&mut field.name);
         let changed = TypeInfo { kind: TypeKind::Composite(fields.into()), ..(*info).clone() };
         let edit = DefinitionEdit::RenameField {
@@ -258,20 +233,18 @@ impl Ddl<'_> {
         }
     }
 
-    /// Rejects changes to a type that table columns use, except adding and dropping attributes. In stored values, an added attribute
-    /// reads as NULL. That does not work for index keys, partition bounds or a column's missing value (`attmissingval`), so the
-    /// change is also rejected if the type is used in one of those.
-    fn refuse_used(&mut self, info: &TypeInfo, keeps_field_types: bool) -> SqlResult<()> {
-        for table in &self.view().tables_storing_type(info.oid) {
-            let uses = |(_, column): &(usize, &ColumnInfo)| {
-                column.declared.as_ref().is_some_and(|declared| declared.uses_type(info.oid))
-            };
+    /// Rejects changes to a type that table columns use, except adding and dropping attributes while no key holds its values.
+    /// Before format 26, the columns must also have the type itself, no index and no missing value (`attmissingval`).
+    fn refuse_used(&mut self, info: &TypeInfo, keeps_field_types: bool, has_slots: bool) -> SqlResult<()> {
+        let view = self.view();
+        for table in &view.tables_storing_type(info.oid) {
+            let uses =
+                |(_, column): &(usize, &ColumnInfo)| view.row_types_in([column.ty]).contains(&info.oid);
             let may_change = |(n, column): &(usize, &ColumnInfo)| {
-                keeps_field_types
-                    && column.declared.as_ref().is_some_and(|declared| declared.oid == info.oid)
+                let is_plain = column.declared.as_ref().is_some_and(|declared| declared.oid == info.oid)
                     && !table.indexes.iter().any(|index| index.inputs.contains(n))
-                    && refuse_partition_key_column(table, *n, "alter").is_ok()
-                    && column.missing.is_null()
+                    && column.missing.is_null();
+                keeps_field_types && (has_slots || is_plain) && !is_in_key(&view, table, *n, info.oid)
             };
             if let Some((_, column)) = table.live_columns().filter(|one| !may_change(one)).find(uses) {
                 let message = format!(
@@ -283,11 +256,4 @@ impl Ddl<'_> {
         }
         Ok(())
     }
-}
-
-/// Returns the positions of a table's columns that are declared with the type.
-fn columns_of_type<'a>(table: &'a TableInfo, info: &'a TypeInfo) -> impl Iterator<Item = usize> + 'a {
-    let is_declared =
-        |column: &ColumnInfo| column.declared.as_ref().is_some_and(|declared| declared.oid == info.oid);
-    table.live_columns().filter(move |(_, column)| is_declared(column)).map(|(n, _)| n)
 }

@@ -3,5 +3,7 @@
 pub(crate) mod composite;
 pub(crate) mod domain;
 pub(crate) mod enums;
+pub(crate) mod holders;
 pub(crate) mod labels;
 mod range;
+mod without_slots;
