@@ -11,19 +11,8 @@ use sextant_values::SqlResult;
 use super::event_trigger::{self, EventTriggerState};
 use crate::run_pre_commit;
 
-/// Starts a step. Its locks and waits count as the session's.
-pub(crate) fn begin(db: &OpenDatabase, ctx: &SessionContext) -> Transaction {
-    let mut txn = ctx.begin_inner(&db.txns, Isolation::ReadCommitted);
-    txn.begin_statement();
-    txn
-}
-
-/// Starts a transaction that has no snapshot yet, so that its waits hold nothing back.
-pub(crate) fn begin_to_wait(
-    db: &OpenDatabase,
-    ctx: &SessionContext,
-    lock_timeout: Option<Duration>,
-) -> Transaction {
+/// Starts a step. Its locks and waits count as the session's. It has no snapshot yet, so its waits hold nothing back.
+pub(crate) fn begin(db: &OpenDatabase, ctx: &SessionContext, lock_timeout: Option<Duration>) -> Transaction {
     let mut txn = ctx.begin_inner(&db.txns, Isolation::ReadCommitted);
     txn.set_lock_timeout(lock_timeout);
     txn
@@ -44,8 +33,7 @@ impl<'a> Events<'a> {
         statement: &Statement,
         lock_timeout: Option<Duration>,
     ) -> SqlResult<(Events<'a>, Transaction)> {
-        let mut txn = begin(db, ctx);
-        txn.set_lock_timeout(lock_timeout);
+        let mut txn = begin(db, ctx, lock_timeout);
         let triggers = event_trigger::begin(db, ctx, &mut txn, statement).await?;
         txn.end_statement();
         Ok((Events { db, ctx, triggers }, txn))

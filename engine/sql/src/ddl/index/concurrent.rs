@@ -14,7 +14,7 @@ use sextant_tables::txn::{Isolation, TableLock, Transaction};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use crate::ddl::Ddl;
-use crate::ddl::steps::{Events, begin, begin_to_wait};
+use crate::ddl::steps::{Events, begin};
 
 /// Executes CREATE INDEX CONCURRENTLY.
 pub(crate) async fn create_concurrently(
@@ -26,7 +26,7 @@ pub(crate) async fn create_concurrently(
 ) -> SqlResult<()> {
     let (events, mut txn) = Events::begin(db, ctx, statement, lock_timeout).await?;
     // This transaction holds the table lock until the end. It blocks other DDL and vacuum, but not writers.
-    let mut guard = begin_to_wait(db, ctx, lock_timeout);
+    let mut guard = begin(db, ctx, lock_timeout);
     let mut unused = Vec::new();
     let mut ddl = Ddl::new(db, ctx, &mut guard, &mut unused);
     let table = ddl.lock(&create.table.name, TableLock::ShareUpdateExclusive).await?;
@@ -76,7 +76,7 @@ pub(crate) async fn complete_concurrent_build(
         db.catalog.finish_concurrent_index_within(&mut txn, (&table, &index), ctx.maintenance_memory()).await
     {
         txn.rollback();
-        let mut txn = begin(db, ctx);
+        let mut txn = begin(db, ctx, guard.lock_timeout());
         db.catalog.mark_index_not_ready(&mut txn, &table, &index).await?;
         db.catalog.commit_ddl_step(txn).await?;
         return Err(error);
@@ -104,7 +104,7 @@ pub(crate) async fn drop_concurrently(
         return Err(refused("CASCADE"));
     }
     let (events, txn) = Events::begin(db, ctx, statement, lock_timeout).await?;
-    let mut guard = begin_to_wait(db, ctx, lock_timeout);
+    let mut guard = begin(db, ctx, lock_timeout);
     let mut ddl = Ddl::new(db, ctx, &mut guard, notices);
     let Some((table, index)) = ddl.index_to_drop(name, drop.if_exists).await? else {
         return events.finish(txn, None).await;
@@ -124,7 +124,7 @@ pub(crate) async fn drop_index_concurrently(
     table: &TableInfo,
     index: &IndexInfo,
 ) -> SqlResult<Transaction> {
-    let mut txn = begin(db, ctx);
+    let mut txn = begin(db, ctx, guard.lock_timeout());
     db.catalog.mark_index_invalid(&mut txn, table, index).await?;
     db.catalog.commit_ddl_step(txn).await?;
     guard.wait_for_table_lockers(table.oid, TableLock::AccessExclusive).await?;
@@ -132,17 +132,17 @@ pub(crate) async fn drop_index_concurrently(
     db.txns.on_index_drop(index.oid, table.oid);
 
     let Some((table, index)) = current_table_and_index(db, table.oid, index.oid) else {
-        return Ok(begin(db, ctx));
+        return Ok(begin(db, ctx, guard.lock_timeout()));
     };
-    let mut txn = begin(db, ctx);
+    let mut txn = begin(db, ctx, guard.lock_timeout());
     db.catalog.mark_index_not_ready(&mut txn, &table, &index).await?;
     db.catalog.commit_ddl_step(txn).await?;
     guard.wait_for_table_lockers(table.oid, TableLock::AccessExclusive).await?;
 
     let Some((table, index)) = current_table_and_index(db, table.oid, index.oid) else {
-        return Ok(begin(db, ctx));
+        return Ok(begin(db, ctx, guard.lock_timeout()));
     };
-    let mut txn = begin(db, ctx);
+    let mut txn = begin(db, ctx, guard.lock_timeout());
     db.catalog.drop_index(&mut txn, &table, &index).await?;
     Ok(txn)
 }

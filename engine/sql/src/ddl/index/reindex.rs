@@ -71,19 +71,13 @@ async fn run_by_partition(
     spec: &ReindexSpec,
     lock_timeout: Option<Duration>,
 ) -> SqlResult<Vec<Notice>> {
-    let step = || {
-        let mut txn = ctx.begin_inner(&db.txns, sextant_tables::txn::Isolation::ReadCommitted);
-        txn.set_lock_timeout(lock_timeout);
-        txn.begin_statement();
-        txn
-    };
-    let (mut txn, mut notices) = (step(), Vec::new());
+    let (mut txn, mut notices) = (begin(db, ctx, lock_timeout), Vec::new());
     let mut ddl = Ddl::new(db, ctx, &mut txn, &mut notices);
     let targets = ddl.lock_reindex_targets(spec, TableLock::AccessShare).await?;
     ddl.add_missing_partition_indexes(spec).await?;
     db.catalog.commit_ddl_step(txn).await?;
     for (table, indexes) in targets {
-        let mut txn = step();
+        let mut txn = begin(db, ctx, lock_timeout);
         txn.wait_for_lockers(&[table.oid], TableLock::Share).await?;
         Ddl::new(db, ctx, &mut txn, &mut notices).lock_oid(table.oid, TableLock::AccessExclusive).await?;
         let Some(table) = db.catalog.view(Some(&mut txn)).table(table.oid).cloned() else { continue };
@@ -119,8 +113,7 @@ async fn run_all(
         let told = if spec.concurrently {
             reindex_concurrently(db, ctx, &one, lock_timeout).await
         } else {
-            let mut txn = begin(db, ctx);
-            txn.set_lock_timeout(lock_timeout);
+            let mut txn = begin(db, ctx, lock_timeout);
             match reindex(db, ctx, &mut txn, &one).await {
                 Ok(told) => txn.commit().await.map(|_| told).map_err(SqlError::from),
                 Err(error) => Err(error),

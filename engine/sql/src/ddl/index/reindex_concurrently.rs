@@ -13,7 +13,7 @@ use sextant_volume_interface::BoxFuture;
 
 use super::concurrent::{complete_concurrent_build, current_table_and_index, drop_index_concurrently};
 use crate::ddl::Ddl;
-use crate::ddl::steps::{begin, begin_to_wait};
+use crate::ddl::steps::begin;
 use crate::row_details::reveal_to_session;
 
 /// Runs REINDEX CONCURRENTLY and returns its notices. Must be called outside a transaction.
@@ -37,13 +37,13 @@ async fn run(
     lock_timeout: Option<Duration>,
 ) -> SqlResult<Vec<Notice>> {
     let mut notices = Vec::new();
-    let mut guard = begin_to_wait(db, ctx, lock_timeout);
+    let mut guard = begin(db, ctx, lock_timeout);
     let mut ddl = Ddl::new(db, ctx, &mut guard, &mut notices);
     let tables = ddl.lock_reindex_targets(spec, TableLock::ShareUpdateExclusive).await?;
     guard.end_statement();
     for (table, indexes) in tables {
         // Only the partition in work stays locked. That blocks other DDL and vacuum, but not writers.
-        let earlier = std::mem::replace(&mut guard, begin_to_wait(db, ctx, lock_timeout));
+        let earlier = std::mem::replace(&mut guard, begin(db, ctx, lock_timeout));
         let is_free =
             guard.lock_table(table.oid, TableLock::ShareUpdateExclusive, LockWait::NoWait).await.is_ok();
         drop(earlier);
@@ -57,7 +57,7 @@ async fn run(
         }
         for old in indexes {
             let Some((table, index)) = current_table_and_index(db, table.oid, old) else { continue };
-            let mut txn = begin(db, ctx);
+            let mut txn = begin(db, ctx, lock_timeout);
             let clauses = db.catalog.view(None).index_definition_clauses(index.oid).clone();
             // An interrupted run leaves its index behind, as in PostgreSQL.
             let name = Ddl::new(db, ctx, &mut txn, &mut notices).free_name(
@@ -79,7 +79,7 @@ async fn run(
             else {
                 continue;
             };
-            let mut txn = begin(db, ctx);
+            let mut txn = begin(db, ctx, lock_timeout);
             db.catalog.swap_index_storage(&mut txn, &table, &index, &new).await?;
             db.catalog.commit_ddl_step(txn).await?;
             if let Some((table, gone)) = current_table_and_index(db, table.oid, beside) {

@@ -31,8 +31,7 @@ pub(crate) fn vacuum_full<'a>(
     lock_timeout: Option<Duration>,
 ) -> BoxFuture<'a, SqlResult<()>> {
     Box::pin(async move {
-        let (mut txn, mut notices) = (begin(db, ctx), Vec::new());
-        txn.set_lock_timeout(lock_timeout);
+        let (mut txn, mut notices) = (begin(db, ctx, lock_timeout), Vec::new());
         let first_change = db.catalog.change_count(&txn);
         let mut ddl = Ddl::new(db, ctx, &mut txn, &mut notices);
         let is_online = ddl.view().table(oid).is_some_and(|table| ddl.must_stay_online(table));

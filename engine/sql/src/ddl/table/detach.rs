@@ -15,7 +15,7 @@ use sextant_values::{DateStyle, SqlError, SqlResult, sqlstate};
 
 use super::check::column_of_check;
 use super::partition_rows::belongs_in;
-use crate::ddl::steps::{Events, begin_to_wait};
+use crate::ddl::steps::{Events, begin};
 use crate::ddl::{Ddl, DdlInput, Params, run_subcommand};
 
 const FINALIZE_HINT: &str =
@@ -64,7 +64,7 @@ pub(crate) async fn detach_concurrently(
     // users of referencing tables are waited for too.
     let mut used = view.partition_ancestors(parent.oid);
     used.extend(view.referencing_foreign_keys(parent.oid).iter().map(|(referencing, _)| referencing.oid));
-    let mut txn = begin_to_wait(db, ctx, lock_timeout);
+    let mut txn = begin(db, ctx, lock_timeout);
     txn.wait_for_lockers(&used, TableLock::AccessExclusive).await?;
     Ddl::new(db, ctx, &mut txn, notices).end_detach(&parent, &table).await?;
     events.finish(txn, Some(table.oid)).await
