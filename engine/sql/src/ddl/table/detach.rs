@@ -60,9 +60,9 @@ pub(crate) async fn detach_concurrently(
     }
     events.commit(txn).await?;
 
-    // A statement on an ancestor may have planned with the partition without having locked the parent yet. As in PostgreSQL, the
-    // users of referencing tables are waited for too.
-    let mut used = view.partition_ancestors(parent.oid);
+    // A statement on an ancestor locks the parent before it relies on the parent's partitions. As in PostgreSQL, the users of
+    // referencing tables are waited for too.
+    let mut used = vec![parent.oid];
     used.extend(view.referencing_foreign_keys(parent.oid).iter().map(|(referencing, _)| referencing.oid));
     let mut txn = begin(db, ctx, lock_timeout);
     txn.wait_for_lockers(&used, TableLock::AccessExclusive).await?;
