@@ -13,7 +13,7 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use crate::load::{StoredCatalog, with_runtime_state};
 use crate::snapshot::{Change, Overlay};
-use crate::{Catalog, FIRST_USER_OID, TEMP_SCHEMA_PREFIX, is_temporary, system_tables};
+use crate::{Catalog, FIRST_USER_OID, Relation, TEMP_SCHEMA_PREFIX, is_temporary, system_tables};
 
 /// Marks a held OID in the record. Earlier builds cut it to 32 bits, and get a subject that is no OID.
 const HELD: u64 = 3 << 31;
@@ -110,12 +110,27 @@ impl Catalog {
             committed.query_layer()?,
         )
         .await?;
+        let before = stored.view.clone();
         let mut changes = stored.changes_seen_by(&self.system, observer).await?;
         // A table keeps an index that is removed only after the table's own change.
         changes.sort_by_key(|change| !matches!(change, Change::Remove(_)));
         // The objects that were loaded along with the changed ones are not locked, so others may be changing them.
         for change in changes.into_iter().filter(|change| subjects.contains(&change.subject())) {
-            self.change(prepared.transaction(), with_runtime_state(change, &committed));
+            let is_own = match &change {
+                Change::Put(Relation::Index(index)) => {
+                    if before.stored_index(index.oid).is_some_and(|old| old.name != index.name) {
+                        self.change(prepared.transaction(), Change::IndexName(index.oid, index.name.clone()));
+                    }
+                    subjects.contains(&index.table)
+                }
+                Change::IndexClauses(oid, clauses) => {
+                    before.index_definition_clauses(*oid).to_stored() != clauses.to_stored()
+                }
+                _ => true,
+            };
+            if is_own {
+                self.change(prepared.transaction(), with_runtime_state(change, &committed));
+            }
         }
         Ok(())
     }

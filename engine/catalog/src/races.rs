@@ -95,7 +95,10 @@ impl Catalog {
         let (mut new, mut made) = (BTreeSet::new(), BTreeSet::new());
         for change in changes.unwrap_or_default() {
             concerned.removed_objects.extend(removed_by(change, before));
-            new.extend(roles_and_targets(change));
+            // A statement that sets a property of an index has locked the index or its table.
+            if !matches!(change, Change::ObjectRow(key, _) if now.stored_index(key.ids[0]).is_some()) {
+                new.extend(roles_and_targets(change));
+            }
             let Some(definition) = changed_definition(change) else { continue };
             if matches!(change, Change::Put(_) | Change::PutType(_)) {
                 made.insert(definition.base_oid());

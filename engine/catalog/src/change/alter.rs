@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use sextant_tables::txn::Transaction;
+use sextant_tables::txn::{TableLock, Transaction};
 use sextant_values::{Datum, SqlResult, SqlType, key};
 
 use super::rows::CatalogRow;
@@ -35,8 +35,9 @@ impl Catalog {
         &self,
         txn: &mut Transaction,
         old: &TableInfo,
-        new: TableInfo,
+        mut new: TableInfo,
     ) -> SqlResult<Arc<TableInfo>> {
+        let old = &*Box::pin(self.lock_changed_indexes(txn, old, &mut new)).await?;
         let view = self.view(Some(txn));
         for (n, (before, after)) in old.columns.iter().zip(&new.columns).enumerate() {
             // The type of a broken column is a placeholder, which may be stored only once the column is dropped.
@@ -67,14 +68,22 @@ impl Catalog {
         if new.store.tree != old.store.tree {
             self.renew_filenode(txn, old.oid).await?;
         }
+        let is_exclusive = txn.has_recently_locked(&[(old.oid, TableLock::AccessExclusive)]);
         for index in &new.indexes {
+            match old.indexes.iter().find(|before| before.oid == index.oid) {
+                // Another transaction may be rebuilding it.
+                Some(before) if !is_exclusive && Arc::ptr_eq(before, index) => continue,
+                Some(before) if before.name != index.name => {
+                    self.change(txn, Change::IndexName(index.oid, index.name.clone()));
+                }
+                _ => {}
+            }
             self.put(txn, Relation::Index(index.clone()));
             // A column's new type may not accept its operator class or collation.
-            let clauses = IndexClauses::from_stored(
-                view.index_definition_clauses(index.oid).to_stored(),
-                &index.columns,
-            );
-            self.set_index_clauses(txn, index, clauses).await?;
+            let keep_fitting = |clauses: &mut IndexClauses| {
+                *clauses = IndexClauses::from_stored(clauses.to_stored(), &index.columns);
+            };
+            self.edit_index_clauses(txn, index, &keep_fitting).await?;
         }
         let new = Arc::new(new);
         self.put(txn, Relation::Table(new.clone()));

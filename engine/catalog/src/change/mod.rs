@@ -9,6 +9,7 @@ mod comments;
 mod concurrent;
 mod databases;
 mod foreign;
+mod index_locks;
 mod ownership;
 mod policies;
 mod roles;
@@ -482,7 +483,7 @@ impl Catalog {
         changed.store = self.system.table(table.oid, tree);
         for index in &mut changed.indexes {
             let tree = self.fresh_tree(txn, index.store.tree).await?;
-            *index = index.with_root_and_columns(tree.root, &table.columns);
+            *index = self.lock_index(txn, index).await?.with_root_and_columns(tree.root, &table.columns);
             let row =
                 rows::index_pg_class_row(index, self.view(Some(txn)).index_definition_clauses(index.oid));
             self.replace(txn, 0, &[Datum::Oid(index.oid)], row).await?;
@@ -545,6 +546,7 @@ impl Catalog {
     }
 
     async fn drop_index_rows(&self, txn: &mut Transaction, index: &IndexInfo) -> SqlResult<()> {
+        self.lock_index(txn, index).await?;
         let oid = [Datum::Oid(index.oid)];
         self.drop_comments_and_privileges(txn, ObjectAddress::Relation(index.oid, 0)).await?;
         if index.constraint {

@@ -41,6 +41,10 @@ impl Catalog {
             return Ok(());
         }
         let subjects: HashSet<u32> = changes.iter().map(Change::subject).collect();
+        // Another transaction may be changing the clauses of the other indexes.
+        let is_clauses = |change: &Change| matches!(change, Change::IndexClauses(..));
+        let with_clauses: HashSet<u32> =
+            changes.iter().filter(|change| is_clauses(change)).map(Change::subject).collect();
         txn.begin_statement();
         let mut rows = Vec::new();
         for (table, index, key) in
@@ -75,6 +79,7 @@ impl Catalog {
             .take()
             .into_iter()
             .filter(|change| subjects.contains(&change.subject()))
+            .filter(|change| !is_clauses(change) || with_clauses.contains(&change.subject()))
         {
             self.change(txn, with_runtime_state(change, &drafts));
         }

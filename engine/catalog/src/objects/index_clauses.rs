@@ -144,18 +144,36 @@ impl CatalogSnapshot {
 }
 
 impl Catalog {
-    /// Replaces the clauses of an index. The caller must hold a self-conflicting lock on the index's table.
+    /// Replaces the clauses of an index. The caller must have created or locked the index.
     pub async fn set_index_clauses(
         &self,
         txn: &mut Transaction,
         index: &IndexInfo,
         clauses: IndexClauses,
     ) -> SqlResult<()> {
-        if self.view(Some(txn)).index_definition_clauses(index.oid).to_stored() == clauses.to_stored() {
+        self.edit_index_clauses(txn, index, &|own: &mut IndexClauses| own.clone_from(&clauses)).await
+    }
+
+    /// Applies `edit` to the current clauses of an index, which is locked only if that changes them.
+    pub async fn edit_index_clauses(
+        &self,
+        txn: &mut Transaction,
+        index: &IndexInfo,
+        edit: &(dyn Fn(&mut IndexClauses) + Sync),
+    ) -> SqlResult<()> {
+        let edited = |view: Arc<CatalogSnapshot>| {
+            let current = view.index_definition_clauses(index.oid);
+            let mut clauses = current.clone();
+            edit(&mut clauses);
+            (clauses.to_stored() != current.to_stored()).then_some(clauses)
+        };
+        if edited(self.view(Some(txn))).is_none() {
             return Ok(());
         }
+        let index = self.lock_index(txn, index).await?;
+        let Some(clauses) = edited(self.view(Some(txn))) else { return Ok(()) };
         txn.begin_statement();
-        self.replace(txn, 0, &[Datum::Oid(index.oid)], rows::index_pg_class_row(index, &clauses)).await?;
+        self.replace(txn, 0, &[Datum::Oid(index.oid)], rows::index_pg_class_row(&index, &clauses)).await?;
         self.change(txn, Change::IndexClauses(index.oid, Arc::new(clauses)));
         txn.begin_statement();
         Ok(())

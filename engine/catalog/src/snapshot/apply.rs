@@ -31,6 +31,7 @@ pub(crate) enum Change {
     Remove(u32),
     /// Replaces the storage parameters, collations and operator classes of the index with this OID.
     IndexClauses(u32, Arc<IndexClauses>),
+    IndexName(u32, String),
     /// Creates or renames the schema with this OID.
     PutNamespace(String, u32),
     RemoveNamespace(String),
@@ -76,6 +77,7 @@ impl Change {
             Change::Database(DatabaseChange::Put(database)) => database.oid,
             Change::Remove(oid)
             | Change::IndexClauses(oid, _)
+            | Change::IndexName(oid, _)
             | Change::RemoveType(oid)
             | Change::RemoveRoutine(oid)
             | Change::RemoveTrigger(oid)
@@ -93,25 +95,6 @@ impl Change {
 }
 
 impl CatalogSnapshot {
-    /// Applies a change that a transaction wrote against a snapshot that may be older than this one. Several
-    /// transactions can index a table at once, so the table keeps each index that has not been removed.
-    pub(crate) fn apply_written(&mut self, change: &Change) {
-        let Change::Put(Relation::Table(written)) = change else { return self.apply(change) };
-        let mut merged = written.clone();
-        if let Some(Relation::Table(current)) = self.relations.get(&written.oid) {
-            for index in &current.indexes {
-                if written.indexes.iter().all(|own| own.oid != index.oid)
-                    && self.relations.get(&index.oid).is_some()
-                {
-                    let indexes = &mut Arc::make_mut(&mut merged).indexes;
-                    indexes.push(index.clone());
-                    indexes.sort_by_key(|index| (!index.primary, index.oid));
-                }
-            }
-        }
-        self.apply(&Change::Put(Relation::Table(merged)));
-    }
-
     pub(crate) fn apply(&mut self, change: &Change) {
         self.count_work(1);
         self.stamp_change(change);
@@ -131,6 +114,7 @@ impl CatalogSnapshot {
                 self.index_clauses.remove(oid);
             }
             Change::IndexClauses(oid, clauses) => self.put_index_clauses(*oid, clauses),
+            Change::IndexName(oid, name) => self.put_index_name(*oid, name),
             Change::PutNamespace(name, oid) => self.put_namespace(name, *oid, &mut cascade),
             Change::RemoveNamespace(name) => {
                 if let Some(oid) = self.namespaces.remove(name.as_str()) {
@@ -177,7 +161,7 @@ impl CatalogSnapshot {
         match change {
             // `store_relation` invalidates the plans for these changes, because it has both the old and the
             // new definition.
-            Change::Put(_) | Change::Remove(_) => {}
+            Change::Put(_) | Change::Remove(_) | Change::IndexName(..) => {}
             Change::IndexClauses(oid, _) => self.stamps.touch(Lookup::Relation(*oid)),
             Change::Comment((class, oid, _), _)
             | Change::Ownership(OwnershipChange::Object((class, oid, _), ..))

@@ -20,6 +20,7 @@ mod for_keys;
 mod hierarchies;
 mod holders;
 mod maps;
+mod merge;
 mod overlay;
 mod restructured;
 mod validity;

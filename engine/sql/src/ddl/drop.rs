@@ -231,6 +231,7 @@ impl Ddl<'_> {
             };
             self.must_own_or_schema(ObjectAddress::Relation(index.oid, 0), index.namespace)?;
             self.lock_oid(index.table, TableLock::ShareUpdateExclusive).await?;
+            self.lock_oid(index.oid, TableLock::ShareUpdateExclusive).await?;
             // Look the index up again now that the lock is held.
             match self.find(name)? {
                 Some(Relation::Index(again)) if again.oid == index.oid => {

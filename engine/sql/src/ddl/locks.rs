@@ -117,6 +117,16 @@ impl Ddl<'_> {
         }
     }
 
+    /// Locks the indexes of an already locked table.
+    pub(super) async fn lock_indexes(&mut self, table: u32, lock: TableLock) -> SqlResult<()> {
+        let view = self.view();
+        let Some(table) = view.table(table) else { return Ok(()) };
+        for index in &table.indexes {
+            self.lock_oid(index.oid, lock).await?;
+        }
+        Ok(())
+    }
+
     /// Locks and returns the default partition of an already locked table. Its bound changes whenever another partition is added
     /// or removed.
     pub(super) async fn lock_default_partition(&mut self, table: u32) -> SqlResult<Option<Arc<TableInfo>>> {

@@ -276,7 +276,18 @@ impl<'a> Ddl<'a> {
         let (view, catalog) = (self.view(), &self.db.catalog);
         match rewritten {
             Rewritten::Table(new) => match view.table(new.oid) {
-                Some(old) => catalog.alter_table(self.txn, old, *new).await.map(drop),
+                Some(old) => {
+                    // An index may have been renamed since the edit was made.
+                    let mut new = *new;
+                    for index in &mut new.indexes {
+                        if let Some(now) =
+                            old.indexes.iter().find(|now| now.oid == index.oid && now.name != index.name)
+                        {
+                            Arc::make_mut(index).name.clone_from(&now.name);
+                        }
+                    }
+                    catalog.alter_table(self.txn, old, new).await.map(drop)
+                }
                 None => Ok(()),
             },
             Rewritten::View(new) => catalog.alter_view(self.txn, new).await,

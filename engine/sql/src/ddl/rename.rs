@@ -49,7 +49,7 @@ impl Ddl<'_> {
                 if tables.iter().any(|known| known.oid == follower.oid) {
                     continue;
                 }
-                self.must_own(sextant_catalog::ObjectAddress::Relation(follower.oid, 0))?;
+                self.must_own(ObjectAddress::Relation(follower.oid, 0))?;
                 self.lock_oid(follower.oid, TableLock::AccessExclusive).await?;
                 // Look the table up again now that the lock is held.
                 tables.extend(self.view().table(follower.oid).cloned());
@@ -126,27 +126,6 @@ impl Ddl<'_> {
         self.reference_sequence_by_oid(sequence.oid).await?;
         let changed = SequenceInfo { name: to.to_owned(), ..(*sequence).clone() };
         self.db.catalog.alter_sequence(self.txn, &sequence, changed).await
-    }
-
-    /// Renames an index, and with it the constraint that it backs.
-    pub(super) async fn rename_index(&mut self, name: &ObjectName, to: &str) -> SqlResult<()> {
-        loop {
-            let Some(Relation::Index(index)) = self.find(name)? else { return Err(undefined_table(name)) };
-            self.lock_oid(index.table, TableLock::ShareUpdateExclusive).await?;
-            // Look the table up again now that the lock is held.
-            let Some(table) = self.view().table(index.table).cloned() else { continue };
-            super::refuse_system(&table)?;
-            self.must_own(ObjectAddress::Relation(index.oid, 0))?;
-            let mut changed = (*table).clone();
-            let Some(own) = changed.indexes.iter_mut().find(|own| own.oid == index.oid) else { continue };
-            self.is_taken(table.namespace, to, false)?;
-            if own.constraint {
-                return self.rename_own_constraint(&table, &own.name, to).await;
-            }
-            *own = Arc::new(IndexInfo { name: to.to_owned(), ..(**own).clone() });
-            self.db.catalog.alter_table(self.txn, &table, changed).await?;
-            return Ok(());
-        }
     }
 
     /// Executes SET SCHEMA for a relation. A table's indexes and owned sequences move with it.
@@ -273,14 +252,12 @@ impl Ddl<'_> {
     async fn rename_own_constraint(&mut self, table: &TableInfo, from: &str, to: &str) -> SqlResult<()> {
         let mut changed = table.clone();
         if let Some(index) = changed.indexes.iter_mut().find(|i| i.constraint && i.name == from) {
+            self.lock_index(index).await?;
             self.is_taken(table.namespace, to, false)?;
             self.rename_arbiter(index, to).await?;
             *index = Arc::new(IndexInfo { name: to.to_owned(), ..(**index).clone() });
         }
-        if table.has_constraint(to) {
-            let message = format!("constraint \"{to}\" for relation \"{}\" already exists", table.name);
-            return Err(SqlError::new(sqlstate::DUPLICATE_OBJECT, message));
-        }
+        refuse_constraint_name(table, to)?;
         changed.checks.iter_mut().filter(|c| c.name == from).for_each(|c| to.clone_into(&mut c.name));
         changed.checks.sort_by(|a, b| a.name.cmp(&b.name));
         for key in changed.foreign_keys.iter_mut().filter(|key| key.name == from) {
@@ -354,6 +331,14 @@ impl Ddl<'_> {
         }
         Ok(())
     }
+}
+
+pub(super) fn refuse_constraint_name(table: &TableInfo, name: &str) -> SqlResult<()> {
+    if !table.has_constraint(name) {
+        return Ok(());
+    }
+    let message = format!("constraint \"{name}\" for relation \"{}\" already exists", table.name);
+    Err(SqlError::new(sqlstate::DUPLICATE_OBJECT, message))
 }
 
 fn same_expressions(a: &IndexInfo, b: &IndexInfo) -> bool {

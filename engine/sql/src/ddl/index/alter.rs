@@ -1,24 +1,44 @@
-//! ALTER INDEX: storage parameters and the statistics targets of expression columns.
+//! ALTER INDEX: the name, storage parameters and the statistics targets of expression columns.
 
 use std::sync::Arc;
 
-use sextant_catalog::{IndexInfo, Property, TableInfo, concurrent_ddl_error};
-use sextant_parser::ast::DefinitionOption;
+use sextant_catalog::{IndexInfo, ObjectAddress, Property, Relation, TableInfo, concurrent_ddl_error};
+use sextant_parser::ast::{DefinitionOption, ObjectName};
+use sextant_query::bind::undefined_table;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
+use crate::ddl::rename::refuse_constraint_name;
 use crate::ddl::table::options::{ParameterOwner, merge_storage_options, without_options};
 use crate::ddl::{Ddl, refuse_system};
 
 impl Ddl<'_> {
-    /// Locks the table of an index, and returns the table with the index's position in it.
-    async fn lock_table_of(&mut self, index: &IndexInfo) -> SqlResult<(Arc<TableInfo>, usize)> {
-        self.lock_oid(index.table, TableLock::ShareUpdateExclusive).await?;
+    /// Locks an index, and returns its table with the index's position in it.
+    pub(crate) async fn lock_index(&mut self, index: &IndexInfo) -> SqlResult<(Arc<TableInfo>, usize)> {
+        // An earlier build, which knows no locks on indexes, may take over a prepared transaction.
+        if !self.db.txns.pool().has_online_ddl_format() {
+            self.lock_oid(index.table, TableLock::ShareUpdateExclusive).await?;
+        }
+        self.lock_oid(index.oid, TableLock::ShareUpdateExclusive).await?;
         let table = self.view().table(index.table).cloned().ok_or_else(concurrent_ddl_error)?;
         refuse_system(&table)?;
         let position =
             table.indexes.iter().position(|own| own.oid == index.oid).ok_or_else(concurrent_ddl_error)?;
         Ok((table, position))
+    }
+
+    /// Renames an index, and with it the constraint that it backs.
+    pub(crate) async fn rename_index(&mut self, name: &ObjectName, to: &str) -> SqlResult<()> {
+        let Some(Relation::Index(index)) = self.find(name)? else { return Err(undefined_table(name)) };
+        let (table, position) = self.lock_index(&index).await?;
+        let index = &table.indexes[position];
+        self.must_own(ObjectAddress::Relation(index.oid, 0))?;
+        self.is_taken(table.namespace, to, false)?;
+        if index.constraint {
+            refuse_constraint_name(&table, to)?;
+            self.rename_arbiter(index, to).await?;
+        }
+        self.db.catalog.rename_index(self.txn, index, to).await
     }
 
     /// Executes ALTER INDEX ... SET (...) and RESET (...).
@@ -28,7 +48,7 @@ impl Ddl<'_> {
         set: &[DefinitionOption],
         reset: &[String],
     ) -> SqlResult<()> {
-        let (table, position) = self.lock_table_of(index).await?;
+        let (table, position) = self.lock_index(index).await?;
         let own = &table.indexes[position];
         let mut clauses = self.view().index_definition_clauses(own.oid).clone();
         let options = merge_storage_options(
@@ -48,7 +68,7 @@ impl Ddl<'_> {
         target: i32,
     ) -> SqlResult<()> {
         let value = self.statistics_target(target)?;
-        let (table, _) = self.lock_table_of(index).await?;
+        let (table, _) = self.lock_index(index).await?;
         let keys = index.columns_in_declared_order().into_iter().map(|key| (key.column(), "non-expression"));
         let mut columns = keys.chain(index.include.iter().map(|n| (Some(*n), "included")));
         match number.checked_sub(1).and_then(|n| columns.nth(n)) {

@@ -76,7 +76,7 @@ pub(crate) async fn complete_concurrent_build(
         db.catalog.finish_concurrent_index_within(&mut txn, (&table, &index), ctx.maintenance_memory()).await
     {
         txn.rollback();
-        let mut txn = begin(db, ctx, guard.lock_timeout());
+        let mut txn = guard.begin_inner(Isolation::ReadCommitted);
         db.catalog.mark_index_not_ready(&mut txn, &table, &index).await?;
         db.catalog.commit_ddl_step(txn).await?;
         return Err(error);
@@ -111,20 +111,19 @@ pub(crate) async fn drop_concurrently(
     };
     guard.end_statement();
     events.commit(txn).await?;
-    let txn = drop_index_concurrently(db, ctx, &mut guard, &table, &index).await?;
+    let txn = drop_index_concurrently(db, &mut guard, &table, &index).await?;
     events.finish(txn, Some(index.oid)).await
 }
 
 /// Takes an index out of use, and returns the uncommitted transaction that drops it. `guard` must hold a table lock that blocks
-/// other DDL.
+/// other DDL. The steps share its locks, also without a session.
 pub(crate) async fn drop_index_concurrently(
     db: &Arc<OpenDatabase>,
-    ctx: &SessionContext,
     guard: &mut Transaction,
     table: &TableInfo,
     index: &IndexInfo,
 ) -> SqlResult<Transaction> {
-    let mut txn = begin(db, ctx, guard.lock_timeout());
+    let mut txn = guard.begin_inner(Isolation::ReadCommitted);
     db.catalog.mark_index_invalid(&mut txn, table, index).await?;
     db.catalog.commit_ddl_step(txn).await?;
     guard.wait_for_table_lockers(table.oid, TableLock::AccessExclusive).await?;
@@ -132,17 +131,17 @@ pub(crate) async fn drop_index_concurrently(
     db.txns.on_index_drop(index.oid, table.oid);
 
     let Some((table, index)) = current_table_and_index(db, table.oid, index.oid) else {
-        return Ok(begin(db, ctx, guard.lock_timeout()));
+        return Ok(guard.begin_inner(Isolation::ReadCommitted));
     };
-    let mut txn = begin(db, ctx, guard.lock_timeout());
+    let mut txn = guard.begin_inner(Isolation::ReadCommitted);
     db.catalog.mark_index_not_ready(&mut txn, &table, &index).await?;
     db.catalog.commit_ddl_step(txn).await?;
     guard.wait_for_table_lockers(table.oid, TableLock::AccessExclusive).await?;
 
     let Some((table, index)) = current_table_and_index(db, table.oid, index.oid) else {
-        return Ok(begin(db, ctx, guard.lock_timeout()));
+        return Ok(guard.begin_inner(Isolation::ReadCommitted));
     };
-    let mut txn = begin(db, ctx, guard.lock_timeout());
+    let mut txn = guard.begin_inner(Isolation::ReadCommitted);
     db.catalog.drop_index(&mut txn, &table, &index).await?;
     Ok(txn)
 }

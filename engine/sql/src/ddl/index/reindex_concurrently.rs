@@ -84,7 +84,7 @@ async fn run(
             db.catalog.commit_ddl_step(txn).await?;
             if let Some((table, gone)) = current_table_and_index(db, table.oid, beside) {
                 db.catalog
-                    .commit_ddl_step(drop_index_concurrently(db, ctx, &mut guard, &table, &gone).await?)
+                    .commit_ddl_step(drop_index_concurrently(db, &mut guard, &table, &gone).await?)
                     .await?;
             }
         }

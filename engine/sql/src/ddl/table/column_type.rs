@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::{
-    CatalogSnapshot, ColumnInfo, IndexColumn, IndexInfo, OperatorClass, TableInfo, stored_expr,
+    CatalogSnapshot, ColumnInfo, IndexClauses, IndexColumn, IndexInfo, OperatorClass, TableInfo, stored_expr,
 };
 use sextant_expr::Expr;
 use sextant_parser::ast;
@@ -124,12 +124,13 @@ impl Ddl<'_> {
     /// follows later changes to that column's collation.
     async fn forget_redundant_collations(&mut self, table: &TableInfo) -> SqlResult<()> {
         for index in &table.indexes {
-            let mut clauses = self.view().index_definition_clauses(index.oid).clone();
-            for (key, part) in clauses.key_clauses.iter_mut().zip(&index.columns) {
-                let own = part.column().map(|n| table.columns[n].ty.collation.oid.max(DEFAULT_COLLATION));
-                key.collation_oid = key.collation_oid.filter(|oid| Some(*oid) != own);
-            }
-            self.db.catalog.set_index_clauses(self.txn, index, clauses).await?;
+            let forget = |clauses: &mut IndexClauses| {
+                for (key, part) in clauses.key_clauses.iter_mut().zip(&index.columns) {
+                    let own = part.column().map(|n| table.columns[n].ty.collation.oid.max(DEFAULT_COLLATION));
+                    key.collation_oid = key.collation_oid.filter(|oid| Some(*oid) != own);
+                }
+            };
+            self.db.catalog.edit_index_clauses(self.txn, index, &forget).await?;
         }
         Ok(())
     }

@@ -111,7 +111,8 @@ impl Ddl<'_> {
             None => return Err(undefined_table(part)),
         };
         self.lock_oid(index.table, TableLock::ShareUpdateExclusive).await?;
-        self.lock_oid(own.table, TableLock::ShareUpdateExclusive).await?;
+        self.lock_oid(own.table, TableLock::AccessShare).await?;
+        self.lock_index(&own).await?;
         let view = self.view();
         let (Some(parent), Some(table)) = (view.table(index.table), view.table(own.table)) else {
             return Err(undefined_table(part));

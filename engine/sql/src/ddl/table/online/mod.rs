@@ -134,6 +134,8 @@ impl Ddl<'_> {
         self.txn.set_yields_in_deadlocks(true);
         let mut copies = Vec::new();
         for oid in &tables {
+            // The swap must not wait for ALTER INDEX while it blocks the table.
+            self.lock_indexes(*oid, TableLock::ShareUpdateExclusive).await?;
             copies.extend(TableCopy::begin(self, *oid, goal, &throttle).await?);
         }
         for copy in &mut copies {
