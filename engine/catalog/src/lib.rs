@@ -4,7 +4,7 @@
 //! do not read those tables. They use a [`CatalogSnapshot`], an immutable in-memory snapshot. A transaction holds its own changes in
 //! an overlay, which is published at commit, before its locks are released.
 //!
-//! Invariants: a transaction that changes a relation holds an AccessExclusive lock on it until the transaction ends. A statement
+//! Invariants: a transaction that changes a relation holds a lock on it until the transaction ends. A statement
 //! that uses a relation locks it first, and then checks that its plan holds in the current snapshot ([`PlanValidity`]).
 
 mod bootstrap;
@@ -36,6 +36,7 @@ mod prepared;
 mod privileges;
 pub mod query_layer;
 mod races;
+mod rebuilt;
 pub mod relation;
 mod replica;
 pub mod replication;
@@ -173,6 +174,7 @@ struct State {
     /// The catalogs that match the exported snapshots, by identifier.
     exported: Mutex<std::collections::HashMap<String, std::sync::Weak<CatalogSnapshot>>>,
     restructured: Mutex<snapshot::RestructuredTables>,
+    rebuilds: rebuilt::CommittingRebuilds,
 }
 
 impl State {
@@ -186,6 +188,7 @@ impl State {
             recent: Mutex::default(),
             exported: Mutex::default(),
             restructured: Mutex::default(),
+            rebuilds: rebuilt::CommittingRebuilds::default(),
         })
     }
 }

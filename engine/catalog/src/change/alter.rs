@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use sextant_tables::txn::{TableLock, Transaction};
+use sextant_tables::txn::{LockWait, TableLock, Transaction};
 use sextant_values::{Datum, SqlResult, SqlType, key};
 
 use super::rows::CatalogRow;
@@ -155,6 +155,10 @@ impl Catalog {
             self.view(Some(txn)).require_loaded(DefinitionId::Index(index.oid))?;
             let tree = self.fresh_tree(txn, index.store.tree).await?;
             let entries = self.prepare_entry_kind(index.method, &index.columns).await?;
+            if entries != index.entries {
+                // The new keys would miss the ranges that SERIALIZABLE readers lock in the old tree.
+                txn.lock_table(table.oid, TableLock::AccessExclusive, LockWait::Block).await?;
+            }
             let fresh = IndexInfo { entries, ..IndexInfo::clone(index) }.with_storage(
                 tree.root,
                 &table.columns,

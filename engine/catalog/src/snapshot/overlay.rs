@@ -10,10 +10,12 @@ use std::sync::atomic::Ordering;
 
 use parking_lot::Mutex;
 use sextant_redo::Lsn;
-use sextant_tables::txn::TransactionAttachment;
+use sextant_tables::txn::{TransactionAttachment, TxId, TxnError};
+use sextant_volume_interface::BoxFuture;
 
 use super::{CatalogSnapshot, Change};
 use crate::oids::HeldOids;
+use crate::rebuilt::RebuildCommit;
 use crate::shared::SharedCatalog;
 use crate::{State, fresh_version};
 
@@ -37,6 +39,7 @@ pub(crate) struct Overlay {
     current: Mutex<Checkpoint>,
     /// The snapshots at savepoints, oldest first. The gaps between them grow with their age, so there are logarithmically many.
     saved: Mutex<Vec<Checkpoint>>,
+    rebuild: Option<RebuildCommit>,
 }
 
 /// A snapshot of one committed catalog version with a prefix of the transaction's changes applied.
@@ -70,6 +73,7 @@ impl Overlay {
             held: shared.oids.new_holder(),
             current: Mutex::new(Checkpoint::committed(state)),
             saved: Mutex::default(),
+            rebuild: None,
         }
     }
 
@@ -120,12 +124,18 @@ impl TransactionAttachment for Overlay {
         !self.changes.is_empty()
     }
 
+    fn before_commit(&mut self, _: TxId) -> Option<BoxFuture<'_, Result<(), TxnError>>> {
+        self.rebuild = RebuildCommit::begin(&self.state, &self.changes);
+        None
+    }
+
     /// Publishes the changes. This runs before the transaction's locks are released, so no session can use a changed relation with
     /// its old definition.
     fn committed(&mut self, lsn: Lsn) {
         if !self.changes.is_empty() {
             self.shared.publish(&self.state, &self.changes, lsn);
         }
+        drop(self.rebuild.take());
     }
 
     fn mark(&self) -> usize {

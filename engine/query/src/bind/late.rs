@@ -70,6 +70,7 @@ impl<T: Send + Sync> LateBound<T> {
         bind: impl Fn(&mut Binder<'_>) -> SqlResult<T> + Send + Sync,
     ) -> SqlResult<Arc<T>> {
         txn.lock_table(table, mode, LockWait::Block).await?;
+        db.catalog.wait_for_rebuilt_indexes(txn).await;
         loop {
             let binding = self.current((db, ctx, &*txn), &bind)?;
             for (oid, lock) in &binding.locks {

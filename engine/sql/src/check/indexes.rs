@@ -107,6 +107,7 @@ pub(super) async fn duplicates<'t>(
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<Vec<(&'t str, RowId)>> {
     lock_tables(cx.txn, &[(table.oid, TableLock::AccessShare)]).await?;
+    cx.db.catalog.wait_for_rebuilt_indexes(cx.txn).await;
     let (now, mut found) = (cx.db.catalog.view(Some(cx.txn)), Vec::new());
     for index in table.indexes.iter().filter(|index| index.unique && index.supports_key_lookup()) {
         // Skip the index if DDL replaced it before the lock was granted.

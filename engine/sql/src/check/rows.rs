@@ -169,9 +169,10 @@ impl CheckedTable {
             if cx.db.is_replica() {
                 return Ok((checked, cx.snapshot.clone()));
             }
+            cx.db.catalog.wait_until_durable().await?;
+            cx.txn.begin_statement();
+            cx.db.catalog.wait_for_rebuilt_indexes(cx.txn).await;
             if cx.db.catalog.version(Some(cx.txn)) == checked.view.version {
-                cx.db.catalog.wait_until_durable().await?;
-                cx.txn.begin_statement();
                 return Ok((checked, cx.txn.snapshot()));
             }
         }

@@ -242,6 +242,9 @@ impl Execution {
         if self.seen.is_none() {
             txn.begin_statement();
         }
+        if self.db.catalog.has_rebuilt_index(txn, &self.prepared.validity).await {
+            return self.open(txn).await;
+        }
         let prepared = self.choose_plan(txn).await?;
         let Task::Query(plan) = &prepared.task else { return Err(SqlError::internal("a query has no plan")) };
         self.opened_in = prepared.locks_rows().then(|| txn.suspend());
@@ -498,25 +501,33 @@ impl Execution {
         ) {
             self.db.catalog.ensure_transaction_snapshot(txn).await?;
         }
-        let chosen = loop {
+        loop {
             self.lock_tables(txn).await?;
             // The catalog may have changed during a lock wait.
             if self.prepared.is_stale(&self.db, Some(txn))
                 || self.prepared.is_planned_for_other_role(&self.ctx)
             {
                 self.prepare_again(txn).await?;
-            } else if self.prepared.partition_locks.is_none() {
-                break self.choose_plan(txn).await?;
-            } else if let Some(chosen) = Box::pin(self.lock_partitions(txn)).await? {
-                break chosen;
+                continue;
             }
-        };
-        self.db.catalog.wait_until_durable_for(txn).await?;
-        // LOCK TABLE takes no snapshot, so that a transaction sees what was committed before the last of its locks.
-        if self.seen.is_none() && !matches!(self.prepared.task, Task::Lock) {
-            txn.begin_statement();
+            let chosen = if self.prepared.partition_locks.is_none() {
+                self.choose_plan(txn).await?
+            } else if let Some(chosen) = Box::pin(self.lock_partitions(txn)).await? {
+                chosen
+            } else {
+                continue;
+            };
+            self.db.catalog.wait_until_durable_for(txn).await?;
+            // LOCK TABLE takes no snapshot, so that a transaction sees what was committed before the last of its locks.
+            if self.seen.is_none() && !matches!(chosen.task, Task::Lock) {
+                txn.begin_statement();
+            }
+            if matches!(chosen.task, Task::Ddl)
+                || !self.db.catalog.has_rebuilt_index(txn, &chosen.validity).await
+            {
+                return Ok(chosen);
+            }
         }
-        Ok(chosen)
     }
 
     /// Chooses the plan and locks the partitions that it may read. Returns `None` if the plan is stale by then. This precedes the

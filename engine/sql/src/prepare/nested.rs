@@ -1,5 +1,5 @@
 //! Runs a statement of a routine in the routine's own context. Unlike an [`Execution`](super::Execution), it
-//! takes no locks, does not replan and cannot be left open, so it copies nothing.
+//! takes no locks, replans only after REINDEX and cannot be left open, so it copies nothing.
 
 use std::sync::Arc;
 use std::time::Instant;
@@ -11,8 +11,8 @@ use sextant_session::{OpenDatabase, SessionContext};
 use sextant_tables::txn::{Snapshot, Transaction};
 use sextant_values::{Datum, SqlError, SqlResult};
 
-use super::PreparedPlan;
 use super::task::Task;
+use super::{PreparedPlan, prepare_again};
 use crate::routines::plain_cx;
 use crate::row_details::reveal_to_session;
 
@@ -82,9 +82,16 @@ impl PreparedPlan {
                 &own_snapshot
             }
         };
-        let custom = match self.wants_custom_plan(ctx)? {
-            true => Box::pin(self.custom_plan(db, ctx, txn, params)).await?,
-            false => None,
+        let custom = if db.catalog.has_rebuilt_index(txn, &self.validity).await {
+            let (declared, first) = (self.parameter_types_for_replanning(), self.first_catalog.clone());
+            let again =
+                Box::pin(prepare_again(db, ctx, Some(txn), &self.statement, &declared, first)).await?;
+            self.check_same_result_columns(&again)?;
+            Some(again)
+        } else if self.wants_custom_plan(ctx)? {
+            Box::pin(self.custom_plan(db, ctx, txn, params)).await?
+        } else {
+            None
         };
         let (plan, cache) = (custom.as_deref().unwrap_or(self), SubplanCache::default());
         let subqueries = plan.before.register_subqueries(&cache);

@@ -1,5 +1,6 @@
 //! Foreign key checks: that a referenced key exists, and that a removed key is no longer referenced.
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 use sextant_catalog::{ForeignAction, TableInfo, stored};
@@ -211,9 +212,16 @@ pub(crate) async fn check_removed_key(
         if action == ForeignAction::NoAction && exists_again(cache, &link, key, cx).await? {
             return Ok(());
         }
-        for leaf in referencing_leaves(cache, &link, key, TableLock::RowShare, cx).await? {
+        let mut leaves =
+            VecDeque::from(referencing_leaves(cache, &link, key, TableLock::RowShare, cx).await?);
+        while let Some(leaf) = leaves.pop_front() {
             if lock_referencing_row(&leaf, key, cx).await? {
                 return Err(still_needed(&link, key, &cx.db.catalog.view(Some(cx.txn))));
+            }
+            // A replaced tree lacks the rows that have been updated since.
+            if cx.db.catalog.has_rebuilt_index(cx.txn, &leaf.validity).await {
+                let lock = (leaf.referencing_table.oid, TableLock::RowShare);
+                leaves.extend(lock_link(cache, &leaf, lock, cx).await?);
             }
         }
     }

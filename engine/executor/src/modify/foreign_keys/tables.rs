@@ -19,6 +19,7 @@ pub(super) async fn lock_link(
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<Option<Arc<ForeignKeyLink>>> {
     cx.txn.lock_table(table, mode, LockWait::Block).await?;
+    cx.db.catalog.wait_for_rebuilt_indexes(cx.txn).await;
     if link.validity.is_current(&cx.db.catalog, Some(&*cx.txn)) {
         return Ok(Some(link.clone()));
     }

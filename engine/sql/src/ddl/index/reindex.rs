@@ -1,4 +1,4 @@
-//! REINDEX: rebuilds indexes into new trees. The old trees are freed when the transaction commits.
+//! REINDEX: rebuilds indexes into new trees. Readers go on with the old trees, which are freed when no snapshot needs them.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,8 +15,12 @@ use crate::ddl::steps::begin;
 use crate::ddl::{Ddl, refuse_system, reindex_concurrently, undefined_schema};
 use crate::row_details::reveal_to_session;
 
-/// Runs REINDEX and returns its notices. Unlike PostgreSQL, which locks only the index exclusively, this blocks readers of the
-/// table.
+/// Returns the lock on the table. Readers are blocked while an earlier build may take over a prepared REINDEX.
+fn table_lock(db: &OpenDatabase) -> TableLock {
+    if db.txns.pool().has_online_ddl_format() { TableLock::Share } else { TableLock::AccessExclusive }
+}
+
+/// Runs REINDEX and returns its notices.
 pub fn reindex<'a>(
     db: &'a Arc<OpenDatabase>,
     ctx: &'a SessionContext,
@@ -40,15 +44,15 @@ async fn run(
     txn.begin_statement();
     let first_change = db.catalog.change_count(txn);
     let mut ddl = Ddl::new(db, ctx, txn, &mut notices);
-    for (table, indexes) in ddl.lock_reindex_targets(spec, TableLock::AccessExclusive).await? {
+    for (table, indexes) in ddl.lock_reindex_targets(spec, table_lock(db)).await? {
         if indexes.is_empty() {
             let message = format!("table \"{}\" has no indexes to reindex", table.name);
-            notices.push(Notice::new(message));
+            ddl.notices.push(Notice::new(message));
         } else {
-            db.catalog.rebuild_indexes(txn, &table, &indexes, ctx.maintenance_memory()).await?;
+            ddl.lock_and_rebuild(table.oid, &indexes).await?;
         }
     }
-    Ddl::new(db, ctx, txn, &mut notices).add_missing_partition_indexes(spec).await?;
+    ddl.add_missing_partition_indexes(spec).await?;
     Box::pin(db.catalog.reload_changed_objects(txn, first_change)).await?;
     Ok(notices)
 }
@@ -78,10 +82,7 @@ async fn run_by_partition(
     db.catalog.commit_ddl_step(txn).await?;
     for (table, indexes) in targets {
         let mut txn = begin(db, ctx, lock_timeout);
-        txn.wait_for_lockers(&[table.oid], TableLock::Share).await?;
-        Ddl::new(db, ctx, &mut txn, &mut notices).lock_oid(table.oid, TableLock::AccessExclusive).await?;
-        let Some(table) = db.catalog.view(Some(&mut txn)).table(table.oid).cloned() else { continue };
-        db.catalog.rebuild_indexes(&mut txn, &table, &indexes, ctx.maintenance_memory()).await?;
+        Ddl::new(db, ctx, &mut txn, &mut notices).lock_and_rebuild(table.oid, &indexes).await?;
         db.catalog.commit_ddl_step(txn).await?;
     }
     Ok(notices)
@@ -172,6 +173,16 @@ fn tables_of(
 }
 
 impl Ddl<'_> {
+    /// Rebuilds those of a table's `indexes` that still exist once they are locked.
+    async fn lock_and_rebuild(&mut self, table: u32, indexes: &[u32]) -> SqlResult<()> {
+        self.lock_oid(table, table_lock(self.db)).await?;
+        for index in indexes {
+            self.lock_oid(*index, TableLock::AccessExclusive).await?;
+        }
+        let Some(table) = self.view().table(table).cloned() else { return Ok(()) };
+        self.db.catalog.rebuild_indexes(self.txn, &table, indexes, self.ctx.maintenance_memory()).await
+    }
+
     /// Creates the missing partition indexes of a partitioned index that is marked valid. Release 0.2.0 left such indexes after
     /// CREATE INDEX ON ONLY. The caller has locked the target and its partitions.
     async fn add_missing_partition_indexes(&mut self, spec: &ReindexSpec) -> SqlResult<()> {
@@ -220,10 +231,6 @@ impl Ddl<'_> {
             }
             let named = ObjectAddress::Relation(found.as_ref().map_or(oid, Relation::oid), 0);
             self.must_maintain(named)?;
-            // As in PostgreSQL, readers do not queue behind a REINDEX that waits for a writer.
-            if lock == TableLock::AccessExclusive {
-                self.txn.wait_for_lockers(&[oid], TableLock::Share).await?;
-            }
             self.lock_with_partitions(oid, lock).await?;
             // Look the relation up again now that the lock is held.
             let view = self.view();
