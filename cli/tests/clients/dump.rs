@@ -87,3 +87,26 @@ pub(crate) fn a_business_moves(servers: &Servers) -> Outcome {
     }
     Ok(())
 }
+
+/// Hash keys that depend on OIDs or on the version of ICU.
+const UNPORTABLE_HASHES: &str = "
+    CREATE TYPE letter AS ENUM ('r', 'w', 'a', 'd', 'D', 'x', 't');
+    CREATE COLLATION caseless (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
+    CREATE TABLE keyed (e letter, a aclitem, s text COLLATE caseless) PARTITION BY HASH (e, a, s);
+    CREATE TABLE even PARTITION OF keyed FOR VALUES WITH (modulus 2, remainder 0);
+    CREATE TABLE odd PARTITION OF keyed FOR VALUES WITH (modulus 2, remainder 1);
+    INSERT INTO keyed SELECT e, format('=%s/postgres', e)::aclitem, 'name ' || n
+        FROM unnest(enum_range(NULL::letter)) e, generate_series(1, 5) n";
+
+/// Restores such a table from PostgreSQL, if it is installed, and finds each row by its key.
+pub(crate) fn hash_partitions_load_via_the_root(servers: &Servers) -> Outcome {
+    let source = servers.postgres()?.map_or_else(|| servers.sextant(), Ok)?;
+    output(psql(source).args(["-c", UNPORTABLE_HASHES]))?;
+    let script = tempfile::NamedTempFile::new().map_err(|error| error.to_string())?;
+    output(client("pg_dump", source).args(["--load-via-partition-root", "-f"]).arg(script.path()))?;
+    let port = servers.sextant()?;
+    output(psql(port).arg("-f").arg(script.path()))?;
+    let found =
+        "SELECT sum((SELECT count(*) FROM keyed WHERE e = o.e AND a = o.a AND s = upper(o.s))) FROM keyed o";
+    same("rows found by key", "35\n", &output(psql(port).args(["-c", found]))?)
+}

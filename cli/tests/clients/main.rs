@@ -38,6 +38,7 @@ fn main() -> ExitCode {
     let mut trials = vec![
         trial("psql", missing("psql"), session::psql_prints_what_postgresql_does),
         trial("pg_dump", missing("pg_dump"), dump::a_business_moves),
+        trial("hash_partitions", missing("pg_dump"), dump::hash_partitions_load_via_the_root),
         trial("databases", missing("createdb"), databases::several_are_served),
     ];
     for application in &applications::ALL {
