@@ -27,7 +27,17 @@ const LAYOUTS: [(&str, &[&str]); 4] = [
     ),
 ];
 
-const CONDITIONS: [&str; 23] = [
+const CONDITIONS: [&str; 33] = [
+    "a > any (array_remove(array[$1, $2], 0))",
+    "a <= all (array_remove(array[$1, $2], 0))",
+    "a <> any (array_remove(array[$1, $2], 0))",
+    "a = all (array_remove(array[$1, $2], 0))",
+    "a = $1 and not b >= all (array_remove(array[$2, 2], 0))",
+    "a in ($1, 2, 3) and a in ($2, 3)",
+    "(a < $1 or a > 4) and a >= $2",
+    "($1 is null or a = $1) and not $2 > 3",
+    "a in (select $1) and b in (select p.a from plain p where p.a = $2)",
+    "exists (select from plain p (c, d) where c = a and c = $1 and d > $2)",
     "not (a < $1 or b = $2)",
     "not (a in ($1, 2) and b >= $2)",
     "a <> all (array[$1, $2])",
