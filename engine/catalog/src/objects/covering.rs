@@ -38,6 +38,13 @@ impl IndexInfo {
 }
 
 impl TableInfo {
+    /// Encodes the value of an index entry again. The bytes differ if a composite value has gained or lost a field since.
+    #[must_use]
+    pub fn reencode_included(&self, index: &IndexInfo, value: &[u8]) -> Option<Vec<u8>> {
+        let (layout, mut bytes) = (self.layout.of_columns(&index.value_columns()), Vec::new());
+        layout.encode(&layout.decode(value).ok()?, &mut bytes).ok().map(|()| bytes)
+    }
+
     /// Returns an index of the table as vacuum needs it to build a visibility map, or `None` if queries cannot use it.
     #[must_use]
     pub fn covering_index(&self, index: &IndexInfo) -> Option<CoveringIndex> {

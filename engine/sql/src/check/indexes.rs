@@ -89,7 +89,12 @@ pub(super) async fn check(
             let finding = of.finding("missing_index_entry", row.id, problem, repair);
             findings.push(Finding { only_indexes_row: true, ..finding });
         } else if let Some(covering) = table.covering_index(index)
-            && table.store.is_wrongly_trusted(cx.snapshot, &covering, row.id).await?
+            && table
+                .store
+                .is_wrongly_trusted(cx.snapshot, &covering, row.id, |value| {
+                    table.reencode_included(index, value)
+                })
+                .await?
         {
             let problem = format!("an index-only scan of index {} may return old values of this row", name());
             let finding =

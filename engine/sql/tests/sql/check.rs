@@ -501,3 +501,18 @@ async fn the_temporary_objects_of_other_sessions_are_not_reported() {
     let report = Client::new(&owner.db).sql("select * from sextant_check_definitions()").await;
     assert!(report.ends_with("|[]"), "{report}");
 }
+
+#[tokio::test]
+async fn indexes_stay_sound_when_a_stored_type_changes_its_attributes() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create type pair as (a int, b int)",
+        "create table t (id int, p pair, unique (id) include (p))",
+        "create index on t (((p).b))",
+        "insert into t select g, (g, -g)::pair from generate_series(1, 50) g",
+        "vacuum t",
+        "alter type pair drop attribute a, add attribute c text",
+    ])
+    .await;
+    c.repair("sextant_check_rows('t', 0, 100)", &[]).await;
+}

@@ -203,12 +203,13 @@ impl Table {
     }
 
     /// Whether the stored map of an index has a row that has changed since the map was built, or whose entry has
-    /// other INCLUDE columns. That is corruption.
+    /// other INCLUDE columns. That is corruption. `reencode` returns an entry's value as it would be encoded now.
     pub async fn is_wrongly_trusted(
         &self,
         snapshot: &Snapshot,
         CoveringIndex { index, included_values }: &CoveringIndex,
         row: RowId,
+        reencode: impl Fn(&[u8]) -> Option<Vec<u8>> + Send + Sync,
     ) -> Result<bool, TxnError> {
         if !self.may_have_stored_map(index.tree.root) {
             return Ok(false);
@@ -224,8 +225,8 @@ impl Table {
                 && let Some(key) = index.key(self, row, &header, bytes)?
             {
                 let entry = entry_key(&key.bytes, row);
-                differs =
-                    index.tree.lookup(pool, &entry, |found| found.is_some_and(|found| found != value))?;
+                let is_other = |found: &[u8]| found != value && reencode(found).as_ref() != Some(&value);
+                differs = index.tree.lookup(pool, &entry, |found| found.is_some_and(is_other))?;
             }
             let is_wrong = |value: &[u8]| {
                 let built_at = Lsn(number_at(value, 0));

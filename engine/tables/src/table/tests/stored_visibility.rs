@@ -76,7 +76,10 @@ async fn the_next_writer_maintains_a_map_and_removes_it_with_its_index() {
     assert_eq!(fetched(&bed, &bed.now(), &covering.index).await, (64..128).collect::<Vec<u64>>());
     // A check notices a map that has missed the change.
     for is_wrong in [false, true] {
-        assert_eq!(bed.table.is_wrongly_trusted(&bed.now(), &covering, RowId(70)).await.unwrap(), is_wrong);
+        assert_eq!(
+            bed.table.is_wrongly_trusted(&bed.now(), &covering, RowId(70), |_| None).await.unwrap(),
+            is_wrong
+        );
         tree.set(pool, &entries[0].0, Some(entries[0].1.as_slice())).await.unwrap();
     }
     let mut txn = bed.begin();
