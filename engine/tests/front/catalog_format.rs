@@ -108,3 +108,50 @@ async fn only_privileged_roles_read_the_stored_statistics() {
         client.batch_execute("select from pg_table_statistic").await.expect_err("they contain values");
     assert_eq!(refused.code().map(|code| code.code()), Some("42501"));
 }
+
+/// Opens a copy of a volume at `level` and runs `sql`. Returns the copy, and the rows of its table `t` as text.
+fn rows_after(store: &MemoryStore, level: FeatureLevel, sql: &str) -> (Arc<MemoryStore>, String) {
+    let store = store.crash();
+    let rows = Runtime::new().expect("a runtime").block_on(async {
+        let database = open(&store, level).await;
+        let client = Front::serving(database, store.clone(), Limits::default()).await.connect().await;
+        client.batch_execute(sql).await.expect("the statements");
+        let query = "select string_agg(p::text || r::text, ' ' order by p) from t";
+        client.query_one(query, &[]).await.expect("the rows").get::<_, String>(0)
+    });
+    (store, rows)
+}
+
+#[test]
+fn fields_that_were_dropped_before_format_26_have_no_slots() {
+    let old = "create type triple as (a int, b int, c int); create table source (a int, b int, c int);
+        alter table source drop a; create table t (p triple, r source); insert into t values ((1, 2, 3), (4, 5));
+        alter type triple drop attribute a";
+    let (store, rows) = rows_after(&MemoryStore::new(), FeatureLevel::AGING, old);
+    assert_eq!(rows, "(2,3)(4,5)");
+    let new = "alter type triple drop attribute b; alter table source drop b; insert into t values (row(6), row(7))";
+    let (store, rows) = rows_after(&store, FeatureLevel::CURRENT, new);
+    assert_eq!(rows, "(3)(5) (6)(7)");
+    assert_eq!(rows_after(&store, FeatureLevel::CURRENT, "select").1, rows);
+}
+
+#[tokio::test]
+async fn a_field_is_not_dropped_from_stored_keys() {
+    let client = Front::start().await.connect().await;
+    let types = "create table source (a int, b int); create type pair as (a int, r source);
+        create domain pairs as pair[]; create type outermost as (p pairs)";
+    client.batch_execute(types).await.expect("the types");
+    for holder in [
+        "create table t (p pair primary key)",
+        "create table t (p pairs unique)",
+        "create table t (p pair) partition by list (p)",
+        "create table t (o outermost); create index on t (((o).p))",
+        "create table t (n int, p pair); create index on t (n) where p is not null",
+    ] {
+        for change in ["alter type pair drop attribute a", "alter table source drop a"] {
+            let refused = client.batch_execute(&format!("{holder}; {change}")).await.expect_err(holder);
+            let message = refused.as_db_error().expect("an SQL error").message();
+            assert!(message.starts_with("cannot alter t"), "{holder}; {change}: {message}");
+        }
+    }
+}
