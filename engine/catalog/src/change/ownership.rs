@@ -95,10 +95,13 @@ impl Catalog {
 
     /// Keeps other transactions from changing an object's owner until this one ends.
     pub async fn pin_owner(&self, txn: &mut Transaction, on: ObjectAddress) -> SqlResult<()> {
+        // A column has the owner of its relation.
+        let on = if let ObjectAddress::Relation(oid, _) = on { ObjectAddress::Relation(oid, 0) } else { on };
         lock_owner(txn, on, RowLock::KeyShare).await
     }
 
-    /// Keeps other transactions from changing the owner or privileges of an object and its columns until this one ends.
+    /// Keeps other transactions from changing the owner or privileges of an object until this one ends, and from dropping it. A
+    /// column has a lock of its own, which is taken in addition to its table's.
     pub async fn lock_privileges(&self, txn: &mut Transaction, on: ObjectAddress) -> SqlResult<()> {
         lock_owner(txn, on, RowLock::NoKeyUpdate).await
     }
@@ -112,6 +115,11 @@ impl Catalog {
         wait: LockWait,
     ) -> Result<(), TxnError> {
         txn.lock_row_id(system_tables::PG_CLASS.oid, ownership_key(oid), lock, wait).await
+    }
+
+    /// Waits for the transactions that have pinned an object or changed its privileges, and keeps others from doing so.
+    pub async fn lock_to_drop(&self, txn: &mut Transaction, on: ObjectAddress) -> SqlResult<()> {
+        lock_owner(txn, on, RowLock::Update).await
     }
 
     /// Changes an object's owner. The new owner also replaces the old one in the ACLs of the object and its columns.
@@ -168,6 +176,11 @@ impl Catalog {
 
     /// Removes the ownership and privileges of a dropped object and of its columns.
     pub(super) async fn drop_owner_and_acl(&self, txn: &mut Transaction, on: ObjectAddress) -> SqlResult<()> {
+        use ObjectAddress as A;
+        // GRANT takes no other lock.
+        if matches!(on, A::Relation(..) | A::Schema(_) | A::Type(_) | A::Routine(_)) {
+            self.lock_to_drop(txn, on).await?;
+        }
         let (class, oid, _) = on.object_key();
         let view = self.view(Some(txn));
         let mut places: Vec<ObjectKey> =
@@ -209,8 +222,15 @@ impl Catalog {
 
 /// Locks the ownership of an object, as a row of the object's catalog.
 async fn lock_owner(txn: &mut Transaction, on: ObjectAddress, lock: RowLock) -> SqlResult<()> {
-    let (class, oid, _) = on.object_key();
-    Ok(txn.lock_row_id(class, ownership_key(oid), lock, LockWait::Block).await?)
+    let (class, oid, column) = on.object_key();
+    Ok(txn
+        .lock_row_id(
+            class,
+            ownership_key(oid) | u64::from(column.unsigned_abs()) << 32,
+            lock,
+            LockWait::Block,
+        )
+        .await?)
 }
 
 /// Returns the row ID that stands for an object. The high bit keeps it distinct from real row IDs.

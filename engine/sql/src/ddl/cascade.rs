@@ -3,7 +3,7 @@
 
 use std::collections::HashSet;
 
-use sextant_catalog::{CatalogSnapshot, DeletionPlan, NameResolver, ObjectId, Relation};
+use sextant_catalog::{CatalogSnapshot, DeletionPlan, NameResolver, ObjectAddress, ObjectId, Relation};
 use sextant_session::Notice;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
@@ -165,6 +165,12 @@ impl Ddl<'_> {
                     if locked.insert((oid, lock == TableLock::AccessExclusive)) {
                         self.lock_oid(oid, lock).await?;
                     }
+                }
+                // A new dependent of a sequence pins it instead of locking it.
+                if let ObjectId::Relation(oid) = object
+                    && matches!(catalog.relation(oid), Some(Relation::Sequence(_)))
+                {
+                    self.db.catalog.lock_to_drop(self.txn, ObjectAddress::Relation(oid, 0)).await?;
                 }
             }
             if locked.len() == held || self.view().version == catalog.version {

@@ -12,8 +12,10 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use sextant_catalog::{
-    CatalogSnapshot, DependencyTarget, TableInfo, concurrent_ddl_error, dropped_role, is_concurrent_ddl,
+    CatalogSnapshot, DependencyTarget, ObjectAddress, Relation, TableInfo, concurrent_ddl_error,
+    dropped_role, is_concurrent_ddl,
 };
+use sextant_parser::ast::Statement;
 use sextant_session::{Notice, OpenDatabase, SessionContext};
 use sextant_tables::txn::{LockWait, RowLock, TableLock, Transaction, TxnError};
 use sextant_values::SqlResult;
@@ -46,7 +48,9 @@ pub(super) async fn run_attempts(
         let DdlInput { statement, source, params } = given;
         let mut ddl = Ddl { source, params, attempt: Some(attempt), ..Ddl::new(db, ctx, txn, notices) };
         let result = match Box::pin(ddl.run(statement)).await {
-            Ok(tag) => Box::pin(ddl.finish_attempt(attempt, &committed, &before)).await.map(|()| tag),
+            Ok(tag) => {
+                Box::pin(ddl.finish_attempt(statement, attempt, &committed, &before)).await.map(|()| tag)
+            }
             failed => failed,
         };
         match result {
@@ -139,6 +143,12 @@ impl Ddl<'_> {
     async fn lock_object(&mut self, object: DependencyTarget, to_remove: bool) -> SqlResult<()> {
         match object {
             DependencyTarget::Local(oid) if to_remove => self.lock_oid(oid, TableLock::AccessExclusive).await,
+            // ACCESS SHARE on a sequence is the lock of `nextval`, for which ALTER SEQUENCE waits.
+            DependencyTarget::Local(oid)
+                if matches!(self.view().relation(oid), Some(Relation::Sequence(_))) =>
+            {
+                self.db.catalog.pin_owner(self.txn, ObjectAddress::Relation(oid, 0)).await
+            }
             DependencyTarget::Local(oid) => self.lock_oid(oid, TableLock::AccessShare).await,
             DependencyTarget::Role(oid) => {
                 let lock = if to_remove { RowLock::Update } else { RowLock::KeyShare };
@@ -176,6 +186,7 @@ impl Ddl<'_> {
     /// `committed` is the catalog at the start of the attempt, and `before` is the same with the transaction's earlier changes.
     async fn finish_attempt(
         &mut self,
+        statement: &Statement,
         attempt: DdlAttempt,
         committed: &CatalogSnapshot,
         before: &CatalogSnapshot,
@@ -188,8 +199,18 @@ impl Ddl<'_> {
         }
         let may_have_dependents = self.txn.lock_mark() > held;
         for object in &concerned.referenced_objects {
-            self.lock_object(*object, false).await?;
+            // An earlier build, whose DROP waits only for this lock, may take over a prepared transaction.
+            if let DependencyTarget::Local(oid) = object
+                && !self.db.txns.pool().has_online_ddl_format()
+            {
+                self.lock_oid(*oid, TableLock::AccessShare).await?;
+            }
+            // GRANT has locked the privileges of its targets, for which DROP waits.
+            if !matches!((statement, object), (Statement::Grant(_), DependencyTarget::Local(_))) {
+                self.lock_object(*object, false).await?;
+            }
         }
+        self.lock_newly_stored_domains(attempt.changes, committed, before).await?;
         let view = self.view();
         let lacks_needed = concerned.referenced_objects.iter().any(|object| !view.contains_object(*object));
         if (may_have_dependents || lacks_needed) && self.has_concurrent_ddl() {

@@ -99,7 +99,8 @@ impl Ddl<'_> {
                     self.txn.begin_statement();
                     self.move_row_fields(view.clone(), oid).await?;
                     let column = ObjectAddress::Relation(oid, n as i32 + 1);
-                    if view.explicit_acl(column.object_key()).is_some() {
+                    catalog.lock_to_drop(self.txn, column).await?;
+                    if self.view().explicit_acl(column.object_key()).is_some() {
                         catalog.set_acl(self.txn, column, None).await?;
                     }
                     if view.comment(column.object_key()).is_some() {

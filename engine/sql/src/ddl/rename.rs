@@ -202,6 +202,7 @@ impl Ddl<'_> {
     }
 
     async fn move_sequence(&mut self, sequence: &SequenceInfo, to: u32) -> SqlResult<()> {
+        let sequence = &*self.lock_owned_sequence(sequence.oid).await?;
         self.reference_sequence_by_oid(sequence.oid).await?;
         let changed = SequenceInfo { namespace: to, ..sequence.clone() };
         self.db.catalog.alter_sequence(self.txn, sequence, changed).await

@@ -207,6 +207,8 @@ impl Ddl<'_> {
         sequence: &SequenceInfo,
         options: &Options<'_>,
     ) -> SqlResult<()> {
+        // No value may be drawn after the position is read.
+        let sequence = &*self.lock_owned_sequence(sequence.oid).await?;
         let SequenceParameters { ty, start, increment, min, max, cycle, cache } =
             options.apply(sequence.ty, Some(sequence))?;
         let mut changed = SequenceInfo { ty, start, increment, min, max, cycle, cache, ..sequence.clone() };
@@ -222,8 +224,6 @@ impl Ddl<'_> {
         if !options.change_values() {
             return self.db.catalog.alter_sequence(self.txn, sequence, changed).await;
         }
-        // ALTER TABLE has locked only the table of an identity column. No value may be drawn after the position is read.
-        self.lock_oid(sequence.oid, TableLock::AccessExclusive).await?;
         let at = match options.restart {
             Some(restart) => (restart.unwrap_or(start), false),
             None => self.db.catalog.sequence_position(sequence).await?,
@@ -252,6 +252,15 @@ impl Ddl<'_> {
                 }
                 _ => {}
             }
+        }
+    }
+
+    /// Locks a sequence that may have been found through its table, and returns its current definition.
+    pub(super) async fn lock_owned_sequence(&mut self, oid: u32) -> SqlResult<Arc<SequenceInfo>> {
+        self.lock_oid(oid, TableLock::AccessExclusive).await?;
+        match self.view().relation(oid) {
+            Some(Relation::Sequence(sequence)) => Ok(sequence.clone()),
+            _ => Err(sextant_catalog::concurrent_ddl_error()),
         }
     }
 

@@ -44,6 +44,7 @@ impl Ddl<'_> {
                 .table_locks
                 .iter()
                 .filter(|(oid, _)| *oid >= FIRST_USER_OID && is_named(*oid))
+                .filter(|(oid, _)| !matches!(view.relation(*oid), Some(Relation::Sequence(_))))
                 .copied()
                 .collect();
             let old = view.find_relation(namespace, &name).cloned();

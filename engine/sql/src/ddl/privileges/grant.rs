@@ -2,13 +2,12 @@
 
 use sextant_catalog::{
     Acl, AclChange, AclObjectKind, INVALID_GRANT_OPERATION, Language, ObjectAddress, PUBLIC_GRANTEE,
-    PrivilegeSet, Relation, operators,
+    PrivilegeSet, Relation, concurrent_ddl_error, operators,
 };
 use sextant_functions::procedures;
 use sextant_parser::ast::{Grant, GrantTarget, ObjectKind, ObjectName, ObjectReference, Privilege, RoleName};
 use sextant_query::bind::{find_type, undefined_table, undefined_type};
 use sextant_session::Notice;
-use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use crate::ddl::{Ddl, undefined_schema};
@@ -168,7 +167,7 @@ impl Ddl<'_> {
         roles.iter().map(one).collect()
     }
 
-    /// Resolves the target objects and locks them against concurrent privilege changes.
+    /// Resolves the target objects and locks them against DROP and concurrent privilege changes.
     async fn locked_targets(&mut self, on: &GrantTarget) -> SqlResult<(ObjectKind, Vec<ObjectAddress>)> {
         loop {
             let (kind, targets) = self.targets(on)?;
@@ -177,10 +176,7 @@ impl Ddl<'_> {
             for on in targets.iter().filter(|on| may_grant_anything(&view, role, **on)) {
                 match on {
                     ObjectAddress::Database(oid) => self.db.catalog.lock_database(self.txn, *oid).await?,
-                    _ => {
-                        self.lock_oid(on.object_key().1, TableLock::AccessShare).await?;
-                        self.db.catalog.lock_privileges(self.txn, *on).await?;
-                    }
+                    _ => self.db.catalog.lock_privileges(self.txn, *on).await?,
                 }
             }
             self.txn.begin_statement();
@@ -427,6 +423,14 @@ impl Ddl<'_> {
         let after = acl.with_change(&what, owner, &inherits)?;
         if after == acl {
             return Ok(());
+        }
+        if let ObjectAddress::Relation(oid, n @ 1..) = on {
+            self.db.catalog.lock_privileges(self.txn, on).await?;
+            let now = self.view();
+            let column = now.relation(oid).and_then(|relation| relation.columns().get(n as usize - 1));
+            if column.is_none_or(|column| column.dropped) {
+                return Err(concurrent_ddl_error());
+            }
         }
         let after = Some(after).filter(|acl| of != AclObjectKind::Column || *acl != Acl::default());
         self.db.catalog.set_acl(self.txn, on, after).await

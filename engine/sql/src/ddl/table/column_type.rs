@@ -168,6 +168,7 @@ impl Ddl<'_> {
         refuse_partition_key_column(table, n, "alter")?;
         let to = self.resolve_column_type(&table.columns[n].name, ty)?;
         self.lock_used_type(to.user_type.as_ref()).await?;
+        self.lock_domains_to_store(to.user_type.as_ref()).await?;
         let to = ResolvedType { ty: self.with_collation(to.ty, collation)?, ..to };
         self.lock_collation(to.ty).await?;
         self.refuse_dependents(table, n)?;

@@ -116,8 +116,8 @@ impl Ddl<'_> {
         let view = self.view();
         for sequence in view.owned_sequences(table) {
             self.must_own(ObjectAddress::Relation(sequence.oid, 0))?;
-            self.lock_oid(sequence.oid, TableLock::AccessExclusive).await?;
-            self.db.catalog.restart_sequence(self.txn, sequence).await?;
+            let sequence = self.lock_owned_sequence(sequence.oid).await?;
+            self.db.catalog.restart_sequence(self.txn, &sequence).await?;
         }
         Ok(())
     }

@@ -149,9 +149,9 @@ impl Ddl<'_> {
     pub(crate) async fn alter_domain(&mut self, alter: &AlterDomain) -> SqlResult<()> {
         let mode = match &alter.change {
             // These wait for transactions that are creating tables with the domain, whose values must be validated too.
-            DomainChange::SetNotNull | DomainChange::ValidateConstraint(_) => TableLock::AccessExclusive,
+            DomainChange::SetNotNull | DomainChange::ValidateConstraint(_) => TableLock::ShareRowExclusive,
             DomainChange::AddConstraint(constraint) if !constraint.timing.not_valid => {
-                TableLock::AccessExclusive
+                TableLock::ShareRowExclusive
             }
             _ => TableLock::ShareUpdateExclusive,
         };

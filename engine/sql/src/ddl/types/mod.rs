@@ -2,6 +2,7 @@
 
 pub(crate) mod composite;
 pub(crate) mod domain;
+mod domain_locks;
 pub(crate) mod enums;
 pub(crate) mod holders;
 pub(crate) mod labels;
