@@ -2,7 +2,7 @@
 //!
 //! The new tree serves every snapshot. The old one serves only the snapshots that do not see the commit of REINDEX, and those
 //! also keep it from being freed. A reader that has planned before taking its snapshot must therefore call
-//! [`Catalog::has_rebuilt_index`] afterwards, unless it has locked the index, or the table against SHARE.
+//! [`Catalog::has_rebuilt_index`] afterwards, unless it has locked the table against SHARE.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

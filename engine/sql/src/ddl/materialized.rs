@@ -105,7 +105,7 @@ impl Ddl<'_> {
         key: &IndexInfo,
         source: BoundSource,
     ) -> SqlResult<()> {
-        let snapshot = self.txn.snapshot();
+        let snapshot = source.snapshot.clone();
         let remembered = SubplanCache::default();
         let plain = plain_cx(self.db, self.ctx, self.txn, &snapshot);
         let mut cx = ExecCx { subplan_cache: Some(&remembered), ..plain };

@@ -14,7 +14,7 @@ use sextant_parser::ast::{CreateTableAs, CreateTableSource, Persistence, Query};
 use sextant_planner::{PartitionRecorder, Plan};
 use sextant_resources::interruptible;
 use sextant_session::{Column, ValueDomain};
-use sextant_tables::txn::TableLock;
+use sextant_tables::txn::{Snapshot, TableLock};
 use sextant_values::{SqlError, SqlResult, oids, sqlstate};
 
 use super::options::{ParameterOwner, merge_storage_options};
@@ -41,6 +41,8 @@ pub(crate) struct BoundSource {
     pub(crate) columns: Vec<Column>,
     domains: Vec<ValueDomain>,
     pub(crate) before: InitPlans,
+    /// The snapshot to read with. A later one might see the rebuild of an index that the plan uses.
+    pub(crate) snapshot: Snapshot,
     pub(crate) tables: Vec<(u32, TableLock)>,
     /// The resolved names, if the query will be stored in the catalog.
     pub(crate) resolved_names: Vec<ViewReference>,
@@ -136,6 +138,7 @@ impl Ddl<'_> {
         loop {
             let (view, rewrites) = (self.view(), self.ctx.execution_paths().rewrites);
             let (tables, source) = {
+                let snapshot = self.txn.snapshot();
                 let (params, partitions) = (self.params, PartitionRecorder::start());
                 let mut binder = self.binder()?;
                 binder.inlines_functions = !matches!(asked, SourceQuery::NewView(_));
@@ -171,6 +174,7 @@ impl Ddl<'_> {
                         columns: bound.columns,
                         domains: bound.domains,
                         before,
+                        snapshot,
                         tables: tables.clone(),
                         resolved_names: meant,
                     })
@@ -192,9 +196,10 @@ impl Ddl<'_> {
             };
             lock_tables(self.txn, &tables).await?;
             self.txn.begin_statement();
+            self.db.catalog.wait_for_rebuilt_indexes(self.txn).await;
             // DDL that committed during the lock wait may have changed the query's meaning, even if binding failed.
             if self.view().version == view.version {
-                return source;
+                return Ok(BoundSource { snapshot: self.txn.snapshot(), ..source? });
             }
         }
     }
@@ -235,7 +240,7 @@ impl Ddl<'_> {
     /// Inserts the rows of a query into a table without maintaining its indexes. Returns the row count.
     pub(crate) async fn fill(&mut self, table: &TableInfo, source: BoundSource) -> SqlResult<u64> {
         let plan = source.plan;
-        let snapshot = self.txn.snapshot();
+        let snapshot = source.snapshot.clone();
         let (log, began) = (PlanLog::begin(self.db, self.ctx), Instant::now());
         let watch = log.as_ref().and_then(|log| log.watch.as_ref());
         let remembered = watch.map_or_else(SubplanCache::default, SubplanCache::instrumented);

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use sextant_catalog::{ForeignKeyInfo, TableInfo};
 use sextant_executor::modify::foreign_keys::{validate_partition_unreferenced, validate_referencing_rows};
 use sextant_query::bind::{ForeignKeyLink, LinkId};
-use sextant_tables::txn::TableLock;
+use sextant_tables::txn::{Snapshot, TableLock};
 use sextant_values::SqlResult;
 
 use crate::ddl::Ddl;
@@ -51,8 +51,16 @@ impl Ddl<'_> {
         if is_postponed { Ok(()) } else { Box::pin(self.run_queued_validations()).await }
     }
 
+    /// Returns a snapshot of all commits. A link that was bound earlier might use an index that has been rebuilt for it.
+    async fn snapshot_before_binding(&mut self) -> Snapshot {
+        let latest = self.txn.latest_snapshot();
+        self.db.catalog.wait_for_rebuilt_indexes(self.txn).await;
+        latest
+    }
+
     pub(super) async fn run_queued_validations(&mut self) -> SqlResult<()> {
         let Some(queued) = self.validations.take() else { return Ok(()) };
+        let latest = self.snapshot_before_binding().await;
         let mut by_key: BTreeMap<u32, Vec<Arc<ForeignKeyLink>>> = BTreeMap::new();
         for id in &queued.links {
             let Some(link) = self.binder()?.bind_link(*id)? else { continue };
@@ -61,7 +69,7 @@ impl Ddl<'_> {
             }
         }
         for links in by_key.into_values() {
-            let (ctx, latest) = (self.ctx.with_catalog(self.view()), self.txn.latest_snapshot());
+            let ctx = self.ctx.with_catalog(self.view());
             validate_referencing_rows(&links, &mut plain_cx(self.db, &ctx, self.txn, &latest)).await?;
         }
         Ok(())
@@ -79,9 +87,10 @@ impl Ddl<'_> {
         for (child, key) in self.view().declared_foreign_keys_to(of.parent) {
             self.lock_with_partitions(table.oid, TableLock::AccessShare).await?;
             self.lock_with_partitions(child.oid, mode).await?;
+            let latest = self.snapshot_before_binding().await;
             let id = LinkId { constraint: key.oid, referencing: child.oid, referenced: table.oid };
             let Some(link) = self.binder()?.bind_link(id)? else { continue };
-            let (ctx, latest) = (self.ctx.with_catalog(self.view()), self.txn.latest_snapshot());
+            let ctx = self.ctx.with_catalog(self.view());
             validate_partition_unreferenced(&link, &mut plain_cx(self.db, &ctx, self.txn, &latest)).await?;
         }
         Ok(())
