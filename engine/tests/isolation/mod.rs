@@ -7,7 +7,7 @@
 //! is detected from the engine's count of waiting transactions, so the tests do not depend on timing.
 //!
 //! PostgreSQL 15 runs `scripts/` in the same way. `stricter/` has the scenarios in which PostgreSQL corrupts its catalog or needs no lock, and
-//! Sextant waits or fails instead.
+//! Sextant waits or fails instead. `looser/` has those in which only PostgreSQL waits.
 
 mod answers;
 mod append;
@@ -15,6 +15,7 @@ mod ddl_matrix;
 mod kills;
 mod player;
 mod postgres;
+mod reindex;
 mod schedules;
 mod script;
 mod snapshots;
@@ -42,7 +43,7 @@ fn scripts_in(folder: &str) -> Vec<(PathBuf, String)> {
 async fn every_script_comes_out_as_written() {
     let update = sextant_testkit::updating();
     let mut wrong = Vec::new();
-    for (path, text) in [scripts_in("scripts"), scripts_in("stricter")].concat() {
+    for (path, text) in ["scripts", "stricter", "looser"].map(scripts_in).concat() {
         let script = Script::parse(&text);
         assert!(script.levels().next().is_some(), "{} names no isolation level", path.display());
         let mut came = script.head();

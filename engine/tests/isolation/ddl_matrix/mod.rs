@@ -3,7 +3,7 @@
 //!
 //! `waits.txt` has PostgreSQL's answers, which `UPDATE_EXPECTED=1` records again. Each line is a form with one mark
 //! for each line of traffic: `t` if the traffic waits for the DDL, `d` if the DDL waits for the traffic, `#` for
-//! both, and `.` for neither. `stricter.txt` lists the known exceptions. The quick tier runs a fifth of the forms.
+//! both, and `.` for neither. The quick tier runs a fifth of the forms.
 
 mod stage;
 
@@ -109,8 +109,6 @@ async fn only_what_waits_in_postgresql_waits() {
             }
         }
     }
-    let is_sampled = |line: &String| sample.iter().any(|(_, form)| line.split(" | ").next() == Some(*form));
-    let known: BTreeSet<String> = lines("stricter.txt").into_iter().filter(is_sampled).collect();
-    assert!(stricter == known, "these wait only in Sextant: {stricter:#?}");
+    assert!(stricter.is_empty(), "these wait only in Sextant: {stricter:#?}");
     assert!(timeouts > sample.len() / 2, "only {timeouts} statements met a lock");
 }
