@@ -56,7 +56,9 @@ async fn lookups_share_requests_and_storage_keeps_hot_pages() {
     let (client, engine) = (cluster.connect().await, cluster.engine().http);
     run(&client, ROWS).await;
     run(&client, "create table child (k int references t (k) deferrable); set enable_seqscan = off").await;
-    let pages = || metric_sum(engine, "sextant_volume_page_reads_total", "\"ok\"");
+    let reads = |result| metric_sum(engine, "sextant_volume_page_reads_total", result);
+    // The validation of a foreign key scans the table, whose pages storage filters.
+    let pages = || async { reads("\"ok\"").await + reads("\"excerpt\"").await };
     let requests = || metric_sum(engine, "sextant_volume_page_read_seconds_count", "");
     for (statement, answer) in [
         ("select count(n) from t where k between 1 and 1000", "1000"),
