@@ -10,8 +10,8 @@ use std::sync::Arc;
 use sextant_pages::btree::UpcomingLeaves;
 use sextant_pages::buffer::PageUsage;
 use sextant_pages::buffer::PendingFilteredPages;
-use sextant_redo::PAGE_SIZE;
 use sextant_redo::excerpt::{FilteredPage, ROWS_END, Selection, row_id_lower_bound};
+use sextant_redo::{PAGE_SIZE, PageId};
 
 use super::prefetch::REQUEST;
 use super::{Table, row_key};
@@ -29,6 +29,8 @@ struct Stretch {
     ids: Range<u64>,
     /// The estimated number of leaves in the table.
     in_all: usize,
+    /// All leaves of the range, including those that were cached and therefore not requested.
+    leaves: Vec<PageId>,
     excerpts: PendingFilteredPages,
 }
 
@@ -96,7 +98,7 @@ impl PushdownScan {
                 // The table's root is its only leaf, so request the root page itself.
                 (true, true) => pool.request_all_filtered_pages(&[table.tree.root], &self.selection),
             };
-            self.coming.push_back(Stretch { ids, in_all, excerpts });
+            self.coming.push_back(Stretch { ids, in_all, leaves: pages, excerpts });
         }
         Ok(())
     }
@@ -107,7 +109,7 @@ impl PushdownScan {
         snapshot: &Snapshot,
         stretch: Stretch,
     ) -> Result<(), TxnError> {
-        let (pool, mut whole) = (&table.system.shared_pool(), Vec::new());
+        let (pool, mut whole) = (&table.system.shared_pool(), stretch.leaves);
         for (page, excerpt) in stretch.excerpts.wait(pool).await {
             PageUsage { filtered: 1, ..PageUsage::default() }.charge();
             // Check that the page is still the expected leaf: it may have been freed and reused since its
@@ -119,13 +121,12 @@ impl PushdownScan {
                 Some(excerpt) if sees_writers(table, snapshot, &excerpt).await? => {
                     self.count(excerpt.size() <= PAGE_SIZE / 2);
                     self.here.push_back(excerpt);
+                    whole.retain(|leaf| *leaf != page);
                 }
-                _ => {
-                    self.count(false);
-                    whole.push(page);
-                }
+                _ => self.count(false),
             }
         }
+        // A leaf that was cached at the time of the request may have been evicted since.
         pool.prefetch(&whole, stretch.in_all);
         Ok(())
     }
