@@ -117,6 +117,15 @@ impl Catalog {
         txn.lock_row_id(system_tables::PG_CLASS.oid, ownership_key(oid), lock, wait).await
     }
 
+    /// Waits until a relation's row of `pg_class` may change, behind the changes that already wait. It keeps no lock.
+    pub async fn wait_for_class_row(&self, txn: &mut Transaction, oid: u32) -> SqlResult<()> {
+        let held = txn.lock_mark();
+        take_turn(txn, oid, LockWait::Block).await?;
+        self.lock_class_row(txn, oid, RowLock::NoKeyUpdate, LockWait::Block).await?;
+        txn.release_locks_since(held);
+        Ok(())
+    }
+
     /// Waits for the transactions that have pinned an object or changed its privileges, and keeps others from doing so.
     pub async fn lock_to_drop(&self, txn: &mut Transaction, on: ObjectAddress) -> SqlResult<()> {
         lock_owner(txn, on, RowLock::Update).await
@@ -223,14 +232,21 @@ impl Catalog {
 /// Locks the ownership of an object, as a row of the object's catalog.
 async fn lock_owner(txn: &mut Transaction, on: ObjectAddress, lock: RowLock) -> SqlResult<()> {
     let (class, oid, column) = on.object_key();
-    Ok(txn
-        .lock_row_id(
-            class,
-            ownership_key(oid) | u64::from(column.unsigned_abs()) << 32,
-            lock,
-            LockWait::Block,
-        )
-        .await?)
+    let row = ownership_key(oid) | u64::from(column.unsigned_abs()) << 32;
+    if matches!(on, ObjectAddress::Relation(_, 0)) && lock != RowLock::KeyShare {
+        // A holder of the row must not wait for the turn, because the turn's holder may be waiting for the row.
+        let has_row = txn.lock_row_id(class, row, lock, LockWait::NoWait).await.is_ok();
+        match take_turn(txn, oid, if has_row { LockWait::NoWait } else { LockWait::Block }).await {
+            Err(TxnError::LockNotAvailable) => {}
+            taken => taken?,
+        }
+    }
+    Ok(txn.lock_row_id(class, row, lock, LockWait::Block).await?)
+}
+
+/// Queues among the transactions that change a relation's row of `pg_class`, as PostgreSQL's tuple lock does.
+async fn take_turn(txn: &mut Transaction, oid: u32, wait: LockWait) -> Result<(), TxnError> {
+    txn.lock_row_id(system_tables::PG_CLASS.oid, ownership_key(oid) | 1 << 59, RowLock::Update, wait).await
 }
 
 /// Returns the row ID that stands for an object. The high bit keeps it distinct from real row IDs.

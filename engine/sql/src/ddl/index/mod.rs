@@ -484,6 +484,10 @@ impl Ddl<'_> {
         (mut index, clauses): (NewIndex, IndexClauses),
     ) -> SqlResult<Arc<TableInfo>> {
         self.check_key_functions(&index.columns, index.predicate.as_ref())?;
+        // The first index changes `relhasindex`.
+        if table.indexes.is_empty() {
+            self.db.catalog.wait_for_class_row(self.txn, table.oid).await?;
+        }
         for part in &index.columns {
             self.lock_collation(part.ty).await?;
         }
