@@ -351,3 +351,40 @@ async fn the_last_value_of_an_option_counts() {
         assert_eq!(c.err(&format!("create index on t (a) with ({option})")).await.message, message);
     }
 }
+
+#[tokio::test]
+async fn literals_of_released_structs_work() {
+    use sextant_catalog::{PartitionEntry, Partitions, Relation};
+
+    let mut c = fresh().await;
+    c.run(&[
+        "create table t (k int) partition by list (k)",
+        "create table one partition of t for values in (1)",
+        "create table two partition of t for values in (2)",
+    ])
+    .await;
+    let spec = VacuumSpec { vacuum: true, analyze: true, tables: vec![(None, "t".to_owned())] };
+    assert_eq!(vacuum(&c.db, &c.ctx, None, &spec).await.unwrap(), "VACUUM");
+
+    let view = c.db.catalog.view(None);
+    let Some(Relation::Table(table)) = view.find_relation(view.namespace("public").unwrap(), "t") else {
+        panic!()
+    };
+    let built = view.partitions(table).unwrap();
+    let PartitionEntry { table: two, bound, column_map, .. } =
+        built.partition_for_key(&[Datum::Int4(2)]).unwrap();
+    let literal = Partitions {
+        parent_table: table.clone(),
+        partitioning: built.partitioning.clone(),
+        children: vec![PartitionEntry {
+            table: two.clone(),
+            bound: bound.clone(),
+            column_map: column_map.clone(),
+            subpartitions: None,
+        }],
+        is_inheritance: false,
+        load_error: None,
+    };
+    assert_eq!([1, 2].map(|k| literal.position_for_key(&[Datum::Int4(k)])), [None, Some(0)]);
+    let _ = sextant_query::bind::ForeignKeyGraph { tables: Default::default(), triggers: Default::default() };
+}
