@@ -99,6 +99,21 @@ enum VectorFilterState {
     Yes(Box<VectorFilter>),
 }
 
+/// Whether the transaction has locked a partitioned table for a query, but not the partition that `scan` reads.
+fn lacks_partition_lock(scan: &Scan, cx: &ExecCx<'_>) -> bool {
+    use sextant_tables::txn::TableLock::{
+        AccessShare, Exclusive, RowExclusive, RowShare, Share, ShareRowExclusive, ShareUpdateExclusive,
+    };
+    let (Some(_), Some(view)) = (&scan.table.partition_of, cx.ctx.catalog_snapshot()) else { return false };
+    let holds = |oid: u32, mode| cx.txn.has_recently_locked(&[(oid, mode)]);
+    let modes =
+        [AccessShare, RowShare, RowExclusive, ShareUpdateExclusive, Share, ShareRowExclusive, Exclusive];
+    let is_exempt = cx.db.is_replica() || view.present().is_some() || !cx.epq_rows.is_empty();
+    !is_exempt
+        && !modes.into_iter().any(|mode| holds(scan.table.oid, mode))
+        && view.partition_ancestors(scan.table.oid).into_iter().any(|oid| holds(oid, AccessShare))
+}
+
 impl Scanner {
     pub fn new(scan: Arc<Scan>) -> Scanner {
         let (ids, unlocked, bytes) = (Vec::new(), Vec::new(), Vec::new());
@@ -184,6 +199,11 @@ impl Scanner {
 
     /// Returns the next batch of rows that pass the filter, and puts their row ids in `batch_row_ids`.
     pub async fn next_batch(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
+        debug_assert!(
+            !matches!(self.state, State::Start) || !lacks_partition_lock(&self.scan, cx),
+            "partition {} is read without a lock",
+            self.scan.table.name
+        );
         match self.scan.locking {
             Some(locking) => Box::pin(self.next_locked(cx, locking)).await,
             None => self.next_unlocked(cx).await,
