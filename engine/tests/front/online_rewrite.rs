@@ -238,15 +238,17 @@ async fn lock_timeout_lets_the_swap_outwait_overlapping_transactions() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_rewrite_that_cannot_swap_says_why_while_it_runs() {
-    let warns = async |sql: &'static str| {
+    let warns = async |sql: &'static str, lock_timeout_ms: u32| {
         let (front, reader) = with_table().await;
         ask(&reader, "begin; lock t in access share mode").await;
         let config = format!("host=127.0.0.1 port={} user=tester dbname=postgres", front.addr.port());
         let (client, mut connection) = tokio_postgres::connect(&config, NoTls).await.unwrap();
         let rewrite = tokio::spawn(async move {
-            ask(&client, "set sextant.online_rewrite = on").await;
+            ask(&client, &format!("set sextant.online_rewrite = on; set lock_timeout = {lock_timeout_ms}"))
+                .await;
             ask(&client, sql).await
         });
+        let _no_authentication = in_time(poll_fn(|cx| connection.poll_message(cx))).await;
         let message = in_time(poll_fn(|cx| connection.poll_message(cx))).await;
         let Some(Ok(AsyncMessage::Notice(warning))) = message else { panic!("{sql}: {message:?}") };
         assert_eq!(
@@ -257,7 +259,7 @@ async fn a_rewrite_that_cannot_swap_says_why_while_it_runs() {
         ask(&reader, "commit").await;
         rewrite.await.unwrap();
     };
-    tokio::join!(warns(TO_BIGINT), warns("vacuum full t"));
+    tokio::join!(warns(TO_BIGINT, 0), warns("vacuum full t", 600_000));
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -1,10 +1,12 @@
 //! How long an online rewrite waits and blocks other sessions for its swap, and what it reports if that is not enough.
 
+use std::pin::pin;
 use std::time::Duration;
 
-use sextant_session::Notice;
+use sextant_session::{Notice, SessionContext};
 use sextant_tables::txn::TxnError;
 use sextant_values::SqlError;
+use tokio::time::{Instant, timeout_at};
 
 /// The first attempt's limit for getting the locks.
 pub(super) const LOCK_WAIT_MIN: Duration = Duration::from_millis(50);
@@ -57,7 +59,7 @@ impl Obstacle {
         }
     }
 
-    pub(super) fn warning(self, table: &str) -> Notice {
+    fn warning(self, table: &str) -> Notice {
         let notice = Notice::warning(format!(
             "the online rewrite cannot swap table \"{table}\" yet, and keeps trying"
         ));
@@ -79,7 +81,6 @@ pub(super) struct Patience {
     full_attempts: u32,
     /// The time spent in vain on waits that block nobody, since the last attempt.
     waited: Duration,
-    next_warning: Duration,
 }
 
 impl Patience {
@@ -89,7 +90,6 @@ impl Patience {
             lock_wait: LOCK_WAIT_MIN.min(lock_timeout.unwrap_or(Duration::MAX)),
             full_attempts: 0,
             waited: Duration::ZERO,
-            next_warning: FIRST_WARNING,
         }
     }
 
@@ -117,14 +117,41 @@ impl Patience {
     pub(super) fn is_exhausted(&self) -> bool {
         self.full_attempts >= FULL_ATTEMPTS_MAX || self.remaining_wait() == Some(Duration::ZERO)
     }
+}
 
-    /// Whether to warn now, when the rewrite has tried to swap for `elapsed`.
-    pub(super) fn take_warning(&mut self, elapsed: Duration) -> bool {
-        let is_due = elapsed >= self.next_warning;
-        if is_due {
-            self.next_warning = elapsed + WARNING_INTERVAL;
+/// Tells the client and the log at intervals why a rewrite has not swapped yet.
+pub(super) struct Warnings<'a> {
+    ctx: &'a SessionContext,
+    table: &'a str,
+    due: Option<Instant>,
+}
+
+impl<'a> Warnings<'a> {
+    pub(super) fn new(ctx: &'a SessionContext, table: &'a str) -> Warnings<'a> {
+        Warnings { ctx, table, due: None }
+    }
+
+    /// Runs a wait that `obstacle` has caused, and warns whenever that is due, but not in its first `grace`.
+    pub(super) async fn during<T>(
+        &mut self,
+        obstacle: Obstacle,
+        grace: Duration,
+        wait: impl Future<Output = T>,
+    ) -> T {
+        let (mut wait, began) = (pin!(wait), Instant::now());
+        loop {
+            let due: Instant = *self.due.get_or_insert(began + FIRST_WARNING);
+            if let Ok(outcome) = timeout_at(due.max(began + grace), wait.as_mut()).await {
+                return outcome;
+            }
+            tracing::warn!(
+                table = self.table,
+                ?obstacle,
+                "an online rewrite cannot swap its table yet, and keeps trying"
+            );
+            self.ctx.queue_notice(obstacle.warning(self.table));
+            self.due = Some(Instant::now() + WARNING_INTERVAL);
         }
-        is_due
     }
 }
 
@@ -148,12 +175,5 @@ mod tests {
         assert_eq!(limits(None), [50, 200, 400, 400, 400, 400, 400]);
         assert_eq!(limits(Some(2000)), [50, 200, 800, 2000, 2000, 2000]);
         assert_eq!(limits(Some(20)), [20, 20, 20]);
-    }
-
-    #[test]
-    fn the_warning_is_repeated_every_minute() {
-        let mut patience = Patience::new(None);
-        let due: Vec<u64> = (0..130).filter(|at| patience.take_warning(Duration::from_secs(*at))).collect();
-        assert_eq!(due, [2, 62, 122]);
     }
 }

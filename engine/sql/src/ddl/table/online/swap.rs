@@ -9,7 +9,7 @@ use sextant_tables::table::paced;
 use sextant_tables::txn::{LockWait, TableLock, TxnError};
 use sextant_values::{SqlResult, sqlstate};
 
-use super::patience::{LOCK_WAIT_MIN, Obstacle, Patience};
+use super::patience::{LOCK_WAIT_MIN, Obstacle, Patience, Warnings};
 use super::{Rewrite, refusal};
 use crate::ddl::Ddl;
 
@@ -40,13 +40,13 @@ impl Rewrite<'_> {
         let (tables, sequences) = (&self.tables[..], &self.sequences[..]);
         let mut orders = [[tables, sequences].concat(), [sequences, tables].concat()];
         let mut patience = Patience::new(ddl.txn.lock_timeout());
-        let (mut may_lock, mut first_try) = (false, None::<Instant>);
+        let (mut may_lock, mut warnings) = (false, Warnings::new(ddl.ctx, name));
         loop {
             self.converge(ddl).await?;
             let began = Instant::now();
             let result = match may_lock {
                 true => Box::pin(self.attempt(ddl, &orders[0], patience.lock_wait())).await,
-                false => self.wait_for_users(ddl, &orders[0], patience.remaining_wait()).await,
+                false => self.wait_for_users(ddl, &orders[0], patience.remaining_wait(), &mut warnings).await,
             };
             ddl.txn.use_session_lock_timeout();
             let Some(obstacle) = result? else {
@@ -63,18 +63,12 @@ impl Rewrite<'_> {
             if patience.is_exhausted() {
                 return Err(obstacle.timeout(name));
             }
-            if patience.take_warning(first_try.get_or_insert(began).elapsed()) {
-                tracing::warn!(
-                    table = name,
-                    ?obstacle,
-                    "an online rewrite cannot swap its table yet, and keeps trying"
-                );
-                ddl.ctx.queue_notice(obstacle.warning(name));
-            }
             if std::mem::take(&mut may_lock) {
                 orders.reverse();
                 self.report.enter_phase("waiting to retry the swap");
-                tokio::time::sleep(began.elapsed() * PAUSE_FACTOR).await;
+                warnings
+                    .during(obstacle, Duration::ZERO, tokio::time::sleep(began.elapsed() * PAUSE_FACTOR))
+                    .await;
             }
         }
     }
@@ -120,20 +114,23 @@ impl Rewrite<'_> {
         ddl: &mut Ddl<'_>,
         relations: &[u32],
         limit: Option<Duration>,
+        warnings: &mut Warnings<'_>,
     ) -> SqlResult<Option<Obstacle>> {
         let limit = limit.unwrap_or(ddl.txn.deadlock_timeout() + WAIT_MARGIN);
         ddl.txn.set_lock_timeout(Some(limit));
         let awaited = self.copies.iter().filter_map(|copy| copy.mirror.awaited_commit()).max();
         if let Some(commit) = awaited {
             self.report.enter_phase("waiting for old snapshots");
-            unless_timed_out(ddl.txn.wait_for_older_snapshots(commit).await)?;
+            let wait = ddl.txn.wait_for_older_snapshots(commit);
+            unless_timed_out(warnings.during(Obstacle::OldSnapshot, Duration::ZERO, wait).await)?;
             // The snapshots of replicas can only be polled.
-            tokio::time::sleep(SHORT_ROUND).await;
+            warnings.during(Obstacle::OldSnapshot, Duration::ZERO, tokio::time::sleep(SHORT_ROUND)).await;
             return Ok(Some(Obstacle::OldSnapshot));
         }
         self.report.enter_phase("waiting for lockers");
-        let have_ended =
-            unless_timed_out(ddl.txn.wait_for_lockers(relations, TableLock::AccessExclusive).await)?;
+        let grace = ddl.txn.deadlock_timeout();
+        let wait = ddl.txn.wait_for_lockers(relations, TableLock::AccessExclusive);
+        let have_ended = unless_timed_out(warnings.during(Obstacle::LongTransaction, grace, wait).await)?;
         if have_ended {
             self.retry_undecided();
         }
