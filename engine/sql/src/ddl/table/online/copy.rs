@@ -93,9 +93,17 @@ impl<'a> TableCopy<'a> {
     }
 
     /// Copies the rows and builds the indexes.
-    pub(super) async fn fill(&mut self, ddl: &mut Ddl<'_>, report: &RewriteReport) -> SqlResult<()> {
+    pub(super) async fn fill(
+        &mut self,
+        ddl: &mut Ddl<'_>,
+        report: &RewriteReport,
+        throttle: &WriteThrottle,
+    ) -> SqlResult<()> {
         report.begin_scan();
+        // Under an old snapshot, every version that a writer adds ahead of the scan must be copied too.
+        throttle.set(true);
         self.copy_rows(ddl, None).await?;
+        throttle.set(false);
         for index in &self.conversion.new.indexes {
             if !index.ready {
                 continue;

@@ -58,8 +58,6 @@ struct Rewrite<'a> {
     /// The copies of those tables that need more than a catalog change.
     copies: Vec<TableCopy<'a>>,
     throttle: WriteThrottle,
-    /// Whether the writers have once been about as fast as the copies, so that all later rounds slow them down.
-    is_outrun: bool,
     report: RewriteReport,
 }
 
@@ -139,12 +137,10 @@ impl Ddl<'_> {
             copies.extend(TableCopy::begin(self, *oid, goal, &throttle).await?);
         }
         for copy in &mut copies {
-            paced(Box::pin(copy.fill(self, &report))).await?;
+            paced(Box::pin(copy.fill(self, &report, &throttle))).await?;
         }
         let sequences = self.retyped_sequences(root, goal);
-        Rewrite { goal, tables, sequences, copies, throttle, is_outrun: false, report }
-            .swap(self, &root.name)
-            .await
+        Rewrite { goal, tables, sequences, copies, throttle, report }.swap(self, &root.name).await
     }
 
     fn locked_table(&mut self, oid: u32) -> SqlResult<Arc<TableInfo>> {

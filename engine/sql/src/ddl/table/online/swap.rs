@@ -73,20 +73,19 @@ impl Rewrite<'_> {
         }
     }
 
-    /// Copies changed rows until few are left. Writers are slowed down if the rounds do not get shorter by themselves.
+    /// Copies changed rows until few are left. The throttle makes each round at most half as long as the one before.
     async fn converge(&mut self, ddl: &mut Ddl<'_>) -> SqlResult<()> {
         self.report.enter_phase("catching up");
         let (mut previous, mut stalls) = (Duration::MAX, 0);
         while stalls < STALLS_MAX {
             let began = Instant::now();
-            self.throttle.set(self.is_outrun);
+            self.throttle.set(true);
             paced(Box::pin(self.round(ddl, None))).await?;
             let took = began.elapsed();
             if took <= SHORT_ROUND {
                 break;
             }
             stalls += usize::from(took > previous / 4 * 3);
-            self.is_outrun |= stalls > 0;
             previous = took;
         }
         self.throttle.set(false);
