@@ -9,6 +9,7 @@ use sextant_values::{Comparison, Datum};
 
 use super::fallibility::may_fail;
 use super::join::{Side, side};
+use super::partitions::fixed_keys::restrict_lateral;
 use super::subplan::{LOOKED_UP_COST_MIN, without_outer};
 use super::switches::Switch;
 use super::{Apply, Plan, Request, Rewrite, estimate, filtered, whole};
@@ -73,7 +74,7 @@ pub(super) fn build(lateral: Lateral, request: Request) -> Plan {
     if let Some(join) = lateral.as_join() {
         return super::build(join, request);
     }
-    let Lateral { kind, left, right, mut args, on } = lateral;
+    let Lateral { kind, left, mut right, mut args, on } = lateral;
     let (left_width, right_width) = (left.width(), right.width());
     let width = left_width + right_width;
     let mut needed = Request::new(Vec::new(), &request.needed_flags(width));
@@ -94,6 +95,7 @@ pub(super) fn build(lateral: Lateral, request: Request) -> Plan {
             _ => above.push(filter),
         }
     }
+    restrict_lateral(&mut right, &args, &left, &to_left);
     for condition in &mut to_right {
         parameterize_condition(condition, left_width, &mut args);
     }

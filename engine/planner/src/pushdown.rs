@@ -64,7 +64,7 @@ pub(super) fn implied(condition: &Expr, (from, to): (usize, usize), ty: SqlType)
 }
 
 /// Returns the value that a column has in every row of `rel`, as in `SELECT 1` or a one-row VALUES.
-fn constant_column(rel: &Rel, column: usize) -> Option<&Expr> {
+pub(super) fn constant_column(rel: &Rel, column: usize) -> Option<&Expr> {
     let value = match rel {
         Rel::Values { rows, .. } if rows.len() == 1 => &rows[0][column],
         Rel::Project(input, exprs) => match &exprs[column] {

@@ -90,7 +90,10 @@ pub(super) fn build(left: Rel, right: Rel, on: Option<Expr>, mut request: Reques
         if set.count_ones() == 1 && !condition.is_volatile() {
             alone[set.trailing_zeros() as usize].push(condition);
         } else if !classes.take(&condition, &leaf_of) {
-            several.push((set, condition));
+            match crate::partitions::fixed_keys::with_constant_columns(&condition, &group.leaves) {
+                Some((leaf, own)) => alone[leaf].push(own),
+                None => several.push((set, condition)),
+            }
         }
     }
     let implied = classes.implied(&group.leaves, &alone);

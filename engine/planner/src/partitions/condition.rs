@@ -118,6 +118,23 @@ impl KeyCondition {
                     self.add_terms(keys, terms(filter), Restriction::of);
                 }
             }
+            // A row that passes satisfies one arm or the ELSE. Pruning must not run a subquery that the CASE guards.
+            Expr::Case(arms, otherwise) if !filter.can_wait() => {
+                let taken = arms.iter().map(|(when, then)| Expr::And(vec![when.clone(), then.clone()]));
+                let known = arms.iter().filter(|(when, _)| is_known_before_snapshot(when));
+                let skipped = known.map(|(when, _)| Expr::IsBool(true, true, Box::new(when.clone())));
+                let last = Expr::And(skipped.chain([Expr::clone(otherwise)]).collect());
+                self.add(keys, &Expr::Or(taken.chain([last]).collect()));
+            }
+            Expr::Distinct(is_same, ty, sides)
+                if !ty.is_row() && matches!(sides.1, Expr::Const(Datum::Null)) =>
+            {
+                self.add(keys, &Expr::IsNull(!is_same, Box::new(sides.0.clone())));
+            }
+            Expr::Compare(Comparison::Eq, _, sides) if matches!(sides.1, Expr::Const(Datum::Bool(true))) => {
+                self.add_terms(keys, term(filter), Restriction::of);
+                self.add(keys, &sides.0);
+            }
             Expr::Not(inner) => match negated(inner) {
                 Some(condition) => self.add(keys, &condition),
                 None => self.add_terms(keys, term(filter), Restriction::of),

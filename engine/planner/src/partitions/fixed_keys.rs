@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
-use sextant_expr::Expr;
 use sextant_expr::rel::{CorrelatedSubquery, JoinKind, Rel, SubPlan, Subquery, SubqueryKind};
+use sextant_expr::{Expr, immutable};
 use sextant_values::{Comparison, SqlType};
 
 use super::{PartitionRecorder, is_known_before_snapshot};
-use crate::pushdown::{implied, implied_by_constant};
+use crate::fallibility::may_fail;
+use crate::pushdown::{constant_column, implied, implied_by_constant};
 
 pub(crate) fn has_partitioned_table(rel: &Rel) -> bool {
     sextant_resources::checkpoint();
@@ -103,7 +104,29 @@ fn restrict_exists(plan: &mut SubPlan, outer: &Expr) {
         return;
     }
     let mut bound = bound.clone();
-    let Some(condition) = where_clause(&mut bound.rel) else { return };
+    if fix_correlated_columns(&mut bound.rel, &plan.outer_refs, |key, ty| implied_by_conjunct(outer, key, ty))
+    {
+        plan.query = Arc::new(CorrelatedSubquery::new(bound, plan.query.rewrites));
+    }
+}
+
+/// Fixes the columns that a LATERAL subquery equates with fixed columns of `left`, whose rows pass `filters`.
+pub(crate) fn restrict_lateral(right: &mut Rel, args: &[Expr], left: &Rel, filters: &[Expr]) {
+    if has_partitioned_table(right) {
+        fix_correlated_columns(right, args, |key, ty| {
+            let by_filter = filters.iter().find_map(|filter| implied_by_conjunct(filter, key, ty));
+            by_filter.or_else(|| implied_by_rows(left, key, ty))
+        });
+    }
+}
+
+/// Adds what `imply` derives from each equality of an outer column and a subquery's own. Returns whether there was anything.
+fn fix_correlated_columns(
+    rel: &mut Rel,
+    outer_refs: &[Expr],
+    imply: impl Fn((usize, usize), SqlType) -> Option<Expr>,
+) -> bool {
+    let Some(condition) = where_clause(rel) else { return false };
     let mut conjuncts = Vec::new();
     condition.clone().collect_conjuncts(&mut conjuncts);
     let fixed = |conjunct: &Expr| {
@@ -111,21 +134,58 @@ fn restrict_exists(plan: &mut SubPlan, outer: &Expr) {
         let ((Expr::Column(own), Expr::Outer(n)) | (Expr::Outer(n), Expr::Column(own))) = &**sides else {
             return None;
         };
-        let Expr::Column(column) = plan.outer_refs.get(*n)? else { return None };
-        implied_by_conjunct(outer, (*column, *own), *ty)
+        let Expr::Column(column) = outer_refs.get(*n)? else { return None };
+        imply((*column, *own), *ty)
     };
     let added: Vec<Expr> = conjuncts.iter().filter_map(fixed).collect();
-    if !added.is_empty() {
-        conjuncts.extend(added);
-        *condition = Expr::And(conjuncts);
-        plan.query = Arc::new(CorrelatedSubquery::new(bound, plan.query.rewrites));
+    if added.is_empty() {
+        return false;
     }
+    conjuncts.extend(added);
+    *condition = Expr::And(conjuncts);
+    true
 }
 
 fn where_clause(rel: &mut Rel) -> Option<&mut Expr> {
     match rel {
-        Rel::Project(input, _) | Rel::Sort(input, _) | Rel::Limit { input, .. } => where_clause(input),
+        Rel::Project(input, _)
+        | Rel::Sort(input, _)
+        | Rel::Limit { input, .. }
+        | Rel::Aggregate { input, .. } => where_clause(input),
         Rel::Filter(_, condition) => Some(condition),
         _ => None,
     }
+}
+
+/// Turns a condition of an inner join into one on a partitioned table alone, if its other columns are constants, as with a CTE
+/// of settings. `leaves` has the joined relations, each with its first column. Returns the table's position and the condition.
+pub(crate) fn with_constant_columns(condition: &Expr, leaves: &[(usize, Rel)]) -> Option<(usize, Expr)> {
+    fn substitute(expr: &mut Expr, leaves: &[(usize, Rel)], others: &mut Vec<usize>) {
+        if let Expr::Column(column) = *expr {
+            let leaf = leaves.partition_point(|(first, _)| *first <= column) - 1;
+            match constant_column(&leaves[leaf].1, column - leaves[leaf].0) {
+                Some(value) if is_known_before_snapshot(value) => *expr = value.clone(),
+                _ => return others.push(leaf),
+            }
+        }
+        let before = others.len();
+        expr.for_each_child_mut(&mut |part| substitute(part, leaves, others));
+        if others.len() == before
+            && !matches!(expr, Expr::Row(..))
+            && let Some(value) = immutable::constant(expr)
+        {
+            *expr = Expr::Const(value);
+        }
+    }
+    if condition.is_volatile()
+        || condition.can_wait()
+        || !leaves.iter().any(|(_, rel)| has_partitioned_table(rel))
+    {
+        return None;
+    }
+    let (mut condition, mut others) = (condition.clone(), Vec::new());
+    substitute(&mut condition, leaves, &mut others);
+    others.dedup();
+    let [leaf] = others[..] else { return None };
+    (has_partitioned_table(&leaves[leaf].1) && !may_fail(&condition)).then_some((leaf, condition))
 }

@@ -7,7 +7,7 @@ use sextant_expr::Expr;
 use sextant_expr::rel::{JoinKind, Rel};
 use sextant_parser::ast;
 use sextant_parser::ast::{ExprKind, FromItem};
-use sextant_planner::SemiJoinRecheck;
+use sextant_planner::{PartitionRecorder, SemiJoinRecheck};
 use sextant_tables::txn::TableLock;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
@@ -177,6 +177,10 @@ impl Binder<'_> {
                 return Err(SqlError::unsupported("WHERE CURRENT OF with a join"));
             }
             return Ok(RowSelection::Current(cursor.clone()));
+        }
+        // The scan is bound after the condition, whose subqueries may fix its key.
+        if target.table.partitioning.is_some() {
+            PartitionRecorder::note_table(target.table.oid, TableLock::RowExclusive);
         }
         Ok(RowSelection::Rows(
             self.filter(condition, &dml_scope.scope)?.map(|own| dml_scope.to_runtime_row(target, own)),

@@ -92,6 +92,21 @@ select locked($$select * from t where 1 = 0 or k = 21$$);
 select locked($$select * from t where v = null$$);
 --> 0:
 
+select locked($$select * from t where case when 1 = 1 then k = 1 else k = 21 end$$);
+--> 1: t0
+
+select locked($$select * from t where case when v = 2 then k = 11 else v > 0 end$$);
+--> 6: t0 t1 t1a t1b t2 tx
+
+select locked($$select * from t where (k = 1) = true$$);
+--> 1: t0
+
+select locked($$select * from t where k is not distinct from null$$);
+--> 1: tx
+
+select locked($$select * from t where k is distinct from null$$);
+--> 5: t0 t1 t1a t1b t2 tx
+
 -- Keys that are fixed on the other side of a subquery.
 select locked($$select * from t where k in (select 21)$$);
 --> 1: t2
@@ -146,6 +161,12 @@ select locked($$update u set v = v where k = 1 and exists (select from t where t
 
 select locked($$delete from u where k = 1 and not exists (select from t where t.k = u.k)$$);
 --> 0: t0
+
+select locked($$with p as (select 20 as a, 5 as b) select * from t, p where k between a and a + b$$);
+--> 1: t2
+
+select locked($$select * from u, lateral (select * from t where t.k = u.k) s where u.k = 1$$);
+--> 1: t0
 
 -- Queries that never run.
 select locked($$select k from counted$$);
