@@ -56,9 +56,12 @@ impl CatalogSnapshot {
                 let current =
                     |index: &Arc<IndexInfo>| index.with_root_and_columns(index.store.tree.root, &columns);
                 let indexes: Vec<_> = table.indexes.iter().map(current).collect();
-                indexes
-                    .iter()
-                    .for_each(|index| self.store_relation(index.oid, Some(Relation::Index(index.clone()))));
+                for index in &indexes {
+                    // The removal of an index may be applied before the change of its table.
+                    if self.relation(index.oid).is_some() {
+                        self.store_relation(index.oid, Some(Relation::Index(index.clone())));
+                    }
+                }
                 Relation::Table(Arc::new(TableInfo { columns, layout, indexes, ..TableInfo::clone(table) }))
             }
             (Relation::View(view), Some(columns)) => {
