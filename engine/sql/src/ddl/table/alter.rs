@@ -45,6 +45,14 @@ impl Ddl<'_> {
                 if table.materialized.is_some() {
                     refuse_for_materialized(&table.name, &alter.actions)?;
                 }
+                // Wait for the maintenance of tables that store the row type before this table is blocked.
+                if alter
+                    .actions
+                    .iter()
+                    .any(|one| matches!(one, Action::AddColumn { .. } | Action::DropColumn { .. }))
+                {
+                    self.lock_holders(table.oid, false).await?;
+                }
             }
             Some(Relation::Sequence(sequence))
                 if matches!(alter.actions[..], [Action::SetLogged | Action::SetUnlogged]) =>
