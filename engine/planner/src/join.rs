@@ -7,7 +7,9 @@ use sextant_expr::rel::{JoinKind, Rel};
 use sextant_values::{Comparison, SqlType};
 
 use super::apply::Lateral;
-use super::partitions::fixed_keys::{has_partitioned_table, implied_by_conjunct, implied_by_rows};
+use super::partitions::fixed_keys::{
+    has_partitioned_table, implied_by_conjunct, implied_by_join_input, implied_by_rows,
+};
 use super::placement::runs_last;
 use super::pushdown::{implied, implied_by_coalesce, implied_by_constant};
 use super::remapped::RemappedPlan;
@@ -131,8 +133,11 @@ pub(super) fn build(
             }
         } else if order::table_of(&right).is_none() {
             to_right.extend(to_left.iter().filter_map(|condition| implied(condition, key, ty)));
-            let by_rows = || implied_by_rows(&left, key, ty).filter(|_| has_partitioned_table(&right));
-            to_right.extend(implied_by_constant(&left, key, ty).or_else(by_rows));
+            to_right.extend(implied_by_constant(&left, key, ty));
+            if has_partitioned_table(&right) {
+                let fixed = implied_by_join_input(&left, &to_left, key, ty);
+                to_right.extend(fixed.filter(|fixed| !to_right.contains(fixed)));
+            }
         }
     }
     for condition in above.iter().chain(&here) {
@@ -193,7 +198,7 @@ pub(super) fn build(
 }
 
 /// Returns the left and the right column that a join condition equates, and the type that it compares them as.
-fn equated_columns(equality: &Expr, left_width: usize) -> Option<((usize, usize), SqlType)> {
+pub(super) fn equated_columns(equality: &Expr, left_width: usize) -> Option<((usize, usize), SqlType)> {
     let Expr::Compare(Comparison::Eq, ty, pair) = equality else { return None };
     let (Expr::Column(a), Expr::Column(b)) = **pair else { return None };
     let (left, right) = (a.min(b), a.max(b));

@@ -8,6 +8,7 @@ use sextant_values::{Comparison, SqlType};
 
 use super::{PartitionRecorder, is_known_before_snapshot};
 use crate::fallibility::may_fail;
+use crate::join::equated_columns;
 use crate::pushdown::{constant_column, implied, implied_by_constant};
 
 pub(crate) fn has_partitioned_table(rel: &Rel) -> bool {
@@ -55,6 +56,42 @@ pub(crate) fn implied_by_rows(rel: &Rel, (from, to): (usize, usize), ty: SqlType
             })
         }
         _ => implied_by_constant(rel, (from, to), ty).filter(has_known_value),
+    }
+}
+
+/// Like [`implied_by_rows`] for the rows that pass `filters`, and also along a chain of joins. Column `from` may be NULL instead,
+/// and then equals nothing.
+pub(crate) fn implied_by_join_input(
+    rel: &Rel,
+    filters: &[Expr],
+    (from, to): (usize, usize),
+    ty: SqlType,
+) -> Option<Expr> {
+    std::iter::successors(Some(from), |column| joined_to(rel, *column, ty)).find_map(|column| {
+        let by_filter = filters.iter().find_map(|filter| implied_by_conjunct(filter, (column, to), ty));
+        by_filter.or_else(|| implied_by_rows(rel, (column, to), ty))
+    })
+}
+
+/// Returns a column of an earlier join input that `column` equals, unless it is NULL.
+fn joined_to(rel: &Rel, column: usize, ty: SqlType) -> Option<usize> {
+    sextant_resources::checkpoint();
+    match rel {
+        Rel::Filter(input, _) => joined_to(input, column, ty),
+        Rel::Project(input, exprs) if let Expr::Column(n) = &exprs[column] => {
+            let other = Expr::Column(joined_to(input, *n, ty)?);
+            exprs.iter().position(|expr| *expr == other)
+        }
+        Rel::Join { left, .. } if column < left.width() => joined_to(left, column, ty),
+        Rel::Join { kind: JoinKind::Inner | JoinKind::Left, left, on: Some(on), .. } => {
+            let mut conjuncts = Vec::new();
+            on.clone().collect_conjuncts(&mut conjuncts);
+            conjuncts.iter().find_map(|conjunct| {
+                let ((other, own), compared) = equated_columns(conjunct, left.width())?;
+                (own == column && compared == ty).then_some(other)
+            })
+        }
+        _ => None,
     }
 }
 
@@ -113,10 +150,7 @@ fn restrict_exists(plan: &mut SubPlan, outer: &Expr) {
 /// Fixes the columns that a LATERAL subquery equates with fixed columns of `left`, whose rows pass `filters`.
 pub(crate) fn restrict_lateral(right: &mut Rel, args: &[Expr], left: &Rel, filters: &[Expr]) {
     if has_partitioned_table(right) {
-        fix_correlated_columns(right, args, |key, ty| {
-            let by_filter = filters.iter().find_map(|filter| implied_by_conjunct(filter, key, ty));
-            by_filter.or_else(|| implied_by_rows(left, key, ty))
-        });
+        fix_correlated_columns(right, args, |key, ty| implied_by_join_input(left, filters, key, ty));
     }
 }
 

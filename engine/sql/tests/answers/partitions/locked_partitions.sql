@@ -168,6 +168,9 @@ select locked($$with p as (select 20 as a, 5 as b) select * from t, p where k be
 select locked($$select * from u, lateral (select * from t where t.k = u.k) s where u.k = 1$$);
 --> 1: t0
 
+select locked($$select * from t a left join t b using (k) left join t c on c.k = b.k where a.k = 1$$);
+--> 1: t0
+
 -- Queries that never run.
 select locked($$select k from counted$$);
 --> 3:
