@@ -7,6 +7,7 @@ use sextant_expr::Expr;
 use sextant_expr::rel::Rel;
 use sextant_parser::ast;
 use sextant_parser::ast::{ExprKind, IndirectionStep, QueryBody};
+use sextant_tables::txn::TableLock;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::assign::{AssignmentTarget, DmlScope, partial_default_error};
@@ -63,6 +64,7 @@ impl<'a> InsertColumns<'a> {
         columns: &'a [ast::ColumnTarget],
         overriding_system: Option<bool>,
     ) -> SqlResult<InsertColumns<'a>> {
+        let first_lock = binder.table_locks.len();
         let mut defaults = binder.without_recording_calls(|binder| {
             target
                 .row_columns()
@@ -70,6 +72,9 @@ impl<'a> InsertColumns<'a> {
                 .map(|column| binder.bind_column_default(column))
                 .collect::<SqlResult<Vec<_>>>()
         })?;
+        // The sequence of a default is locked only if a row uses that default.
+        let (locks, postponed) = (binder.table_locks.split_off(first_lock), sequence_locks(&defaults));
+        binder.table_locks.extend(locks.into_iter().filter(|lock| !postponed.contains(lock)));
         for ViewDefault { base_column: n, value, .. } in
             target.as_updatable_view().into_iter().flat_map(|view| &view.defaults)
         {
@@ -158,7 +163,7 @@ impl<'a> InsertColumns<'a> {
                 },
             }
         }
-        row.iter().for_each(|value| binder.use_calls(value));
+        binder.use_inserted_row(&row);
         Ok(row)
     }
 
@@ -247,6 +252,16 @@ impl Binder<'_> {
         })
     }
 
+    /// Records the calls and the sequence locks of a complete row, which may contain defaults.
+    pub(super) fn use_inserted_row(&mut self, row: &[Expr]) {
+        row.iter().for_each(|value| self.use_calls(value));
+        for lock in sequence_locks(row) {
+            if !self.table_locks.contains(&lock) {
+                self.table_locks.push(lock);
+            }
+        }
+    }
+
     /// Binds the column list and the source of an INSERT.
     pub(super) fn inserted_rows(
         &mut self,
@@ -257,7 +272,7 @@ impl Binder<'_> {
         let source = match &insert.source {
             Some(query) => self.insert_source(query, &into)?,
             None => {
-                into.defaults.iter().for_each(|value| self.use_calls(value));
+                self.use_inserted_row(&into.defaults);
                 InsertSource::Values(vec![into.defaults])
             }
         };
@@ -300,7 +315,7 @@ impl Binder<'_> {
             };
             into.set(self, &mut row, n, value, &nothing)?;
         }
-        row.iter().for_each(|value| self.use_calls(value));
+        self.use_inserted_row(&row);
         Ok(InsertSource::Query(Rel::Project(Box::new(bound.rel), row)))
     }
 
@@ -417,6 +432,20 @@ impl Binder<'_> {
         }
         Ok(all)
     }
+}
+
+/// Returns the locks that the `nextval` calls in a row need.
+fn sequence_locks(row: &[Expr]) -> Vec<(u32, TableLock)> {
+    let mut locks = Vec::new();
+    for value in row {
+        value.any_subexpr(&mut |part| {
+            if let Expr::NextVal(sequence) = part {
+                locks.push((sequence.oid, TableLock::AccessShare));
+            }
+            false
+        });
+    }
+    locks
 }
 
 /// Resolves column names to positions, in the order given. An empty list means all columns.

@@ -188,7 +188,7 @@ impl Binder<'_> {
                 let row = match values {
                     Some(values) => into.row(self, values, dml_scope)?,
                     None => {
-                        into.defaults.iter().for_each(|value| self.use_calls(value));
+                        self.use_inserted_row(&into.defaults);
                         into.defaults
                     }
                 };
