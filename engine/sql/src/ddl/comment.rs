@@ -1,6 +1,6 @@
 //! The COMMENT ON statement.
 
-use sextant_catalog::{ObjectAddress, Relation};
+use sextant_catalog::{ObjectAddress, Relation, TypeKind};
 use sextant_parser::ast::{Comment, ObjectKind, ObjectName, ObjectReference};
 use sextant_query::bind::{find_collation, find_type, undefined_table, undefined_type};
 use sextant_session::Notice;
@@ -27,7 +27,13 @@ impl Ddl<'_> {
             on,
             ObjectAddress::Role(_) | ObjectAddress::LargeObject(_) | ObjectAddress::Statistics(_)
         ) {
-            self.must_own(on)?;
+            let owned = match on {
+                ObjectAddress::Relation(oid, _) if self.view().type_info(oid).is_some() => {
+                    ObjectAddress::Type(oid)
+                }
+                other => other,
+            };
+            self.must_own(owned)?;
         }
         // An empty string removes the comment.
         let text = comment.text.as_deref().filter(|text| !text.is_empty());
@@ -128,22 +134,47 @@ impl Ddl<'_> {
             return Err(SqlError::syntax("column name must be qualified"));
         };
         let of = ObjectName { parts: of.to_vec(), at: name.at };
-        let found = self.find(&of)?;
-        let (columns, relation) = match &found {
-            Some(Relation::Table(table)) => (&table.columns, &table.name),
-            Some(Relation::View(view)) => (&view.columns, &view.name),
+        let oid = match self.find(&of)? {
+            Some(Relation::Table(table)) => table.oid,
+            Some(Relation::View(view)) => view.oid,
             Some(other) => {
                 let message = format!("cannot set comment on relation \"{}\"", other.name().1);
                 return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
             }
-            None => return Err(undefined_table(&of)),
+            None => self.composite_commented(&of)?,
         };
+        let view = self.view();
+        let (columns, relation) = (view.fields_of(oid), of.name());
         let n =
             columns.iter().position(|known| known.name == *column && !known.dropped).ok_or_else(|| {
                 let message = format!("column \"{column}\" of relation \"{relation}\" does not exist");
                 SqlError::new(sqlstate::UNDEFINED_COLUMN, message)
             })?;
-        Ok(ObjectAddress::Relation(found.map_or(0, |found| found.oid()), n as i32 + 1))
+        Ok(ObjectAddress::Relation(oid, n as i32 + 1))
+    }
+
+    /// Returns the OID of a composite type whose attribute gets a comment.
+    fn composite_commented(&mut self, name: &ObjectName) -> SqlResult<u32> {
+        let info = find_type(&self.view(), self.ctx, name.schema(), name.name())?;
+        let info = info.filter(|info| matches!(info.kind, TypeKind::Composite(_)));
+        let info = info.ok_or_else(|| undefined_table(name))?;
+        // An older writer renumbers attributes, and would move the comment to another one.
+        if !self.db.txns.pool().has_online_ddl_format() {
+            let message = "cannot comment on an attribute before the volume has format 26";
+            return Err(
+                SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message).hint("Finish the upgrade first.")
+            );
+        }
+        Ok(info.oid)
+    }
+
+    /// Removes the comment on the zero-based column `n` of a table or composite type, if it has one.
+    pub(super) async fn drop_column_comment(&mut self, owner: u32, n: usize) -> SqlResult<()> {
+        let column = ObjectAddress::Relation(owner, n as i32 + 1);
+        if self.view().comment(column.object_key()).is_none() {
+            return Ok(());
+        }
+        self.db.catalog.set_comment(self.txn, column, None).await
     }
 
     fn constraint_commented(&mut self, name: &str, relation: &ObjectName) -> SqlResult<ObjectAddress> {

@@ -103,9 +103,7 @@ impl Ddl<'_> {
                     if self.view().explicit_acl(column.object_key()).is_some() {
                         catalog.set_acl(self.txn, column, None).await?;
                     }
-                    if view.comment(column.object_key()).is_some() {
-                        catalog.set_comment(self.txn, column, None).await?;
-                    }
+                    self.drop_column_comment(oid, n).await?;
                 } else if let Some((info, field)) = view.type_info(oid).zip(planned.column_at(oid, n)) {
                     let change =
                         AttributeChange::Drop { if_exists: true, name: field.name.clone(), cascade: true };
@@ -131,6 +129,9 @@ impl Ddl<'_> {
             ObjectId::Statistics(table, oid) => catalog.drop_statistics_object(self.txn, table, oid).await?,
             ObjectId::Type(oid) => {
                 if let Some(info) = view.type_info(oid) {
+                    for n in 0..view.fields_of(oid).len() {
+                        self.drop_column_comment(oid, n).await?;
+                    }
                     catalog.drop_type(self.txn, info).await?;
                 }
             }

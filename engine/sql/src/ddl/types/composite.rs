@@ -102,7 +102,10 @@ impl Ddl<'_> {
                     fields.push(self.attribute(attribute).await?);
                 }
                 AttributeChange::Drop { if_exists, name, .. } => match position_of(&fields, name) {
-                    Some(at) => fields[at] = ColumnInfo::dropped_field(at),
+                    Some(at) => {
+                        self.drop_column_comment(info.oid, at).await?;
+                        fields[at] = ColumnInfo::dropped_field(at);
+                    }
                     None if *if_exists => {
                         let notice = format!("{}, skipping", missing(name).message);
                         self.notices.push(Notice::new(notice));

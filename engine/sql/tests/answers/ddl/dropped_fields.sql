@@ -310,3 +310,29 @@ alter table snapshots alter words type source using words::source, add extra sou
 
 select * from snapshots, latest;
 --> (1,)|{"(1,)"}|("(1,)")|(1,)|(0,1)|(5,6)|(1,)
+
+-- The comment on an attribute lasts as long as the attribute.
+create type noted as (a int, b int);
+--> CREATE TYPE
+
+comment on column noted.a is 'note a';
+--> COMMENT
+
+comment on column noted.b is 'note b';
+--> COMMENT
+
+comment on column item.c is 'note c';
+--> COMMENT
+
+alter type noted drop attribute a;
+--> ALTER TYPE
+
+select objsubid, description from pg_description where description like 'note _' order by 2;
+--> 2|note b
+--> 4|note c
+
+drop type noted;
+--> DROP TYPE
+
+select description from pg_description where description like 'note _';
+--> note c
