@@ -18,6 +18,7 @@ use sextant_values::types::{ARRAY_TYPE_OID_OFFSET, ROW_TYPE_OID_OFFSET};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType};
 
 use super::Ddl;
+use super::types::computed_keys::refuse_computed_keys;
 use crate::routines::apply_routine_search_path;
 
 /// An edit keeps the meaning of a definition, so it excludes only other DDL. A stronger lock on a view would
@@ -177,6 +178,7 @@ impl<'a> Ddl<'a> {
             // Skip the view itself: its query has just been replaced.
             users.remove(&relation);
         }
+        refuse_computed_keys(&before, relation, old.name().1, &users)?;
         let sources = live(new).iter().map(|n| old_fields.iter().position(|was| was == n)).collect();
         let new_columns =
             new.columns().iter().skip(old.columns().len()).map(|column| column.name.clone()).collect();

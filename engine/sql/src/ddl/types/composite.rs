@@ -9,6 +9,7 @@ use sextant_session::Notice;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
+use super::computed_keys::refuse_computed_keys;
 use super::holders::is_in_key;
 use crate::ddl::Ddl;
 use crate::ddl::cascade::DropBehavior;
@@ -76,6 +77,10 @@ impl Ddl<'_> {
         let has_slots = self.db.txns.pool().has_online_ddl_format();
         self.lock_holders(info.oid, drops_field).await?;
         self.refuse_used(&info, !is_retyped, has_slots)?;
+        if drops_field || changes.iter().any(|change| !matches!(change, AttributeChange::Drop { .. })) {
+            let view = self.view();
+            refuse_computed_keys(&view, info.oid, &info.name, &view.transitive_dependent_oids(info.oid))?;
+        }
         let mut fields = old_fields.to_vec();
         let missing = |name: &str| {
             let message = format!("column \"{name}\" of relation \"{}\" does not exist", info.name);
