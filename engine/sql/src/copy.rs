@@ -25,6 +25,7 @@ use sextant_volume_interface::BoxFuture;
 use crate::prepare::lock_tables;
 use crate::routines::plain_cx;
 use crate::row_details::reveal_row_detail;
+use crate::row_layouts::has_unknown_slots;
 
 /// A batch is flushed when it has this many rows.
 const BATCH: usize = 1024;
@@ -173,7 +174,9 @@ impl CopyIn {
             }
             // Composite values must be parsed with the fields that `table` encodes.
             let latest = db.catalog.view(Some(txn));
-            let view = if latest.has_same_dropped_fields(&view) { latest } else { view };
+            let has_same_slots = latest.has_same_dropped_fields(&view)
+                && !table.columns.iter().any(|column| has_unknown_slots(column.ty, &view, &latest));
+            let view = if has_same_slots { latest } else { view };
             let user_types = UserTypes::collect_from(
                 targets.iter().map(|n| table.columns[*n].ty),
                 &NameResolver::new(Some(&view), &ctx.session().search_path).for_role(ctx.role()),

@@ -38,6 +38,12 @@ pub(crate) fn changed_row_type() -> SqlError {
     .hint("Build the value again, or run the statement again.")
 }
 
+/// Whether values of `ty` have gained a nested row type with dropped fields, whose slots a row layout from `bound` does not know.
+pub(crate) fn has_unknown_slots(ty: SqlType, bound: &CatalogSnapshot, now: &CatalogSnapshot) -> bool {
+    let (known, nested) = (bound.row_types_in([ty]), now.row_types_in([ty]));
+    nested.difference(&known).any(|oid| now.fields_of(*oid).iter().any(|field| field.dropped))
+}
+
 fn shape_in(view: &CatalogSnapshot, ty: SqlType) -> Option<Arc<RowShape>> {
     if ty.is_composite() { NameResolver::new(Some(view), &[]).row_shape(ty.oid) } else { None }
 }

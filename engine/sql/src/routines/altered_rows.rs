@@ -6,10 +6,10 @@ use sextant_catalog::{CatalogSnapshot, NameResolver};
 use sextant_plpgsql::code::{Code, Destination, Evaluation, Source, VariableKind};
 use sextant_plpgsql::{CallTypes, Frame};
 use sextant_values::row::encode_value;
-use sextant_values::{Datum, RowShape, SqlResult, SqlType, TypeCatalog};
+use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, sqlstate};
 
 use crate::PreparedPlan;
-use crate::row_layouts::{RowConverter, changed_row_type, has_current_columns};
+use crate::row_layouts::{RowConverter, changed_row_type, has_current_columns, has_unknown_slots};
 
 /// The number of former catalog snapshots that a call keeps.
 const FORMER_MAX: usize = 16;
@@ -42,6 +42,20 @@ fn is_same_value(a: &Datum, b: &Datum) -> bool {
         (Datum::Array(a), Datum::Array(b)) => Arc::ptr_eq(a, b),
         _ => false,
     }
+}
+
+/// Fails with 42804 if the caller, which is `bound` earlier, might store the fields of a call's result in the wrong slots.
+pub(super) fn refuse_unknown_slots(
+    types: &CallTypes,
+    bound: &CatalogSnapshot,
+    now: &CatalogSnapshot,
+) -> SqlResult<()> {
+    let columns = types.columns.iter().flat_map(|shape| &shape.fields).map(|field| field.ty);
+    if columns.chain([types.result]).any(|ty| has_unknown_slots(ty, bound, now)) {
+        let message = "a field was added to a row type while the statement used the type";
+        return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message).hint("Run the statement again."));
+    }
+    Ok(())
 }
 
 /// Adapts the result of a call during which fields were dropped to its caller, which is `bound` with the former fields. A trigger's

@@ -16,7 +16,7 @@ use sextant_tables::txn::Transaction;
 use sextant_values::functions::Volatility;
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType};
 
-use super::altered_rows::adapt_result;
+use super::altered_rows::{adapt_result, refuse_unknown_slots};
 use super::cache::{Activation, Instance, SessionRoutines};
 use super::check::{DoBlock, compilation_error, in_statement, recompilation_error};
 use super::open_set::OpenQuery;
@@ -197,10 +197,13 @@ pub(super) async fn run(
     cx.txn.resume(suspended);
     saved.restore(cx.ctx);
     let mut outcome = outcome.map_err(SqlError::without_position)?;
-    if let (Some(bound), Some(now)) = (cx.ctx.catalog_snapshot(), ctx.catalog_snapshot())
-        && !bound.has_same_dropped_fields(now)
-    {
-        adapt_result(&mut outcome.value, &instance.types, [bound, now, &cx.db.catalog.view(None)])?;
+    if let (Some(bound), Some(now)) = (cx.ctx.catalog_snapshot(), ctx.catalog_snapshot()) {
+        if bound.version != now.version && !request.is_after_row_trigger {
+            refuse_unknown_slots(&instance.types, bound, now)?;
+        }
+        if !bound.has_same_dropped_fields(now) {
+            adapt_result(&mut outcome.value, &instance.types, [bound, now, &cx.db.catalog.view(None)])?;
+        }
     }
     Ok(outcome)
 }
