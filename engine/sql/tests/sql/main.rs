@@ -50,6 +50,7 @@ mod purge;
 mod queries;
 mod serializable;
 mod spill;
+mod swap_patience;
 mod temporary;
 mod temporary_storage;
 mod tpch;

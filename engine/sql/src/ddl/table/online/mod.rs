@@ -6,11 +6,13 @@
 //! | `target` | the new definition of a table, and what rules an online rewrite out |
 //! | `copy` | the copy of one table |
 //! | `swap` | catching up, and the attempts to lock |
-//! | `patience` | the time limits of those attempts, and the reports of their failure |
+//! | `patience` | the time limits of those attempts |
+//! | `obstacle` | the reports of their failure |
 //!
 //! A rewrite is one transaction. Unless it commits, the table is untouched and the pending drop list frees the copy.
 
 mod copy;
+mod obstacle;
 mod patience;
 mod swap;
 mod target;

@@ -9,7 +9,8 @@ use sextant_tables::table::paced;
 use sextant_tables::txn::{LockWait, TableLock, TxnError};
 use sextant_values::{SqlResult, sqlstate};
 
-use super::patience::{LOCK_WAIT_MIN, Obstacle, Patience, Warnings};
+use super::obstacle::{Obstacle, Warnings};
+use super::patience::{LOCK_WAIT_MIN, Patience};
 use super::{Rewrite, refusal};
 use crate::ddl::Ddl;
 
