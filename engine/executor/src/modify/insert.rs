@@ -65,20 +65,29 @@ impl ModifyTable {
             && matches!(&self.kind, ModifyKind::Insert(source, _) if source.has_ordered_effects())
     }
 
-    /// Returns the name of a leaf's CHECK constraint that uses the session's state.
-    fn stateful_check(&self, leaf: usize) -> Option<&str> {
-        let checks = &self.leaf_tables.get(leaf).constraints.checks;
-        checks.iter().find(|check| check.condition.uses_session_state()).map(|check| check.name.as_str())
+    /// Returns the kind and name of a leaf's CHECK constraint or trigger that may read the session's state for each new row.
+    fn observer_of(&self, leaf: usize) -> Option<(&'static str, &str)> {
+        let own = self.leaf_tables.get(leaf);
+        if let Some(check) = own.constraints.checks.iter().find(|check| check.condition.uses_session_state())
+        {
+            return Some(("check constraint", check.name.as_str()));
+        }
+        let triggers = self.graph_of(leaf).triggers.get(&own.table.oid)?.in_firing_order.iter();
+        let mut on_insert =
+            triggers.filter(|one| one.info.each_row && one.info.events.contains(TriggerEventSet::INSERT));
+        let trigger = on_insert.find(|one| {
+            one.info.time == TriggerFiringTime::Before
+                || one.condition.as_ref().is_some_and(Expr::uses_session_state)
+        })?;
+        Some(("trigger", trigger.info.name.as_str()))
     }
 
-    /// Fails with 40001 if a row's partition has since gained a constraint that would see the effects of later rows.
-    async fn refuse_new_check(&self, row: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<()> {
+    /// Fails with 40001 if a row's partition has since gained a constraint or trigger that would see the effects of later rows.
+    async fn refuse_new_observer(&self, row: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<()> {
         let leaf = self.leaf_tables.route(row, cx).await?;
-        let Some(check) = self.stateful_check(leaf) else { return Ok(()) };
+        let Some((kind, name)) = self.observer_of(leaf) else { return Ok(()) };
         let table = &self.leaf_tables.get(leaf).table.name;
-        let message = format!(
-            "check constraint \"{check}\" was added to partition \"{table}\" while the statement ran"
-        );
+        let message = format!("{kind} \"{name}\" was added to partition \"{table}\" while the statement ran");
         Err(SqlError::new(sqlstate::SERIALIZATION_FAILURE, message)
             .hint("No row was inserted. Retry the transaction."))
     }
@@ -126,7 +135,7 @@ impl ModifyTable {
             for row in batch.into_rows() {
                 yielding::yield_if_due_amortized().await;
                 if has_run_ahead {
-                    Box::pin(self.refuse_new_check(&row, cx)).await?;
+                    Box::pin(self.refuse_new_observer(&row, cx)).await?;
                 }
                 let command = cx.txn.command_id();
                 let routed =
@@ -217,7 +226,7 @@ impl ModifyTable {
         let takes_single_rows = |leaf: usize| {
             self.before_row_triggers(leaf, TriggerEventSet::INSERT).is_some()
                 || self.any_condition_of(leaf, Expr::can_see_earlier_row_changes)
-                || self.stateful_check(leaf).is_some() && self.has_unobserved_source()
+                || self.observer_of(leaf).is_some() && self.has_unobserved_source()
         };
         let validated =
             self.leaf_tables.route_and_validate_all(rows, policies, &takes_single_rows, &mut parts, cx).await;
