@@ -1,0 +1,9 @@
+//! Tests `sextant migrate` between real servers. `PG18_BIN` names the programs of PostgreSQL 18, whose tests are skipped without it.
+//!
+//! | module | purpose |
+//! | --- | --- |
+//! | [`harness`] | the servers, SQL sessions and the command |
+//! | [`round_trip`] | a plain database moves in and back |
+
+mod harness;
+mod round_trip;

@@ -1,0 +1,26 @@
+//! Moves a plain database in and back.
+
+use crate::harness::{Servers, Source};
+
+#[test]
+fn a_table_moves_in_and_back() {
+    let Some(servers) = Servers::start(Source::Postgres15, &[]) else { return };
+    let migration = servers.create("shop");
+    let (old, new) = (&migration.from, &migration.to);
+    old.sql(
+        "create role app login; create table orders (id serial primary key); alter table orders owner to app",
+    );
+    let schema = migration.dump(old, &["--schema-only", "--create"]);
+    let order = "insert into orders default values";
+    migration.fails("cutover", "start");
+    migration.succeeds("start");
+    old.as_user("app").sql(order);
+    new.wait_for("select count(*) = 1 from orders");
+    migration.succeeds("cutover --way-back --timeout-s 150");
+    old.refuses(order, "25006");
+    new.as_user("app").sql(order);
+    migration.back().succeeds("cutover --timeout-s 150");
+    old.as_user("app").sql(order);
+    assert_eq!(old.sql("select count(*) from orders"), "3");
+    assert_eq!(migration.dump(old, &["--schema-only", "--create"]), schema);
+}
