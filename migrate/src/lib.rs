@@ -5,6 +5,8 @@
 //! | --- | --- |
 //! | `error`, `options` | the error and the arguments of the steps |
 //! | `server` | a connection to one of the two databases |
+//! | `journal` | the schema `sextant_migrate`, and the durable notes in it |
+//! | `locks` | admits one command at a time, and runs DDL without holding up the application |
 //! | `migration` | connects to both databases for one step |
 //! | `schema` | the statements that create the roles and the schema |
 //! | `check` | finds what would stop a migration |
@@ -18,6 +20,8 @@
 mod check;
 mod cutover;
 mod error;
+mod journal;
+mod locks;
 mod migration;
 mod options;
 mod schema;

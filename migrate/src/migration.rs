@@ -27,7 +27,15 @@ impl<'a> Migration<'a> {
             let source = Server::open("--from", urls.source).await?;
             let target = Server::open("--to", urls.target).await?;
             let mut migration = Migration { source, target, progress };
-            let outcome = step(&mut migration).await;
+            let outcome = async {
+                for server in [&mut migration.source, &mut migration.target] {
+                    server.lock_out_other_commands().await?;
+                    // This refuses a journal that another user could have written.
+                    server.has_own_schema().await?;
+                }
+                step(&mut migration).await
+            }
+            .await;
             migration.source.close().await;
             migration.target.close().await;
             outcome

@@ -8,9 +8,25 @@ use sextant_redo::Lsn;
 use crate::error::{MigrateError, Result, refused};
 
 /// The condition under which the relation `c` in the schema `n` belongs to a user.
-pub(super) const OF_USER: &str =
-    "c.oid >= 16384 AND c.relpersistence <> 't' AND n.nspname <> 'information_schema'";
-pub(super) const RELATIONS: &str = "pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace";
+pub(crate) const OF_USER: &str = "c.oid >= 16384 AND c.relpersistence <> 't' AND n.nspname NOT IN ('information_schema', 'sextant_migrate')";
+pub(crate) const RELATIONS: &str = "pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace";
+
+/// What the client library leaves to the server's, the database's and the role's settings, but could change a result or
+/// stall a step. The keepalives end the session of a command whose host has vanished.
+const SETTINGS: &str = "SET exit_on_error = off; SET ROLE NONE; SET default_transaction_read_only = off;
+    SET default_transaction_isolation = 'read committed'; SET default_transaction_deferrable = off; SET synchronous_commit = on;
+    SET lock_timeout = 0; SET timezone = 'UTC'; SET quote_all_identifiers = off; SET array_nulls = on; SET transform_null_equals = off;
+    SET backslash_quote = safe_encoding; SET xmloption = content; SET xmlbinary = base64; SET default_tablespace = '';
+    SET default_table_access_method = heap; SET client_min_messages = error; SET jit = off;
+    SET enable_seqscan = on; SET enable_indexscan = on; SET enable_hashjoin = on; SET enable_nestloop = on;
+    SET tcp_keepalives_idle = 20; SET tcp_keepalives_interval = 10; SET tcp_keepalives_count = 3";
+/// The timeouts that only some versions have.
+const LATER_SETTINGS: &str = "SELECT set_config(name, '0', false) FROM (VALUES ('idle_session_timeout'), ('transaction_timeout')) s (name)
+    WHERE current_setting(name, true) IS NOT NULL";
+/// The settings that a server may refuse. The first ends the statement of a killed command, and the second keeps the
+/// user's triggers and event triggers from firing.
+const OPTIONAL_SETTINGS: [&str; 2] =
+    ["SET client_connection_check_interval = 250", "SET session_replication_role = replica"];
 
 /// The longest name of a migration, which leaves room for the suffix of its second publication.
 const NAME_CHARS_MAX: usize = 57;
@@ -23,15 +39,16 @@ const REHASHED_TABLES: &str = "SELECT DISTINCT root::text, EXISTS (SELECT FROM p
     WHERE a.atttypid IS NULL OR NOT o.collisdeterministic
        OR a.atttypid::regtype <> ALL ('{int2,int4,int8,text,varchar,bytea,date,timestamp,timestamptz}'::regtype[])";
 
-pub(super) struct Server {
+pub(crate) struct Server {
     /// The flag that names this database.
     side: &'static str,
-    pub(super) options: ConnectionOptions,
+    pub(crate) options: ConnectionOptions,
     connection: Connection,
+    process_id: i32,
 }
 
 /// Parses a connection string, and completes it from libpq's environment variables and password file.
-pub(super) fn parse(side: &'static str, url: &str) -> Result<ConnectionOptions> {
+pub(crate) fn parse(side: &'static str, url: &str) -> Result<ConnectionOptions> {
     let parsed = ConnectionOptions::parse(url).and_then(ConnectionOptions::with_environment);
     let mut options = parsed.map_err(|error| MigrateError::Server { side, error })?;
     // One of the databases is always read-only by default, but its server is still the primary.
@@ -42,12 +59,12 @@ pub(super) fn parse(side: &'static str, url: &str) -> Result<ConnectionOptions> 
 }
 
 impl Server {
-    pub(super) async fn open(side: &'static str, url: &str) -> Result<Server> {
+    pub(crate) async fn open(side: &'static str, url: &str) -> Result<Server> {
         Server::connect(side, parse(side, url)?, ConnectionMode::Sql).await
     }
 
     /// Opens another connection to the same database.
-    pub(super) async fn again(&self, mode: ConnectionMode) -> Result<Server> {
+    pub(crate) async fn again(&self, mode: ConnectionMode) -> Result<Server> {
         Server::connect(self.side, self.options.clone(), mode).await
     }
 
@@ -56,42 +73,67 @@ impl Server {
         named.set("application_name", "sextant migrate");
         let connection =
             Connection::open(&named, mode).await.map_err(|error| MigrateError::Server { side, error })?;
-        let mut server = Server { side, options, connection };
-        server.query("SET default_transaction_read_only = off; SET default_transaction_isolation = 'read committed'; SET synchronous_commit = on; SET timezone = 'UTC'").await?;
+        let mut server = Server { side, options, connection, process_id: 0 };
+        server.pin_settings().await?;
+        server.process_id = server.row("SELECT pg_backend_pid()").await?.text(0).parse().unwrap_or_default();
         Ok(server)
     }
 
-    pub(super) async fn close(self) {
+    async fn pin_settings(&mut self) -> Result<()> {
+        self.query(SETTINGS).await?;
+        self.query(LATER_SETTINGS).await?;
+        for sql in OPTIONAL_SETTINGS {
+            match self.connection.query(sql).await {
+                Ok(_) | Err(ClientError::Server(_)) => {}
+                Err(error) => return Err(self.failed(error)),
+            }
+        }
+        Ok(())
+    }
+
+    pub(crate) fn side(&self) -> &'static str {
+        self.side
+    }
+
+    pub(crate) fn process_id(&self) -> i32 {
+        self.process_id
+    }
+
+    pub(crate) fn connection(&mut self) -> &mut Connection {
+        &mut self.connection
+    }
+
+    pub(crate) async fn close(self) {
         self.connection.close().await;
     }
 
-    fn failed(&self, error: ClientError) -> MigrateError {
+    pub(crate) fn failed(&self, error: ClientError) -> MigrateError {
         MigrateError::Server { side: self.side, error }
     }
 
-    pub(super) fn major_version(&self) -> u32 {
+    pub(crate) fn major_version(&self) -> u32 {
         self.connection.major_version()
     }
 
-    pub(super) async fn query(&mut self, sql: &str) -> Result<Vec<Row>> {
+    pub(crate) async fn query(&mut self, sql: &str) -> Result<Vec<Row>> {
         self.connection.query(sql).await.map_err(|error| self.failed(error))
     }
 
     /// Returns the first column of each row.
-    pub(super) async fn column(&mut self, sql: &str) -> Result<Vec<String>> {
+    pub(crate) async fn column(&mut self, sql: &str) -> Result<Vec<String>> {
         Ok(self.query(sql).await?.iter().map(|row| row.text(0).to_owned()).collect())
     }
 
-    pub(super) async fn row(&mut self, sql: &str) -> Result<Row> {
+    pub(crate) async fn row(&mut self, sql: &str) -> Result<Row> {
         self.connection.query_row(sql).await.map_err(|error| self.failed(error))
     }
 
-    pub(super) async fn is_true(&mut self, condition: &str) -> Result<bool> {
+    pub(crate) async fn is_true(&mut self, condition: &str) -> Result<bool> {
         Ok(self.row(&format!("SELECT {condition}")).await?.flag(0))
     }
 
     /// Runs statements in the open transaction. If the server refuses them, they are undone and its message is returned.
-    pub(super) async fn attempt(&mut self, sql: &str) -> Result<std::result::Result<Vec<Row>, String>> {
+    pub(crate) async fn attempt(&mut self, sql: &str) -> Result<std::result::Result<Vec<Row>, String>> {
         self.query("SAVEPOINT attempt").await?;
         match self.connection.query(sql).await {
             Ok(rows) => self.query("RELEASE attempt").await.map(|_| Ok(rows)),
@@ -103,12 +145,12 @@ impl Server {
     }
 
     /// On a replication connection, starts a transaction that sees exactly the commits before the returned position.
-    pub(super) async fn begin_at_known_position(&mut self) -> Result<Lsn> {
+    pub(crate) async fn begin_at_known_position(&mut self) -> Result<Lsn> {
         self.connection.begin_at_known_position().await.map_err(|error| self.failed(error))
     }
 
     /// Returns the name of the publication and the slot with which this database is replicated. Slots are shared by all databases.
-    pub(super) fn replication_name(&self) -> String {
+    pub(crate) fn replication_name(&self) -> String {
         let spelled = |c: char| {
             if matches!(c, 'a'..='z' | '0'..='9' | '_') {
                 c.to_string()
@@ -122,12 +164,12 @@ impl Server {
             .collect()
     }
 
-    pub(super) async fn is_sextant(&mut self) -> Result<bool> {
+    pub(crate) async fn is_sextant(&mut self) -> Result<bool> {
         self.is_true("to_regclass('pg_catalog.sextant_subscriptions') IS NOT NULL").await
     }
 
     /// Returns whether a subscription is enabled, or `None` if this database does not have it.
-    pub(super) async fn subscription(&mut self, name: &str) -> Result<Option<bool>> {
+    pub(crate) async fn subscription(&mut self, name: &str) -> Result<Option<bool>> {
         let sql = format!(
             "SELECT subenabled FROM pg_subscription s JOIN pg_database d ON d.oid = s.subdbid WHERE d.datname = current_database() AND subname = {}",
             quote_literal(name)
@@ -135,7 +177,7 @@ impl Server {
         Ok(self.query(&sql).await?.first().map(|row| row.flag(0)))
     }
 
-    pub(super) async fn has_slot(&mut self) -> Result<bool> {
+    pub(crate) async fn has_slot(&mut self) -> Result<bool> {
         self.is_true(&format!(
             "EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = '{}')",
             self.replication_name()
@@ -143,7 +185,7 @@ impl Server {
         .await
     }
 
-    pub(super) async fn ensure_slot(&mut self) -> Result<()> {
+    pub(crate) async fn ensure_slot(&mut self) -> Result<()> {
         if !self.has_slot().await? {
             self.query(&format!(
                 "SELECT pg_create_logical_replication_slot('{}', 'pgoutput')",
@@ -154,7 +196,7 @@ impl Server {
         Ok(())
     }
 
-    pub(super) async fn rehashed_tables(&mut self) -> Result<Vec<(String, bool)>> {
+    pub(crate) async fn rehashed_tables(&mut self) -> Result<Vec<(String, bool)>> {
         Ok(self
             .query(REHASHED_TABLES)
             .await?
@@ -165,11 +207,11 @@ impl Server {
 
     /// Returns the names of the two publications, separated by a comma. The first has all tables. The second publishes the rehashed
     /// tables through their roots, so that the subscriber chooses their partitions.
-    pub(super) fn publications(&self) -> String {
+    pub(crate) fn publications(&self) -> String {
         format!("{0}, {0}_roots", self.replication_name())
     }
 
-    pub(super) async fn has_publication(&mut self) -> Result<bool> {
+    pub(crate) async fn has_publication(&mut self) -> Result<bool> {
         self.is_true(&format!(
             "EXISTS (SELECT FROM pg_publication WHERE pubname = '{}')",
             self.replication_name()
@@ -177,7 +219,7 @@ impl Server {
         .await
     }
 
-    pub(super) async fn ensure_publications(&mut self) -> Result<()> {
+    pub(crate) async fn ensure_publications(&mut self) -> Result<()> {
         let name = self.replication_name();
         if self.has_publication().await? {
             return Ok(());
@@ -190,7 +232,7 @@ impl Server {
     }
 
     /// Returns the tables whose updates and deletions cannot be replicated.
-    pub(super) async fn tables_without_identity(&mut self) -> Result<Vec<String>> {
+    pub(crate) async fn tables_without_identity(&mut self) -> Result<Vec<String>> {
         self.column(&format!(
             "SELECT format('%I.%I', n.nspname, c.relname) FROM {RELATIONS}
              WHERE {OF_USER} AND c.relkind = 'r' AND c.relpersistence = 'p' AND c.relreplident <> 'f' AND NOT EXISTS (
@@ -203,7 +245,7 @@ impl Server {
 
     /// Returns a table that has neither a key nor equality for all its columns, with the server's message. PostgreSQL cannot apply
     /// updates and deletions to such a table.
-    pub(super) async fn table_with_incomparable_rows(&mut self) -> Result<Option<(String, String)>> {
+    pub(crate) async fn table_with_incomparable_rows(&mut self) -> Result<Option<(String, String)>> {
         if self.is_sextant().await? {
             return Ok(None);
         }
@@ -221,7 +263,7 @@ impl Server {
     }
 
     /// Sets whether new sessions of this database are read-only by default.
-    pub(super) async fn set_read_only(&mut self, is_read_only: bool) -> Result<()> {
+    pub(crate) async fn set_read_only(&mut self, is_read_only: bool) -> Result<()> {
         let change = if is_read_only {
             "SET default_transaction_read_only = on"
         } else {
@@ -233,13 +275,13 @@ impl Server {
     }
 
     /// Commits a marker, and returns a position of the log that is behind all earlier commits.
-    pub(super) async fn mark_log(&mut self) -> Result<String> {
+    pub(crate) async fn mark_log(&mut self) -> Result<String> {
         self.query("SELECT pg_logical_emit_message(true, 'sextant_migrate', 'marker'::text)").await?;
         Ok(self.row("SELECT pg_current_wal_lsn()").await?.text(0).to_owned())
     }
 
     /// Returns how many bytes of log before `position` the subscriber has not confirmed.
-    pub(super) async fn unconfirmed_bytes(&mut self, position: &str) -> Result<u64> {
+    pub(crate) async fn unconfirmed_bytes(&mut self, position: &str) -> Result<u64> {
         let (name, position) = (self.replication_name(), quote_literal(position));
         let sql = format!(
             "SELECT greatest({position}::pg_lsn - confirmed_flush_lsn, 0)::int8 FROM pg_replication_slots WHERE slot_name = '{name}'"
