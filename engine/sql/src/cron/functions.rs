@@ -97,6 +97,16 @@ impl Tables<'_> {
         Ok(())
     }
 
+    fn check_schedule(&self, schedule: &str) -> SqlResult<()> {
+        Schedule::parse(schedule)?;
+        if Schedule::has_ignored_text(schedule) {
+            self.caller.queue_notice(Notice::warning(
+                "the end of the schedule is ignored: a schedule is one macro, or five fields that start with the minute",
+            ));
+        }
+        Ok(())
+    }
+
     /// Fails unless the caller may give a job to `user`.
     fn check_new_user(&self, user: &Datum) -> SqlResult<()> {
         if user.is_null() || *user == self.caller_name() || self.view.is_superuser(self.caller.role()) {
@@ -127,7 +137,7 @@ impl Tables<'_> {
     /// Creates a job, or replaces the role's job of the same name. Returns its ID.
     async fn schedule(&mut self, name: &Datum, new: Settings<'_>) -> SqlResult<Datum> {
         require(new.schedule, "schedule").and(require(new.command, "command"))?;
-        Schedule::parse(text(new.schedule))?;
+        self.check_schedule(text(new.schedule))?;
         self.check_new_user(new.user)?;
         let user = if new.user.is_null() { self.caller_name() } else { new.user.clone() };
         let database = match new.database {
@@ -164,7 +174,7 @@ impl Tables<'_> {
             return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, "no updates specified")
                 .hint("You must specify at least one job attribute to change when calling alter_job"));
         }
-        new.schedule.as_str().map(Schedule::parse).transpose()?;
+        new.schedule.as_str().map(|schedule| self.check_schedule(schedule)).transpose()?;
         self.check_new_user(new.user)?;
         let update = "UPDATE cron.job SET schedule = coalesce($1, schedule), command = coalesce($2, command),
                 database = coalesce($3, database), username = coalesce($4, username), active = coalesce($5, active)

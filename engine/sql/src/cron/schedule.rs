@@ -42,18 +42,24 @@ impl Schedule {
         })
     }
 
+    /// Whether a valid schedule has text after its last field. pg_cron ignores such text, so stored jobs can have it.
+    pub(super) fn has_ignored_text(text: &str) -> bool {
+        let fields = if text.trim_start().starts_with('@') { 1 } else { 5 };
+        text.split_ascii_whitespace().count() > fields
+    }
+
     fn from_lowercase(text: &str) -> Option<Schedule> {
         match text.split_ascii_whitespace().collect::<Vec<_>>()[..] {
-            ["@reboot" | "@restart"] => Some(Schedule::AtStart),
-            ["@yearly" | "@annually"] => Schedule::from_lowercase("0 0 1 1 *"),
-            ["@monthly"] => Schedule::from_lowercase("0 0 1 * *"),
-            ["@weekly"] => Schedule::from_lowercase("0 0 * * 0"),
-            ["@daily" | "@midnight"] => Schedule::from_lowercase("0 0 * * *"),
-            ["@hourly"] => Schedule::from_lowercase("0 * * * *"),
+            ["@reboot" | "@restart", ..] => Some(Schedule::AtStart),
+            ["@yearly" | "@annually", ..] => Schedule::from_lowercase("0 0 1 1 *"),
+            ["@monthly", ..] => Schedule::from_lowercase("0 0 1 * *"),
+            ["@weekly", ..] => Schedule::from_lowercase("0 0 * * 0"),
+            ["@daily" | "@midnight", ..] => Schedule::from_lowercase("0 0 * * *"),
+            ["@hourly", ..] => Schedule::from_lowercase("0 * * * *"),
             [count, "second" | "seconds"] => number(count)
                 .filter(|count| (1..60).contains(count))
                 .map(|count| Schedule::Interval(count.into())),
-            [minutes, hours, days, months, weekdays] => {
+            [minutes, hours, days, months, weekdays, ..] => {
                 let day = |item| if item == "$" { Some(LAST_DAY) } else { range(item, (1, 31), &[]) };
                 let of_week = field(weekdays, |item| range(item, (0, 7), &WEEKDAYS))?;
                 Some(Schedule::Calendar(Calendar {

@@ -38,12 +38,21 @@ fn the_last_match_excludes_the_start_of_the_period() {
 }
 
 #[test]
+fn text_after_the_last_field_is_ignored() {
+    for (text, meaning) in
+        [("0 3 * * * *", "0 3 * * *"), ("0 3 * * 1 # weekly", "0 3 * * 1"), ("@daily 5", "@daily")]
+    {
+        assert_eq!(Schedule::parse(text).unwrap(), Schedule::parse(meaning).unwrap(), "{text}");
+    }
+}
+
+#[test]
 fn invalid_schedules_are_refused() {
     assert_eq!(Schedule::parse("59 Seconds").ok(), Some(Schedule::Interval(59)));
     let fields =
         ["60 * * * *", "* * 0 * *", "* * * * 8", "5-1 * * * *", "*/0 * * * *", "5/2 * * * *", "$ * * * *"];
     let others =
-        ["", "* * * *", "* * * * * *", "1, * * * *", "0 seconds", "60 seconds", "1 minute", "@often"];
+        ["", "* * * *", "5 seconds *", "1, * * * *", "0 seconds", "60 seconds", "1 minute", "@often"];
     for text in fields.into_iter().chain(others) {
         assert!(Schedule::parse(text).is_err(), "{text}");
     }
