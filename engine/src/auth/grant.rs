@@ -20,6 +20,7 @@ use super::key_handoff;
 
 /// The role setting whose change revokes a role's grants.
 const GENERATION: &str = "sextant.login_generation";
+const READ_ONLY: &str = "default_transaction_read_only";
 /// The longest text of a grant. It must fit into a message before authentication.
 const TEXT_BYTES_MAX: usize = 9_000;
 /// How long a login waits for storage to deliver the secret. It then goes on without a grant.
@@ -95,6 +96,18 @@ impl Grantor {
     }
 }
 
+/// Returns whether a new login would differ from a granted one in being read-only by default. Administrators stop or
+/// allow writes by changing that default and ending all connections, which an idle pooled client does not have.
+pub(super) fn has_other_access_mode(login: &LoginInfo, granted: &[(String, String)]) -> bool {
+    let is_read_only = |settings: &[(String, String)]| {
+        let last = settings.iter().rfind(|(name, _)| name.eq_ignore_ascii_case(READ_ONLY));
+        last.is_some_and(|(_, value)| {
+            value.eq_ignore_ascii_case("on") || value.starts_with(['t', 'T', 'y', 'Y', '1'])
+        })
+    };
+    is_read_only(&login.settings) != is_read_only(granted)
+}
+
 fn text_of(login: &LoginInfo) -> Option<String> {
     let grant = Grant { role: login.role, settings: login.settings.clone() };
     serde_json::to_string(&grant).ok().filter(|text| text.len() <= TEXT_BYTES_MAX)
@@ -119,6 +132,15 @@ mod tests {
                 .map(|(name, value)| ((*name).to_owned(), (*value).to_owned()))
                 .collect(),
         }
+    }
+
+    #[test]
+    fn only_the_effective_read_only_default_counts() {
+        let (on, off) = ((READ_ONLY, "on"), (READ_ONLY, "off"));
+        assert!(has_other_access_mode(&login(&[on]), &[]));
+        assert!(has_other_access_mode(&login(&[]), &login(&[on]).settings));
+        assert!(!has_other_access_mode(&login(&[on, off]), &[]));
+        assert!(!has_other_access_mode(&login(&[(READ_ONLY, "true")]), &login(&[on]).settings));
     }
 
     #[test]

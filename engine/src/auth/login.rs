@@ -14,7 +14,7 @@ use sextant_values::password::{Key, Scram, Verifier, hmac_sha256, md5_hex};
 use sextant_values::{SqlError, SqlResult, now_micros};
 use subtle::ConstantTimeEq;
 
-use super::grant::Grantor;
+use super::grant::{Grantor, has_other_access_mode};
 use super::rules::{ClientCertificate, ConnectionAttempt, MatchContext, Method, Network};
 use super::scram::Mechanism;
 use super::{Authenticator, metrics, needs_passwords, scram, tls};
@@ -249,6 +249,11 @@ impl Authenticator {
             return Err(refused(LoginFailure::NoRole, format!("role \"{}\" does not exist", claim.user)));
         }
         login.check_can_login().map_err(|error| Stop::Refused(LoginFailure::NoLogin, error))?;
+        if granted_settings.as_ref().is_some_and(|granted| has_other_access_mode(&login, granted)) {
+            let message = "terminating connection because default_transaction_read_only has changed for its role or database";
+            let hint = "Connect again. Commits that were acknowledged are safe.";
+            return Err(Stop::Wire(Failure::Fatal(SqlError::new(codes::ADMIN_SHUTDOWN, message).hint(hint))));
+        }
         let login = LoginInfo { settings: granted_settings.unwrap_or(login.settings), ..login };
         Ok(Authenticated { login, client_key, is_resumed })
     }
