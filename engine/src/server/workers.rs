@@ -14,7 +14,7 @@ use super::{Server, connection};
 use crate::session::{Interrupt, Session, accounted};
 
 /// The settings of a worker, which override those of its role and database.
-const SETTINGS: [(&str, &str); 10] = [
+const SETTINGS: [(&str, &str); 14] = [
     ("session_replication_role", "replica"),
     ("default_transaction_read_only", "off"),
     ("default_transaction_isolation", "read committed"),
@@ -22,6 +22,10 @@ const SETTINGS: [(&str, &str); 10] = [
     ("row_security", "off"),
     ("datestyle", "ISO, MDY"),
     ("intervalstyle", "postgres"),
+    ("extra_float_digits", "1"),
+    ("array_nulls", "on"),
+    ("xmloption", "content"),
+    ("gin_fuzzy_search_limit", "0"),
     ("statement_timeout", "0"),
     ("transaction_timeout", "0"),
     ("lock_timeout", "0"),

@@ -6,6 +6,8 @@ use std::ops::Deref;
 use std::sync::Arc;
 use std::time::Duration;
 
+use sextant_client::quote_identifier;
+use sextant_sql::catalog::{CatalogSnapshot, ObjectAddress, PrivilegeSet};
 use sextant_sql::{
     CopyIn, Database, OpenDatabase, ParsedStatement, PreparedPlan, SessionContext, StatementKind,
 };
@@ -28,10 +30,41 @@ fn owner_context<'a>(
     table.map(|table| context.restricted_to_owner_of(&db.catalog.snapshot_for(txn), table)).transpose()
 }
 
+/// Whether a role that is no superuser can create objects in a schema. Predefined roles count only through their members.
+fn is_open_to_users(view: &CatalogSnapshot, schema: u32) -> bool {
+    let on = ObjectAddress::Schema(schema);
+    view.roles().filter(|role| !role.superuser && !role.name.starts_with("pg_")).any(|role| {
+        view.has_privs_of(role.oid, view.owner_of(on))
+            || view.privileges_on(role.oid, on).contains(PrivilegeSet::CREATE)
+    })
+}
+
 impl Session {
     pub(crate) fn become_subscription_worker(&mut self) {
         self.context.applies_subscription = true;
         self.refresh();
+    }
+
+    /// Returns the search path of a new session of a table's owner, on which the table's functions may rely. `pg_catalog` is
+    /// implicitly first, and a superuser gets no schema in which another role could capture a name.
+    pub(crate) fn search_path_of_owner(&self, view: &CatalogSnapshot, table: u32) -> String {
+        let owner = view.owner_of(ObjectAddress::Relation(table, 0));
+        let mut login = SessionContext::clone(&self.context);
+        login.use_login_search_path(view, owner);
+        let is_safe = |schema: u32| !(view.is_superuser(owner) && is_open_to_users(view, schema));
+        let names = login.session().search_path.iter().map(String::as_str);
+        let kept = names.filter(|name| *name != "pg_catalog" && view.namespace(name).is_some_and(is_safe));
+        kept.map(quote_identifier).collect::<Vec<_>>().join(", ")
+    }
+
+    /// Sets the search path for the following statements of the transaction.
+    pub(crate) fn use_search_path(&mut self, path: &str) -> SqlResult<()> {
+        let is_current = self.settings.lock().get("search_path") == path;
+        if !is_current {
+            self.apply_server_default("search_path", path)?;
+            self.refresh();
+        }
+        Ok(())
     }
 
     /// Returns what the SQL layer needs to run statements of its own in the open transaction, which is started if necessary.
@@ -131,6 +164,8 @@ impl Session {
 
     /// Commits the open transaction, if there is one, and waits until that is durable.
     pub(crate) async fn commit_work(&mut self) -> SqlResult<()> {
+        // Deferred triggers run as the session's own role, so they must not get the path of another.
+        self.use_search_path("")?;
         let Some(mut txn) = self.block.txn.take() else { return Ok(()) };
         let commit = async {
             sextant_sql::run_pre_commit(&self.db, &self.context, &mut txn).await?;

@@ -117,6 +117,10 @@ async fn copy_table(
         if remote.columns.is_empty() { String::new() } else { format!("({})", remote.column_list()) };
     let sql = format!("COPY {} {columns} FROM STDIN", qualified_name(&table.schema, &table.name));
     let as_owner_of = untrusted_table(&worker.session.catalog_snapshot(), table.oid);
+    let search_path = worker
+        .session
+        .search_path_of_owner(&worker.session.catalog_snapshot(), as_owner_of.unwrap_or(table.oid));
+    worker.session.use_search_path(&search_path)?;
     let mut load = worker.session.start_load(&sql, as_owner_of).await?;
     publisher.start_copy(&remote.copy_statement()).await.map_err(failed)?;
     let (mut chunk, mut received) = (Vec::with_capacity(2 * CHUNK_BYTES), 0);

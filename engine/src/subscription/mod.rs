@@ -8,12 +8,14 @@
 //! | `schedule` | decides which changes are left out or share a statement |
 //! | `targets` | maps the publisher's tables to local ones |
 //! | `target` | turns changed rows into a statement on the local table |
+//! | `identity` | decides how the row of an UPDATE or DELETE is found |
 //!
 //! Invariants: the publisher's position is stored by the transaction that applies the changes, and a table's position by the one
 //! that copies it. A position is reported to the publisher only when it is durable. So no crash loses or repeats a change.
 
 mod apply;
 mod copy;
+mod identity;
 mod metrics;
 mod schedule;
 mod target;

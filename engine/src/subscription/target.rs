@@ -13,6 +13,7 @@ use sextant_values::{
     Datum, FormatContext, SqlError, SqlResult, SqlType, decode_binary, decode_text, sqlstate, to_text,
 };
 
+use super::identity::Identity;
 use super::schedule::Combining;
 use crate::session::Session;
 
@@ -35,11 +36,10 @@ pub(super) struct Target {
     pub(super) applies_from: Option<Lsn>,
     /// The local position of each remote column.
     columns: Vec<usize>,
-    /// The remote columns by which a row is found.
-    pub(super) key: Vec<usize>,
-    /// The unique index on `key`, if there is one.
-    key_index: Option<Arc<IndexInfo>>,
+    pub(super) identity: Identity,
     pub(super) as_owner_of: Option<u32>,
+    /// The search path for the table's functions.
+    pub(super) search_path: String,
     pub(super) statements: foldhash::HashMap<Vec<u8>, Arc<PreparedPlan>>,
 }
 
@@ -56,7 +56,8 @@ fn unusable(message: String) -> SqlError {
 }
 
 impl Target {
-    pub(super) fn new(view: Arc<CatalogSnapshot>, remote: &Relation, subscription: u32) -> SqlResult<Target> {
+    pub(super) fn new(session: &Session, remote: &Relation, subscription: u32) -> SqlResult<Target> {
+        let view = session.catalog_snapshot();
         let table = subscription_target(&view, &remote.schema, &remote.name)?;
         let position = |name: &str| {
             let missing = || {
@@ -75,21 +76,13 @@ impl Target {
             .filter(|_| applies_from.is_some())
             .map(|column| position(&column.name))
             .collect::<SqlResult<_>>()?;
-        let identity: Vec<usize> = (0..columns.len()).filter(|n| remote.columns[*n].is_key).collect();
-        let index = view
-            .replica_identity_key(&table)
-            .or(table.primary_key().filter(|index| !index.timing.is_deferrable()));
-        let in_identity = |local: usize| identity.iter().copied().find(|n| columns[*n] == local);
-        let unique_key: Option<Vec<usize>> = index
-            .and_then(|index| index.plain_columns())
-            .and_then(|key| key.into_iter().map(in_identity).collect());
-        let key_index = index.filter(|_| unique_key.is_some()).cloned();
+        let as_owner_of = untrusted_table(&view, table.oid);
         Ok(Target {
-            as_owner_of: untrusted_table(&view, table.oid),
+            identity: Identity::new(&view, &table, remote, &columns),
+            search_path: session.search_path_of_owner(&view, as_owner_of.unwrap_or(table.oid)),
+            as_owner_of,
             applies_from,
             columns,
-            key: unique_key.unwrap_or(identity),
-            key_index,
             statements: foldhash::HashMap::default(),
             table,
             view,
@@ -115,7 +108,7 @@ impl Target {
             return Combining::Never;
         }
         let constraints = self.table.indexes.iter().filter(|index| index.unique || index.exclusion.is_some());
-        let has_only_key = self.key_index.is_some() && constraints.count() == 1;
+        let has_only_key = self.identity.index.is_some() && constraints.count() == 1;
         let identity = (0..remote.columns.len()).filter(|n| remote.columns[*n].is_key);
         if is_recorded {
             Combining::InOrder
@@ -135,7 +128,7 @@ impl Target {
                 .plain_columns()
                 .and_then(|key| key.into_iter().map(remote_column).collect::<Option<Vec<_>>>());
             let Some(sent) = sent else { continue };
-            let is_key_index = self.key_index.as_ref().is_some_and(|key| key.oid == index.oid);
+            let is_key_index = self.identity.index.as_ref().is_some_and(|key| key.oid == index.oid);
             for is_lookup in [false, true].into_iter().filter(|is_lookup| is_key_index || !is_lookup) {
                 let key_of = |change: &RowChange<'_>| {
                     let (values, mut key) = (change.old.as_ref().or(change.new.as_ref())?, Vec::new());
@@ -189,7 +182,7 @@ impl Target {
             .old
             .as_ref()
             .or(change.new.as_ref())
-            .filter(|row| !self.key.is_empty() && row.len() == self.columns.len())
+            .filter(|row| !self.identity.columns.is_empty() && row.len() == self.columns.len())
         else {
             return String::new();
         };
@@ -201,11 +194,12 @@ impl Target {
                 .collect(),
             _ => "null".to_owned(),
         };
-        let names: Vec<&str> = self.key.iter().map(|n| remote.columns[*n].name.as_str()).collect();
+        let names: Vec<&str> =
+            self.identity.columns.iter().map(|n| remote.columns[*n].name.as_str()).collect();
         format!(
             " with key ({})=({})",
             names.join(", "),
-            self.key.iter().map(value).collect::<Vec<String>>().join(", ")
+            self.identity.columns.iter().map(value).collect::<Vec<String>>().join(", ")
         )
     }
 
@@ -213,7 +207,7 @@ impl Target {
     fn roles(&self, action: RowAction, old: &[Value<'_>], new: &[Value<'_>], keeps_key: bool) -> Vec<u8> {
         let mut shape = Vec::with_capacity(self.columns.len() + 2);
         shape.resize(self.columns.len(), 0);
-        for n in self.key.iter().filter(|_| action != RowAction::Insert) {
+        for n in self.identity.columns.iter().filter(|_| action != RowAction::Insert) {
             shape[*n] = if old[*n] == Value::Null { IS_NULL } else { IS_COMPARED };
         }
         let is_assignable =
@@ -237,23 +231,18 @@ impl Target {
         let assigned: Vec<String> = self.having(shape, IS_ASSIGNED).map(name).collect();
         let parameters: Vec<String> =
             (1..=assigned.len() * rows).map(|number| format!("${number}")).collect();
-        let comparisons =
-            self.having(shape, IS_COMPARED).zip(assigned.len() + 1..).map(|(n, number)| match self.ty(n) {
-                ty if self.key_index.is_some()
-                    || (ty.element().unwrap_or(ty).is_comparable() && !ty.is_row()) =>
-                {
-                    format!("{} = ${number}", name(n))
-                }
-                _ => format!("{}::text = ${number}::text", name(n)),
-            });
+        let comparisons = self
+            .having(shape, IS_COMPARED)
+            .zip(assigned.len() + 1..)
+            .map(|(n, number)| self.identity.comparison(&name(n), self.ty(n), number));
         // IS NULL alone also holds for a row value whose fields are all NULL.
         let nulls = self
             .having(shape, IS_NULL)
             .map(|n| format!("{}{} IS NULL", name(n), if self.ty(n).is_row() { "::text" } else { "" }));
-        let (table, matches) = (self.name(), comparisons.chain(nulls).collect::<Vec<_>>().join(" AND "));
-        // Without a unique key, equal rows cannot be told apart, and each has a change of its own.
+        let (table, terms) = (self.name(), comparisons.chain(nulls).collect::<Vec<_>>());
+        let matches = if terms.is_empty() { "true".to_owned() } else { terms.join(" AND ") };
         let condition = match () {
-            () if self.key_index.is_some() => matches,
+            () if !self.identity.is_whole_row => matches,
             () if self.table.partitioning.is_none() => {
                 format!("ctid = (SELECT ctid FROM {table} WHERE {matches} LIMIT 1)")
             }
@@ -304,11 +293,15 @@ impl Target {
                 "the publisher sent a row that does not match its table's description",
             ));
         }
-        if action != RowAction::Insert && self.key.is_empty() {
-            return Err(unusable(
-                "the publisher sent no replica identity by which the row could be found".to_owned(),
+        if action != RowAction::Insert {
+            self.identity.check(change, old)?;
+        } else if let Some(n) = new.iter().position(|value| *value == Value::Unchanged) {
+            let name = &self.table.columns[self.columns[n]].name;
+            return Err(unusable(format!("the publisher did not send column \"{name}\" of a new row")).detail(
+                "PostgreSQL leaves out a large value if an UPDATE moves its row into a row filter, unless the table has REPLICA IDENTITY FULL.",
             ));
         }
+        session.use_search_path(&self.search_path)?;
         let mut shape = self.roles(action, old, new, action == RowAction::Update && change.old.is_none());
         shape.extend([action as u8, changes.len() as u8]);
         if action == RowAction::Update && self.having(&shape, IS_ASSIGNED).next().is_none() {

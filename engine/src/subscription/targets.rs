@@ -15,10 +15,30 @@ use super::schedule::Combining;
 use super::target::{Target, untrusted_table};
 use crate::session::Session;
 
+/// The start of the names of the subscriptions of `sextant migrate`. Their tables are exact copies, so a missing row means that data
+/// has been lost. Other subscriptions skip its change, as in PostgreSQL.
+const MIGRATION_PREFIX: &str = "sextant_migrate";
+
 /// The tables that the publisher has described, by their OID there.
 pub(super) struct Targets {
     subscription: (u32, String),
     tables: foldhash::HashMap<u32, (Relation, Option<Target>)>,
+}
+
+/// Fails if an UPDATE or DELETE has changed several rows, or none although it `needs_row`. The caller then rolls back.
+fn check_row_count(count: u64, needs_row: bool) -> SqlResult<()> {
+    let (message, detail) = match count {
+        0 if needs_row => (
+            "the row that the publisher changed does not exist here".to_owned(),
+            "The table differs from the publisher's, or a trigger has suppressed the change.",
+        ),
+        0 | 1 => return Ok(()),
+        _ => (
+            format!("the key that the publisher sent matches {count} rows"),
+            "No row was changed. The key is not unique here, or it has a generated column that is not published.",
+        ),
+    };
+    Err(SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message).detail(detail))
 }
 
 impl Targets {
@@ -45,13 +65,15 @@ impl Targets {
         };
         let (remote, known) = self.tables.get_mut(&oid).ok_or_else(undescribed)?;
         if known.as_ref().is_none_or(|target| target.view.version != session.catalog_version()) {
-            let mut target = Target::new(session.catalog_snapshot(), remote, self.subscription.0)?;
+            let mut target = Target::new(session, remote, self.subscription.0)?;
             let owner = |target: &Target| {
                 target.as_owner_of.map(|oid| target.view.owner_of(ObjectAddress::Relation(oid, 0)))
             };
             let is_same = |old: &Target| {
                 Arc::ptr_eq(&old.table, &target.table)
-                    && old.key == target.key
+                    && old.identity.columns == target.identity.columns
+                    && old.identity.is_whole_row == target.identity.is_whole_row
+                    && old.search_path == target.search_path
                     && owner(old) == owner(&target)
             };
             target.statements = known.take().filter(is_same).map(|old| old.statements).unwrap_or_default();
@@ -117,12 +139,18 @@ impl Targets {
         commit: Lsn,
     ) -> SqlResult<()> {
         let Some(change) = changes.first() else { return Ok(()) };
+        let needs_row = self.subscription.1.starts_with(MIGRATION_PREFIX);
         loop {
             let (remote, target) = self.resolve(session, change.relation)?;
             if target.applies_from.is_none_or(|from| commit < from) {
                 return Ok(());
             }
-            let applied = target.apply(session, action, changes).await;
+            let applied = match target.apply(session, action, changes).await {
+                Ok(Some(count)) if action != RowAction::Insert => {
+                    check_row_count(count, needs_row).map(|()| Some(count))
+                }
+                other => other,
+            };
             let described = || {
                 let verb = ["INSERT", "UPDATE", "DELETE"][action as usize];
                 format!(
@@ -174,6 +202,7 @@ impl Targets {
             names.join(", "),
             if restarts_identity { " RESTART IDENTITY" } else { "" }
         );
+        session.use_search_path("")?;
         let plan = session.prepare_plan(&sql, &[], as_owner_of).await?;
         session
             .run_plan(&plan, Vec::new(), as_owner_of)
