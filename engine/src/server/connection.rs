@@ -301,6 +301,10 @@ pub(super) fn open(
     for (name, value) in &parameters.settings {
         session.apply_startup_setting(name, value)?;
     }
+    if parameters.is_replication {
+        // A subscriber chooses its protocol and its catalog queries by the reported version.
+        session.set_server_setting("sextant.postgres_version", "15");
+    }
     Ok(session)
 }
 
