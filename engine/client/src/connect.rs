@@ -12,10 +12,19 @@ use crate::options::Host;
 use crate::{ClientError, ClientResult, Connection, ConnectionOptions, tls};
 
 /// With these settings, the text of a value is exact and means the same on every server, no row is hidden, and no long copy is
-/// cancelled.
-const SESSION_SETTINGS: &str = "SET search_path = ''; SET datestyle = ISO; SET intervalstyle = postgres; SET extra_float_digits = 3; \
-    SET bytea_output = hex; SET lc_monetary = 'C'; SET standard_conforming_strings = on; SET row_security = off; SET statement_timeout = 0; \
-    SET idle_in_transaction_session_timeout = 0";
+/// cancelled or waits for a safe snapshot. The startup packet sets the encoding.
+const SESSION_SETTINGS: &str = "SET statement_timeout = 0; SET lock_timeout = 0; SET idle_in_transaction_session_timeout = 0; \
+    SET search_path = ''; SET datestyle = ISO; SET intervalstyle = postgres; SET extra_float_digits = 3; SET bytea_output = hex; \
+    SET lc_monetary = 'C'; SET standard_conforming_strings = on; SET row_security = off; \
+    SET default_transaction_isolation = 'read committed'";
+
+/// Pins further settings on the servers that have them. This takes a snapshot, so it runs after the isolation level is set. A
+/// publisher that is busy decoding sends a keepalive only after half of `wal_sender_timeout`, so a long one is as harmful as a short one.
+const OPTIONAL_SETTINGS: &str = "SELECT pg_catalog.set_config(name, setting, false) \
+    FROM (VALUES ('transaction_timeout', '0'), ('idle_session_timeout', '0'), ('tcp_user_timeout', '0'), ('wal_sender_timeout', '60s'), \
+        ('exit_on_error', 'off'), ('quote_all_identifiers', 'off'), ('array_nulls', 'on'), ('transform_null_equals', 'off'), \
+        ('xmloption', 'content'), ('gin_fuzzy_search_limit', '0')) AS pinned (name, setting) \
+    WHERE pg_catalog.current_setting(name, true) IS NOT NULL";
 
 /// With these probes, a connection to a host that has vanished fails within a minute.
 const KEEPALIVE: TcpKeepalive = TcpKeepalive::new()
@@ -68,6 +77,7 @@ async fn open_host(
         opened => opened?,
     };
     connection.query(SESSION_SETTINGS).await?;
+    connection.query(OPTIONAL_SETTINGS).await?;
     let is_unsuitable = match options.get("target_session_attrs") {
         Some("read-write") => connection.query_value("SHOW transaction_read_only").await? == "on",
         Some("primary") => connection.query_value("SELECT pg_catalog.pg_is_in_recovery()").await? == "t",
