@@ -86,7 +86,9 @@ pub(crate) async fn run(function: F, args: &[Datum], cx: &mut ExecCx<'_>) -> Sql
         (F::DropSlot, [name]) => log.drop_slot(text(name), pid, false).await.map(|()| void())?,
         (F::AdvanceSlot, [name, to]) => {
             let to = lsn_argument(to).unwrap_or(Lsn::ZERO).min(cx.db.txns.pool().store().vdl());
-            vec![name.clone(), lsn_to_datum(advance(&log.acquire_slot(text(name), pid)?, to).await?.0)]
+            let slot = log.acquire_slot(text(name), pid)?;
+            slot.check_database(cx.db.changes.database_oid())?;
+            vec![name.clone(), lsn_to_datum(advance(&slot, to).await?.0)]
         }
         (F::EmitText | F::EmitBytes, [is_transactional, prefix, content]) => {
             let content = if let Datum::Bytea(bytes) = content { bytes } else { text(content).as_bytes() };

@@ -125,9 +125,11 @@ fn senders(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
     Ok(rows)
 }
 
-/// Computes `pg_replication_slots`. A slot holds back neither vacuum nor redo, so it has no `xmin`, and restarts at its position.
+/// Computes `pg_replication_slots`. A slot holds back neither vacuum nor redo, so it has no `xmin`.
 fn slots(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let log = &seen.cx.db()?.changes.log;
     let row = |slot: SlotInfo| {
+        let restart = log.restart_lsn(&slot);
         let room = i64::try_from(slot.limit_bytes.saturating_sub(slot.retained_bytes))
             .ok()
             .filter(|_| !slot.is_lost);
@@ -140,13 +142,13 @@ fn slots(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<V
             ("temporary", Datum::Bool(slot.is_temporary)),
             ("active", Datum::Bool(slot.active_pid.is_some())),
             ("active_pid", slot.active_pid.map_or(Datum::Null, Datum::Int4)),
-            ("restart_lsn", if slot.is_lost { Datum::Null } else { lsn(slot.confirmed) }),
+            ("restart_lsn", restart.map_or(Datum::Null, lsn)),
             ("confirmed_flush_lsn", lsn(slot.confirmed)),
             ("wal_status", Datum::text(if slot.is_lost { "lost" } else { "reserved" })),
             ("safe_wal_size", room.map_or(Datum::Null, Datum::Int8)),
         ])
     };
-    Ok(seen.cx.db()?.changes.log.slots().into_iter().map(row).collect())
+    Ok(log.slots().into_iter().map(row).collect())
 }
 
 fn receiver(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {

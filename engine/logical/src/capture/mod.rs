@@ -1,7 +1,7 @@
 //! Records the changes that statements make, for the slots of their database.
 //!
-//! Invariant: a transaction has its ID before it asks whether a change is recorded. A new slot waits for all transactions with an
-//! ID, so it gets either all changes of a transaction or none.
+//! Invariant: a transaction has its ID before it asks whether a change is recorded. A new slot waits for all transactions of its
+//! database with an ID, so it gets either all changes of a transaction or none.
 
 mod table;
 

@@ -42,6 +42,7 @@ impl ChangeLog {
     async fn maintain(&self, directory: Directory) -> Result<(), StorageError> {
         self.rotate_if_due(directory).await?;
         self.give_up_slots(directory).await?;
+        self.advance_restart_positions();
         self.save_positions(directory).await?;
         self.txns.release_commit_order(self.delivered_up_to());
         self.reclaim(directory).await

@@ -7,6 +7,7 @@
 //! | `append` | writes a transaction's changes |
 //! | `read` | returns transactions in commit order |
 //! | `slots` | creates, uses and drops slots |
+//! | `restart` | decides when a slot's `restart_lsn` advances |
 //! | `maintain` | the background task: starts and frees segments, saves positions, enforces the size limit |
 //!
 //! An entry's key starts with its position, which is the end of the volume's log when the entry was started. A transaction's last
@@ -17,6 +18,7 @@ mod append;
 mod directory;
 mod maintain;
 mod read;
+mod restart;
 mod segment;
 mod slots;
 
@@ -190,7 +192,7 @@ impl State {
 
     /// Returns the position at which the search for the commits above `position` starts, unless its segment has been retired.
     fn scan_start(&self, position: Lsn) -> Option<Lsn> {
-        // The segment may refer to one that was freed before the slot existed. The slot's creation has waited for the transactions
+        // The segment may refer to one that was freed before the slot existed. The slot's creation has waited for its database's transactions
         // with entries there, so it needs none of them.
         let scan_from = Lsn(self.segments[self.segment_index(position)?].stored.scan_from);
         Some(scan_from.max(self.segments[0].start))

@@ -12,6 +12,7 @@ use sextant_tables::txn::Transaction;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::directory::Directory;
+use super::restart::{Candidate, Observation};
 use super::segment::StoredSegment;
 use super::{ChangeLog, State, storage_error};
 use crate::Plugin;
@@ -35,6 +36,9 @@ pub(super) struct StoredSlot {
     plugin: Plugin,
     /// The LSN up to which the consumer has all commits.
     confirmed: u64,
+    /// The `restart_lsn`, which is zero if an earlier release wrote the entry.
+    #[serde(default)]
+    restart: u64,
     /// Whether the slot exceeded the size limit, so that changes are missing.
     pub(super) is_lost: bool,
 }
@@ -47,6 +51,7 @@ pub(super) struct Slot {
     owner: Option<i32>,
     /// The session that is using the slot.
     user: Option<i32>,
+    next_restart: Option<Candidate>,
     sender: Option<SenderProgress>,
 }
 
@@ -100,7 +105,14 @@ pub struct ActiveSlot {
 
 impl Slot {
     pub(super) fn loaded(stored: StoredSlot) -> Slot {
-        Slot { saved: Some(Lsn(stored.confirmed)), stored, owner: None, user: None, sender: None }
+        Slot {
+            saved: Some(Lsn(stored.confirmed)),
+            stored,
+            owner: None,
+            user: None,
+            next_restart: None,
+            sender: None,
+        }
     }
 
     pub(super) fn confirmed(&self) -> Lsn {
@@ -187,7 +199,29 @@ impl ChangeLog {
         state.slots.iter().map(info).collect()
     }
 
-    /// Creates a slot in the database of `catalog`, and returns its position. This waits for the transactions that have written,
+    /// Returns a position below the slot's own, and below every change that it has yet to deliver. A lost slot has none.
+    pub fn restart_lsn(&self, slot: &SlotInfo) -> Option<Lsn> {
+        let restart = self.state.lock().slots.get(&slot.name)?.stored.restart;
+        // The slot may have advanced since it was listed, and consumers take zero for an invalid position.
+        (!slot.is_lost).then_some(Lsn(restart.min(slot.confirmed.0.saturating_sub(1)).max(1)))
+    }
+
+    /// Advances the restart positions in memory. Each is saved together with its slot's position.
+    pub(super) fn advance_restart_positions(&self) {
+        let seen = Observation {
+            log_end_before: self.pool().store().last(),
+            writers: self.txns.running_writers(),
+            log_end_after: self.pool().store().last(),
+            last_commit: Lsn(self.last_commit.load(Relaxed)),
+        };
+        for slot in self.state.lock().slots.values_mut() {
+            if let Some(position) = seen.advance(&mut slot.next_restart, Lsn(slot.stored.confirmed)) {
+                slot.stored.restart = slot.stored.restart.max(position.0);
+            }
+        }
+    }
+
+    /// Creates a slot in the database of `catalog`, and returns its position. This waits for its transactions that have written,
     /// because their earlier changes may not have been recorded.
     pub async fn create_slot(
         self: &Arc<Self>,
@@ -204,7 +238,7 @@ impl ChangeLog {
         catalog.enable_logical_replication().await?;
         let directory = self.ensure_storage().await.map_err(storage_error)?;
         let mut slot = self.add_slot(new, catalog.view(None).current_database_oid())?;
-        txn.wait_for_running_writers().await?;
+        txn.wait_for_writers_of_database().await?;
         let position = if new.takes_snapshot { txn.snapshot_lsn() } else { self.vdl() };
         slot.confirm(position);
         let _ordered = self.directory.lock().await;
@@ -255,12 +289,20 @@ impl ChangeLog {
             )
             .hint(format!("A volume can have {SLOTS_MAX} slots. Drop one that is no longer needed.")));
         }
-        let stored = StoredSlot { database, plugin: new.plugin, confirmed: self.vdl().0, is_lost: false };
+        let confirmed = self.vdl().0;
+        let stored = StoredSlot {
+            database,
+            plugin: new.plugin,
+            confirmed,
+            restart: confirmed.saturating_sub(1),
+            is_lost: false,
+        };
         let slot = Slot {
             stored,
             saved: None,
             owner: new.is_temporary.then_some(new.pid),
             user: Some(new.pid),
+            next_restart: None,
             sender: None,
         };
         state.slots.insert(name.clone(), slot);
@@ -366,7 +408,8 @@ impl ActiveSlot {
         self.with(|slot| slot.sender = Some(progress));
     }
 
-    pub(crate) fn check_database(&self, database: u32) -> SqlResult<()> {
+    /// Fails with 55000 unless the slot belongs to the database with this OID.
+    pub fn check_database(&self, database: u32) -> SqlResult<()> {
         match self.database == database {
             true => Ok(()),
             false => Err(SqlError::new(

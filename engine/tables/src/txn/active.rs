@@ -1,8 +1,8 @@
 //! Tracks in-progress transactions that have an id, and lets others wait for them to end.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use foldhash::HashMap;
 use parking_lot::Mutex;
@@ -10,13 +10,15 @@ use roaring::RoaringTreemap;
 use sextant_redo::{Lsn, PageId};
 use tokio::sync::Notify;
 
-use super::{LockOwner, Outcome, TxId};
+use super::{DatabaseNumber, LockOwner, Outcome, TxId};
 
 /// An in-progress transaction that has an id.
 #[derive(Debug)]
 pub(crate) struct ActiveTxn {
     pub(crate) id: TxId,
     pub(crate) owner: LockOwner,
+    /// The transaction's database. It is set before the first write, and is unknown if an earlier writer prepared the transaction.
+    pub(super) database: OnceLock<DatabaseNumber>,
     /// The page and offset of the transaction's slot in the commit table.
     pub(crate) slot: (PageId, usize),
     /// The LSN of the commit record, or 0 until that is appended.
@@ -32,6 +34,7 @@ impl ActiveTxn {
         Arc::new(ActiveTxn {
             id,
             owner,
+            database: OnceLock::new(),
             slot,
             commit: AtomicU64::new(0),
             subs: Mutex::default(),

@@ -122,6 +122,12 @@ impl TransactionSystem {
         Ok(self.pool().run(|| self.commits.outcome_of_any(self.pool(), TxId(number))).await?)
     }
 
+    /// Returns the ids of the transactions of all databases that have written and not ended.
+    #[must_use]
+    pub fn running_writers(&self) -> Vec<TxId> {
+        self.commits.active.ids()
+    }
+
     /// Returns the next transaction id to be assigned.
     #[must_use]
     pub fn next_id(&self) -> u64 {

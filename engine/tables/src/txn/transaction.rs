@@ -415,6 +415,7 @@ impl Transaction {
         let commits = &self.system.commits;
         if self.active.is_none() {
             let top = commits.start(self.system.pool(), self.owner).await?;
+            _ = top.database.set(self.system.number);
             self.own_ids.begin(top.id);
             self.writes_as(top.id);
             self.active = Some(top.clone());

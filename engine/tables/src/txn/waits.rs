@@ -100,7 +100,22 @@ impl Transaction {
     /// Waits until all transactions that have written so far have ended, and their commits are durable. This transaction must not
     /// have written.
     pub async fn wait_for_running_writers(&self) -> Result<(), TxnError> {
-        for id in self.system.commits.active.ids() {
+        self.wait_for_writers(self.system.running_writers()).await
+    }
+
+    /// Like [`Transaction::wait_for_running_writers`], but does not wait for transactions that are known to be in other databases.
+    pub async fn wait_for_writers_of_database(&self) -> Result<(), TxnError> {
+        let (system, mut ids) = (&self.system, self.system.running_writers());
+        let (database, prepared) = (system.database_oid(), system.prepared_transactions());
+        ids.retain(|id| match system.commits.active.get(*id).and_then(|txn| txn.database.get().copied()) {
+            Some(number) => number == system.number,
+            None => !prepared.iter().any(|info| info.id == *id && info.database != database),
+        });
+        self.wait_for_writers(ids).await
+    }
+
+    async fn wait_for_writers(&self, ids: Vec<TxId>) -> Result<(), TxnError> {
+        for id in ids {
             self.wait_for(id, LockWait::Block).await?;
         }
         let store = self.system.pool().store();
