@@ -3,7 +3,11 @@
 //! | module | purpose |
 //! | --- | --- |
 //! | [`harness`] | the servers, SQL sessions and the command |
+//! | [`applying`] | a subscription changes exactly the right row, or stops |
+//! | [`consumers`] | what the consumers of slots rely on |
 //! | [`round_trip`] | a plain database moves in and back |
 
+mod applying;
+mod consumers;
 mod harness;
 mod round_trip;
