@@ -6,8 +6,10 @@
 //! | [`applying`] | a subscription changes exactly the right row, or stops |
 //! | [`consumers`] | what the consumers of slots rely on |
 //! | [`round_trip`] | a plain database moves in and back |
+//! | [`seeded`] | drawn databases move under writes, DDL and kills |
 
 mod applying;
 mod consumers;
 mod harness;
 mod round_trip;
+mod seeded;

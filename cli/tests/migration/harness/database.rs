@@ -13,12 +13,20 @@ pub(crate) struct Database {
     pub(crate) name: String,
     pub(crate) user: String,
     pub(crate) password: Option<String>,
+    /// The settings of each session, as in `PGOPTIONS`.
+    pub(crate) options: &'static str,
 }
 
 impl Database {
     /// Returns the database `postgres` of a server, for its superuser.
     pub(crate) fn at(port: u16) -> Database {
-        Database { port, name: "postgres".to_owned(), user: "postgres".to_owned(), password: None }
+        Database {
+            port,
+            name: "postgres".to_owned(),
+            user: "postgres".to_owned(),
+            password: None,
+            options: "",
+        }
     }
 
     /// Creates another database on the same server, with these options of CREATE DATABASE.
@@ -35,9 +43,16 @@ impl Database {
     /// Returns the connection string.
     pub(crate) fn url(&self) -> String {
         let quoted = |value: &str| format!("'{}'", value.replace('\\', "\\\\").replace('\'', "\\'"));
-        let password = self.password.as_ref().map(|text| format!(" password={}", quoted(text)));
-        let (user, name) = (quoted(&self.user), quoted(&self.name));
-        format!("host=127.0.0.1 port={} user={user} dbname={name}{}", self.port, password.unwrap_or_default())
+        let password = self.password.as_deref().unwrap_or_default();
+        let pairs = [
+            ("user", &*self.user),
+            ("dbname", &*self.name),
+            ("password", password),
+            ("options", self.options),
+        ];
+        let given = pairs.iter().filter(|(_, value)| !value.is_empty());
+        let given = String::from_iter(given.map(|(key, value)| format!(" {key}={}", quoted(value))));
+        format!("host=127.0.0.1 port={}{given}", self.port)
     }
 
     pub(crate) fn try_session(&self) -> Result<Session, SqlError> {

@@ -5,5 +5,5 @@ mod database;
 mod servers;
 
 pub(crate) use command::Migration;
-pub(crate) use database::Database;
+pub(crate) use database::{Database, Session, SqlError};
 pub(crate) use servers::{Servers, Source};
