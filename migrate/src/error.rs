@@ -12,6 +12,13 @@ pub enum MigrateError {
     Refused(String),
 }
 
+impl MigrateError {
+    /// Returns whether a server answered with the error code `sqlstate`.
+    pub(crate) fn has_code(&self, sqlstate: &str) -> bool {
+        matches!(self, MigrateError::Server { error, .. } if error.has_code(sqlstate))
+    }
+}
+
 pub(crate) type Result<T> = std::result::Result<T, MigrateError>;
 
 pub(crate) fn refused<T>(why: impl Into<String>) -> Result<T> {

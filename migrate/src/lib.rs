@@ -10,6 +10,8 @@
 //! | `migration` | connects to both databases for one step |
 //! | `schema` | the statements that create the roles and the schema |
 //! | `check` | finds what would stop a migration |
+//! | `publication` | publishes the tables, and keeps their replica identities |
+//! | `slot`, `subscription` | the two ends of the stream of changes |
 //! | `start` | creates the schema and the subscription, and follows the copy |
 //! | `verify` | compares checksums at one position of the source's log |
 //! | `cutover` | moves the writes, or cancels the migration |
@@ -24,9 +26,12 @@ mod journal;
 mod locks;
 mod migration;
 mod options;
+mod publication;
 mod schema;
 mod server;
+mod slot;
 mod start;
+mod subscription;
 mod verify;
 
 pub use check::{CheckReport, Finding};

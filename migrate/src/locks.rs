@@ -15,6 +15,12 @@ const COMMAND_POLL: Duration = Duration::from_millis(20);
 /// Limits the wait for a lock. It ends before a statement that queues behind it looks for a deadlock.
 const SHORT_LOCKS: &str = "SELECT set_config('lock_timeout', least(300, setting::int / 3 + 1)::text, true)
     FROM pg_settings WHERE name = 'deadlock_timeout'";
+/// Autovacuum gives up a table only for a session that has waited for `deadlock_timeout`. Readers and writers do not
+/// queue behind a session that waits for the same lock as autovacuum has.
+const PATIENT_LOCKS: &str =
+    "SELECT set_config('lock_timeout', (least(setting::int, 60000) + 2000)::text, true)
+    FROM pg_settings WHERE name = 'deadlock_timeout'";
+const TABLES_PER_BATCH: usize = 50;
 /// The time that the application has to itself between two attempts.
 const RETRY_PAUSE: Duration = Duration::from_millis(300);
 const LOCK_PATIENCE: Duration = Duration::from_secs(30);
@@ -29,7 +35,7 @@ fn command_lock_holder() -> String {
 }
 
 fn is_lock_conflict(error: &MigrateError) -> bool {
-    matches!(error, MigrateError::Server { error, .. } if error.has_code("55P03") || error.has_code("40P01"))
+    error.has_code("55P03") || error.has_code("40P01")
 }
 
 impl Server {
@@ -62,7 +68,30 @@ impl Server {
 
     /// Runs statements in a transaction of their own, which gives way to the application and tries again.
     pub(crate) async fn run_with_short_locks(&mut self, sql: &str) -> Result<()> {
-        let (started, limited) = (Instant::now(), format!("{SHORT_LOCKS}; {sql}"));
+        self.run_until_locked("", sql).await
+    }
+
+    /// Runs the statements for each table, followed by `epilogue` in each transaction. Tables whose locks are free are
+    /// changed in batches, and the others one at a time.
+    pub(crate) async fn alter_tables(&mut self, changes: &[(String, String)], epilogue: &str) -> Result<()> {
+        for batch in changes.chunks(TABLES_PER_BATCH) {
+            let all: String = batch.iter().flat_map(|(_, sql)| [sql.as_str(), "; "]).collect();
+            match self.query(&format!("SET LOCAL lock_timeout = 2; {all}{epilogue}")).await {
+                Ok(_) => continue,
+                Err(error) if is_lock_conflict(&error) => {}
+                Err(error) => return Err(error),
+            }
+            for (table, sql) in batch {
+                let first =
+                    format!("{PATIENT_LOCKS}; LOCK TABLE ONLY {table} IN SHARE UPDATE EXCLUSIVE MODE;");
+                self.run_until_locked(&first, &format!("{sql}; {epilogue}")).await?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn run_until_locked(&mut self, first: &str, sql: &str) -> Result<()> {
+        let (started, limited) = (Instant::now(), format!("{first} {SHORT_LOCKS}; {sql}"));
         while started.elapsed() < LOCK_PATIENCE {
             match self.query(&limited).await {
                 Err(error) if is_lock_conflict(&error) => tokio::time::sleep(RETRY_PAUSE).await,

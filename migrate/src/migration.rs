@@ -24,15 +24,11 @@ impl<'a> Migration<'a> {
         step: impl AsyncFnOnce(&mut Migration<'a>) -> Result<T> + 'a,
     ) -> Step<'a, T> {
         Box::pin(async move {
-            let source = Server::open("--from", urls.source).await?;
-            let target = Server::open("--to", urls.target).await?;
+            let source = Server::open_locked("--from", urls.source).await?;
+            let target = Server::open_locked("--to", urls.target).await?;
             let mut migration = Migration { source, target, progress };
             let outcome = async {
-                for server in [&mut migration.source, &mut migration.target] {
-                    server.lock_out_other_commands().await?;
-                    // This refuses a journal that another user could have written.
-                    server.has_own_schema().await?;
-                }
+                migration.find_rehashed_tables().await?;
                 step(&mut migration).await
             }
             .await;

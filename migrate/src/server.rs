@@ -1,11 +1,13 @@
 //! A connection to one of the two databases, which may be PostgreSQL or Sextant.
 
+use std::collections::BTreeSet;
+
 use sextant_client::{
     ClientError, Connection, ConnectionMode, ConnectionOptions, Row, quote_identifier, quote_literal,
 };
 use sextant_redo::Lsn;
 
-use crate::error::{MigrateError, Result, refused};
+use crate::error::{MigrateError, Result};
 
 /// The condition under which the relation `c` in the schema `n` belongs to a user.
 pub(crate) const OF_USER: &str = "c.oid >= 16384 AND c.relpersistence <> 't' AND n.nspname NOT IN ('information_schema', 'sextant_migrate')";
@@ -31,20 +33,14 @@ const OPTIONAL_SETTINGS: [&str; 2] =
 /// The longest name of a migration, which leaves room for the suffix of its second publication.
 const NAME_CHARS_MAX: usize = 57;
 
-/// Selects the partitioned tables whose rows Sextant and PostgreSQL may put into different hash partitions, and whether each has a
-/// primary key.
-const REHASHED_TABLES: &str = "SELECT DISTINCT root::text, EXISTS (SELECT FROM pg_index WHERE indrelid = root AND indisprimary AND indimmediate)
-    FROM (SELECT pg_partition_root(partrelid) AS root, partrelid, unnest(partattrs::int2[]) AS attnum FROM pg_partitioned_table WHERE partstrat = 'h') k
-    LEFT JOIN pg_attribute a ON a.attrelid = k.partrelid AND a.attnum = k.attnum LEFT JOIN pg_collation o ON o.oid = a.attcollation
-    WHERE a.atttypid IS NULL OR NOT o.collisdeterministic
-       OR a.atttypid::regtype <> ALL ('{int2,int4,int8,text,varchar,bytea,date,timestamp,timestamptz}'::regtype[])";
-
 pub(crate) struct Server {
     /// The flag that names this database.
     side: &'static str,
     pub(crate) options: ConnectionOptions,
     connection: Connection,
     process_id: i32,
+    /// The partitioned tables that are published through their roots.
+    pub(crate) rehashed: BTreeSet<String>,
 }
 
 /// Parses a connection string, and completes it from libpq's environment variables and password file.
@@ -63,9 +59,25 @@ impl Server {
         Server::connect(side, parse(side, url)?, ConnectionMode::Sql).await
     }
 
+    /// Opens the connection of a command, which keeps other commands out of the database.
+    pub(crate) async fn open_locked(side: &'static str, url: &str) -> Result<Server> {
+        let mut server = Server::open(side, url).await?;
+        server.lock_out_other_commands().await?;
+        // This refuses a journal that another user could have written.
+        server.has_own_schema().await.map(|_| server)
+    }
+
     /// Opens another connection to the same database.
     pub(crate) async fn again(&self, mode: ConnectionMode) -> Result<Server> {
-        Server::connect(self.side, self.options.clone(), mode).await
+        let server = Server::connect(self.side, self.options.clone(), mode).await?;
+        Ok(Server { rehashed: self.rehashed.clone(), ..server })
+    }
+
+    /// Opens a connection to another database of the same server.
+    pub(crate) async fn other_database(&self, name: &str) -> Result<Server> {
+        let mut options = self.options.clone();
+        options.set("dbname", name);
+        Server::connect(self.side, options, ConnectionMode::Sql).await
     }
 
     async fn connect(side: &'static str, options: ConnectionOptions, mode: ConnectionMode) -> Result<Server> {
@@ -73,7 +85,7 @@ impl Server {
         named.set("application_name", "sextant migrate");
         let connection =
             Connection::open(&named, mode).await.map_err(|error| MigrateError::Server { side, error })?;
-        let mut server = Server { side, options, connection, process_id: 0 };
+        let mut server = Server { side, options, connection, process_id: 0, rehashed: BTreeSet::new() };
         server.pin_settings().await?;
         server.process_id = server.row("SELECT pg_backend_pid()").await?.text(0).parse().unwrap_or_default();
         Ok(server)
@@ -177,91 +189,6 @@ impl Server {
         Ok(self.query(&sql).await?.first().map(|row| row.flag(0)))
     }
 
-    pub(crate) async fn has_slot(&mut self) -> Result<bool> {
-        self.is_true(&format!(
-            "EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = '{}')",
-            self.replication_name()
-        ))
-        .await
-    }
-
-    pub(crate) async fn ensure_slot(&mut self) -> Result<()> {
-        if !self.has_slot().await? {
-            self.query(&format!(
-                "SELECT pg_create_logical_replication_slot('{}', 'pgoutput')",
-                self.replication_name()
-            ))
-            .await?;
-        }
-        Ok(())
-    }
-
-    pub(crate) async fn rehashed_tables(&mut self) -> Result<Vec<(String, bool)>> {
-        Ok(self
-            .query(REHASHED_TABLES)
-            .await?
-            .iter()
-            .map(|row| (row.text(0).to_owned(), row.flag(1)))
-            .collect())
-    }
-
-    /// Returns the names of the two publications, separated by a comma. The first has all tables. The second publishes the rehashed
-    /// tables through their roots, so that the subscriber chooses their partitions.
-    pub(crate) fn publications(&self) -> String {
-        format!("{0}, {0}_roots", self.replication_name())
-    }
-
-    pub(crate) async fn has_publication(&mut self) -> Result<bool> {
-        self.is_true(&format!(
-            "EXISTS (SELECT FROM pg_publication WHERE pubname = '{}')",
-            self.replication_name()
-        ))
-        .await
-    }
-
-    pub(crate) async fn ensure_publications(&mut self) -> Result<()> {
-        let name = self.replication_name();
-        if self.has_publication().await? {
-            return Ok(());
-        }
-        let roots: Vec<String> = self.rehashed_tables().await?.into_iter().map(|(table, _)| table).collect();
-        let roots = if roots.is_empty() { String::new() } else { format!("FOR TABLE {}", roots.join(", ")) };
-        let second =
-            format!("CREATE PUBLICATION {name}_roots {roots} WITH (publish_via_partition_root = true)");
-        self.query(&format!("CREATE PUBLICATION {name} FOR ALL TABLES; {second}")).await.map(drop)
-    }
-
-    /// Returns the tables whose updates and deletions cannot be replicated.
-    pub(crate) async fn tables_without_identity(&mut self) -> Result<Vec<String>> {
-        self.column(&format!(
-            "SELECT format('%I.%I', n.nspname, c.relname) FROM {RELATIONS}
-             WHERE {OF_USER} AND c.relkind = 'r' AND c.relpersistence = 'p' AND c.relreplident <> 'f' AND NOT EXISTS (
-                 SELECT FROM pg_index i WHERE i.indrelid = c.oid AND i.indimmediate AND i.indisvalid
-                 AND ((c.relreplident = 'd' AND i.indisprimary) OR (c.relreplident = 'i' AND i.indisreplident)))
-             ORDER BY 1"
-        ))
-        .await
-    }
-
-    /// Returns a table that has neither a key nor equality for all its columns, with the server's message. PostgreSQL cannot apply
-    /// updates and deletions to such a table.
-    pub(crate) async fn table_with_incomparable_rows(&mut self) -> Result<Option<(String, String)>> {
-        if self.is_sextant().await? {
-            return Ok(None);
-        }
-        let keyless = format!(
-            "SELECT format('%I.%I', n.nspname, c.relname) FROM {RELATIONS} WHERE {OF_USER} AND c.relkind = 'r' AND c.relreplident = 'f' AND c.relnatts > 0
-             AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary AND indimmediate) ORDER BY 1"
-        );
-        let mut found = None;
-        self.query("BEGIN").await?;
-        for table in self.column(&keyless).await? {
-            let compared = self.attempt(&format!("SELECT DISTINCT * FROM ONLY {table} LIMIT 0")).await?;
-            found = found.or(compared.err().map(|problem| (table, problem)));
-        }
-        self.query("ROLLBACK").await.map(|_| found)
-    }
-
     /// Sets whether new sessions of this database are read-only by default.
     pub(crate) async fn set_read_only(&mut self, is_read_only: bool) -> Result<()> {
         let change = if is_read_only {
@@ -272,25 +199,5 @@ impl Server {
         self.query(&format!("ALTER DATABASE {} {change}", quote_identifier(self.options.database())))
             .await
             .map(drop)
-    }
-
-    /// Commits a marker, and returns a position of the log that is behind all earlier commits.
-    pub(crate) async fn mark_log(&mut self) -> Result<String> {
-        self.query("SELECT pg_logical_emit_message(true, 'sextant_migrate', 'marker'::text)").await?;
-        Ok(self.row("SELECT pg_current_wal_lsn()").await?.text(0).to_owned())
-    }
-
-    /// Returns how many bytes of log before `position` the subscriber has not confirmed.
-    pub(crate) async fn unconfirmed_bytes(&mut self, position: &str) -> Result<u64> {
-        let (name, position) = (self.replication_name(), quote_literal(position));
-        let sql = format!(
-            "SELECT greatest({position}::pg_lsn - confirmed_flush_lsn, 0)::int8 FROM pg_replication_slots WHERE slot_name = '{name}'"
-        );
-        match self.column(&sql).await?.first().and_then(|bytes| bytes.parse().ok()) {
-            Some(bytes) => Ok(bytes),
-            None => refused(format!(
-                "the source no longer has the slot {name}, so changes are missing. Run `sextant migrate cancel`, and start again with an empty target"
-            )),
-        }
     }
 }

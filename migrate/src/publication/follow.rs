@@ -1,0 +1,188 @@
+//! Makes the subscription follow every table of the source.
+//!
+//! A table is trusted only while its stream is unbroken and the subscription has it. Any other table leaves the
+//! publications and the subscription, is emptied in the target, and joins both again, in that order. It is therefore
+//! untrusted until the last of these steps, wherever the command is killed.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use sextant_client::quote_literal;
+
+use super::STREAMS;
+use super::tables::{Identity, Table, name_in};
+use crate::check::CheckReport;
+use crate::error::{Result, refused};
+use crate::migration::Migration;
+use crate::options::StartOptions;
+use crate::server::{OF_USER, RELATIONS, Server};
+
+/// The only column of a table that stands in for a dropped or renamed one.
+const STAND_IN_COLUMN: &str = "sextant_migrate_stand_in";
+const IS_READ_ONLY: &str = "EXISTS (SELECT FROM pg_db_role_setting s JOIN pg_database d ON d.oid = s.setdatabase
+    WHERE d.datname = current_database() AND s.setrole = 0 AND 'default_transaction_read_only=on' = ANY (s.setconfig))";
+/// The number of tables that one transaction reads.
+const TABLES_PER_QUERY: usize = 200;
+
+impl Table {
+    /// Returns the table as a statement names exactly the rows that are published under its name.
+    fn rows(&self) -> String {
+        format!("{}{}", if self.is_root { "" } else { "ONLY " }, self.name)
+    }
+}
+
+impl Server {
+    async fn relation_names(&mut self, condition: &str) -> Result<BTreeSet<String>> {
+        let sql = format!(
+            "SELECT format('%I.%I', n.nspname, c.relname) FROM {RELATIONS} WHERE {OF_USER} AND {condition}"
+        );
+        Ok(self.column(&sql).await?.into_iter().collect())
+    }
+
+    /// Drops the stand-ins, once the subscription has passed all changes under their names.
+    pub(crate) async fn drop_stand_ins(&mut self) -> Result<()> {
+        let is_stand_in = format!(
+            "c.relnatts = 1 AND c.oid IN (SELECT attrelid FROM pg_attribute WHERE attname = '{STAND_IN_COLUMN}')"
+        );
+        for table in self.relation_names(&is_stand_in).await? {
+            self.run_with_short_locks(&format!("DROP TABLE {table}")).await?;
+        }
+        Ok(())
+    }
+
+    async fn empty(&mut self, table: &Table) -> Result<()> {
+        if !self.is_true(IS_READ_ONLY).await? {
+            return refused(format!(
+                "the table {} must be copied, but the target accepts writes and has rows in it. Empty it there, and run this again",
+                table.name
+            ));
+        }
+        // A foreign key rules out TRUNCATE. DELETE would cascade, except in replica mode.
+        let is_replica = self.is_true("current_setting('session_replication_role') = 'replica'").await?;
+        match self.run_with_short_locks(&format!("TRUNCATE {}", table.rows())).await {
+            Err(error) if is_replica && error.has_code("0A000") => {
+                self.query(&format!("DELETE FROM {}", table.rows())).await.map(drop)
+            }
+            outcome => outcome,
+        }
+    }
+}
+
+impl Migration<'_> {
+    /// Publishes each table that is not trusted, unless there is an obstacle to report. Returns whether there were any,
+    /// in which case a refresh of the subscription copies them.
+    pub(crate) async fn publish_untrusted_tables(
+        &mut self,
+        start: &StartOptions,
+        report: &mut CheckReport,
+    ) -> Result<bool> {
+        let subscribed: BTreeMap<String, bool> = self.subscribed_tables().await?.into_iter().collect();
+        let is_trusted = |table: &Table| table.is_unbroken && subscribed.contains_key(&table.name);
+        let (kept, new): (Vec<_>, Vec<_>) = self.source.tables().await?.into_iter().partition(is_trusted);
+        self.source.withdraw_all_but(&kept).await?;
+        self.check_new_tables(&new, start, report).await?;
+        if !report.is_ready {
+            return Ok(false);
+        }
+        if self.target.subscription(&self.name()).await? == Some(true) && self.source.lists_tables().await? {
+            self.create_stand_ins().await?;
+            if subscribed.len() > kept.len() {
+                self.refresh_subscription().await?;
+            }
+            // Earlier changes under the name of a new table may not fit its columns.
+            if !new.is_empty() {
+                self.wait_for_copy().await?;
+                self.catch_up(None).await?;
+            }
+        }
+        self.progress.report("publishing the tables");
+        let keyless = new
+            .iter()
+            .filter(|table| table.identity == Identity::Missing)
+            .map(|table| table.name.as_str())
+            .collect();
+        self.target.set_full_identities(&keyless).await?;
+        self.source.set_full_identities(&keyless).await?;
+        self.empty_in_target(&new, report).await?;
+        self.source.publish(&kept, &new).await.map(|()| !new.is_empty())
+    }
+
+    pub(crate) async fn refresh_subscription(&mut self) -> Result<()> {
+        self.target.query(&format!("ALTER SUBSCRIPTION {} REFRESH PUBLICATION", self.name())).await.map(drop)
+    }
+
+    async fn check_new_tables(
+        &mut self,
+        new: &[Table],
+        start: &StartOptions,
+        report: &mut CheckReport,
+    ) -> Result<()> {
+        self.source.check_tables(new, start, report).await?;
+        let in_target = self.target.relation_names("c.relkind IN ('r', 'p')").await?;
+        for Table { name, .. } in new.iter().filter(|table| !in_target.contains(&table.name)) {
+            let problem = "it does not exist in the target. Create or rename it there, and run this again";
+            report.add(true, "missing_table", format!("TABLE {name}"), problem);
+        }
+        if let Some((table, problem)) = self.target.table_with_unfindable_rows(new).await? {
+            let problem = format!(
+                "the target could not find its rows: {problem}. Give it a primary key of plain columns on both sides"
+            );
+            report.add(true, "no_replica_identity", format!("TABLE {table}"), problem);
+        }
+        Ok(())
+    }
+
+    /// The stream may still have changes under a name that the target no longer has. These stop a subscription, whereas
+    /// Sextant skips the changes of a table that is not subscribed.
+    async fn create_stand_ins(&mut self) -> Result<()> {
+        let noted = self.source.journal_get(STREAMS).await?.unwrap_or_default();
+        let in_target = self.target.relation_names("true").await?;
+        for name in noted.split('\n').filter_map(name_in).filter(|name| !in_target.contains(name)) {
+            // The server quotes the name anew, because the note comes from the other database.
+            let sql = format!(
+                "SELECT format('%I.%I', nspname, p[2]) FROM pg_namespace, parse_ident({}) p WHERE nspname = p[1]",
+                quote_literal(&name)
+            );
+            if self.target.is_sextant().await?
+                && let Some(table) = self.target.column(&sql).await?.pop()
+            {
+                self.target.query(&format!("CREATE TABLE {table} ({STAND_IN_COLUMN} int)")).await?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn empty_in_target(&mut self, tables: &[Table], report: &mut CheckReport) -> Result<()> {
+        for tables in tables.chunks(TABLES_PER_QUERY) {
+            let tests: Vec<String> =
+                tables.iter().map(|table| format!("SELECT EXISTS (SELECT FROM {})", table.rows())).collect();
+            let have_rows = self.target.query(&tests.join("; ")).await?;
+            for (table, _) in tables.iter().zip(have_rows).filter(|(_, has_rows)| has_rows.flag(0)) {
+                self.target.empty(table).await?;
+                let problem =
+                    "not all of its changes were replicated, so the target's rows are replaced by a new copy";
+                report.add(false, "copied_again", format!("TABLE {}", table.name), problem);
+            }
+        }
+        Ok(())
+    }
+
+    /// Fails unless the target has a copy of each table, and gets all its changes.
+    pub(crate) async fn require_all_tables_followed(&mut self) -> Result<()> {
+        self.source.require_publication().await?;
+        let subscribed: BTreeMap<String, bool> = self.subscribed_tables().await?.into_iter().collect();
+        for Table { name, is_unbroken, .. } in self.source.tables().await? {
+            if subscribed.get(&name) != Some(&true) {
+                return refused(format!(
+                    "the table {name} has not been copied. Run `sextant migrate start`, after creating the table if the target lacks it"
+                ));
+            }
+            if !is_unbroken {
+                return refused(format!(
+                    "the target may lack changes of the table {name}, which was replaced or renamed, or whose replica identity or partitions changed. \
+                     Run `sextant migrate start` to copy it again"
+                ));
+            }
+        }
+        Ok(())
+    }
+}
