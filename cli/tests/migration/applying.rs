@@ -171,3 +171,27 @@ fn version_18_publishes_generated_keys_whatever_its_settings() {
     wait_until_equal(&pair, "users");
     assert_eq!(pair.to.sql("table notes"), source.sql("table notes"));
 }
+
+#[test]
+#[ignore = "ci tier"]
+fn a_table_that_is_rewritten_before_its_turn_is_copied_whole() {
+    let Some(servers) = Servers::start(Source::Postgres15, &[]) else { return };
+    let pair = servers.first_databases();
+    // Each of the four helpers waits at its first row until the gate opens.
+    let gate = pair.to.session();
+    gate.sql(
+        "select pg_advisory_lock(1); create function wait() returns bool language plpgsql
+        as 'begin perform pg_advisory_xact_lock_shared(1); return true; end'",
+    );
+    for n in 0..5 {
+        pair.from.sql(&format!("create table t{n} as select 1 as n"));
+        pair.to.sql(&format!("create table t{n} (n int8 check (wait()))"));
+    }
+    pair.from.sql("create publication p for all tables");
+    pair.to.sql(&format!("create subscription s connection $${}$$ publication p", pair.from.url()));
+    pair.to.wait_for("select count(*) = 4 from pg_locks where not granted");
+    let last = pair.from.sql("select relname from pg_stat_user_tables where not exists (select from pg_locks where relation = relid)");
+    pair.from.sql(&format!("alter table {last} alter n type int8"));
+    gate.sql("select pg_advisory_unlock(1)");
+    wait_until_equal(&pair, &last);
+}

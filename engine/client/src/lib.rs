@@ -27,6 +27,6 @@ pub use connection::{Connection, Row};
 pub use error::{ClientError, ClientResult, ServerError};
 pub use options::ConnectionOptions;
 pub use postgres_protocol::escape::{escape_identifier as quote_identifier, escape_literal as quote_literal};
-pub use publisher::{RemoteTable, SlotKind, qualified_name};
+pub use publisher::{CopySnapshot, RemoteTable, SlotKind, qualified_name};
 pub use stream::{ReplicationStream, StreamEvent};
 pub use tls::server_end_point;

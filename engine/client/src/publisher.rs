@@ -12,11 +12,48 @@ pub struct RemoteTable {
     pub schema: String,
     pub name: String,
     pub columns: Vec<String>,
+    oid: String,
     is_partitioned: bool,
     /// The row filter of each publication. `None` admits all rows.
     filters: Vec<Option<String>>,
     /// The OIDs of the partitioned tables above this one.
     ancestors: Vec<u32>,
+}
+
+/// A transaction on the publisher from which tables are copied, one after the other.
+#[derive(Debug)]
+pub struct CopySnapshot {
+    /// The position before which the snapshot sees all commits.
+    pub position: Lsn,
+    /// The file number that each table had, by OID.
+    files: BTreeMap<String, String>,
+}
+
+impl CopySnapshot {
+    pub async fn begin(publisher: &mut Connection) -> ClientResult<CopySnapshot> {
+        let position = publisher.begin_at_known_position().await?;
+        let sql = "SELECT oid, relfilenode FROM pg_catalog.pg_class WHERE relkind = 'r'; SAVEPOINT unlocked";
+        let rows = publisher.query(sql).await?;
+        let files = rows.iter().map(|row| (row.text(0).to_owned(), row.text(1).to_owned())).collect();
+        Ok(CopySnapshot { position, files })
+    }
+
+    /// Locks a table, and unlocks the previous one. Returns false if the table has been rewritten, truncated or replaced, after
+    /// which the snapshot does not see its rows.
+    pub async fn lock(&self, publisher: &mut Connection, table: &RemoteTable) -> ClientResult<bool> {
+        let name = qualified_name(&table.schema, &table.name);
+        let (only, literal) = (if table.is_partitioned { "" } else { "ONLY " }, quote_literal(&name));
+        let sql = format!(
+            "ROLLBACK TO unlocked; SELECT FROM {only}{name} LIMIT 0;
+             SELECT relid::oid, pg_catalog.pg_relation_filenode(relid)
+             FROM (SELECT relid FROM pg_catalog.pg_partition_tree({literal}) UNION ALL SELECT {literal}::regclass) AS tree"
+        );
+        let rows = publisher.query(&sql).await?;
+        Ok(rows.iter().any(|row| row.text(0) == table.oid.as_str())
+            && rows
+                .iter()
+                .all(|row| self.files.get(row.text(0)).is_none_or(|file| file.as_str() == row.text(1))))
+    }
 }
 
 /// The purpose of a new slot.
@@ -97,6 +134,7 @@ impl Connection {
                         schema: row.text(1).to_owned(),
                         name: row.text(2).to_owned(),
                         columns: columns.clone(),
+                        oid: row.text(0).to_owned(),
                         is_partitioned: row.flag(3),
                         filters: Vec::new(),
                         ancestors,

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use sextant_client::{Connection, RemoteTable, qualified_name};
+use sextant_client::{Connection, CopySnapshot, RemoteTable, qualified_name};
 use sextant_redo::Lsn;
 use sextant_sql::catalog::{CatalogSnapshot, SubscribedTable, TableInfo};
 use sextant_sql::connect_to_publisher;
@@ -55,37 +55,48 @@ async fn run_helper(job: &Job, queue: &Queue) -> SqlResult<()> {
     let mut worker = job.open_session().await?;
     let (pid, supervisor) = (worker.pid(), worker.supervisor());
     let work = async {
-        let mut publisher = connect_to_publisher(&job.subscription).await?;
-        let position = publisher
-            .begin_at_known_position()
-            .await
-            .map_err(|error| error.could_not("take a snapshot of the publisher"))?;
-        let published = publisher
-            .published_tables(&job.subscription.publications)
-            .await
-            .map_err(|error| error.could_not("list the published tables"))?;
-        while let Some(table) = { queue.lock().pop() } {
-            let remote = published
-                .iter()
-                .find(|remote| (&remote.schema, &remote.name) == (&table.schema, &table.name));
-            let copied = copy_table(
-                job,
-                &mut worker,
-                (&mut publisher, position),
-                &table,
-                remote.cloned().ok_or_else(|| unpublished(&table))?,
-            )
-            .await;
-            copied.map_err(|error| {
-                error.with_context_line(format!("initial copy of table \"{}.{}\"", table.schema, table.name))
-            })?;
-        }
-        publisher.close().await;
+        while !copy_from_one_snapshot(job, &mut worker, queue).await? {}
         Ok(())
     };
     let result = supervisor.run(work).await;
     job.permit.state.status.send_modify(|status| _ = status.copying.remove(&pid));
     result
+}
+
+/// Copies tables until the queue is empty. Returns false if the next one needs a newer snapshot.
+async fn copy_from_one_snapshot(job: &Job, worker: &mut WorkerSession, queue: &Queue) -> SqlResult<bool> {
+    let mut publisher = connect_to_publisher(&job.subscription).await?;
+    let snapshot = CopySnapshot::begin(&mut publisher)
+        .await
+        .map_err(|error| error.could_not("take a snapshot of the publisher"))?;
+    let published = publisher
+        .published_tables(&job.subscription.publications)
+        .await
+        .map_err(|error| error.could_not("list the published tables"))?;
+    while let Some(table) = { queue.lock().pop() } {
+        let remote =
+            published.iter().find(|remote| (&remote.schema, &remote.name) == (&table.schema, &table.name));
+        let remote = remote.cloned().ok_or_else(|| unpublished(&table))?;
+        let context = format!("initial copy of table \"{}.{}\"", table.schema, table.name);
+        let locked = snapshot.lock(&mut publisher, &remote).await;
+        if !locked.map_err(|error| {
+            error.could_not("lock a table on the publisher").with_context_line(context.clone())
+        })? {
+            tracing::info!(
+                subscription = job.subscription.name,
+                schema = table.schema,
+                table = table.name,
+                "the publisher has rewritten a table, so its copy takes a new snapshot"
+            );
+            queue.lock().push(table);
+            publisher.close().await;
+            return Ok(false);
+        }
+        let copied = copy_table(job, worker, (&mut publisher, snapshot.position), &table, remote).await;
+        copied.map_err(|error| error.with_context_line(context))?;
+    }
+    publisher.close().await;
+    Ok(true)
 }
 
 fn unpublished(table: &TableInfo) -> SqlError {
