@@ -5,11 +5,13 @@
 //! | [`harness`] | the servers, SQL sessions and the command |
 //! | [`applying`] | a subscription changes exactly the right row, or stops |
 //! | [`consumers`] | what the consumers of slots rely on |
+//! | [`following`] | tables and replica identities change during a migration |
 //! | [`round_trip`] | a plain database moves in and back |
 //! | [`seeded`] | drawn databases move under writes, DDL and kills |
 
 mod applying;
 mod consumers;
+mod following;
 mod harness;
 mod round_trip;
 mod seeded;
