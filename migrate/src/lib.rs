@@ -35,11 +35,11 @@ mod subscription;
 mod verify;
 
 pub use check::{CheckReport, Finding};
-pub use cutover::{Cancelled, CutoverReport};
+pub use cutover::{Cancelled, CutoverReport, Detached, Interrupt};
 pub use error::MigrateError;
 use migration::Migration;
 pub use migration::Step;
-pub use options::{CutoverOptions, Progress, StartOptions, Urls};
+pub use options::{CutoverOptions, DetachOptions, Progress, StartOptions, Urls};
 pub use start::StartReport;
 pub use verify::{Comparison, Contents, VerifyReport};
 
@@ -70,12 +70,20 @@ pub fn verify<'a>(urls: Urls<'a>, progress: &'a mut dyn Progress) -> Step<'a, Ve
 pub fn cut_over<'a>(
     urls: Urls<'a>,
     options: &'a CutoverOptions,
+    interrupt: Interrupt<'a>,
     progress: &'a mut dyn Progress,
 ) -> Step<'a, CutoverReport> {
-    Migration::run(urls, progress, async move |migration| migration.cut_over(options).await)
+    cutover::run_after_recovery(urls, progress, async move |migration| {
+        migration.cut_over(options, interrupt).await
+    })
 }
 
 /// Stops replicating, and lets the source accept writes. The target keeps its data.
 pub fn cancel<'a>(urls: Urls<'a>, progress: &'a mut dyn Progress) -> Step<'a, Cancelled> {
-    Migration::run(urls, progress, async move |migration| migration.cancel().await)
+    cutover::run_after_recovery(urls, progress, async move |migration| migration.cancel().await)
+}
+
+/// Lets one database accept writes, and removes all that a migration has left in it. The other is not contacted.
+pub fn detach<'a>(url: &'a str, options: &'a DetachOptions) -> Step<'a, Detached> {
+    Box::pin(cutover::detach(url, options))
 }

@@ -30,8 +30,16 @@ pub struct CutoverOptions {
     pub way_back: bool,
     /// The URL with which the source reaches the target, if it differs from the caller's.
     pub target_url: Option<String>,
-    /// How long the target may take to catch up.
+    /// The limit of the whole pause, and of each wait before it.
     pub timeout: Duration,
+}
+
+/// The options for taking one database out of a migration.
+pub struct DetachOptions {
+    /// Whether a migration that has not ended is given up.
+    pub force: bool,
+    /// Whether the scheduled jobs that the migration has stopped run again.
+    pub resume_jobs: bool,
 }
 
 /// The receiver of a step's progress.

@@ -6,7 +6,8 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
-use sextant_migrate::{CutoverOptions, MigrateError, StartOptions, Urls};
+use sextant_migrate::{CutoverOptions, DetachOptions, MigrateError, StartOptions, Urls};
+use sextant_node::shutdown;
 
 use crate::progress::Progress;
 use crate::target::{Output, Render};
@@ -19,16 +20,18 @@ pub(crate) enum Verb {
     Start(Start),
     /// Compare all tables by checksums while writes go on. Exit code 0: they are equal; 1: they differ
     Verify(Databases),
-    /// Stop the writes at the source, wait for the target, set its sequences, and let it accept writes
+    /// Compare the schemas, fence the source, complete the target, and let it accept writes. If this is killed, run it again
     Cutover(Cutover),
-    /// Stop replicating, drop the slot and the publication, and let the source accept writes. The target keeps its data
+    /// Stop replicating, and leave the source as it was before the migration. The target keeps its data
     Cancel(Databases),
+    /// Lift the fence of one database and remove all that the migration has left in it, without contacting the other
+    Detach(Detach),
 }
 
 /// The options of all steps.
 #[derive(Debug, Args)]
 pub(crate) struct Databases {
-    /// The database that has the writes, as a URL or connection string for a superuser. A password can come from ~/.pgpass
+    /// The database that has the writes, as a URL or connection string for an administrator. A password can come from ~/.pgpass
     #[arg(long, value_name = "URL")]
     from: String,
     /// The database that receives them, in the same form
@@ -74,9 +77,27 @@ pub(crate) struct Cutover {
     /// The URL with which the source's server reaches the target, if it differs from --to
     #[arg(long, value_name = "URL", requires = "way_back")]
     target_url: Option<String>,
-    /// Give up, and let the source accept writes again, if the target has not caught up within this many seconds
+    /// Give up, and let the source accept writes again, if the pause or a wait before it takes longer than this many seconds
     #[arg(long, value_name = "S", default_value_t = 30)]
     timeout_s: u64,
+}
+
+#[derive(Debug, Args)]
+// Skip clap's implicit argument group, whose name would clash with that of another subcommand.
+#[group(skip)]
+pub(crate) struct Detach {
+    /// The database, as a URL or connection string. What is written to it afterward does not reach the other
+    #[arg(long, value_name = "URL")]
+    database: String,
+    /// Give up a migration that has not ended, because the other database is lost
+    #[arg(long)]
+    force: bool,
+    /// Run the scheduled jobs that the migration has stopped here. They must no longer run in the other database
+    #[arg(long)]
+    resume_jobs: bool,
+    /// Output format
+    #[arg(long, value_enum, default_value_t = Output::Text)]
+    output: Output,
 }
 
 /// A failure of `sextant migrate`.
@@ -86,6 +107,21 @@ pub(crate) enum CommandError {
     Migrate(#[from] MigrateError),
     #[error("cannot print: {0}")]
     Output(#[from] std::io::Error),
+}
+
+impl Databases {
+    /// Runs a step, clears its progress line and prints its report.
+    async fn run<R: Render>(
+        &self,
+        step: impl AsyncFnOnce(Urls<'_>, &mut Progress) -> Result<R, MigrateError>,
+    ) -> Result<R, CommandError> {
+        let mut progress = Progress::new(self.quiet);
+        let outcome = step(Urls { source: &self.from, target: &self.to }, &mut progress).await;
+        progress.finish();
+        let report = outcome?;
+        self.output.render(&report)?;
+        Ok(report)
+    }
 }
 
 impl Start {
@@ -115,47 +151,39 @@ impl sextant_migrate::Progress for Progress {
     }
 }
 
-/// Runs a step and prints its report. Returns false if that lists obstacles or differences.
+/// Runs a step and prints its report. Returns false if that lists obstacles, differences or late writes.
 pub(crate) async fn run(verb: Verb) -> Result<bool, CommandError> {
-    let databases = match &verb {
-        Verb::Check(start) | Verb::Start(start) => &start.databases,
-        Verb::Cutover(cutover) => &cutover.databases,
-        Verb::Verify(databases) | Verb::Cancel(databases) => databases,
-    };
-    let urls = Urls { source: &databases.from, target: &databases.to };
-    let (progress, output) = (&mut Progress::new(databases.quiet), databases.output);
+    use sextant_migrate::{cancel, check, cut_over, detach, start, verify};
     match &verb {
-        Verb::Check(start) => {
-            let outcome = sextant_migrate::check(urls, &start.options(), progress).await;
-            print(outcome, progress, output).map(|report| report.is_ready)
+        Verb::Check(flags) => {
+            let step =
+                flags.databases.run(async |urls, progress| check(urls, &flags.options(), progress).await);
+            step.await.map(|report| report.is_ready)
         }
-        Verb::Start(start) => {
-            let outcome = sextant_migrate::start(urls, &start.options(), progress).await;
-            print(outcome, progress, output).map(|report| report.check.is_ready)
+        Verb::Start(flags) => {
+            let step =
+                flags.databases.run(async |urls, progress| start(urls, &flags.options(), progress).await);
+            step.await.map(|report| report.check.is_ready)
         }
-        Verb::Verify(_) => {
-            let outcome = sextant_migrate::verify(urls, progress).await;
-            print(outcome, progress, output).map(|report| report.is_equal)
+        Verb::Verify(databases) => {
+            let step = databases.run(async |urls, progress| verify(urls, progress).await);
+            step.await.map(|report| report.is_equal)
         }
-        Verb::Cutover(cutover) => {
-            let outcome = sextant_migrate::cut_over(urls, &cutover.options(), progress).await;
-            print(outcome, progress, output).map(|_| true)
+        Verb::Cutover(flags) => {
+            // A closed terminal must not leave the writes paused.
+            shutdown::ignore_hangups();
+            let step = flags.databases.run(async |urls, progress| {
+                cut_over(urls, &flags.options(), Box::pin(shutdown::wait_for_signal()), progress).await
+            });
+            step.await.map(|report| report.late_writes.is_empty())
         }
-        Verb::Cancel(_) => {
-            let outcome = sextant_migrate::cancel(urls, progress).await;
-            print(outcome, progress, output).map(|_| true)
+        Verb::Cancel(databases) => {
+            databases.run(async |urls, progress| cancel(urls, progress).await).await.map(|_| true)
+        }
+        Verb::Detach(flags) => {
+            let options = DetachOptions { force: flags.force, resume_jobs: flags.resume_jobs };
+            flags.output.render(&detach(&flags.database, &options).await?)?;
+            Ok(true)
         }
     }
-}
-
-/// Clears the progress line, and prints the report of a step that has finished.
-fn print<R: Render>(
-    outcome: Result<R, MigrateError>,
-    progress: &Progress,
-    output: Output,
-) -> Result<R, CommandError> {
-    progress.finish();
-    let report = outcome?;
-    output.render(&report)?;
-    Ok(report)
 }

@@ -3,7 +3,7 @@
 use std::fmt::{self, Formatter};
 
 use sextant_migrate::{
-    Cancelled, CheckReport, Comparison, Contents, CutoverReport, Finding, StartReport, VerifyReport,
+    Cancelled, CheckReport, Comparison, Contents, CutoverReport, Detached, Finding, StartReport, VerifyReport,
 };
 
 use crate::table::{counted, printable};
@@ -79,11 +79,44 @@ impl Render for VerifyReport {
 
 impl Render for CutoverReport {
     fn render(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        let pause = self.pause_s.map(|seconds| {
-            format!(" Writes paused for {seconds:.2} s, and {} moved.", counted(self.sequences, "sequence"))
-        });
-        writeln!(f, "The target accepts writes, and the source is read-only.{}", pause.unwrap_or_default())?;
-        if self.has_way_back { writeln!(f, "The source now follows the target.") } else { Ok(()) }
+        self.notes.iter().try_for_each(|note| writeln!(f, "note: {}", printable(note)))?;
+        if self.was_finished {
+            write!(f, "The cutover is done already. ")?;
+        }
+        write!(f, "The target accepts writes, and the source is read-only.")?;
+        if let Some(seconds) = self.pause_s {
+            write!(f, " Writes paused for {seconds:.2} s, and {}", counted(self.sequences, "sequence"))?;
+            for (count, what) in
+                [(self.large_objects, "large object"), (self.unlogged_tables, "unlogged table")]
+            {
+                if count > 0 {
+                    write!(f, " and {}", counted(count, what))?;
+                }
+            }
+            write!(f, " moved.")?;
+        }
+        writeln!(f)?;
+        if self.has_way_back {
+            writeln!(f, "The source now follows the target.")?;
+        }
+        if !self.late_writes.is_empty() {
+            writeln!(
+                f,
+                "Writes have passed the source's fence, and the target may lack them. Stop their client, and compare these tables: {}",
+                printable(&self.late_writes.join(", "))
+            )?;
+        }
+        Ok(())
+    }
+}
+
+impl Render for Detached {
+    fn render(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        let fence = if self.was_fenced { "The fence is lifted. " } else { "" };
+        writeln!(
+            f,
+            "{fence}The database has nothing of the migration left, and what is written to it is not replicated."
+        )
     }
 }
 
