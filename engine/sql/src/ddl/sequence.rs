@@ -304,6 +304,20 @@ impl Ddl<'_> {
         }
     }
 
+    /// Creates the sequence of a column of an existing table. It gets the owner of the table, and that role's default privileges.
+    pub(super) async fn added_column_sequence(
+        &mut self,
+        table: &TableInfo,
+        column: &NewColumn,
+        options: &[SequenceOption],
+    ) -> SqlResult<(String, Arc<SequenceInfo>)> {
+        let owner = self.view().owner_of(ObjectAddress::Relation(table.oid, 0));
+        self.db.catalog.set_creating_role(self.txn, owner);
+        let created = self.column_sequence(table.namespace, &table.name, column, options).await;
+        self.db.catalog.set_creating_role(self.txn, self.ctx.role());
+        created
+    }
+
     /// Creates the sequence of a serial or identity column. Returns the `nextval` default expression and the sequence.
     pub(super) async fn column_sequence(
         &mut self,

@@ -51,8 +51,7 @@ impl Ddl<'_> {
         }
         let sequence = match definition.sequence {
             Some(options) => {
-                let (default, sequence) =
-                    self.column_sequence(table.namespace, &table.name, &new, options).await?;
+                let (default, sequence) = self.added_column_sequence(&table, &new, options).await?;
                 new.default = Some(default);
                 Some(sequence)
             }

@@ -44,7 +44,7 @@ impl Ddl<'_> {
             generated: false,
             identity: None,
         };
-        let (default, sequence) = self.column_sequence(table.namespace, &table.name, &new, options).await?;
+        let (default, sequence) = self.added_column_sequence(&table, &new, options).await?;
         let mut changed = (*table).clone();
         changed.columns[n].default = Some(default);
         changed.columns[n].identity = Some(if always { 'a' } else { 'd' });
