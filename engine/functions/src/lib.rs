@@ -55,6 +55,7 @@ use sextant_resources::Lazy;
 use sextant_values::functions::SetReturningFunction;
 use sextant_values::functions::resolve::{OverloadError, ResolvedBuiltin, resolve};
 use sextant_values::{SqlError, SqlType, extensions, functions, sqlstate};
+pub use system::PUBLIC_SCHEMA_COMMENT;
 pub use transactions::{FIRST_MULTIXACT_ID, frozen_id};
 pub use triggers::{ALL as SYSTEM_TRIGGERS, SystemTrigger};
 pub use trigrams::similarity_threshold;

@@ -4,7 +4,8 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use sextant_catalog::{
-    CatalogSnapshot, EXTENSIONS, Extension, NameResolver, ObjectAddress, OperatorClass, Strategy, operators,
+    CatalogSnapshot, EXTENSIONS, Extension, NameResolver, ObjectAddress, OperatorClass, PUBLIC_NAMESPACE,
+    Strategy, operators,
 };
 use sextant_expr::{EvalCx, SESSION_ARGUMENT_BYTES};
 use sextant_session::SessionContext;
@@ -16,6 +17,9 @@ use super::definitions::{definition_function, key_with_clauses};
 
 /// The result of `version()`. It starts like PostgreSQL 15's, because clients parse it, and then names Sextant.
 pub(crate) const VERSION: &str = concat!("PostgreSQL 15.0 (Sextant ", env!("CARGO_PKG_VERSION"), ")");
+
+/// The comment of the schema `public`, unless another is stored.
+pub const PUBLIC_SCHEMA_COMMENT: &str = "standard public schema";
 
 fn text(d: &Datum) -> &str {
     d.as_str().unwrap_or_default()
@@ -112,14 +116,23 @@ fn described(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let oid = oid(&a[0]);
     let on = match text(&a[1]) {
         "pg_class" => ObjectAddress::Relation(oid, 0),
-        "pg_namespace" => ObjectAddress::Schema(oid),
+        "pg_namespace" => {
+            let (view, on) = (cx.visible_catalog()?, ObjectAddress::Schema(oid));
+            if oid == PUBLIC_NAMESPACE
+                && view.namespace_name(oid).is_some()
+                && view.comment(on.object_key()).is_none()
+            {
+                return Ok(Datum::text(PUBLIC_SCHEMA_COMMENT));
+            }
+            on
+        }
         "pg_type" => ObjectAddress::Type(oid),
         "pg_collation" => ObjectAddress::Collation(oid),
         "pg_constraint" => ObjectAddress::Constraint(oid),
         "pg_database" => ObjectAddress::Database(oid),
         "pg_authid" => ObjectAddress::Role(oid),
         "pg_policy" => ObjectAddress::Policy(oid),
-        "pg_proc" | "pg_operator" | "pg_cast" => ObjectAddress::Routine(oid),
+        "pg_proc" | "pg_operator" | "pg_cast" | "pg_rewrite" => ObjectAddress::Routine(oid),
         "pg_trigger" => ObjectAddress::Trigger(oid),
         "pg_statistic_ext" => ObjectAddress::Statistics(oid),
         "pg_publication" => ObjectAddress::Publication(oid),

@@ -12,7 +12,9 @@ use sextant_catalog::{
     OperatorClass, PG_CATALOG, PG_EXTENSION, PUBLIC_NAMESPACE, PartitionBound, Relation, TEMP_SCHEMA_PREFIX,
     TableInfo, ViewInfo, attrdef_oid, from_stored_type, is_shared_class, operators, rows, stored_expr,
 };
-use sextant_functions::{FIRST_MULTIXACT_ID, binder_of, frozen_id, shown_default, with_literal_type};
+use sextant_functions::{
+    FIRST_MULTIXACT_ID, PUBLIC_SCHEMA_COMMENT, binder_of, frozen_id, shown_default, with_literal_type,
+};
 use sextant_resources::Lazy;
 use sextant_session::parse::implied_column_name;
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
@@ -689,7 +691,7 @@ fn comments(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResul
     let own = seen.comments().filter(|(place, _)| !is_shared_class(place.0));
     let mut rows: Vec<Vec<Datum>> = own.map(row).collect();
     let public: (ObjectKey, Arc<str>) =
-        (ObjectAddress::Schema(PUBLIC_NAMESPACE).object_key(), "standard public schema".into());
+        (ObjectAddress::Schema(PUBLIC_NAMESPACE).object_key(), PUBLIC_SCHEMA_COMMENT.into());
     if seen.view.namespace_name(PUBLIC_NAMESPACE).is_some() && seen.view.comment(public.0).is_none() {
         rows.push(row((&public.0, &public.1)));
     }
