@@ -451,7 +451,8 @@ impl Binder<'_> {
         shown: &str,
     ) -> SqlResult<(Rel, Scope)> {
         let scope = Scope::for_table(&table, "");
-        let rows = Rel::Table { table, alias: shown.to_owned(), locking: None, with_id: false };
+        let row_id = self.uses_system_columns.then(|| id_column(&table, shown));
+        let rows = Rel::Table { table, alias: shown.to_owned(), locking: None, with_id: row_id.is_some() };
         let mut values = Vec::with_capacity(relation.columns.len());
         for (n, (_, ty)) in relation.columns.iter().enumerate() {
             let value = scope.column_ref(n);
@@ -462,7 +463,11 @@ impl Binder<'_> {
                 self.call("_shown_acl", vec![value])?.expr
             });
         }
-        let (_, scope) = of_system(relation, &self.catalog_snapshot, shown);
+        let (_, mut scope) = of_system(relation, &self.catalog_snapshot, shown);
+        if let Some(row_id) = row_id {
+            values.push(Expr::Column(relation.columns.len()));
+            scope.columns.push(row_id);
+        }
         Ok((Rel::Project(Box::new(rows), values), scope))
     }
 

@@ -147,3 +147,14 @@ select lo_get(4712);
 
 grant select on large object 4799 to public;
 --! 42704 large object 4799 does not exist
+
+-- The xmin of a page changes when the page is written.
+select lo_from_bytea(4720, repeat('x', 5000)::bytea);
+--> 4720
+
+select lo_put(4720, 2048, 'y');
+
+select p.pageno, p.xmin = m.xmin from pg_largeobject p join pg_largeobject_metadata m on m.oid = p.loid where loid = 4720 order by 1;
+--> 0|t
+--> 1|f
+--> 2|t
