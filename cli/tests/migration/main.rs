@@ -7,10 +7,12 @@
 //! | [`consumers`] | what the consumers of slots rely on |
 //! | [`following`] | tables and replica identities change during a migration |
 //! | [`round_trip`] | a plain database moves in and back |
+//! | [`cutover`] | interrupted pauses, the fence, and repeated moves |
 //! | [`seeded`] | drawn databases move under writes, DDL and kills |
 
 mod applying;
 mod consumers;
+mod cutover;
 mod following;
 mod harness;
 mod round_trip;
