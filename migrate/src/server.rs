@@ -1,6 +1,7 @@
 //! A connection to one of the two databases, which may be PostgreSQL or Sextant.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use sextant_client::{
     ClientError, Connection, ConnectionMode, ConnectionOptions, Row, quote_identifier, quote_literal,
@@ -116,7 +117,8 @@ impl Server {
     }
 
     pub(crate) async fn close(self) {
-        self.connection.close().await;
+        // A server that has stopped reading must not keep the command from ending.
+        let _ = tokio::time::timeout(Duration::from_secs(1), self.connection.close()).await;
     }
 
     pub(crate) fn failed(&self, error: ClientError) -> MigrateError {
