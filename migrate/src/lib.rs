@@ -8,6 +8,7 @@
 //! | `journal` | the schema `sextant_migrate`, and the durable notes in it |
 //! | `locks` | admits one command at a time, and runs DDL without holding up the application |
 //! | `migration` | connects to both databases for one step |
+//! | `roles` | moves and compares the roles, and the privileges and settings of the database |
 //! | `schema` | the statements that create the roles and the schema |
 //! | `check` | finds what would stop a migration |
 //! | `publication` | publishes the tables, and keeps their replica identities |
@@ -27,6 +28,7 @@ mod locks;
 mod migration;
 mod options;
 mod publication;
+mod roles;
 mod schema;
 mod server;
 mod slot;

@@ -1,0 +1,59 @@
+//! Moves and compares what a dump of one database lacks: the roles, and the database's own privileges and settings.
+//!
+//! | module | purpose |
+//! | --- | --- |
+//! | `globals` | these properties of one server, and the statements that change them |
+//! | `read` | reads them from the catalogs |
+//! | `providers` | the roles that belong to a managed service |
+//! | `plan` | decides what `start` creates, and reports the rest |
+//! | `drift` | finds what has changed on one side since `start` |
+
+mod drift;
+mod globals;
+mod plan;
+mod providers;
+mod read;
+#[cfg(test)]
+mod tests;
+
+use drift::Baseline;
+use plan::Plan;
+pub(crate) use providers::is_providers;
+pub(crate) use read::setting_in_sql;
+
+use crate::catalog::Difference;
+use crate::check::CheckReport;
+use crate::error::Result;
+use crate::journal;
+use crate::migration::Migration;
+use crate::options::StartOptions;
+use crate::schema::Definition;
+
+/// The journal's key for the [`Baseline`], which stays in the first target.
+const BASELINE: &str = "roles.baseline";
+
+impl Migration<'_> {
+    /// Decides which roles, memberships, privileges and settings the target gets, and reports the others.
+    pub(crate) async fn roles(&mut self, start: &StartOptions, report: &mut CheckReport) -> Result<Plan> {
+        let (source, target) = (self.source.globals().await?, self.target.globals().await?);
+        Ok(Plan::new(source, target, start.skip_unsupported, report))
+    }
+
+    /// Returns the differences that have arisen since `start`, each with the statement that removes it.
+    pub(crate) async fn compare_roles(&mut self) -> Result<Vec<Difference>> {
+        let note = match self.target.journal_get(BASELINE).await? {
+            None => self.source.journal_get(BASELINE).await?,
+            found => found,
+        };
+        let (source, target) = (self.source.globals().await?, self.target.globals().await?);
+        Ok(drift::find(&source, &target, note.as_deref().map(Baseline::parse).as_ref()))
+    }
+}
+
+impl Plan {
+    /// Returns the statement that journals how the two sides compare once the target has run `accepted`.
+    pub(crate) fn journal_entry(&self, accepted: &[Definition]) -> Result<Definition> {
+        let sql = journal::note_sql(BASELINE, &self.baseline(accepted).to_note())?;
+        Ok(Definition { object: "the journal".to_owned(), sql })
+    }
+}
