@@ -7,13 +7,17 @@
 //! | [`consumers`] | what the consumers of slots rely on |
 //! | [`following`] | tables and replica identities change during a migration |
 //! | [`round_trip`] | a plain database moves in and back |
+//! | [`checks`] | what the check finds, and the statements that it prints |
+//! | [`roles`] | the roles of users and providers, and their later changes |
 //! | [`cutover`] | interrupted pauses, the fence, and repeated moves |
 //! | [`seeded`] | drawn databases move under writes, DDL and kills |
 
 mod applying;
+mod checks;
 mod consumers;
 mod cutover;
 mod following;
 mod harness;
+mod roles;
 mod round_trip;
 mod seeded;

@@ -6,8 +6,9 @@ use crate::harness::{Database, Migration, Servers, Source};
 fn remove_drift(migration: &Migration) -> usize {
     let printed = migration.fails("cutover --timeout-s 150", "Run there: ");
     assert!(!printed.contains("SCRAM"), "{printed}");
+    let printed = printed.replace("'...'", "'two'");
     let cures: Vec<&str> =
-        printed.lines().filter_map(|line| Some(line.split_once("Run there: ")?.1)).collect();
+        printed.split("Run there: ").skip(1).filter_map(|rest| rest.split([';', '.']).next()).collect();
     migration.to.sql(&format!("begin read write; {}; commit", cures.join(";")));
     cures.len()
 }

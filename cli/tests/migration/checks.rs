@@ -1,0 +1,100 @@
+//! Tests that the check names each obstacle, and that the statements which it prints remove them.
+
+use crate::harness::{Migration, Servers, Source};
+
+#[track_caller]
+fn assert_lists(printed: &str, expected: &[&str]) {
+    for text in expected {
+        assert!(printed.contains(text), "{text:?} is missing from: {printed}");
+    }
+}
+
+#[test]
+fn the_printed_grants_let_a_plain_role_migrate() {
+    let Some(servers) = Servers::start(Source::Postgres15, &[]) else { return };
+    let mut migration = servers.create("shop");
+    let old = migration.from.clone();
+    old.sql(
+        r#"create role "The Mover" login; create role app; create schema sales;
+        create table sales.orders (id serial primary key); insert into sales.orders default values;
+        alter table sales.orders owner to app, enable row level security, force row level security;
+        create table notes (id int primary key); revoke usage on language plpgsql from public;
+        revoke execute on function pg_logical_emit_message(bool, text, text) from public"#,
+    );
+    migration.from = old.as_user("The Mover");
+    let printed = migration.fails("check", "note: --way-back: it needs a subscription");
+    let obstacles = printed.lines().filter(|line| line.starts_with("obstacle: "));
+    for obstacle in obstacles {
+        old.sql(obstacle.split_once("Run: ").expect(obstacle).1);
+    }
+    migration.succeeds("start");
+    migration.fails("cutover --way-back", "must be superuser to create subscriptions");
+    old.sql(r#"revoke pg_read_all_stats from "The Mover""#);
+    migration.fails("cutover", r#"GRANT pg_read_all_stats TO "The Mover""#);
+    old.sql(r#"grant pg_read_all_stats to "The Mover""#);
+    migration.succeeds("cutover --timeout-s 150");
+    assert_eq!(
+        migration.to.sql("insert into sales.orders default values; select sum(id) from sales.orders"),
+        "3"
+    );
+}
+
+#[test]
+#[ignore = "ci tier"]
+fn the_check_lists_what_stays_behind_and_what_would_stall() {
+    let settings = [
+        "timezone = 'Asia/Tokyo'",
+        "standard_conforming_strings = off",
+        "app.region = 'east'",
+        "max_slot_wal_keep_size = 1GB",
+        "max_prepared_transactions = 1",
+        "allow_in_place_tablespaces = on",
+    ];
+    let Some(servers) = Servers::start(Source::Postgres15, &settings) else { return };
+    let migration = servers.create("shop");
+    let old = &migration.from;
+    old.sql("create tablespace fast location ''");
+    old.sql("select pg_create_logical_replication_slot('search', 'pgoutput')");
+    old.sql(
+        "create table orders (id int primary key) tablespace fast; create publication feed for table orders;
+        create subscription prices connection '' publication prices with (connect = false);
+        alter role all set work_mem = '9MB'; alter database shop set default_tablespace = fast; create role app login",
+    );
+    migration.to.sql("create role app");
+    let notes = [
+        "TABLESPACE fast",
+        "slot search",
+        "PUBLICATION feed",
+        "SUBSCRIPTION prices",
+        "SET TimeZone TO 'Asia/Tokyo'",
+        "SET standard_conforming_strings TO 'off'",
+        "SETTING app.region",
+        "SETTING work_mem of all roles",
+        "max_slot_wal_keep_size is 1GB",
+        r#"ALTER ROLE "app" LOGIN"#,
+    ];
+    assert_lists(&migration.succeeds("check"), &notes);
+
+    for (name, encoding, byte) in [("ascii", "SQL_ASCII", "e9"), ("windows", "WIN1252", "81")] {
+        let from = old.create(name, &format!("template template0 locale 'C' encoding '{encoding}'"));
+        from.sql(&format!(
+            "create table good (t text primary key); insert into good values ('é'); create table bad (t text[] primary key);
+            insert into bad values (array[convert_from(decode('{byte}', 'hex'), '{encoding}')])"
+        ));
+        let printed =
+            Migration { from, ..migration.clone() }.fails("check", "obstacle: TABLE public.bad: some rows");
+        assert!(!printed.contains("public.good"), "{printed}");
+        assert_eq!(printed.contains("--way-back: it is not available"), encoding == "WIN1252", "{printed}");
+    }
+
+    old.sql("alter system set synchronous_standby_names = 'ANY 1 (*)'");
+    servers.first_databases().from.sql("begin; create table pending (); prepare transaction 'forgotten'");
+    old.sql("select pg_reload_conf()");
+    old.wait_for("select current_setting('synchronous_standby_names') <> ''");
+    let printed =
+        migration.fails(&format!("check --source-url '{}'", old.as_user("nobody").url()), "3 obstacles");
+    assert_lists(
+        &printed,
+        &["ROLLBACK PREPARED 'forgotten'", "count as a standby", "engine cannot subscribe"],
+    );
+}
