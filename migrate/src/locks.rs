@@ -21,7 +21,7 @@ const PATIENT_LOCKS: &str =
     "SELECT set_config('lock_timeout', (least(setting::int, 60000) + 2000)::text, true)
     FROM pg_settings WHERE name = 'deadlock_timeout'";
 const TABLES_PER_BATCH: usize = 50;
-/// The time that the application has to itself between two attempts.
+/// The time that the application has to itself between two attempts. It grows while they fail.
 const RETRY_PAUSE: Duration = Duration::from_millis(300);
 const LOCK_PATIENCE: Duration = Duration::from_secs(30);
 
@@ -36,6 +36,10 @@ fn command_lock_holder() -> String {
 
 fn is_lock_conflict(error: &MigrateError) -> bool {
     error.has_code("55P03") || error.has_code("40P01")
+}
+
+fn is_gone(error: &MigrateError) -> bool {
+    error.has_code("42P01") || error.has_code("3F000")
 }
 
 impl Server {
@@ -72,19 +76,22 @@ impl Server {
     }
 
     /// Runs the statements for each table, followed by `epilogue` in each transaction. Tables whose locks are free are
-    /// changed in batches, and the others one at a time.
+    /// changed in batches, and the others one at a time. A table that no longer exists is skipped.
     pub(crate) async fn alter_tables(&mut self, changes: &[(String, String)], epilogue: &str) -> Result<()> {
         for batch in changes.chunks(TABLES_PER_BATCH) {
             let all: String = batch.iter().flat_map(|(_, sql)| [sql.as_str(), "; "]).collect();
             match self.query(&format!("SET LOCAL lock_timeout = 2; {all}{epilogue}")).await {
                 Ok(_) => continue,
-                Err(error) if is_lock_conflict(&error) => {}
+                Err(error) if is_lock_conflict(&error) || is_gone(&error) => {}
                 Err(error) => return Err(error),
             }
             for (table, sql) in batch {
                 let first =
                     format!("{PATIENT_LOCKS}; LOCK TABLE ONLY {table} IN SHARE UPDATE EXCLUSIVE MODE;");
-                self.run_until_locked(&first, &format!("{sql}; {epilogue}")).await?;
+                match self.run_until_locked(&first, &format!("{sql}; {epilogue}")).await {
+                    Err(error) if is_gone(&error) => {}
+                    outcome => outcome?,
+                }
             }
         }
         Ok(())
@@ -94,7 +101,9 @@ impl Server {
         let (started, limited) = (Instant::now(), format!("{first} {SHORT_LOCKS}; {sql}"));
         while started.elapsed() < LOCK_PATIENCE {
             match self.query(&limited).await {
-                Err(error) if is_lock_conflict(&error) => tokio::time::sleep(RETRY_PAUSE).await,
+                Err(error) if is_lock_conflict(&error) => {
+                    tokio::time::sleep(RETRY_PAUSE + started.elapsed() / 4).await
+                }
                 outcome => return outcome.map(drop),
             }
         }

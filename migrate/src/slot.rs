@@ -9,7 +9,7 @@ use crate::server::Server;
 
 impl Server {
     /// Returns the clauses that select this database's slot. The slot of another database can have the same name.
-    fn own_slot(&self) -> String {
+    pub(crate) fn own_slot(&self) -> String {
         format!(
             "FROM pg_replication_slots WHERE slot_name = '{}' AND database = current_database()",
             self.replication_name()

@@ -134,7 +134,7 @@ impl Server {
         self.is_true(&format!("{}::bool", quote_literal(value))).await
     }
 
-    pub(super) async fn is_read_only_by_default(&mut self) -> Result<bool> {
+    pub(crate) async fn is_read_only_by_default(&mut self) -> Result<bool> {
         let value = self.read_only_default().await?;
         self.is_on(value.as_deref()).await
     }

@@ -72,12 +72,6 @@ impl Server {
         Ok(())
     }
 
-    /// Returns a FROM clause for this database's slot.
-    pub(super) fn own_slot(&self) -> String {
-        let name = self.replication_name();
-        format!("FROM pg_replication_slots WHERE slot_name = '{name}' AND database = current_database()")
-    }
-
     /// Returns whether the slot stays in use for longer than a dropped subscription would use it.
     pub(super) async fn has_subscriber(&mut self) -> Result<bool> {
         let (started, is_active) =

@@ -18,8 +18,6 @@ use crate::server::{OF_USER, RELATIONS, Server};
 
 /// The only column of a table that stands in for a dropped or renamed one.
 const STAND_IN_COLUMN: &str = "sextant_migrate_stand_in";
-const IS_READ_ONLY: &str = "EXISTS (SELECT FROM pg_db_role_setting s JOIN pg_database d ON d.oid = s.setdatabase
-    WHERE d.datname = current_database() AND s.setrole = 0 AND 'default_transaction_read_only=on' = ANY (s.setconfig))";
 /// The number of tables that one transaction reads.
 const TABLES_PER_QUERY: usize = 200;
 
@@ -50,7 +48,7 @@ impl Server {
     }
 
     async fn empty(&mut self, table: &Table) -> Result<()> {
-        if !self.is_true(IS_READ_ONLY).await? {
+        if !self.is_read_only_by_default().await? {
             return refused(format!(
                 "the table {} must be copied, but the target accepts writes and has rows in it. Empty it there, and run this again",
                 table.name
