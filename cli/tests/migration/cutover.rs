@@ -36,7 +36,7 @@ impl Paused {
     }
 
     fn signal(self, signal: libc::c_int) -> Paused {
-        sextant_testkit::cluster::signal(self.command.id(), signal);
+        sextant_testkit::signal(self.command.id(), signal);
         self
     }
 
@@ -103,8 +103,8 @@ fn a_cutover_names_what_stops_it_and_what_passes_its_fence() {
     open.sql(&format!("begin; {ORDER}"));
     let paused = Paused::new(&migration, CUTOVER);
     assert!(open.try_sql("commit").is_err());
-    old.refuses(&format!("begin read write; {ORDER}"), FENCED);
-    old.sql(&format!("begin read write; set session_replication_role = replica; {ORDER}; commit"));
+    old.refuses(&format!("begin read write; set session_replication_role = replica; {ORDER}"), FENCED);
+    old.sql(&format!("begin read write; alter table orders disable trigger all; {ORDER}; commit"));
     paused.blocker.sql("rollback");
     paused.fails("compare these tables: public.orders");
     migration.fails("cancel", "the writes have moved to the target");
@@ -133,6 +133,7 @@ fn the_writes_move_repeatedly_past_pools_role_settings_and_event_triggers() {
         assert!(migration.succeeds(WAY_BACK).contains("done already"));
         migration.from.as_user("app").refuses(ORDER, FENCED);
         migration.to.as_user("app").sql(ORDER);
+        migration.to.sql("truncate ddl");
         idle.refuses(ORDER, "57P01");
         migration = migration.back();
     }

@@ -90,7 +90,7 @@ impl Migration<'_> {
         let ended = timeout(cutover.timeout, self.source.outwait_prepared(&mut awaited)).await;
         ended.unwrap_or_else(|_| too_late(&awaited, cutover.timeout))?;
         self.progress.report("installing the fence");
-        self.source.install_fence().await?;
+        self.source.install_fence(cutover.way_back).await?;
         self.approach(cutover.timeout).await?;
         self.source.require_fingerprint(&source_fingerprint).await?;
         Ok(Prepared { attempt, source_fingerprint, target_fingerprint, baseline })
@@ -141,18 +141,18 @@ impl Migration<'_> {
         self.progress.report("pausing the writes");
         let (started, mut awaited) = (Instant::now(), "the source has not become read-only".to_owned());
         let steps = async {
-            let spared = self.stop_writes(&prepared.attempt, &mut awaited).await?;
+            let spared = self.stop_writes(&prepared.attempt, cutover.way_back, &mut awaited).await?;
             report.note_spared(&spared, "source", "They cannot write to its tables, but can still run DDL");
 
             awaited = "the databases have not answered the last checks".to_owned();
             self.source.require_no_foreign_subscription(&self.target.replication_name()).await?;
-            tokio::try_join!(
-                self.source.require_fingerprint(&prepared.source_fingerprint),
-                self.target.require_fingerprint(&prepared.target_fingerprint)
-            )?;
+            self.target.require_fingerprint(&prepared.target_fingerprint).await?;
             self.require_all_tables_followed().await?;
+            let mut fingerprint = prepared.source_fingerprint.clone();
             if cutover.way_back {
+                self.source.require_fingerprint(&fingerprint).await?;
                 self.source.hold_event_triggers().await?;
+                fingerprint = self.source.schema_fingerprint().await?;
             }
 
             // The marker's commit also flushes the asynchronous commits before it.
@@ -164,6 +164,8 @@ impl Migration<'_> {
                 (carried.sequences, carried.large_objects, carried.unlogged_tables);
 
             awaited = "the target has not opened".to_owned();
+            // The fence does not stop DDL, so this check comes last.
+            self.source.require_fingerprint(&fingerprint).await?;
             self.hand_over(&prepared.attempt, cutover.way_back, report).await
         };
         let outcome = timeout(cutover.timeout, steps).await;
@@ -173,7 +175,12 @@ impl Migration<'_> {
     }
 
     /// Fences the source, and waits for its last writer. Returns the users whose sessions remain.
-    async fn stop_writes(&mut self, attempt: &str, awaited: &mut String) -> Result<Vec<String>> {
+    async fn stop_writes(
+        &mut self,
+        attempt: &str,
+        way_back: bool,
+        awaited: &mut String,
+    ) -> Result<Vec<String>> {
         self.source.query("BEGIN").await?;
         self.source.enter(Part::Source, Phase::Paused, attempt).await?;
         self.source.arm_fence().await?;
@@ -183,7 +190,7 @@ impl Migration<'_> {
         // The lock for a new trigger waits for the table's writers itself.
         *awaited =
             "a table of the source, perhaps under VACUUM, could not be locked for the fence".to_owned();
-        self.source.complete_fence().await.map(|()| spared)
+        self.source.complete_fence(way_back).await.map(|()| spared)
     }
 
     /// Opens the target. Everything that can wait or fail there precedes the source's note, so that the outcome is in

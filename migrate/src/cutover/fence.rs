@@ -12,9 +12,11 @@ const FUNCTION: &str = "sextant_migrate.fence()";
 const EARLIER_DEFAULT: &str = "cutover.earlier_default";
 
 const DISARMED: &str = "BEGIN RETURN NULL; END";
-/// The command's own sessions pass, because they may lack the right to turn triggers off.
+/// Lets only the command's own sessions and the workers of subscriptions pass.
 const ARMED: &str = "BEGIN
-    IF pg_catalog.current_setting('application_name') OPERATOR(pg_catalog.<>) 'sextant migrate' THEN
+    IF pg_catalog.current_setting('application_name') OPERATOR(pg_catalog.<>) 'sextant migrate'
+        AND NOT EXISTS (SELECT FROM pg_catalog.pg_stat_subscription WHERE pid OPERATOR(pg_catalog.=) pg_catalog.pg_backend_pid())
+    THEN
         RAISE read_only_sql_transaction USING
             MESSAGE = pg_catalog.format('cannot execute %s because a migration has made this database read-only', TG_OP),
             HINT = 'Connect to the database that has the writes now. \"sextant migrate detach\" lifts this fence.';
@@ -30,13 +32,15 @@ impl Server {
     }
 
     /// Returns a statement for each table that lacks a working trigger. Extensions go on writing their own tables.
-    async fn missing_fence_triggers(&mut self) -> Result<Vec<String>> {
+    async fn missing_fence_triggers(&mut self, will_follow: bool) -> Result<Vec<String>> {
+        // Unlike PostgreSQL's, a worker of Sextant would fire an ALWAYS trigger for each row.
+        let (mode, code) = if will_follow && self.is_sextant().await? { ("", 'O') } else { ("ALWAYS", 'A') };
         self.column(&format!(
             "SELECT format(CASE WHEN t.oid IS NULL
-                 THEN 'CREATE TRIGGER {TRIGGER} BEFORE INSERT OR UPDATE OR DELETE OR TRUNCATE ON %I.%I EXECUTE FUNCTION {FUNCTION}'
-                 ELSE 'ALTER TABLE ONLY %I.%I ENABLE TRIGGER {TRIGGER}' END, n.nspname, c.relname)
+                 THEN 'CREATE TRIGGER {TRIGGER} BEFORE INSERT OR UPDATE OR DELETE OR TRUNCATE ON %I.%I EXECUTE FUNCTION {FUNCTION}; '
+                 ELSE '' END || 'ALTER TABLE ONLY %1$I.%2$I ENABLE {mode} TRIGGER {TRIGGER}', n.nspname, c.relname)
              FROM {RELATIONS} LEFT JOIN pg_trigger t ON t.tgrelid = c.oid AND t.tgname = '{TRIGGER}'
-             WHERE {OF_USER} AND c.relkind IN ('r', 'p') AND t.tgenabled IS DISTINCT FROM 'O'
+             WHERE {OF_USER} AND c.relkind IN ('r', 'p') AND t.tgenabled IS DISTINCT FROM '{code}'
              AND c.oid NOT IN (SELECT objid FROM pg_depend WHERE classid = 'pg_class'::regclass AND deptype = 'e')"
         ))
         .await
@@ -66,15 +70,15 @@ impl Server {
     }
 
     /// Creates triggers that do nothing yet. Busy tables are left to [`Server::complete_fence`].
-    pub(super) async fn install_fence(&mut self) -> Result<()> {
+    pub(super) async fn install_fence(&mut self, will_follow: bool) -> Result<()> {
         self.define_fence(DISARMED).await?;
-        let missing = self.missing_fence_triggers().await?;
+        let missing = self.missing_fence_triggers(will_follow).await?;
         self.run_where_unlocked(&missing).await
     }
 
     /// Creates the remaining triggers, however long their locks take.
-    pub(super) async fn complete_fence(&mut self) -> Result<()> {
-        let missing = self.missing_fence_triggers().await?;
+    pub(super) async fn complete_fence(&mut self, will_follow: bool) -> Result<()> {
+        let missing = self.missing_fence_triggers(will_follow).await?;
         self.query(&missing.join("; ")).await.map(drop)
     }
 
