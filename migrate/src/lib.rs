@@ -14,15 +14,21 @@
 //! | `publication` | publishes the tables, and keeps their replica identities |
 //! | `slot`, `subscription` | the two ends of the stream of changes |
 //! | `start` | creates the schema and the subscription, and follows the copy |
-//! | `verify` | compares checksums at one position of the source's log |
+//! | `checksum` | the checksums of tables |
+//! | `carry` | carries large objects, unlogged tables, sequences and materialized views |
+//! | `jobs` | moves the jobs of pg_cron |
+//! | `verify` | compares both databases at one position of the source's log |
 //! | `cutover` | moves the writes, or cancels the migration |
 //!
 //! Invariants: all state is in the two databases, so every command can be interrupted and run again. At most one of the two databases
 //! accepts writes by default.
 
+mod carry;
 mod check;
+mod checksum;
 mod cutover;
 mod error;
+mod jobs;
 mod journal;
 mod locks;
 mod migration;
@@ -36,14 +42,16 @@ mod start;
 mod subscription;
 mod verify;
 
+pub use catalog::Difference;
 pub use check::{CheckReport, Finding};
+pub use checksum::Contents;
 pub use cutover::{Cancelled, CutoverReport, Detached, Interrupt};
 pub use error::MigrateError;
 use migration::Migration;
 pub use migration::Step;
 pub use options::{CutoverOptions, DetachOptions, Progress, StartOptions, Urls};
 pub use start::StartReport;
-pub use verify::{Comparison, Contents, VerifyReport};
+pub use verify::{Comparison, VerifyReport};
 
 /// Lists what would stop the migration, without changing anything.
 pub fn check<'a>(

@@ -142,6 +142,12 @@ impl Server {
         self.connection.query_row(sql).await.map_err(|error| self.failed(error))
     }
 
+    /// Parses a column of one of this server's rows.
+    pub(crate) fn number<T: std::str::FromStr>(&self, row: &Row, column: usize) -> Result<T> {
+        let text = row.text(column);
+        text.parse().map_err(|_| self.failed(ClientError::Protocol(format!("\"{text}\" is not a number"))))
+    }
+
     pub(crate) async fn is_true(&mut self, condition: &str) -> Result<bool> {
         Ok(self.row(&format!("SELECT {condition}")).await?.flag(0))
     }

@@ -1,5 +1,5 @@
-//! Compares the tables of both databases at one position of the source's log. The subscription is held at that position only until
-//! the target has taken its snapshot, so writes and replication go on during the comparison.
+//! Compares both databases at one position of the source's log. The subscription is held at that position only until the
+//! target has taken its snapshot, so writes and replication go on during the comparison.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -7,16 +7,18 @@ use std::time::Duration;
 use serde::Serialize;
 use sextant_client::ConnectionMode;
 
-use crate::error::{Result, refused};
+use crate::carry::{BEGIN_SNAPSHOT, large_objects};
+use crate::catalog::Difference;
+use crate::checksum::{Contents, JOIN_EXTENSION, Table, batches, list_tables};
+use crate::error::{MigrateError, Result, refused};
 use crate::migration::Migration;
 use crate::server::{OF_USER, RELATIONS, Server};
 
-#[derive(Debug, PartialEq, Eq, Serialize)]
-#[serde(untagged)]
-pub enum Contents {
-    Read { rows: u64, checksum: String },
-    Unreadable { error: String },
-}
+/// The most snapshots with which a table is compared.
+const ROUNDS_MAX: usize = 3;
+/// The hold ends with its session. This also ends it if the command hangs or its host vanishes.
+const HOLD_TIMEOUT: &str = "SET idle_in_transaction_session_timeout = '30s'";
+const HOLD_RENEWAL: Duration = Duration::from_secs(5);
 
 #[derive(Debug, Serialize)]
 pub struct Comparison {
@@ -26,94 +28,185 @@ pub struct Comparison {
     pub target: Contents,
 }
 
-#[derive(Debug, Serialize)]
-pub struct VerifyReport {
-    pub is_equal: bool,
-    pub tables: Vec<Comparison>,
+impl Comparison {
+    /// A table looks empty to a snapshot from before its TRUNCATE or rewrite.
+    fn may_be_outdated(&self) -> bool {
+        !self.is_equal
+            && [&self.source, &self.target].iter().any(|side| matches!(side, Contents::Read { rows: 0, .. }))
+    }
 }
 
-/// Counts a table's rows and adds up their hashes, so that their order does not matter.
-async fn contents(server: &mut Server, table: &str, columns: &str) -> Result<Contents> {
-    let hash = format!("('x' || left(md5(convert_to(ROW({columns})::text, 'UTF8')), 15))::bit(60)::int8");
-    Ok(
-        match server
-            .attempt(&format!("SELECT count(*), coalesce(sum({hash}), 0) FROM {table}"))
-            .await?
-            .as_deref()
-        {
-            Ok([row]) => Contents::Read {
-                rows: row.text(0).parse().unwrap_or_default(),
-                checksum: row.text(1).to_owned(),
-            },
-            other => Contents::Unreadable { error: other.err().cloned().unwrap_or_default() },
-        },
-    )
+#[derive(Debug, Default, Serialize)]
+pub struct VerifyReport {
+    /// Whether nothing differs, apart from what is `pending`.
+    pub is_equal: bool,
+    pub tables: Vec<Comparison>,
+    /// The number of large objects that were compared.
+    pub large_objects: usize,
+    /// The differences other than those of `tables`.
+    pub differences: Vec<Difference>,
+    /// The differences in what is not replicated. The cutover removes them.
+    pub pending: Vec<Difference>,
+    /// What was not compared, and what limits the result.
+    pub notes: Vec<String>,
+}
+
+fn difference(object: impl Into<String>, problem: impl Into<String>) -> Difference {
+    Difference { object: object.into(), problem: problem.into() }
 }
 
 impl Migration<'_> {
     pub(super) async fn verify(&mut self) -> Result<VerifyReport> {
-        let mut source = self.take_snapshots().await?;
-        // A partitioned table is compared as a whole, because its rows may be in other hash partitions.
-        let sql = format!(
-            "SELECT format('%I.%I', n.nspname, c.relname), CASE c.relkind WHEN 'r' THEN 'ONLY' END,
-                    (SELECT string_agg(format('%I', attname), ', ' ORDER BY attnum) FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped)
-             FROM {RELATIONS} WHERE {OF_USER} AND c.relkind IN ('r', 'p') AND NOT c.relispartition AND c.relpersistence = 'p'"
-        );
-        // A table that only one side has is unreadable on the other.
-        let all = self.target.query(&sql).await?.into_iter().chain(source.query(&sql).await?);
-        let (listed, mut tables) =
-            (all.map(|row| (row.text(0).to_owned(), row)).collect::<BTreeMap<_, _>>(), Vec::new());
-        for (table, row) in &listed {
-            let (scanned, columns) = (&format!("{} {table}", row.text(1)), row.text(2));
-            self.progress.report(&format!(
-                "comparing {table}, table {} of {}",
-                tables.len() + 1,
-                listed.len()
-            ));
-            let (source, target) = tokio::try_join!(
-                contents(&mut source, scanned, columns),
-                contents(&mut self.target, scanned, columns)
-            )?;
-            tables.push(Comparison {
-                table: table.to_owned(),
-                is_equal: source == target && matches!(source, Contents::Read { .. }),
-                source,
-                target,
-            });
-        }
-        source.close().await;
-        Ok(VerifyReport { is_equal: tables.iter().all(|one| one.is_equal), tables })
-    }
-
-    /// Starts a transaction in the target, and one in the source on the returned connection. Both see the same commits.
-    async fn take_snapshots(&mut self) -> Result<Server> {
-        const SNAPSHOT: &str = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SELECT 1";
-        let (name, is_following) = (self.name(), self.target.subscription(&self.name()).await? == Some(true));
+        let is_following = self.target.subscription(&self.name()).await? == Some(true);
+        self.progress.report("comparing the schemas, roles and grants");
+        let mut report =
+            VerifyReport { differences: self.compare_schemas().await?, ..VerifyReport::default() };
         if is_following {
             if self.subscribed_tables().await?.iter().any(|(_, is_copied)| !is_copied) {
                 return refused("the target is still copying tables. `sextant migrate start` waits for that");
             }
-            // PostgreSQL does not show why a subscription fails, so the wait for it is limited.
-            let limit = (!self.target.is_sextant().await?).then_some(Duration::from_secs(30));
-            self.catch_up(limit).await?;
+            match self.require_all_tables_followed().await {
+                Err(MigrateError::Refused(problem)) => {
+                    report.differences.push(difference("replication", problem))
+                }
+                outcome => outcome?,
+            }
         }
-        // Without a subscription that can be held, the result is meaningful only while nothing is written.
-        if !is_following || !self.target.is_sextant().await? {
-            let mut source = self.source.again(ConnectionMode::Sql).await?;
-            source.query(SNAPSHOT).await?;
-            return self.target.query(SNAPSHOT).await.map(|_| source);
+        for side in [&mut self.source, &mut self.target] {
+            let problem =
+                format!("it was written in {} after the cutover had stopped the writes there", side.side());
+            report
+                .differences
+                .extend(side.late_writes().await?.into_iter().map(|table| difference(table, &problem)));
         }
-        let (mut holder, mut source) = (
-            self.target.again(ConnectionMode::Sql).await?,
-            self.source.again(ConnectionMode::Replication).await?,
+        self.compare_tables(is_following, &mut report).await?;
+        self.compare_large_objects(is_following, &mut report).await?;
+        self.note_limits(is_following, &mut report).await?;
+        report.is_equal = report.differences.is_empty() && report.tables.iter().all(|one| one.is_equal);
+        Ok(report)
+    }
+
+    async fn compare_tables(&mut self, is_following: bool, report: &mut VerifyReport) -> Result<()> {
+        // A table that only one side has is unreadable on the other.
+        let (in_source, in_target) = list_tables(&mut self.source, &mut self.target).await?;
+        let all: BTreeMap<String, Table> =
+            in_target.into_iter().chain(in_source).map(|table| (table.scanned.clone(), table)).collect();
+        let (mut remaining, total): (Vec<Table>, _) = (all.values().cloned().collect(), all.len());
+        for round in 1..=ROUNDS_MAX {
+            let (mut source, tables) =
+                (self.take_snapshots(is_following).await?, std::mem::take(&mut remaining));
+            for batch in batches(&tables) {
+                self.progress.report(&format!(
+                    "comparing {}, table {} of {total}",
+                    batch[0].name,
+                    report.tables.len() + 1
+                ));
+                let (there, here) = tokio::try_join!(source.contents(batch), self.target.contents(batch))?;
+                for (table, (source, target)) in batch.iter().zip(there.into_iter().zip(here)) {
+                    let one = Comparison {
+                        table: table.name.clone(),
+                        is_equal: source.matches(&target),
+                        source,
+                        target,
+                    };
+                    let is_read =
+                        matches!((&one.source, &one.target), (Contents::Read { .. }, Contents::Read { .. }));
+                    if is_following && table.is_unlogged && is_read && !one.is_equal {
+                        report.pending.push(difference(one.table, "the rows of this unlogged table differ"));
+                    } else if is_read && one.may_be_outdated() && round < ROUNDS_MAX {
+                        remaining.push(table.clone());
+                    } else {
+                        report.tables.push(one);
+                    }
+                }
+            }
+            source.close().await;
+            self.target.query("COMMIT").await?;
+            if remaining.is_empty() {
+                break;
+            }
+        }
+        report.tables.sort_by(|a, b| a.table.cmp(&b.table));
+        Ok(())
+    }
+
+    async fn compare_large_objects(&mut self, is_following: bool, report: &mut VerifyReport) -> Result<()> {
+        let (source, target, mut unequal) = (&mut self.source, &mut self.target, Vec::new());
+        tokio::try_join!(source.query(BEGIN_SNAPSHOT), target.query(BEGIN_SNAPSHOT))?;
+        let oids = large_objects::all_oids(source, target).await?;
+        for batch in oids.chunks(large_objects::BATCH_OBJECTS) {
+            self.progress.report(&format!(
+                "compared {} of {} large objects",
+                report.large_objects,
+                oids.len()
+            ));
+            unequal.extend(large_objects::compare(source, target, batch).await?);
+            report.large_objects += batch.len();
+        }
+        if let Some(first) = unequal.first() {
+            let list = if is_following { &mut report.pending } else { &mut report.differences };
+            list.push(difference(
+                "large objects",
+                format!("{} of {} differ, such as {first}", unequal.len(), oids.len()),
+            ));
+        }
+        tokio::try_join!(source.query("COMMIT"), target.query("COMMIT")).map(drop)
+    }
+
+    async fn note_limits(&mut self, is_following: bool, report: &mut VerifyReport) -> Result<()> {
+        let sql = format!(
+            "SELECT DISTINCT coalesce('the tables of ' || e.extname, CASE c.relkind WHEN 'S' THEN 'the values of sequences' ELSE 'the rows of materialized views' END)
+             FROM {RELATIONS} {JOIN_EXTENSION} WHERE {OF_USER} AND (c.relkind IN ('S', 'm') OR c.relkind = 'r' AND e.extname IS NOT NULL) ORDER BY 1"
         );
-        holder.query(&format!("BEGIN; SELECT sextant_hold_subscription('{name}', '0/0')")).await?;
+        let left_out = self.source.column(&sql).await?.join(", ");
+        if !left_out.is_empty() {
+            report.notes.push(format!("Not compared: {left_out}."));
+        }
+        if !is_following {
+            report.notes.push(
+                "The target does not follow the source, so later writes to either show as differences."
+                    .to_owned(),
+            );
+        } else if !self.target.is_sextant().await? && report.tables.iter().any(|one| !one.is_equal) {
+            report.notes.push(
+                "PostgreSQL's subscription cannot be held, so concurrent writes show as differences."
+                    .to_owned(),
+            );
+        }
+        Ok(())
+    }
+
+    /// Starts a transaction in the target, and one in the source on the returned connection. Both see the same commits,
+    /// if the target is Sextant and follows the source.
+    async fn take_snapshots(&mut self, is_following: bool) -> Result<Server> {
+        let (name, is_sextant) = (self.name(), self.target.is_sextant().await?);
+        let snapshot = format!("{BEGIN_SNAPSHOT}; SELECT 1");
+        if is_following {
+            // Older versions of PostgreSQL do not show that a subscription fails, so the wait for it is limited.
+            self.catch_up((!is_sextant).then_some(Duration::from_secs(30))).await?;
+        }
+        if !is_following || !is_sextant {
+            let mut source = self.source.again(ConnectionMode::Sql).await?;
+            source.query(&snapshot).await?;
+            return self.target.query(&snapshot).await.map(|_| source);
+        }
+        let mut holder = self.target.again(ConnectionMode::Sql).await?;
+        let mut source = self.source.again(ConnectionMode::Replication).await?;
+        let hold =
+            |position: u64| format!("SELECT sextant_hold_subscription('{name}', '0/0'::pg_lsn + {position})");
+        holder.query(&format!("{HOLD_TIMEOUT}; BEGIN; {}", hold(0))).await?;
         self.progress.report("waiting for the source's open transactions to end");
-        let position = source.begin_at_known_position().await?;
-        holder
-            .query(&format!("SELECT sextant_hold_subscription('{name}', '0/0'::pg_lsn + {})", position.0))
-            .await?;
-        self.target.query(SNAPSHOT).await?;
+        let position = {
+            let mut begun = std::pin::pin!(source.begin_at_known_position());
+            loop {
+                if let Ok(position) = tokio::time::timeout(HOLD_RENEWAL, &mut begun).await {
+                    break position?;
+                }
+                holder.query("SELECT").await?;
+            }
+        };
+        holder.query(&hold(position.0)).await?;
+        self.target.query(&snapshot).await?;
         holder.query("COMMIT").await?;
         holder.close().await;
         Ok(source)

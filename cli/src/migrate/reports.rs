@@ -58,19 +58,30 @@ impl Render for VerifyReport {
             let (source, target) = (describe(source), describe(target));
             writeln!(f, "{}: the source has {source}, the target {target}", printable(table))?;
         }
+        for (list, outlook) in [(&self.differences, ""), (&self.pending, ". The cutover carries them")] {
+            for one in list {
+                writeln!(f, "{}: {}{outlook}", printable(&one.object), printable(&one.problem))?;
+            }
+        }
+        self.notes.iter().try_for_each(|note| writeln!(f, "{}", printable(note)))?;
         let rows: u64 = self
             .tables
             .iter()
             .map(|one| if let Contents::Read { rows, .. } = one.source { rows } else { 0 })
             .sum();
-        let verdict = if self.is_equal {
-            "all are equal".to_owned()
-        } else {
-            format!("{} not equal", counted(different.len(), "table"))
+        let verdict = match (different.len(), self.differences.len()) {
+            (0, 0) if self.pending.is_empty() => "all are equal".to_owned(),
+            (0, 0) => "they differ only in what the cutover carries".to_owned(),
+            (0, others) => counted(others, "difference"),
+            (tables, 0) => format!("{} not equal", counted(tables, "table")),
+            (tables, others) => {
+                format!("{} not equal, and {}", counted(tables, "table"), counted(others, "other difference"))
+            }
         };
+        let objects = counted(self.large_objects, "large object");
         writeln!(
             f,
-            "Compared {} with {}: {verdict}.",
+            "Compared {} with {}, {objects}, the schemas and the roles: {verdict}.",
             counted(self.tables.len(), "table"),
             counted(rows, "row")
         )

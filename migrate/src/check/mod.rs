@@ -64,7 +64,7 @@ impl Migration<'_> {
         self.source.check_event_triggers(&mut report).await?;
         self.check_identities(start, &mut report).await?;
         self.check_rows(&mut report).await?;
-        self.check_carried(start, &mut report).await?;
+        self.check_carried(&mut report).await?;
         self.check_jobs(start, &mut report).await?;
         let mut accepted = self.rehearse(start, roles.definitions(), &mut report).await?;
         accepted.push(roles.journal_entry(&accepted)?);

@@ -102,9 +102,14 @@ impl Server {
         self.journal_set(LATE_WRITES, tables.text(0)).await
     }
 
-    /// Returns the tables in which the cutover has found writes that passed the fence.
-    pub(super) async fn tables_written_late(&mut self) -> Result<Vec<String>> {
+    /// Returns the tables with writes that are known to have passed the fence, if the writes have left this side.
+    pub(crate) async fn late_writes(&mut self) -> Result<Vec<String>> {
         let Some(tables) = self.journal_get(LATE_WRITES).await? else { return Ok(Vec::new()) };
-        self.column(&format!("SELECT unnest({}::text[]) ORDER BY 1", quote_literal(&tables))).await
+        let mut tables =
+            self.column(&format!("SELECT unnest({}::text[]) ORDER BY 1", quote_literal(&tables))).await?;
+        if self.has_late_large_objects().await? {
+            tables.push("pg_catalog.pg_largeobject".to_owned());
+        }
+        Ok(tables)
     }
 }

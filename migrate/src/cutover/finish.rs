@@ -11,7 +11,7 @@ impl Migration<'_> {
         let spared = self.target.end_read_only_sessions().await?;
         report.note_spared(&spared, "target", "They stay read-only until they reconnect");
         self.progress.report("the target accepts writes; cleaning up");
-        self.start_target_jobs().await?;
+        self.target.resume_jobs().await?;
         self.target.unsubscribe(&self.name()).await?;
         if self.source.journal_get(LATE_WRITES).await?.is_none() {
             let is_readable = format!("EXISTS (SELECT {} AND wal_status <> 'lost')", self.source.own_slot());
@@ -44,10 +44,7 @@ impl Migration<'_> {
     /// Adds what the old side knows of a finished cutover.
     pub(super) async fn complete_report(&mut self, report: &mut CutoverReport) -> Result<()> {
         report.has_way_back = self.source.subscription(&self.target.replication_name()).await?.is_some();
-        report.late_writes = self.source.tables_written_late().await?;
-        if self.source.has_late_large_objects().await? {
-            report.late_writes.push("pg_catalog.pg_largeobject".to_owned());
-        }
+        report.late_writes = self.source.late_writes().await?;
         Ok(())
     }
 
