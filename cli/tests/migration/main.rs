@@ -6,6 +6,7 @@
 //! | [`applying`] | a subscription changes exactly the right row, or stops |
 //! | [`consumers`] | what the consumers of slots rely on |
 //! | [`following`] | tables and replica identities change during a migration |
+//! | [`carried`], [`jobs`] | what replication does not carry, and scheduled jobs |
 //! | [`round_trip`] | a plain database moves in and back |
 //! | [`checks`] | what the check finds, and the statements that it prints |
 //! | [`roles`] | the roles of users and providers, and their later changes |
@@ -13,11 +14,13 @@
 //! | [`seeded`] | drawn databases move under writes, DDL and kills |
 
 mod applying;
+mod carried;
 mod checks;
 mod consumers;
 mod cutover;
 mod following;
 mod harness;
+mod jobs;
 mod roles;
 mod round_trip;
 mod seeded;
