@@ -56,6 +56,7 @@ impl Migration<'_> {
             }
         }
         self.require_same_migration().await?;
+        self.source.require_slot().await?;
         self.require_all_tables_followed().await?;
         self.require_cutover_privileges(cutover.way_back).await?;
         self.source.require_no_foreign_subscription(&self.target.replication_name()).await?;

@@ -28,12 +28,7 @@ impl Migration<'_> {
         let name = self.name();
         let had_subscription = self.target.subscription(&name).await?.is_some();
         self.source.resume_writes().await?;
-        // A command without a journal, which published all tables, may have been killed in its pause.
-        let publishes_all =
-            format!("EXISTS (SELECT FROM pg_publication WHERE pubname = '{name}' AND puballtables)");
-        if self.source.is_true(&publishes_all).await? && self.source.is_read_only_by_default().await? {
-            self.source.set_read_only(false).await?;
-        }
+        self.end_unjournalled_pause().await?;
         if had_subscription {
             self.remove_way_back().await?;
             self.target.unsubscribe(&name).await?;
@@ -79,7 +74,7 @@ impl Migration<'_> {
                 "the source has no publication {name}, so the target may follow another server. Correct --from, or disable the subscription {name} first"
             ));
         }
-        if follows == Some(true) { self.require_same_migration().await } else { Ok(()) }
+        self.require_same_migration().await
     }
 }
 

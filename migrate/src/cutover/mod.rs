@@ -8,6 +8,7 @@
 //! | `fence`, `sessions`, `bypass` | keep writers out of the source, and find those that got in |
 //! | `replication` | builds the way back, and removes slots and subscriptions |
 //! | `cancel` | ends a migration without moving the writes |
+//! | `unjournalled` | takes over from an earlier release |
 //!
 //! Invariants: the commit point is the one transaction in which the target stops following and opens. The source notes
 //! beforehand that it may commit. From then on, only the target's journal can give the writes back to the source.
@@ -21,6 +22,7 @@ mod replication;
 mod sessions;
 mod state;
 mod undo;
+mod unjournalled;
 
 use std::pin::Pin;
 use std::time::Duration;
@@ -120,6 +122,7 @@ impl Migration<'_> {
             }
             Decision::Begin | Decision::Undo => {
                 self.source.resume_writes().await?;
+                self.end_unjournalled_pause().await?;
                 self.require_possible(cutover).await?;
                 None
             }

@@ -23,11 +23,6 @@ impl Migration<'_> {
             None => self.target.options.clone(),
         };
         let (name, publications) = (self.target.replication_name(), self.target.publications());
-        if self.target.has_slot().await? {
-            return refused(format!(
-                "another database of the target has the slot {name}, which the way back needs"
-            ));
-        }
         self.target.ensure_publications(false).await?;
         let late = "the way back needs a slot, but the open and prepared transactions of the target's server have not ended";
         within(cutover.timeout, late, self.target.ensure_slot(self.progress)).await?;
