@@ -13,6 +13,9 @@ use crate::error::{MigrateError, Result};
 /// The condition under which the relation `c` in the schema `n` belongs to a user.
 pub(crate) const OF_USER: &str = "c.oid >= 16384 AND c.relpersistence <> 't' AND n.nspname NOT IN ('information_schema', 'sextant_migrate')";
 pub(crate) const RELATIONS: &str = "pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace";
+/// The qualified name of that relation, spelled alike by all versions. Versions 16 and 17 added keywords.
+pub(crate) const NAME: &str = r#"(regexp_replace(quote_ident(n.nspname), '^(json[a-z_]*|merge_action|system_user)$', '"\1"') || '.' ||
+    regexp_replace(quote_ident(c.relname), '^(json[a-z_]*|merge_action|system_user)$', '"\1"'))"#;
 
 /// What the client library leaves to the server's, the database's and the role's settings, but could change a result or
 /// stall a step. The keepalives end the session of a command whose host has vanished.

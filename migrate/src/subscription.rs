@@ -6,7 +6,7 @@ use sextant_node::units::bytes;
 
 use crate::error::{Result, refused};
 use crate::migration::Migration;
-use crate::server::{OF_USER, RELATIONS};
+use crate::server::{NAME, OF_USER, RELATIONS};
 
 const POLL: Duration = Duration::from_millis(20);
 /// The time for which Sextant's subscription may fail before a command stops waiting for it.
@@ -27,7 +27,7 @@ impl Migration<'_> {
     /// Returns the subscription's tables, each with whether it has been copied.
     pub(crate) async fn subscribed_tables(&mut self) -> Result<Vec<(String, bool)>> {
         let sql = format!(
-            "SELECT format('%I.%I', n.nspname, c.relname), r.srsubstate IN ('r', 's') FROM {RELATIONS}
+            "SELECT {NAME}, r.srsubstate IN ('r', 's') FROM {RELATIONS}
              JOIN pg_subscription_rel r ON r.srrelid = c.oid JOIN pg_subscription s ON s.oid = r.srsubid WHERE {OF_USER} AND s.subname = '{}'",
             self.name()
         );

@@ -1,7 +1,7 @@
 //! Compares both databases at one position of the source's log. The subscription is held at that position only until the
 //! target has taken its snapshot, so writes and replication go on during the comparison.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use serde::Serialize;
@@ -79,18 +79,25 @@ impl Migration<'_> {
                 .differences
                 .extend(side.late_writes().await?.into_iter().map(|table| difference(table, &problem)));
         }
-        self.compare_tables(is_following, &mut report).await?;
+        self.compare_tables(is_following, None, &mut report).await?;
         self.compare_large_objects(is_following, &mut report).await?;
         self.note_limits(is_following, &mut report).await?;
         report.is_equal = report.differences.is_empty() && report.tables.iter().all(|one| one.is_equal);
         Ok(report)
     }
 
-    async fn compare_tables(&mut self, is_following: bool, report: &mut VerifyReport) -> Result<()> {
+    /// Compares all tables, or `only` those with these names in the source.
+    pub(crate) async fn compare_tables(
+        &mut self,
+        is_following: bool,
+        only: Option<&BTreeSet<&str>>,
+        report: &mut VerifyReport,
+    ) -> Result<()> {
         // A table that only one side has is unreadable on the other.
         let (in_source, in_target) = list_tables(&mut self.source, &mut self.target).await?;
-        let all: BTreeMap<String, Table> =
+        let mut all: BTreeMap<String, Table> =
             in_target.into_iter().chain(in_source).map(|table| (table.scanned.clone(), table)).collect();
+        all.retain(|_, table| only.is_none_or(|names| names.contains(table.name.as_str())));
         let (mut remaining, total): (Vec<Table>, _) = (all.values().cloned().collect(), all.len());
         for round in 1..=ROUNDS_MAX {
             let (mut source, tables) =

@@ -47,6 +47,12 @@ fn a_table_with_a_gap_is_copied_again() {
     old.sql("update added set id = 3; update \"New name\" set id = 3; insert into hashed values ('a')");
     migration.succeeds("verify");
 
+    let ddl = "alter table kept add note text; alter table replaced add since timestamptz default now()";
+    alter_target(&migration, ddl);
+    old.sql(ddl);
+    migration.fails("cutover --timeout-s 150", "public.replaced was altered");
+    assert!(!migration.succeeds("start").contains("TABLE public.kept"));
+
     migration.succeeds("cutover --way-back --timeout-s 150");
     let (back, ddl) = (migration.back(), "create table late (id int primary key)");
     alter_target(&back, ddl);
@@ -55,6 +61,11 @@ fn a_table_with_a_gap_is_copied_again() {
          alter table rekeyed drop constraint rekeyed_pkey; update rekeyed set id = 4; alter table rekeyed add primary key (id)"
     ));
     back.fails("cutover --timeout-s 150", "sextant migrate start");
+    back.succeeds("start");
+    let ddl = "alter table late add token uuid default gen_random_uuid()";
+    alter_target(&back, ddl);
+    back.from.sql(ddl);
+    back.fails("cutover --timeout-s 150", "public.late was altered");
     back.succeeds("start");
     back.succeeds("verify");
     back.succeeds("cutover --timeout-s 150");
@@ -70,7 +81,7 @@ fn identities_are_lent_and_restored(servers: &Servers) {
          create table indexed ({generated}, constraint by_g unique (a, g)); alter table indexed replica identity using index by_g;
          create table postponed (a int, b int primary key deferrable);
          create table without (a int, b int primary key); alter table without replica identity nothing;
-         create table child () inherits (without);
+         create table child () inherits (without); create table json_table (a int);
          create table spread (a int, b numeric) partition by hash (b);
          create table spread_0 partition of spread for values with (modulus 2, remainder 0);
          create table spread_1 partition of spread for values with (modulus 2, remainder 1)"

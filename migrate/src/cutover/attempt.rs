@@ -11,6 +11,7 @@ use crate::carry::Baseline;
 use crate::error::{Result, refused};
 use crate::migration::Migration;
 use crate::options::CutoverOptions;
+use crate::publication::Layout;
 use crate::server::Server;
 
 /// The writes are stopped only once the target confirms a commit within this time.
@@ -24,6 +25,8 @@ pub(super) struct Prepared {
     source_fingerprint: String,
     target_fingerprint: String,
     baseline: Baseline,
+    /// The altered tables that can be compared only without writers.
+    unproven: Vec<Layout>,
 }
 
 impl Server {
@@ -76,6 +79,7 @@ impl Migration<'_> {
         self.require_equal_schemas().await?;
         let attempt = self.begin_attempt(Phase::Preparing).await?;
         self.approach(cutover.timeout).await?;
+        let unproven = self.compare_altered_tables().await?;
         let baseline = self.carry_before_pause().await?;
         // Carrying data may run DDL in the target, which would hide a user's.
         let target_fingerprint = self.target.schema_fingerprint().await?;
@@ -94,7 +98,7 @@ impl Migration<'_> {
         self.source.install_fence(cutover.way_back).await?;
         self.approach(cutover.timeout).await?;
         self.source.require_fingerprint(&source_fingerprint).await?;
-        Ok(Prepared { attempt, source_fingerprint, target_fingerprint, baseline })
+        Ok(Prepared { attempt, source_fingerprint, target_fingerprint, baseline, unproven })
     }
 
     /// Notes a new attempt on both sides, and returns its name.
@@ -159,6 +163,8 @@ impl Migration<'_> {
             // The marker's commit also flushes the asynchronous commits before it.
             awaited = BEHIND.to_owned();
             self.catch_up(None).await?;
+            awaited = "the altered tables have not been compared".to_owned();
+            self.require_equal_rows(&prepared.unproven).await?;
             awaited = "the sequences, large objects and unlogged tables have not been copied".to_owned();
             let carried = self.carry_in_pause(&prepared.baseline).await?;
             (report.sequences, report.large_objects, report.unlogged_tables) =

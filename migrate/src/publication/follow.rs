@@ -14,7 +14,7 @@ use crate::check::CheckReport;
 use crate::error::{Result, refused};
 use crate::migration::Migration;
 use crate::options::StartOptions;
-use crate::server::{OF_USER, RELATIONS, Server};
+use crate::server::{NAME, OF_USER, RELATIONS, Server};
 
 /// The only column of a table that stands in for a dropped or renamed one.
 const STAND_IN_COLUMN: &str = "sextant_migrate_stand_in";
@@ -30,9 +30,7 @@ impl Table {
 
 impl Server {
     async fn relation_names(&mut self, condition: &str) -> Result<BTreeSet<String>> {
-        let sql = format!(
-            "SELECT format('%I.%I', n.nspname, c.relname) FROM {RELATIONS} WHERE {OF_USER} AND {condition}"
-        );
+        let sql = format!("SELECT {NAME} FROM {RELATIONS} WHERE {OF_USER} AND {condition}");
         Ok(self.column(&sql).await?.into_iter().collect())
     }
 

@@ -8,7 +8,7 @@ use crate::error::{Result, refused};
 use crate::journal::note_sql;
 use crate::migration::Migration;
 use crate::options::StartOptions;
-use crate::server::{OF_USER, RELATIONS, Server};
+use crate::server::{NAME, OF_USER, RELATIONS, Server};
 
 /// Selects the indexes that have a generated column in their key.
 const GENERATED_KEYS: &str =
@@ -71,7 +71,7 @@ impl Server {
     /// Sets REPLICA IDENTITY FULL. The same transaction notes what the table had: its letter, or the OID of its index.
     pub(super) async fn set_full_identities(&mut self, tables: &BTreeSet<&str>) -> Result<()> {
         let sql = format!(
-            "SELECT format('%I.%I', n.nspname, c.relname), c.oid, coalesce(i.indexrelid::text, c.relreplident::text)
+            "SELECT {NAME}, c.oid, coalesce(i.indexrelid::text, c.relreplident::text)
              FROM {RELATIONS} LEFT JOIN pg_index i ON i.indrelid = c.oid AND i.indisreplident
              WHERE {OF_USER} AND c.relkind = 'r' AND c.relreplident <> 'f'"
         );
@@ -88,7 +88,7 @@ impl Server {
     /// Undoes `set_full_identities`, except where a publication that was created since then depends on it.
     pub(crate) async fn restore_replica_identities(&mut self) -> Result<()> {
         let sql = format!(
-            "SELECT format('%I.%I', n.nspname, c.relname), note.oid::regprocedure,
+            "SELECT {NAME}, note.oid::regprocedure,
                     CASE WHEN i.oid IS NOT NULL THEN format('USING INDEX %I', i.relname) WHEN note.had = 'n' THEN 'NOTHING' ELSE 'DEFAULT' END
              FROM {RELATIONS}
              JOIN (SELECT oid, proname::text, obj_description(oid, 'pg_proc') AS had FROM pg_proc
@@ -151,7 +151,7 @@ impl Server {
             return Ok(None);
         }
         let sql = format!(
-            "SELECT format('%I.%I', n.nspname, c.relname), k.indexrelid IS NOT NULL FROM {RELATIONS}
+            "SELECT {NAME}, k.indexrelid IS NOT NULL FROM {RELATIONS}
              LEFT JOIN (SELECT DISTINCT ON (indrelid) indrelid, indexrelid FROM pg_index WHERE (indisreplident OR indisprimary) AND indimmediate
                         ORDER BY indrelid, indisreplident DESC) k ON k.indrelid = c.oid
              WHERE {OF_USER} AND c.relkind IN ('r', 'p') AND c.relnatts > 0 AND (k.indexrelid IS NULL OR k.indexrelid IN ({GENERATED_KEYS}))

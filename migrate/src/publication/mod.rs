@@ -7,10 +7,12 @@
 //! | `identity` | checks, sets and restores replica identities |
 //! | `guard` | withdraws a table that loses its replica identity |
 //! | `follow` | makes the subscription follow all tables, and copies those with a gap again |
+//! | `altered` | compares the tables whose rows DDL may have changed |
 //!
 //! The publications list their tables, because the server refuses updates of a published table without a replica
 //! identity. An earlier release published all tables; such a publication is used as it is.
 
+mod altered;
 mod follow;
 mod guard;
 mod identity;
@@ -19,6 +21,7 @@ mod tables;
 
 use std::collections::BTreeSet;
 
+pub(crate) use self::altered::Layout;
 use self::tables::Table;
 use crate::error::{Result, refused};
 use crate::server::Server;
@@ -143,6 +146,7 @@ impl Server {
             (new.iter().map(|table| &table.name).collect(), self.tables().await?);
         let published = kept.iter().chain(now.iter().filter(|table| names.contains(&table.name)));
         let streams: Vec<&str> = published.filter_map(|table| table.stream.as_deref()).collect();
+        self.note_layouts(new).await?;
         self.journal_set(STREAMS, &streams.join("\n")).await
     }
 
@@ -152,6 +156,7 @@ impl Server {
             self.run_with_short_locks(&format!("DROP PUBLICATION IF EXISTS {}", self.publications())).await?;
         }
         self.remove_guard().await?;
+        self.journal_remove(altered::LAYOUTS).await?;
         self.journal_remove(STREAMS).await
     }
 }

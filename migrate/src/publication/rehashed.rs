@@ -3,10 +3,9 @@
 
 use std::collections::BTreeSet;
 
-use super::tables::Identity;
 use crate::error::Result;
 use crate::migration::Migration;
-use crate::server::Server;
+use crate::server::{NAME, RELATIONS, Server};
 
 /// The types that every format of Sextant hashes as PostgreSQL does.
 const ALWAYS_ALIKE: &str = "int2,int4,int8,bytea,date,timestamp,timestamptz,text,varchar";
@@ -19,23 +18,17 @@ const PROBE: &str = "CREATE TEMPORARY TABLE sextant_migrate_hash (k uuid) PARTIT
     SELECT satisfies_hash_partition('pg_temp.sextant_migrate_hash'::regclass, 65536, 36867, md5('')::uuid)";
 
 impl Server {
-    /// Returns the names of the rehashed tables, and whether each can be published.
-    pub(crate) async fn rehashed_tables(&mut self) -> Result<Vec<(String, bool)>> {
-        let roots = self.tables().await?.into_iter().filter(|table| table.is_root);
-        Ok(roots.map(|table| (table.name, table.identity == Identity::Usable)).collect())
-    }
-
     /// Returns the roots above a hash key that is not of `types`, and those that are published as roots already.
     async fn roots_hashed_without(&mut self, types: &str, has_same_encoding: bool) -> Result<Vec<String>> {
         self.column(&format!(
-            "SELECT pg_partition_root(k.partrelid)::text
+            "SELECT {NAME} FROM {RELATIONS} WHERE c.relkind = 'p' AND c.oid IN (SELECT pg_partition_root(k.partrelid)::oid
              FROM (SELECT partrelid, unnest(partattrs::int2[]) AS attnum FROM pg_partitioned_table WHERE partstrat = 'h') k
              LEFT JOIN pg_attribute a ON a.attrelid = k.partrelid AND a.attnum = k.attnum
              LEFT JOIN (SELECT oid, coalesce(nullif(typbasetype, 0), oid)::regtype AS base FROM pg_type) t ON t.oid = a.atttypid
              LEFT JOIN pg_collation o ON o.oid = a.attcollation
              WHERE t.base IS NULL OR NOT o.collisdeterministic OR t.base <> ALL ('{{{types}}}'::regtype[])
                 OR (NOT {has_same_encoding} AND t.base = ANY ('{{{ENCODED}}}'::regtype[]))
-             UNION SELECT prrelid::regclass::text FROM ({}) e WHERE prrelid IN (SELECT partrelid FROM pg_partitioned_table)",
+             UNION SELECT prrelid FROM ({}) e)",
             self.entries()
         ))
         .await

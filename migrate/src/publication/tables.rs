@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::STREAMS;
 use crate::error::Result;
-use crate::server::{OF_USER, RELATIONS, Server};
+use crate::server::{NAME, OF_USER, RELATIONS, Server};
 
 /// The condition under which the relation `c` belongs to an extension.
 pub(super) const OF_EXTENSION: &str =
@@ -103,12 +103,6 @@ fn choose(relations: &[Relation], rehashed: &BTreeSet<String>, noted: &str) -> V
 }
 
 impl Server {
-    /// Returns the quoted and qualified names of the tables and partitions whose rows are replicated.
-    pub(crate) async fn replicated_tables(&mut self) -> Result<Vec<String>> {
-        let relations = self.relations().await?.into_iter();
-        Ok(relations.filter(|one| one.has_rows && one.is_logged).map(|one| one.name).collect())
-    }
-
     pub(super) async fn tables(&mut self) -> Result<Vec<Table>> {
         let (relations, noted) =
             (self.relations().await?, self.journal_get(STREAMS).await?.unwrap_or_default());
@@ -124,7 +118,7 @@ impl Server {
     async fn relations(&mut self) -> Result<Vec<Relation>> {
         let (is_identified, has_virtual_column) = self.identity_conditions().await?;
         let sql = format!(
-            "SELECT c.oid, format('%I.%I', n.nspname, c.relname), pg_partition_root(c.oid), c.relkind = 'r', c.relpersistence = 'p',
+            "SELECT c.oid, {NAME}, pg_partition_root(c.oid)::oid, c.relkind = 'r', c.relpersistence = 'p',
                     {is_identified}, {has_virtual_column},
                     c.relreplident <> 'i' AND c.oid IN (SELECT indrelid FROM pg_index WHERE indisprimary AND indimmediate),
                     e.oid, c.relfilenode
@@ -133,10 +127,11 @@ impl Server {
             self.entries()
         );
         let rows = self.query(&sql).await?;
+        let names: BTreeMap<&str, &str> = rows.iter().map(|row| (row.text(0), row.text(1))).collect();
         let relations = rows.iter().map(|row| Relation {
             oid: row.text(0).to_owned(),
             name: row.text(1).to_owned(),
-            root: row.text(2).to_owned(),
+            root: names.get(row.text(2)).copied().unwrap_or_default().to_owned(),
             has_rows: row.flag(3),
             is_logged: row.flag(4),
             is_identified: row.flag(5),
