@@ -9,7 +9,8 @@
 //! | `locks` | admits one command at a time, and runs DDL without holding up the application |
 //! | `migration` | connects to both databases for one step |
 //! | `roles` | moves and compares the roles, and the privileges and settings of the database |
-//! | `schema` | the statements that create the roles and the schema |
+//! | `schema` | dumps the schema, rehearses its restore, and restores it |
+//! | `catalog` | compares the catalogs of both databases |
 //! | `check` | finds what would stop a migration |
 //! | `publication` | publishes the tables, and keeps their replica identities |
 //! | `slot`, `subscription` | the two ends of the stream of changes |
@@ -24,6 +25,7 @@
 //! accepts writes by default.
 
 mod carry;
+mod catalog;
 mod check;
 mod checksum;
 mod cutover;

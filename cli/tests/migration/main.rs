@@ -10,6 +10,7 @@
 //! | [`round_trip`] | a plain database moves in and back |
 //! | [`checks`] | what the check finds, and the statements that it prints |
 //! | [`roles`] | the roles of users and providers, and their later changes |
+//! | [`schemas`] | the rehearsal, and DDL that reaches one side or both |
 //! | [`cutover`] | interrupted pauses, the fence, and repeated moves |
 //! | [`seeded`] | drawn databases move under writes, DDL and kills |
 
@@ -23,4 +24,5 @@ mod harness;
 mod jobs;
 mod roles;
 mod round_trip;
+mod schemas;
 mod seeded;
