@@ -51,13 +51,11 @@ impl Baseline {
         note_sql(KEY, &serde_json::json!(self).to_string())
     }
 
-    pub(super) fn stops_cutover(&self, pair: Pair<'_>, Mismatch { object, way }: &Mismatch) -> bool {
-        let holds_data = ["SCHEMA ", "TABLE ", "COLUMN "].iter().any(|kind| object.starts_with(kind));
+    pub(super) fn stops_cutover(&self, pair: Pair<'_>, mismatch: &Mismatch) -> bool {
+        let Mismatch { object, way } = mismatch;
         match way {
             _ if self.skipped.contains(object) => false,
-            // Earlier releases could leave out anything but tables and the types of their columns.
-            _ if self.is_unknown && !holds_data => false,
-            Way::Attribute(label) if self.is_unknown => label == "type",
+            _ if self.is_unknown => mismatch.endangers_rows(),
             Way::Attribute(label) => !self.altered.contains(&alteration(pair, object, label)),
             Way::OnlyInSource => true,
             Way::OnlyInTarget { can_change_results } => *can_change_results || self.copied.contains(object),

@@ -29,6 +29,18 @@ pub(crate) struct Mismatch {
 }
 
 impl Mismatch {
+    /// Whether rows could be lost or changed on their way.
+    pub(crate) fn endangers_rows(&self) -> bool {
+        let is = |kind: &str| self.object.starts_with(kind);
+        match &self.way {
+            Way::OnlyInSource => is("SCHEMA ") || is("TABLE ") || is("COLUMN "),
+            Way::OnlyInTarget { can_change_results } => {
+                *can_change_results && (is("TABLE ") || is("COLUMN "))
+            }
+            Way::Attribute(label) => is("COLUMN ") && label == "type",
+        }
+    }
+
     pub(super) fn remedy(&self) -> &'static str {
         match self.way {
             Way::OnlyInSource => "Create it in the target (in BEGIN READ WRITE), or drop it in the source",

@@ -27,7 +27,7 @@ const SHARED: [&str; 3] = [
     "SELECT datdba, datacl, datconnlimit FROM pg_database WHERE datname = current_database()",
     "SELECT setdatabase, setrole, setting FROM pg_db_role_setting, unnest(setconfig) setting
      WHERE setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))
-         AND NOT starts_with(setting, 'default_transaction_read_only=')",
+         AND NOT (setrole = 0 AND starts_with(setting, 'default_transaction_read_only='))",
 ];
 
 fn queries(major_version: u32) -> impl Iterator<Item = String> {
@@ -96,10 +96,11 @@ impl Server {
     }
 
     /// Returns a text that changes with everything that the comparison reads. It is comparable only on this server.
+    /// No transaction may be open.
     pub(crate) async fn schema_fingerprint(&mut self) -> Result<String> {
-        let roles = match self.is_true("has_table_privilege('pg_authid', 'SELECT')").await? {
-            true => "SELECT * FROM pg_authid",
-            false => "SELECT * FROM pg_roles",
+        let roles = match self.try_rolled_back("SELECT * FROM pg_authid LIMIT 1").await? {
+            None => "SELECT * FROM pg_authid",
+            Some(_) => "SELECT * FROM pg_roles",
         };
         let all = queries(self.major_version()).chain(SHARED.map(str::to_owned)).chain([roles.to_owned()]);
         let sums: Vec<String> =

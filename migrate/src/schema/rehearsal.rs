@@ -21,6 +21,11 @@ use crate::server::Server;
 const UNDEFINED: [&str; 3] = ["42883", "42704", "42P01"];
 const CONFLICT_REMEDY: &str = "The target is not empty. Drop its conflicting objects, or use a new database";
 
+/// Selects the event triggers whose function a role other than a superuser can replace, with that role.
+const UNPRIVILEGED_EVENT_TRIGGERS: &str = "SELECT format('EVENT TRIGGER %I', evtname), rolname
+    FROM pg_event_trigger JOIN pg_proc p ON p.oid = evtfoid JOIN pg_roles r ON r.oid = p.proowner
+    WHERE NOT rolsuper AND NOT starts_with(evtname, 'sextant_migrate') ORDER BY 1";
+
 /// The result of one restore.
 struct Trial {
     /// The refusal of each entry, if any.
@@ -75,6 +80,9 @@ impl Trial {
                 _ if source.get(object).is_some_and(|object| refused.contains(&object.address)) => {}
                 Way::OnlyInTarget { can_change_results: false } => report.add(false, "extra", object, problem),
                 Way::OnlyInTarget { .. } => report.add(!may_skip, "conflict", object, format!("{problem}. {CONFLICT_REMEDY}")),
+                _ if mismatch.endangers_rows() => {
+                    report.add(true, "difference", object, format!("after a restore, {problem}. Change it in the source"));
+                }
                 _ => report.add(
                     !may_skip,
                     "difference",
@@ -123,6 +131,13 @@ impl Migration<'_> {
         self.progress.report("reading the schema");
         let (dumped, source) = self.source.dump(&start.pg_dump).await?;
         let entries: Vec<Entry> = roles.into_iter().map(Entry::from).chain(dumped).collect();
+        for row in self.source.query(UNPRIVILEGED_EVENT_TRIGGERS).await? {
+            let problem = format!(
+                "its function belongs to {}, who can thereby run code as any superuser of the target. After the move, give it to a superuser",
+                row.text(1)
+            );
+            report.add(false, "event_trigger", row.text(0), problem);
+        }
         let name = self.target.create_rehearsal().await?;
         let trials = self.trials(&name, &entries, &source).await;
         let dropped = self.target.drop_rehearsal().await;
