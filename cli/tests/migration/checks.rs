@@ -75,6 +75,16 @@ fn the_check_lists_what_stays_behind_and_what_would_stall() {
     ];
     assert_lists(&migration.succeeds("check"), &notes);
 
+    let unvalidated = servers.create("unvalidated");
+    unvalidated.from.sql(
+        "create domain amount int; create table lines (id int primary key, amounts amount[]); insert into lines values (0, '{-1}');
+        alter domain amount add check (value > 0) not valid; alter table lines add check (1 / id > 0) not valid",
+    );
+    assert_lists(
+        &unvalidated.fails("check", "obstacle: COLUMN public.lines.amounts"),
+        &["could not be copied: division by zero"],
+    );
+
     for (name, encoding, byte) in [("ascii", "SQL_ASCII", "e9"), ("windows", "WIN1252", "81")] {
         let from = old.create(name, &format!("template template0 locale 'C' encoding '{encoding}'"));
         from.sql(&format!(

@@ -4,11 +4,14 @@ use crate::harness::{Database, Migration, Servers, Source};
 
 /// Runs in the target the statements with which a cutover is refused, and returns how many there were.
 fn remove_drift(migration: &Migration) -> usize {
-    let printed = migration.fails("cutover --timeout-s 150", "Run there: ");
+    let printed = migration.fails("cutover --timeout-s 150", "Run there in BEGIN READ WRITE: ");
     assert!(!printed.contains("SCRAM"), "{printed}");
     let printed = printed.replace("'...'", "'two'");
-    let cures: Vec<&str> =
-        printed.split("Run there: ").skip(1).filter_map(|rest| rest.split([';', '.']).next()).collect();
+    let cures: Vec<&str> = printed
+        .split("Run there in BEGIN READ WRITE: ")
+        .skip(1)
+        .filter_map(|rest| rest.split([';', '.']).next())
+        .collect();
     migration.to.sql(&format!("begin read write; {}; commit", cures.join(";")));
     cures.len()
 }

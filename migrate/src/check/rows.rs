@@ -1,13 +1,16 @@
 //! Finds the rows that the target would refuse or change when it copies them.
 
+use sextant_client::ClientError;
+
 use super::CheckReport;
 use super::privileges::NOT_OF_CRON;
-use crate::error::Result;
+use crate::error::{MigrateError, Result};
 use crate::migration::Migration;
 use crate::server::{OF_USER, RELATIONS};
 
 /// The number of tables that one round trip reads.
 const TABLES_PER_BATCH: usize = 32;
+const LOCK_NOT_AVAILABLE: &str = "55P03";
 
 impl Migration<'_> {
     pub(super) async fn check_rows(&mut self, report: &mut CheckReport) -> Result<()> {
@@ -19,8 +22,32 @@ impl Migration<'_> {
             let problem = "it would fire for the copied rows in the target. Until the cutover, enable it without ALWAYS or REPLICA, or disable it";
             report.add(true, "replica_trigger", trigger, problem);
         }
-        self.check_unvalidated_constraints(report).await?;
-        self.check_encoding(report).await
+        self.source.query("SET lock_timeout = '10s'").await?;
+        let scans = async {
+            self.check_unvalidated_constraints(report).await?;
+            self.check_unvalidated_domains(report).await?;
+            self.check_encoding(report).await
+        };
+        match scans.await {
+            Ok(()) => self.source.query("SET lock_timeout = 0").await.map(drop),
+            Err(MigrateError::Server { error, .. }) if error.has_code(LOCK_NOT_AVAILABLE) => {
+                self.source.refuse_locked_schema().await
+            }
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Runs queries in the source. Returns whether they select any row, or the error that a row has caused.
+    async fn scan_source(&mut self, sql: &str) -> Result<std::result::Result<bool, String>> {
+        match self.source.query(sql).await {
+            Ok(rows) => Ok(Ok(!rows.is_empty())),
+            Err(MigrateError::Server { error: ClientError::Server(error), .. })
+                if error.sqlstate != LOCK_NOT_AVAILABLE =>
+            {
+                Ok(Err(error.to_string()))
+            }
+            Err(error) => Err(error),
+        }
     }
 
     /// Finds the NOT VALID checks that old rows violate, because the target checks the rows that it copies.
@@ -31,13 +58,42 @@ impl Migration<'_> {
         );
         for row in self.source.query(&constraints).await? {
             let (name, table, condition) = (row.text(0), row.text(1), row.text(2));
-            if self
-                .source
-                .is_true(&format!("EXISTS (SELECT FROM ONLY {table} WHERE NOT ({condition}))"))
+            let cause = match self
+                .scan_source(&format!("SELECT 1 FROM ONLY {table} WHERE NOT ({condition}) LIMIT 1"))
                 .await?
             {
-                let problem = "some rows violate it, and could not be copied. Correct them, or drop it until the cutover";
-                report.add(true, "violated_constraint", format!("CONSTRAINT {name} ON {table}"), problem);
+                Ok(false) => continue,
+                Ok(true) => String::new(),
+                Err(error) => format!(": {error}"),
+            };
+            let problem = format!(
+                "some rows violate it, and could not be copied{cause}. Correct them, or drop it until the cutover"
+            );
+            report.add(true, "violated_constraint", format!("CONSTRAINT {name} ON {table}"), problem);
+        }
+        Ok(())
+    }
+
+    /// Parses the values again that are built from a domain with a NOT VALID check, as the target will.
+    async fn check_unvalidated_domains(&mut self, report: &mut CheckReport) -> Result<()> {
+        let columns = format!(
+            "WITH RECURSIVE doubtful (type) AS (
+                 SELECT contypid FROM pg_constraint WHERE contypid <> 0 AND NOT convalidated
+                 UNION SELECT t.oid FROM doubtful d JOIN pg_type t ON d.type IN (t.typbasetype, t.typelem)
+                     OR EXISTS (SELECT FROM pg_attribute WHERE attrelid = t.typrelid AND atttypid = d.type))
+             SELECT c.oid::regclass, quote_ident(a.attname), a.atttypid::regtype FROM {RELATIONS} JOIN pg_attribute a ON a.attrelid = c.oid
+             WHERE {OF_USER} AND c.relkind = 'r' AND a.atttypid IN (SELECT type FROM doubtful) ORDER BY 1, 2"
+        );
+        for row in self.source.query(&columns).await? {
+            let (table, column, data_type) = (row.text(0), row.text(1), row.text(2));
+            if let Err(error) = self
+                .scan_source(&format!("SELECT count({column}::text::{data_type}) FROM ONLY {table}"))
+                .await?
+            {
+                let problem = format!(
+                    "some rows could not be copied: {error}. Correct them, or drop that constraint until the cutover"
+                );
+                report.add(true, "violated_constraint", format!("COLUMN {table}.{column}"), problem);
             }
         }
         Ok(())
@@ -86,11 +142,9 @@ impl Migration<'_> {
     async fn conversion_error(&mut self, tables: &[String]) -> Result<Option<String>> {
         // Each table's lock is released before the next one is awaited.
         let scan = |table: &String| {
-            format!(
-                "SELECT count(convert_to(ROW(t.*)::text, 'UTF8')) FROM ONLY {table} t; ROLLBACK AND CHAIN;"
-            )
+            format!("SELECT count(convert_to(ROW(t.*)::text, 'UTF8')) FROM ONLY {table} t; COMMIT;")
         };
         let scans: String = tables.iter().map(scan).collect();
-        self.source.try_rolled_back(&format!("SET LOCAL lock_timeout = 0; {scans}")).await
+        Ok(self.scan_source(&scans).await?.err())
     }
 }

@@ -100,7 +100,7 @@ pub(super) fn find(source: &Globals, target: &Globals, baseline: Option<&Baselin
             (source.statement(property, target), if has_password { " PASSWORD '...'" } else { "" });
         Difference {
             object: property.to_string(),
-            problem: format!("{state}. Run there: {statement}{password}"),
+            problem: format!("{state}. Run there in BEGIN READ WRITE: {statement}{password}"),
         }
     };
     drifted.into_iter().map(describe).collect()

@@ -34,7 +34,10 @@ fn start(source: &Globals, target: &Globals) -> (Vec<String>, Vec<String>, Basel
 
 fn cures(source: &Globals, target: &Globals, baseline: &Baseline) -> Vec<String> {
     let differences = drift::find(source, target, Some(baseline));
-    differences.iter().map(|one| one.problem.split_once("Run there: ").unwrap().1.to_owned()).collect()
+    differences
+        .iter()
+        .map(|one| one.problem.split_once("Run there in BEGIN READ WRITE: ").unwrap().1.to_owned())
+        .collect()
 }
 
 #[test]
