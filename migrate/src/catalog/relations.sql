@@ -66,7 +66,7 @@ SELECT 'pg_class'::regclass::oid, x.oid, 'INDEX ' || x.oid::regclass,
     coalesce('CONSTRAINT ' || quote_ident(k.conname) || ' ON ' || c.name, c.object), NOT i.indisunique, c.name,
     'table', c.name,
     'uniqueness', i.indisunique::text,
-    'keys', substring(pg_get_indexdef(x.oid) FROM '^(?:[^"(]|"[^"]*")* (USING .*)$'),
+    'keys', 'USING ' || split_part(pg_get_indexdef(x.oid), ' ' || c.name || ' USING ', 2),
     'parent index', (SELECT inhparent::regclass FROM pg_inherits WHERE inhrelid = x.oid),
     'clustering', i.indisclustered::text,
     'comment', obj_description(x.oid, 'pg_class')
