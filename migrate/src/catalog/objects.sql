@@ -96,12 +96,12 @@ SELECT 'pg_ts_config'::regclass::oid, g.oid, format('TEXT SEARCH CONFIGURATION %
     'comment', obj_description(g.oid, 'pg_ts_config')
 FROM schemas n JOIN pg_ts_config g ON g.cfgnamespace = n.oid WHERE g.oid >= 16384;
 
+-- The state is added later, because the migration may have disabled the trigger.
 SELECT 'pg_event_trigger'::regclass::oid, oid, 'EVENT TRIGGER ' || quote_ident(evtname), NULL, false, NULL,
     'owner', pg_get_userbyid(evtowner),
     'event', evtevent,
     'tags', array_to_string(evttags, ', '),
     'function', evtfoid::regprocedure,
-    'state', evtenabled,
     'comment', obj_description(oid, 'pg_event_trigger')
 FROM pg_event_trigger WHERE NOT starts_with(evtname, 'sextant_migrate');
 

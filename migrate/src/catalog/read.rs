@@ -87,7 +87,7 @@ impl Server {
                 add(&mut catalog, &row, &members);
             }
         }
-        for (name, state) in self.held_event_triggers().await? {
+        for (name, state) in self.event_trigger_states().await? {
             if let Some(trigger) = catalog.get_mut(&format!("EVENT TRIGGER {name}")) {
                 trigger.attributes.insert("state".to_owned(), state);
             }
@@ -106,7 +106,8 @@ impl Server {
         let sums: Vec<String> =
             all.map(|query| format!("SELECT sum(hashtextextended(q::text, 0)) FROM ({query}) q")).collect();
         let rows = self.query_definitions(&sums.join("; ")).await?;
-        Ok(rows.iter().map(|row| row.text(0)).collect::<Vec<_>>().join(" "))
+        let states: String = self.event_trigger_states().await?.into_values().collect();
+        Ok(rows.iter().map(|row| row.text(0)).chain([states.as_str()]).collect::<Vec<_>>().join(" "))
     }
 
     async fn query_definitions(&mut self, query: &str) -> Result<Vec<Row>> {

@@ -32,13 +32,19 @@ impl Server {
     }
 
     /// Returns the quoted name and the real state of each event trigger that is held.
-    pub(crate) async fn held_event_triggers(&mut self) -> Result<Vec<(String, String)>> {
+    async fn held_event_triggers(&mut self) -> Result<Vec<(String, String)>> {
         let mut states = self.noted_states().await?;
         let disabled = self.query(&format!("{TRIGGERS} AND evtenabled = 'D'")).await?;
         Ok(disabled
             .iter()
             .filter_map(|row| Some((row.text(1).to_owned(), states.remove(row.text(0))?)))
             .collect())
+    }
+
+    /// Returns the real state of each event trigger by its quoted name.
+    pub(crate) async fn event_trigger_states(&mut self) -> Result<BTreeMap<String, String>> {
+        let (all, held) = (self.query(TRIGGERS).await?, self.held_event_triggers().await?);
+        Ok(all.iter().map(|row| (row.text(1).to_owned(), row.text(2).to_owned())).chain(held).collect())
     }
 
     /// Disables the event triggers that this user may alter, in the open transaction if there is one.
