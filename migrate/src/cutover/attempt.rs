@@ -23,7 +23,6 @@ const BEHIND: &str = "the target has not caught up";
 pub(super) struct Prepared {
     pub(super) attempt: String,
     source_fingerprint: String,
-    target_fingerprint: String,
     baseline: Baseline,
     /// The altered tables that can be compared only without writers.
     unproven: Vec<Layout>,
@@ -96,9 +95,13 @@ impl Migration<'_> {
         ended.unwrap_or_else(|_| too_late(&awaited, cutover.timeout))?;
         self.progress.report("installing the fence");
         self.source.install_fence(cutover.way_back).await?;
+        // The pause checks only the source again. Later DDL in the target is like DDL after the cutover.
+        tokio::try_join!(
+            self.source.require_fingerprint(&source_fingerprint),
+            self.target.require_fingerprint(&target_fingerprint)
+        )?;
         self.approach(cutover.timeout).await?;
-        self.source.require_fingerprint(&source_fingerprint).await?;
-        Ok(Prepared { attempt, source_fingerprint, target_fingerprint, baseline, unproven })
+        Ok(Prepared { attempt, source_fingerprint, baseline, unproven })
     }
 
     /// Notes a new attempt on both sides, and returns its name.
@@ -151,13 +154,9 @@ impl Migration<'_> {
 
             awaited = "the databases have not answered the last checks".to_owned();
             self.source.require_no_foreign_subscription(&self.target.replication_name()).await?;
-            self.target.require_fingerprint(&prepared.target_fingerprint).await?;
             self.require_all_tables_followed().await?;
-            let mut fingerprint = prepared.source_fingerprint.clone();
             if cutover.way_back {
-                self.source.require_fingerprint(&fingerprint).await?;
                 self.source.hold_event_triggers().await?;
-                fingerprint = self.source.schema_fingerprint().await?;
             }
 
             // The marker's commit also flushes the asynchronous commits before it.
@@ -172,7 +171,7 @@ impl Migration<'_> {
 
             awaited = "the target has not opened".to_owned();
             // The fence does not stop DDL, so this check comes last.
-            self.source.require_fingerprint(&fingerprint).await?;
+            self.source.require_fingerprint(&prepared.source_fingerprint).await?;
             self.hand_over(&prepared.attempt, cutover.way_back, report).await
         };
         let outcome = timeout(cutover.timeout, steps).await;
