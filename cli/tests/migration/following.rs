@@ -75,7 +75,7 @@ fn a_table_with_a_gap_is_copied_again() {
 fn identities_are_lent_and_restored(servers: &Servers) {
     let migration = servers.create("shop");
     let old = &migration.from;
-    let generated = "a int, b int, g int not null generated always as (2 * b) stored";
+    let generated = "a int not null, b int, g int not null generated always as (2 * b) stored";
     old.sql(&format!(
         "create table keyless ({generated}); create table computed ({generated}, primary key (a, g));
          create table indexed ({generated}, constraint by_g unique (a, g)); alter table indexed replica identity using index by_g;
