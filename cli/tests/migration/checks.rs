@@ -18,6 +18,7 @@ fn the_printed_grants_let_a_plain_role_migrate() {
         r#"create role "The Mover" login; create role app; create schema sales;
         create table sales.orders (id serial primary key); insert into sales.orders default values;
         alter table sales.orders owner to app, enable row level security, force row level security;
+        revoke insert on sales.orders from app;
         create table notes (id int primary key); revoke usage on language plpgsql from public;
         revoke execute on function pg_logical_emit_message(bool, text, text) from public"#,
     );

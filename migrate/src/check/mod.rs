@@ -46,6 +46,7 @@ impl Migration<'_> {
         self.check_source(start, &mut report).await?;
         self.source.check_privileges(&mut report).await?;
         self.source.check_reading(&mut report).await?;
+        self.source.check_owners(&mut report).await?;
         let lacks_privileges = report.findings.iter().any(|one| one.is_obstacle && one.kind == "privileges");
         self.check_left_behind(&mut report).await?;
         let mut way_back = CheckReport::ready();

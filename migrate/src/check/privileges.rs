@@ -138,6 +138,27 @@ impl Server {
         self.report_lacking(report, &sql).await.map(drop)
     }
 
+    /// The target applies changes as each table's owner. The copy needs only INSERT, and an owner that has given up the
+    /// other privileges usually has a table that is only appended to.
+    pub(super) async fn check_owners(&mut self, report: &mut CheckReport) -> Result<()> {
+        let is_copied = format!("{OF_USER} AND {NOT_OF_CRON} AND c.relkind = 'r' AND c.relpersistence = 'p'");
+        let sql = format!(
+            "SELECT DISTINCT c.relowner::regrole, format('USAGE ON SCHEMA %I', n.nspname), true FROM {RELATIONS}
+             WHERE {is_copied} AND NOT has_schema_privilege(c.relowner, n.oid, 'USAGE') ORDER BY 1, 2;
+             SELECT c.relowner::regrole, format('%s ON %s', string_agg(p, ', ' ORDER BY p), c.oid::regclass), bool_or(p = 'INSERT')
+             FROM {RELATIONS}, unnest(ARRAY['SELECT', 'INSERT', 'UPDATE', 'DELETE']) p
+             WHERE {is_copied} AND NOT has_table_privilege(c.relowner, c.oid, p) GROUP BY c.relowner, c.oid ORDER BY 1, 2"
+        );
+        for row in self.query(&sql).await? {
+            let (owner, privilege) = (row.text(0), row.text(1));
+            let problem = format!(
+                "the target applies changes as the table's owner, and stops at one that this role may not make. Run: GRANT {privilege} TO {owner}"
+            );
+            report.add(row.flag(2), "owner_privileges", format!("ROLE {owner}"), problem);
+        }
+        Ok(())
+    }
+
     pub(super) async fn check_setting_sequences(&mut self, report: &mut CheckReport) -> Result<()> {
         let sql = format!(
             "SELECT format('set the sequence %s when the writes move to it', min(c.oid::regclass::text)),
