@@ -51,7 +51,10 @@ SELECT 'pg_proc'::regclass::oid, p.oid,
     'options', CASE WHEN p.prokind <> 'a' THEN concat_ws(' ', CASE p.provolatile WHEN 'i' THEN 'IMMUTABLE' WHEN 's' THEN 'STABLE' END,
         CASE WHEN p.proisstrict THEN 'STRICT' END, CASE WHEN p.prosecdef THEN 'SECURITY DEFINER' END,
         CASE WHEN p.proleakproof THEN 'LEAKPROOF' END, 'COST ' || p.procost, 'ROWS ' || nullif(p.prorows, 0)) END,
-    'settings', (SELECT string_agg(lower(split_part(s, '=', 1)) || substr(s, strpos(s, '=')), '; ' ORDER BY lower(s) COLLATE "C")
+    -- Lists are stored with the quotes and spaces of the session that set them.
+    'settings', (SELECT regexp_replace(replace(
+                     string_agg(lower(split_part(s, '=', 1)) || substr(s, strpos(s, '=')), '; ' ORDER BY lower(s) COLLATE "C"),
+                     '"', ''), ' *, *', ', ', 'g')
                  FROM unnest(p.proconfig) s),
     'aggregation', CASE p.prokind WHEN 'a' THEN concat_ws(', ', a.aggkind, a.aggtransfn, a.aggtranstype::regtype, quote_nullable(a.agginitval),
         a.aggfinalfn, a.aggfinalextra, a.aggcombinefn, a.aggmtransfn, a.aggminvtransfn, a.aggmfinalfn, quote_nullable(a.aggminitval)) END
@@ -85,7 +88,7 @@ FROM schemas n JOIN pg_collation o ON o.collnamespace = n.oid WHERE o.oid >= 163
 SELECT 'pg_ts_dict'::regclass::oid, d.oid, format('TEXT SEARCH DICTIONARY %I.%I', n.nspname, d.dictname), n.object, true, NULL,
     'owner', pg_get_userbyid(d.dictowner),
     'template', (SELECT tmplname FROM pg_ts_template WHERE oid = d.dicttemplate),
-    'options', d.dictinitoption,
+    'options', replace(d.dictinitoption, '"', ''),
     'comment', obj_description(d.oid, 'pg_ts_dict')
 FROM schemas n JOIN pg_ts_dict d ON d.dictnamespace = n.oid WHERE d.oid >= 16384;
 
