@@ -82,8 +82,9 @@ fn a_pause_that_is_stopped_gives_the_writes_back() {
 #[test]
 #[ignore = "ci tier"]
 fn a_cutover_names_what_stops_it_and_what_passes_its_fence() {
-    let settings = ["max_prepared_transactions = 1", "max_logical_replication_workers = 0"];
-    let Some(servers) = Servers::start(Source::Postgres15, &settings) else { return };
+    let Some(servers) = Servers::start(Source::Postgres15, &["max_prepared_transactions = 1"]) else {
+        return;
+    };
     let migration = servers.create("shop");
     let old = &migration.from;
     old.sql(ORDERS);
@@ -91,7 +92,11 @@ fn a_cutover_names_what_stops_it_and_what_passes_its_fence() {
     migration.succeeds("start");
     assert!(!detach(old, &[]));
 
-    migration.fails("cutover --way-back --timeout-s 10", "a probe has not arrived");
+    let elsewhere = servers.first_databases().to.url();
+    migration.fails(
+        &format!("cutover --way-back --timeout-s 10 --target-url \"{elsewhere}\""),
+        "a probe has not arrived",
+    );
     old.sql(&format!("begin; {ORDER}; prepare transaction 'pending'"));
     migration.fails("cutover --timeout-s 10", "the prepared transaction 'pending'");
     old.sql("commit prepared 'pending'");
