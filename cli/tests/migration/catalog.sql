@@ -58,6 +58,7 @@ alter table base add later int default 3, add constraint positive check (later >
 create table typed of pair (primary key (a));
 create table keyed (n int not null unique);
 alter table keyed replica identity using index keyed_n_key;
+create table json_table (n int not null, "system_user" serial primary key, json json check (json is not null));
 create view paid with (security_barrier) as select id, state, cents from orders where state in ('paid', 'sent') with check option;
 alter view paid alter cents set default 7;
 create view totals as
@@ -111,7 +112,7 @@ grant select, update (state) on orders to reader;
 reset role;
 revoke all on function listed, digest(text, text) from public;
 revoke all on type mood from public;
-grant execute on all functions in schema public to reader;
+grant execute on function listed, digest(text, text), citextin, public.gen_random_uuid to reader;
 grant select on all tables in schema public to reader;
 grant create on schema public to keeper;
 alter default privileges grant all on tables to keeper;

@@ -21,7 +21,7 @@ const CHANGES: &[(&str, &str)] = &[
     ("drop index open_orders; create index open_orders on orders (((doc ->> 'b') collate \"C\")) where state in ('a', 'b')", "INDEX public.open_orders"),
     ("drop index orders_state_idx", "INDEX public.orders_state_idx: only the target has it"),
     ("create index on events (at)", "INDEX public.events_old_at_idx"),
-    ("alter table child no inherit base", "TABLE public.child: it differs in its parents"),
+    ("alter table json_table inherit keyed", "TABLE public.json_table: it differs in its parents"),
     ("create or replace view paid as select id, state, cents from orders where state in ('paid', 'lost')", "VIEW public.paid: it differs in its query"),
     ("create view median as select make_interval(days => 1::int2), percentile_cont(0.5) within group (order by cents) from orders", "VIEW public.median"),
     ("create or replace procedure settle(id int, inout done bool default true) language plpgsql as 'begin end'", "settle(integer, boolean): it differs in its arguments"),
@@ -48,7 +48,11 @@ fn ddl_is_found_until_both_sides_have_it(source: Source) {
     let (old, new) = (&migration.from, &migration.to);
     old.sql("create role keeper; create role reader");
     old.sql(include_str!("catalog.sql"));
-    migration.succeeds("start");
+    assert!(
+        migration
+            .succeeds("start")
+            .contains("TABLE public.child: after a restore, it differs in its column order")
+    );
     new.sql("begin read write; create index extra on orders (due); commit");
     migration.succeeds("verify");
     for (change, _) in CHANGES {

@@ -54,7 +54,7 @@ impl Baseline {
     pub(super) fn stops_cutover(&self, pair: Pair<'_>, mismatch: &Mismatch) -> bool {
         let Mismatch { object, way } = mismatch;
         match way {
-            _ if self.skipped.contains(object) => false,
+            _ if self.skipped.contains(object) || pair.is_order_of_child(mismatch) => false,
             _ if self.is_unknown => mismatch.endangers_rows(),
             Way::Attribute(label) => !self.altered.contains(&alteration(pair, object, label)),
             Way::OnlyInSource => true,

@@ -123,6 +123,14 @@ impl<'a> Pair<'a> {
         tables.any(|table| self.source.contains_key(&format!("TABLE {table}")))
     }
 
+    /// Whether the mismatch is the column order of a child table. A dump puts all inherited columns first.
+    pub(crate) fn is_order_of_child(self, Mismatch { object, way }: &Mismatch) -> bool {
+        let has = |label: &str| !self.values(object, label)[0].is_empty();
+        matches!(way, Way::Attribute(label) if label == "column order")
+            && has("parents")
+            && !has("partition bound")
+    }
+
     /// Returns an attribute of the source and of the target.
     pub(super) fn values(self, object: &str, label: &str) -> [&'a str; 2] {
         [self.source, self.target]

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 
 use sextant_client::Row;
 
+use super::reparse::is_reparsed;
 use super::{Address, Catalog, Object, privileges};
 use crate::error::{MigrateError, Result, refused};
 use crate::server::Server;
@@ -43,20 +44,31 @@ fn queries(major_version: u32) -> impl Iterator<Item = String> {
     })
 }
 
+/// Spells the names in a text as version 15 does. Later versions quote their new keywords.
+fn unquote_later_keywords(text: &str) -> String {
+    const KEYWORDS: &str = "json json_array json_arrayagg json_exists json_object json_objectagg json_query json_scalar \
+        json_serialize json_table json_value merge_action system_user";
+    if !text.contains('"') {
+        return text.to_owned();
+    }
+    KEYWORDS.split(' ').fold(text.to_owned(), |text, word| text.replace(&format!("\"{word}\""), word))
+}
+
 fn address(row: &Row) -> Address {
     (row.text(0).parse().unwrap_or_default(), row.text(1).parse().unwrap_or_default())
 }
 
 fn add(catalog: &mut Catalog, row: &Row, members: &BTreeSet<Address>) {
-    let (address, name, parent) = (address(row), row.text(2), row.text(3));
+    let (address, name, parent) =
+        (address(row), unquote_later_keywords(row.text(2)), unquote_later_keywords(row.text(3)));
     let is_routine_or_language =
         ["FUNCTION ", "AGGREGATE ", "LANGUAGE "].iter().any(|kind| name.starts_with(kind));
     let is_provided = members.contains(&address)
         || (is_routine_or_language && address.1 < FIRST_USER_OID)
-        || (!parent.starts_with("SCHEMA ") && catalog.get(parent).is_some_and(|parent| parent.is_provided));
-    let object = catalog.entry(name.to_owned()).or_insert_with(|| Object {
+        || (!parent.starts_with("SCHEMA ") && catalog.get(&parent).is_some_and(|parent| parent.is_provided));
+    let object = catalog.entry(name).or_insert_with(|| Object {
         address,
-        parent: parent.to_owned(),
+        parent,
         is_passive: row.flag(4),
         is_provided,
         scope: row.text(5).to_owned(),
@@ -71,7 +83,9 @@ fn add(catalog: &mut Catalog, row: &Row, members: &BTreeSet<Address>) {
             }
             _ if is_provided => {}
             _ => {
-                object.attributes.insert(label.to_owned(), value.to_owned());
+                let is_verbatim = matches!(label, "body" | "comment" | "labels") || is_reparsed(label);
+                let value = if is_verbatim { value.to_owned() } else { unquote_later_keywords(value) };
+                object.attributes.insert(label.to_owned(), value);
             }
         }
     }
@@ -88,7 +102,9 @@ impl Server {
             }
         }
         for (name, state) in self.event_trigger_states().await? {
-            if let Some(trigger) = catalog.get_mut(&format!("EVENT TRIGGER {name}")) {
+            if let Some(trigger) =
+                catalog.get_mut(&format!("EVENT TRIGGER {}", unquote_later_keywords(&name)))
+            {
                 trigger.attributes.insert("state".to_owned(), state);
             }
         }

@@ -16,8 +16,7 @@ SELECT 'pg_class'::regclass::oid, c.oid, c.object, c.schema_object, true, c.name
     'replica identity', CASE WHEN c.relkind IN ('r', 'p') THEN CASE c.relreplident
         WHEN 'd' THEN 'DEFAULT' WHEN 'f' THEN 'FULL' WHEN 'n' THEN 'NOTHING'
         ELSE (SELECT 'USING INDEX ' || indexrelid::regclass FROM pg_index WHERE indrelid = c.oid AND indisreplident) END END,
-    -- A dump puts the inherited columns of a child table first.
-    'column order', CASE WHEN c.relkind IN ('r', 'p') AND (c.relispartition OR NOT EXISTS (SELECT FROM pg_inherits WHERE inhrelid = c.oid))
+    'column order', CASE WHEN c.relkind IN ('r', 'p')
         THEN (SELECT string_agg(quote_ident(attname), ', ' ORDER BY attnum) FROM pg_attribute
               WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped) END
 FROM relations c WHERE c.relkind <> 'c';

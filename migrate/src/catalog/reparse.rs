@@ -31,6 +31,15 @@ fn is_expression(label: &str) -> bool {
     matches!(label, "default" | "generation" | "condition" | "check" | "expressions")
 }
 
+/// Whether the attribute with this label is printed from a tree.
+pub(super) fn is_reparsed(label: &str) -> bool {
+    is_expression(label)
+        || matches!(
+            label,
+            "query" | "keys" | "exclusion" | "partition key" | "action" | "arguments" | "SQL body"
+        )
+}
+
 /// Returns the text to start from. Expressions are wrapped in a query.
 fn first_spelling(object: &Object, label: &str, text: &str) -> String {
     match object.scope.as_str() {
@@ -40,7 +49,7 @@ fn first_spelling(object: &Object, label: &str, text: &str) -> String {
     }
 }
 
-/// Returns statements that select the server's spelling of `text`, or `None` if the attribute is not printed from a tree.
+/// Returns statements that select the server's spelling of `text`.
 fn reparsing(object: &Object, label: &str, text: &str) -> Option<String> {
     const PROBE: &str = "'pg_temp.probe'::regclass";
     const ROUTINE: &str = "FROM pg_proc WHERE pronamespace = pg_my_temp_schema()";
@@ -82,7 +91,9 @@ fn reparsing(object: &Object, label: &str, text: &str) -> Option<String> {
 fn spellings<'a>(pair: Pair<'a>, position: usize, mismatch: &'a Mismatch) -> Option<Spellings<'a>> {
     let Way::Attribute(label) = &mismatch.way else { return None };
     let (object, values) = (pair.source.get(&mismatch.object)?, pair.values(&mismatch.object, label));
-    reparsing(object, label, values[0]).filter(|_| !values.contains(&""))?;
+    if !is_reparsed(label) || values.contains(&"") {
+        return None;
+    }
     let sides = values.map(|text| vec![first_spelling(object, label, text)]);
     Some(Spellings { position, object, label, sides, is_final: [false; 2] })
 }

@@ -73,13 +73,16 @@ impl Trial {
     ) {
         let refused = entries.iter().zip(&self.refusals).filter(|(_, refusal)| refusal.is_some());
         let refused: BTreeSet<_> = refused.filter_map(|(entry, _)| entry.address).collect();
+        let pair = Pair { source, target: &self.catalog };
         for mismatch in &self.mismatches {
-            let (object, problem) =
-                (&mismatch.object, Pair { source, target: &self.catalog }.describe(mismatch));
+            let (object, problem) = (&mismatch.object, pair.describe(mismatch));
             match mismatch.way {
                 _ if source.get(object).is_some_and(|object| refused.contains(&object.address)) => {}
                 Way::OnlyInTarget { can_change_results: false } => report.add(false, "extra", object, problem),
                 Way::OnlyInTarget { .. } => report.add(!may_skip, "conflict", object, format!("{problem}. {CONFLICT_REMEDY}")),
+                _ if pair.is_order_of_child(mismatch) => {
+                    report.add(false, "difference", object, format!("after a restore, {problem}. Statements on it should name their columns"));
+                }
                 _ if mismatch.endangers_rows() => {
                     report.add(true, "difference", object, format!("after a restore, {problem}. Change it in the source"));
                 }
