@@ -12,6 +12,9 @@ use crate::error::{MigrateError, Result};
 
 /// The condition under which the relation `c` in the schema `n` belongs to a user.
 pub(crate) const OF_USER: &str = "c.oid >= 16384 AND c.relpersistence <> 't' AND n.nspname NOT IN ('information_schema', 'sextant_migrate')";
+/// The condition under which the relation `c` belongs to an extension.
+pub(crate) const OF_EXTENSION: &str =
+    "c.oid IN (SELECT objid FROM pg_depend WHERE classid = 'pg_class'::regclass AND deptype = 'e')";
 pub(crate) const RELATIONS: &str = "pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace";
 /// The qualified name of that relation, spelled alike by all versions. Versions 16 and 17 added keywords.
 pub(crate) const NAME: &str = r#"(regexp_replace(quote_ident(n.nspname), '^(json[a-z_]*|merge_action|system_user)$', '"\1"') || '.' ||
@@ -19,16 +22,12 @@ pub(crate) const NAME: &str = r#"(regexp_replace(quote_ident(n.nspname), '^(json
 
 /// What the client library leaves to the server's, the database's and the role's settings, but could change a result or
 /// stall a step. The keepalives end the session of a command whose host has vanished.
-const SETTINGS: &str = "SET exit_on_error = off; SET ROLE NONE; SET default_transaction_read_only = off;
-    SET default_transaction_isolation = 'read committed'; SET default_transaction_deferrable = off; SET synchronous_commit = on;
-    SET lock_timeout = 0; SET timezone = 'UTC'; SET quote_all_identifiers = off; SET array_nulls = on; SET transform_null_equals = off;
-    SET backslash_quote = safe_encoding; SET xmloption = content; SET xmlbinary = base64; SET default_tablespace = '';
+const SETTINGS: &str = "SET ROLE NONE; SET default_transaction_read_only = off;
+    SET default_transaction_deferrable = off; SET synchronous_commit = on; SET timezone = 'UTC';
+    SET backslash_quote = safe_encoding; SET xmlbinary = base64; SET default_tablespace = '';
     SET default_table_access_method = heap; SET client_min_messages = error; SET jit = off;
     SET enable_seqscan = on; SET enable_indexscan = on; SET enable_hashjoin = on; SET enable_nestloop = on;
     SET tcp_keepalives_idle = 20; SET tcp_keepalives_interval = 10; SET tcp_keepalives_count = 3";
-/// The timeouts that only some versions have.
-const LATER_SETTINGS: &str = "SELECT set_config(name, '0', false) FROM (VALUES ('idle_session_timeout'), ('transaction_timeout')) s (name)
-    WHERE current_setting(name, true) IS NOT NULL";
 /// The settings that a server may refuse. The first ends the statement of a killed command, and the second keeps the
 /// user's triggers and event triggers from firing.
 const OPTIONAL_SETTINGS: [&str; 2] =
@@ -97,7 +96,6 @@ impl Server {
 
     async fn pin_settings(&mut self) -> Result<()> {
         self.query(SETTINGS).await?;
-        self.query(LATER_SETTINGS).await?;
         for sql in OPTIONAL_SETTINGS {
             match self.connection.query(sql).await {
                 Ok(_) | Err(ClientError::Server(_)) => {}

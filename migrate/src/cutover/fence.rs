@@ -4,7 +4,7 @@
 use sextant_client::{quote_identifier, quote_literal};
 
 use crate::error::Result;
-use crate::server::{OF_USER, RELATIONS, Server};
+use crate::server::{OF_EXTENSION, OF_USER, RELATIONS, Server};
 
 const TRIGGER: &str = "sextant_migrate_fence";
 const FUNCTION: &str = "sextant_migrate.fence()";
@@ -41,7 +41,7 @@ impl Server {
                  ELSE '' END || 'ALTER TABLE ONLY %1$I.%2$I ENABLE {mode} TRIGGER {TRIGGER}', n.nspname, c.relname)
              FROM {RELATIONS} LEFT JOIN pg_trigger t ON t.tgrelid = c.oid AND t.tgname = '{TRIGGER}'
              WHERE {OF_USER} AND c.relkind IN ('r', 'p') AND t.tgenabled IS DISTINCT FROM '{code}'
-             AND c.oid NOT IN (SELECT objid FROM pg_depend WHERE classid = 'pg_class'::regclass AND deptype = 'e')"
+             AND NOT {OF_EXTENSION}"
         ))
         .await
     }

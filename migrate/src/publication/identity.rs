@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use super::tables::{Identity, OF_EXTENSION, Table};
+use super::tables::{Identity, Table};
 use crate::check::CheckReport;
 use crate::error::{Result, refused};
 use crate::journal::note_sql;
 use crate::migration::Migration;
 use crate::options::StartOptions;
-use crate::server::{NAME, OF_USER, RELATIONS, Server};
+use crate::server::{NAME, OF_EXTENSION, OF_USER, RELATIONS, Server};
 
 /// Selects the indexes that have a generated column in their key.
 const GENERATED_KEYS: &str =

@@ -4,11 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::STREAMS;
 use crate::error::Result;
-use crate::server::{NAME, OF_USER, RELATIONS, Server};
-
-/// The condition under which the relation `c` belongs to an extension.
-pub(super) const OF_EXTENSION: &str =
-    "c.oid IN (SELECT objid FROM pg_depend WHERE classid = 'pg_class'::regclass AND deptype = 'e')";
+use crate::server::{NAME, OF_EXTENSION, OF_USER, RELATIONS, Server};
 
 /// Whether the updates and deletions of a table can be published.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
