@@ -9,10 +9,7 @@ use crate::migration::Migration;
 impl Migration<'_> {
     /// Lets the source accept writes if such a cutover has left both sides read-only.
     pub(super) async fn end_unjournalled_pause(&mut self) -> Result<()> {
-        let name = self.name();
-        let publishes_all =
-            format!("EXISTS (SELECT FROM pg_publication WHERE pubname = '{name}' AND puballtables)");
-        if self.source.is_true(&publishes_all).await?
+        if !self.source.lists_tables().await?
             && self.source.is_read_only_by_default().await?
             && self.target.is_read_only_by_default().await?
         {

@@ -68,7 +68,7 @@ impl Server {
         ))
     }
 
-    async fn lists_tables(&mut self) -> Result<bool> {
+    pub(crate) async fn lists_tables(&mut self) -> Result<bool> {
         Ok(!self.has_publication_with("puballtables").await?)
     }
 
