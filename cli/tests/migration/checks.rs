@@ -86,6 +86,22 @@ fn the_check_lists_what_stays_behind_and_what_would_stall() {
         &["could not be copied: division by zero"],
     );
 
+    let paths = servers.create("paths");
+    paths.from.sql(
+        "create function inner_part(n int) returns int immutable return n;
+        create function f(n int) returns int language plpgsql immutable as 'begin return inner_part(n); end';
+        create table indexed (id int primary key); create index on indexed (f(id)); insert into indexed values (1);
+        create table checked (id int primary key check (f(id) > 0));
+        create table computed (id int primary key, n int generated always as (f(id)) stored);
+        create domain positive int check (f(value) > 0); create table typed (id int primary key, n positive)",
+    );
+    assert_lists(
+        &paths.succeeds("check"),
+        &["indexed fails", "checked fails", "computed fails", "typed fails"],
+    );
+    paths.from.sql("alter function f set search_path = public");
+    assert!(!paths.succeeds("check").contains("--way-back"));
+
     for (name, encoding, byte) in [("ascii", "SQL_ASCII", "e9"), ("windows", "WIN1252", "81")] {
         let from = old.create(name, &format!("template template0 locale 'C' encoding '{encoding}'"));
         from.sql(&format!(

@@ -1,10 +1,25 @@
 //! Checks that the source could follow the target after the cutover. The probe of the cutover proves the connection, but
 //! not that the application's tables accept every change.
 
+use std::collections::BTreeMap;
+
 use super::CheckReport;
 use super::privileges::NOT_OF_CRON;
-use crate::error::Result;
+use crate::error::{MigrateError, Result};
+use crate::schema::Effects;
 use crate::server::{OF_USER, RELATIONS, Server};
+
+/// Selects the expressions that a subscriber computes for a row, with their tables. Parsing a value checks its domains.
+const EXPRESSIONS: &str = "SELECT indrelid, pg_get_expr(indexprs, indrelid) FROM pg_index
+    UNION ALL SELECT indrelid, pg_get_expr(indpred, indrelid) FROM pg_index
+    UNION ALL SELECT conrelid, pg_get_expr(conbin, conrelid) FROM pg_constraint WHERE conrelid <> 0
+    UNION ALL SELECT partrelid, pg_get_expr(partexprs, partrelid) FROM pg_partitioned_table
+    UNION ALL SELECT adrelid, pg_get_expr(adbin, adrelid) FROM pg_attrdef JOIN pg_attribute ON (attrelid, attnum) = (adrelid, adnum) WHERE attgenerated <> ''
+    UNION ALL SELECT attrelid, format('%I::text::%s', attname, atttypid::regtype) FROM pg_attribute WHERE atttypid >= 16384";
+/// The number of each table's rows for which they are tried.
+const SAMPLE_ROWS: usize = 100;
+/// The SQLSTATEs for a function, type or relation that is not found.
+const NOT_FOUND: [&str; 3] = ["42883", "42704", "42P01"];
 
 fn add(report: &mut CheckReport, problem: impl Into<String>) {
     report.add(true, "way_back", "--way-back", problem);
@@ -47,7 +62,45 @@ impl Server {
                 report.add(false, "way_back", "--way-back", problem);
             }
         }
-        self.check_setting_sequences(report).await
+        self.check_setting_sequences(report).await?;
+        if self.is_sextant().await? {
+            return Ok(());
+        }
+        self.query("BEGIN READ ONLY; SET LOCAL search_path = ''; SET LOCAL lock_timeout = '10s'").await?;
+        let tried = self.try_expressions(report).await;
+        self.query("ROLLBACK").await?;
+        match tried {
+            Err(MigrateError::Server { error, .. }) if error.has_code("55P03") => {
+                self.refuse_locked_schema().await
+            }
+            tried => tried,
+        }
+    }
+
+    /// Finds the functions that fail with the empty search path of PostgreSQL's apply worker. An empty table is tried with nulls.
+    async fn try_expressions(&mut self, report: &mut CheckReport) -> Result<()> {
+        let sql = format!(
+            "SELECT DISTINCT c.oid::regclass, format('SELECT count(ROW(%s)::text) FROM (SELECT) sextant_migrate
+                 LEFT JOIN (SELECT * FROM %s LIMIT {SAMPLE_ROWS}) %I ON true', e.expression, c.oid::regclass, c.relname)
+             FROM {RELATIONS} JOIN ({EXPRESSIONS}) e (relation, expression) ON e.relation = c.oid
+             WHERE {OF_USER} AND c.relkind IN ('r', 'p') AND c.relpersistence = 'p' AND e.expression IS NOT NULL"
+        );
+        let rows = self.query(&sql).await?;
+        let trials: Vec<&str> = rows.iter().map(|row| row.text(1)).collect();
+        let outcomes = self.attempt_each(&trials, Effects::Undone).await?;
+        let errors =
+            rows.iter().zip(outcomes).filter_map(|(row, outcome)| Some((row.text(0), outcome.err()?)));
+        let by_table: BTreeMap<_, _> =
+            errors.filter(|(_, error)| NOT_FOUND.contains(&error.sqlstate.as_str())).collect();
+        for (table, error) in by_table {
+            let problem = format!(
+                "the source would apply changes with an empty search_path, with which an index, constraint or column of {table} fails: {}. \
+                 On both sides, give the function that uses this name a path with ALTER FUNCTION ... SET search_path",
+                error.message
+            );
+            add(report, problem);
+        }
+        Ok(())
     }
 
     /// PostgreSQL 16 applies a change as the table's owner, and stops if row-level security applies to that role.

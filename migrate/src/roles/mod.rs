@@ -18,7 +18,6 @@ mod tests;
 
 use drift::Baseline;
 use plan::Plan;
-pub(crate) use providers::is_providers;
 pub(crate) use read::setting_in_sql;
 
 use crate::catalog::Difference;

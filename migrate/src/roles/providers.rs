@@ -34,6 +34,6 @@ const CLOUD_SQL: &[&str] = &[
 ];
 
 /// Returns whether a provider creates this role. A prefix would not tell, because customers choose names like `rds_app`.
-pub(crate) fn is_providers(role: &str) -> bool {
+pub(super) fn is_providers(role: &str) -> bool {
     RDS_AND_AURORA.contains(&role) || CLOUD_SQL.contains(&role)
 }

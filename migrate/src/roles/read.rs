@@ -3,7 +3,7 @@
 use sextant_client::{quote_identifier, quote_literal};
 
 use super::globals::{CONNECTION_LIMIT, FLAGS, Globals, Grantee, Property, VALID_UNTIL};
-use super::is_providers;
+use super::providers::is_providers;
 use crate::error::Result;
 use crate::server::Server;
 
