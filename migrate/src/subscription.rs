@@ -68,7 +68,9 @@ impl Migration<'_> {
         }
         lasting.map_or(Ok(()), |error| {
             refused(format!(
-                "the subscription fails and keeps trying; remove the cause and run this again: {}",
+                "the subscription fails and keeps trying; remove the cause and run this again: {} \
+                 (Skipping a transaction loses its rows. If old changes no longer fit a table, run ALTER PUBLICATION {name} \
+                 DROP TABLE for it in the source, and `sextant migrate start` copies it again.)",
                 error.replace('\n', "; ")
             ))
         })

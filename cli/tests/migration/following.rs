@@ -51,6 +51,12 @@ fn a_table_with_a_gap_is_copied_again() {
     alter_target(&migration, ddl);
     old.sql(ddl);
     migration.fails("cutover --timeout-s 150", "public.replaced was altered");
+    // The update stops the subscription, because the target has dropped the column too early.
+    alter_target(&migration, "alter table rekeyed add early int; alter table rekeyed drop early");
+    old.sql(
+        "alter table rekeyed add early int; update rekeyed set id = 3; alter table rekeyed drop early;
+         alter publication sextant_migrate_shop drop table rekeyed",
+    );
     assert!(!migration.succeeds("start").contains("TABLE public.kept"));
 
     migration.succeeds("cutover --way-back --timeout-s 150");
