@@ -51,10 +51,10 @@ impl LargeObject {
             && self.grants.iter().all(|grant| other.grants.contains(grant))
     }
 
-    /// Returns the statements that give this metadata to a new object.
+    /// Returns the statements that give this comment and these privileges to a new object.
     fn metadata_sql(&self, oid: u32) -> String {
         let (object, owner) = (format!("LARGE OBJECT {oid}"), &self.owner);
-        let mut sql = format!("ALTER {object} OWNER TO {owner};");
+        let mut sql = String::new();
         sql.extend(
             self.comment.iter().map(|text| format!("COMMENT ON {object} IS {};", quote_literal(text))),
         );
@@ -88,15 +88,27 @@ struct Piece {
     size_bytes: u64,
 }
 
-/// What makes the target's objects equal to the source's: statements, then contents, then more statements.
+/// What makes the target's objects equal to the source's, in the order in which it is done.
 #[derive(Debug, Default)]
 struct Repair {
-    before: String,
+    unlinked: Vec<u32>,
+    created_by_owner: BTreeMap<String, Vec<u32>>,
     pieces: Vec<Piece>,
-    after: String,
+    metadata_sql: String,
 }
 
 impl Repair {
+    fn unlink_and_create_sql(&self) -> String {
+        let mut sql = format!("SELECT lo_unlink(oid) FROM unnest({}) oid;", oid_list(&self.unlinked));
+        for (owner, oids) in &self.created_by_owner {
+            sql += &format!(
+                "SET LOCAL ROLE {owner}; SELECT lo_create(oid) FROM unnest({}) oid;",
+                oid_list(oids)
+            );
+        }
+        sql + "SET LOCAL ROLE NONE"
+    }
+
     /// Writes over the changed pieces of an object if that suffices. Otherwise it creates the object anew.
     fn add(&mut self, oid: u32, wanted: Option<&LargeObject>, found: Option<&LargeObject>) {
         let kept = found.filter(|found| {
@@ -104,12 +116,12 @@ impl Repair {
                 .is_some_and(|wanted| wanted.has_metadata_of(found) && wanted.size_bytes >= found.size_bytes)
         });
         if found.is_some() && kept.is_none() {
-            self.before += &format!("SELECT lo_unlink('{oid}');");
+            self.unlinked.push(oid);
         }
         let Some(wanted) = wanted else { return };
         if kept.is_none() {
-            self.before += &format!("SELECT lo_create('{oid}');");
-            self.after += &wanted.metadata_sql(oid);
+            self.created_by_owner.entry(wanted.owner.clone()).or_default().push(oid);
+            self.metadata_sql += &wanted.metadata_sql(oid);
         }
         for (n, hash) in wanted.piece_hashes.iter().enumerate() {
             if kept.and_then(|kept| kept.piece_hashes.get(n)) != Some(hash) {
@@ -243,7 +255,7 @@ impl Migration<'_> {
         for oid in &oids {
             repair.add(*oid, wanted.get(oid), found.get(oid));
         }
-        self.target.query(&format!("BEGIN; {}", repair.before)).await?;
+        self.target.query(&format!("BEGIN; {}", repair.unlink_and_create_sql())).await?;
         let mut total_bytes = 0;
         let ends_batch = |piece: &Piece| {
             total_bytes = total_bytes % BATCH_BYTES + piece.size_bytes;
@@ -252,7 +264,7 @@ impl Migration<'_> {
         for pieces in repair.pieces.split_inclusive(ends_batch) {
             self.copy_pieces(pieces).await?;
         }
-        self.target.query(&format!("{} COMMIT", repair.after)).await?;
+        self.target.query(&format!("{} COMMIT", repair.metadata_sql)).await?;
         match unequal(&oids, &wanted, &self.target.large_objects(&oids).await?).first() {
             Some(oid) => refused(format!("the target's copy of {oid} differs in its contents or privileges")),
             None => Ok(()),
@@ -260,14 +272,21 @@ impl Migration<'_> {
     }
 
     async fn copy_pieces(&mut self, pieces: &[Piece]) -> Result<()> {
-        let (mut read, mut write) = (String::new(), String::new());
-        for Piece { oid, offset, size_bytes } in pieces {
-            read += &format!("SELECT encode(lo_get('{oid}', {offset}, {size_bytes}), 'hex');");
+        let places: Vec<String> =
+            pieces.iter().map(|piece| format!("({}, {})", piece.oid, piece.offset)).collect();
+        let read = format!(
+            "SELECT id, at, encode(lo_get(id::oid, at, {PIECE_BYTES}), 'base64') FROM (VALUES {}) piece (id, at)",
+            places.join(", ")
+        );
+        let mut values = Vec::new();
+        for row in self.source.query(&read).await? {
+            let (oid, offset): (u32, u64) = (self.source.number(&row, 0)?, self.source.number(&row, 1)?);
+            values.push(format!("({oid}, {offset}, {})", quote_literal(row.text(2))));
         }
-        for (Piece { oid, offset, .. }, row) in pieces.iter().zip(self.source.query(&read).await?) {
-            write +=
-                &format!("SELECT lo_put('{oid}', {offset}, decode({}, 'hex'));", quote_literal(row.text(0)));
-        }
+        let write = format!(
+            "SELECT lo_put(id::oid, at, decode(data, 'base64')) FROM (VALUES {}) piece (id, at, data)",
+            values.join(", ")
+        );
         self.target.query(&write).await.map(drop)
     }
 
@@ -316,14 +335,14 @@ mod tests {
         repair.add(7, Some(&wanted), Some(&found));
         let piece = |offset, size_bytes| Piece { oid: 7, offset, size_bytes };
         assert_eq!(repair.pieces, [piece(0, PIECE_BYTES), piece(2 * PIECE_BYTES, 5)]);
-        assert!(repair.before.is_empty() && repair.after.is_empty());
+        assert!(repair.unlinked.is_empty() && repair.created_by_owner.is_empty());
     }
 
     #[test]
     fn a_shortened_object_is_created_anew() {
         let mut repair = Repair::default();
         repair.add(7, Some(&object(&["a"], PIECE_BYTES)), Some(&object(&["a", "b"], PIECE_BYTES + 1)));
-        assert_eq!(repair.before, "SELECT lo_unlink('7');SELECT lo_create('7');");
-        assert_eq!((repair.pieces.len(), repair.after.as_str()), (1, "ALTER LARGE OBJECT 7 OWNER TO app;"));
+        assert_eq!((repair.unlinked, repair.pieces.len()), (vec![7], 1));
+        assert_eq!(repair.created_by_owner["app"], [7]);
     }
 }
