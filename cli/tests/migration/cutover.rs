@@ -132,6 +132,9 @@ fn the_writes_move_repeatedly_past_pools_role_settings_and_event_triggers() {
          create event trigger audit on ddl_command_end execute function audit(); alter event trigger audit enable always"
     ));
     migration.succeeds("start");
+    migration.to.sql("begin read write; create table scratch (n int primary key); commit");
+    migration.fails(WAY_BACK, "only the target has the table public.scratch");
+    migration.to.sql("begin read write; drop table scratch; commit");
     for _ in 0..3 {
         let idle = pooled.session();
         migration.succeeds(WAY_BACK);

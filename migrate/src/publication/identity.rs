@@ -207,6 +207,13 @@ impl Migration<'_> {
     /// Fails unless the target can publish the updates and deletions of all its tables, and the source can apply them.
     pub(crate) async fn require_identities_for_way_back(&mut self) -> Result<()> {
         let tables = self.target.tables().await?;
+        let names = format!("SELECT {NAME} FROM {RELATIONS} WHERE {OF_USER} AND c.relkind IN ('r', 'p')");
+        let in_source = BTreeSet::from_iter(self.source.column(&names).await?);
+        if let Some(Table { name, .. }) = tables.iter().find(|table| !in_source.contains(&table.name)) {
+            return refused(format!(
+                "only the target has the table {name}, but the way back replicates all tables. Move it to another database, or leave out --way-back"
+            ));
+        }
         if let Some((table, problem)) = self.source.table_with_unfindable_rows(&tables).await? {
             return refused(format!(
                 "the source could not find the rows of {table} on the way back: {problem}. Give the table a primary key of plain columns on both sides"
