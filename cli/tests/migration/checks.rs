@@ -33,6 +33,14 @@ fn the_printed_grants_let_a_plain_role_migrate() {
     old.sql(r#"revoke pg_read_all_stats from "The Mover""#);
     migration.fails("cutover", r#"GRANT pg_read_all_stats TO "The Mover""#);
     old.sql(r#"grant pg_read_all_stats to "The Mover""#);
+    let on_both =
+        |sql: &str| [&old, &migration.to].map(|side| side.sql(&format!("begin read write; {sql}; commit")));
+    on_both(
+        "create trigger again before update on notes for each row execute function suppress_redundant_updates_trigger();
+        alter table notes enable always trigger again",
+    );
+    migration.fails("cutover", "TRIGGER again ON public.notes: it fires again");
+    on_both("alter table notes enable trigger again");
     migration.succeeds("cutover --timeout-s 150");
     assert_eq!(
         migration.to.sql("insert into sales.orders default values; select sum(id) from sales.orders"),

@@ -89,7 +89,7 @@ impl Migration<'_> {
         Ok(())
     }
 
-    /// Fails unless both users may do all that a cutover does. Privileges can have changed since the check.
+    /// Repeats the checks whose results can have changed since `start`, above all those of privileges.
     pub(crate) async fn require_cutover_privileges(&mut self, way_back: bool) -> Result<()> {
         let mut report = CheckReport::ready();
         for server in [&mut self.source, &mut self.target] {
@@ -98,6 +98,7 @@ impl Migration<'_> {
         }
         self.source.check_replication(&mut report).await?;
         self.target.check_setting_sequences(&mut report).await?;
+        self.target.check_later_triggers(&mut report).await?;
         if way_back {
             self.target.check_replication(&mut report).await?;
             self.source.check_way_back(&mut report).await?;

@@ -6,19 +6,36 @@ use super::CheckReport;
 use super::privileges::NOT_OF_CRON;
 use crate::error::{MigrateError, Result};
 use crate::migration::Migration;
-use crate::server::{OF_USER, RELATIONS};
+use crate::server::{OF_USER, RELATIONS, Server};
 
 /// The number of tables that one round trip reads.
 const TABLES_PER_BATCH: usize = 32;
 const LOCK_NOT_AVAILABLE: &str = "55P03";
 
-impl Migration<'_> {
-    pub(super) async fn check_rows(&mut self, report: &mut CheckReport) -> Result<()> {
+impl Server {
+    /// Returns the user's triggers that fire for replicated rows.
+    async fn replica_triggers(&mut self) -> Result<Vec<String>> {
         let triggers = format!(
             "SELECT format('TRIGGER %I ON %s', t.tgname, c.oid::regclass) FROM {RELATIONS} JOIN pg_trigger t ON t.tgrelid = c.oid
              WHERE {OF_USER} AND c.relkind IN ('r', 'p') AND t.tgenabled IN ('A', 'R') AND NOT starts_with(t.tgname, 'sextant_migrate') ORDER BY 1"
         );
-        for trigger in self.source.column(&triggers).await? {
+        self.column(&triggers).await
+    }
+
+    /// Finds such triggers that a following database has got since the check.
+    pub(super) async fn check_later_triggers(&mut self, report: &mut CheckReport) -> Result<()> {
+        for trigger in self.replica_triggers().await? {
+            let problem = "it fires again for replicated rows, so the target may have rows that the source lacks. On both sides, \
+                           enable it without ALWAYS or REPLICA. Then correct what `sextant migrate verify` finds";
+            report.add(true, "replica_trigger", trigger, problem);
+        }
+        Ok(())
+    }
+}
+
+impl Migration<'_> {
+    pub(super) async fn check_rows(&mut self, report: &mut CheckReport) -> Result<()> {
+        for trigger in self.source.replica_triggers().await? {
             let problem = "it would fire for the copied rows in the target. Until the cutover, enable it without ALWAYS or REPLICA, or disable it";
             report.add(true, "replica_trigger", trigger, problem);
         }
