@@ -8,7 +8,6 @@ use crate::error::{Result, refused};
 use crate::migration::Migration;
 use crate::options::StartOptions;
 use crate::server;
-use crate::subscription::FOLLOWING;
 
 /// The note with a random value that the two databases of one migration share.
 const MIGRATION_ID: &str = "start.id";
@@ -38,6 +37,7 @@ impl Migration<'_> {
         self.wait_for_copy().await?;
         self.catch_up(None).await?;
         self.target.drop_stand_ins().await?;
+        self.target.fence_new_tables().await?;
         self.carry_at_start(&mut report).await?;
         if is_repeated {
             for difference in self.compare_schemas().await? {
@@ -45,7 +45,8 @@ impl Migration<'_> {
                 report.add(false, "difference", difference.object, problem);
             }
         }
-        while self.catch_up(None).await? > FOLLOWING {}
+        let mut last_round = None;
+        while !self.comes_close(&mut last_round, None).await? {}
         Ok(StartReport { check: report, tables: Some(self.subscribed_tables().await?.len()) })
     }
 

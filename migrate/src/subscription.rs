@@ -14,7 +14,9 @@ const FAILURE_PATIENCE: Duration = Duration::from_secs(15);
 /// The same limit for PostgreSQL, which only counts the failures, and tries every 5 s.
 const FAILURES_MAX: u64 = 3;
 /// The target counts as following if it confirms a commit within this time.
-pub(crate) const FOLLOWING: Duration = Duration::from_secs(1);
+const FOLLOWING: Duration = Duration::from_millis(700);
+/// With less log than this to apply, a round's time is that of the hosts and the network.
+const SMALL_BACKLOG_BYTES: u64 = 4 << 20;
 
 /// What a wait has seen of the subscription's failures.
 #[derive(Default)]
@@ -96,6 +98,20 @@ impl Migration<'_> {
             self.watch_for_errors(&mut failures).await?;
             tokio::time::sleep(10 * POLL).await;
         }
+    }
+
+    /// Catches up once, and returns whether another round would bring the target no closer. `last_round` keeps the time
+    /// of the round before.
+    pub(crate) async fn comes_close(
+        &mut self,
+        last_round: &mut Option<Duration>,
+        limit: Option<Duration>,
+    ) -> Result<bool> {
+        let position = self.source.row("SELECT pg_current_wal_lsn()").await?;
+        let backlog = self.source.unconfirmed_bytes(position.text(0)).await?;
+        let round = self.catch_up(limit).await?;
+        let has_settled = last_round.replace(round).is_some_and(|last| round >= last);
+        Ok(round <= FOLLOWING || (has_settled && backlog < SMALL_BACKLOG_BYTES))
     }
 
     /// Waits until the target has confirmed all commits so far, and returns how long that took.

@@ -14,8 +14,6 @@ use crate::options::CutoverOptions;
 use crate::publication::Layout;
 use crate::server::Server;
 
-/// The writes are stopped only once the target confirms a commit within this time.
-const CLOSE_ENOUGH: Duration = Duration::from_millis(700);
 const DIFFERENCES_SHOWN: usize = 10;
 const BEHIND: &str = "the target has not caught up";
 
@@ -132,7 +130,8 @@ impl Migration<'_> {
     async fn approach(&mut self, limit: Duration) -> Result<()> {
         // The inner limit gives the better message, and the outer one also holds if a server hangs.
         let (started, outer) = (Instant::now(), limit.saturating_add(Duration::from_secs(1)));
-        while within(outer, BEHIND, self.catch_up(Some(limit))).await? > CLOSE_ENOUGH
+        let mut last_round = None;
+        while !within(outer, BEHIND, self.comes_close(&mut last_round, Some(limit))).await?
             && started.elapsed() < limit
         {}
         Ok(())

@@ -3,6 +3,7 @@
 
 use sextant_client::{quote_identifier, quote_literal};
 
+use super::state::{Part, Phase};
 use crate::error::Result;
 use crate::server::{OF_EXTENSION, OF_USER, RELATIONS, Server};
 
@@ -80,6 +81,14 @@ impl Server {
     pub(super) async fn complete_fence(&mut self, will_follow: bool) -> Result<()> {
         let missing = self.missing_fence_triggers(will_follow).await?;
         self.query(&missing.join("; ")).await.map(drop)
+    }
+
+    /// Extends the fence of a database that the writes have left, and that follows the other.
+    pub(crate) async fn fence_new_tables(&mut self) -> Result<()> {
+        match self.state(Part::Source).await? {
+            Some(state) if state.phase == Phase::Moved => self.complete_fence(true).await,
+            _ => Ok(()),
+        }
     }
 
     /// Stops the writes when the open transaction commits.
