@@ -67,7 +67,11 @@ fn a_table_with_a_gap_is_copied_again() {
          alter table rekeyed drop constraint rekeyed_pkey; update rekeyed set id = 4; alter table rekeyed add primary key (id)"
     ));
     back.fails("cutover --timeout-s 150", "sextant migrate start");
+    let ddl = "alter table \"New name\" rename to renamed";
+    alter_target(&back, ddl);
+    back.from.sql(&format!("update \"New name\" set id = 4; {ddl}"));
     back.succeeds("start");
+    old.refuses("begin read write; insert into late values (2)", "25006");
     let ddl = "alter table late add token uuid default gen_random_uuid()";
     alter_target(&back, ddl);
     back.from.sql(ddl);

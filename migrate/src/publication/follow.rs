@@ -6,18 +6,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sextant_client::quote_literal;
-
-use super::STREAMS;
-use super::tables::{Identity, Table, name_in};
+use super::tables::{Identity, Table};
 use crate::check::CheckReport;
 use crate::error::{Result, refused};
 use crate::migration::Migration;
 use crate::options::StartOptions;
 use crate::server::{NAME, OF_USER, RELATIONS, Server};
 
-/// The only column of a table that stands in for a dropped or renamed one.
-const STAND_IN_COLUMN: &str = "sextant_migrate_stand_in";
 /// The number of tables that one transaction reads.
 const TABLES_PER_QUERY: usize = 200;
 
@@ -29,20 +24,9 @@ impl Table {
 }
 
 impl Server {
-    async fn relation_names(&mut self, condition: &str) -> Result<BTreeSet<String>> {
+    pub(super) async fn relation_names(&mut self, condition: &str) -> Result<BTreeSet<String>> {
         let sql = format!("SELECT {NAME} FROM {RELATIONS} WHERE {OF_USER} AND {condition}");
         Ok(self.column(&sql).await?.into_iter().collect())
-    }
-
-    /// Drops the stand-ins, once the subscription has passed all changes under their names.
-    pub(crate) async fn drop_stand_ins(&mut self) -> Result<()> {
-        let is_stand_in = format!(
-            "c.relnatts = 1 AND c.oid IN (SELECT attrelid FROM pg_attribute WHERE attname = '{STAND_IN_COLUMN}')"
-        );
-        for table in self.relation_names(&is_stand_in).await? {
-            self.run_with_short_locks(&format!("DROP TABLE {table}")).await?;
-        }
-        Ok(())
     }
 
     async fn empty(&mut self, table: &Table) -> Result<()> {
@@ -123,26 +107,6 @@ impl Migration<'_> {
                 "the target could not find its rows: {problem}. Give it a primary key of plain columns on both sides"
             );
             report.add(true, "no_replica_identity", format!("TABLE {table}"), problem);
-        }
-        Ok(())
-    }
-
-    /// The stream may still have changes under a name that the target no longer has. These stop a subscription, whereas
-    /// Sextant skips the changes of a table that is not subscribed.
-    async fn create_stand_ins(&mut self) -> Result<()> {
-        let noted = self.source.journal_get(STREAMS).await?.unwrap_or_default();
-        let in_target = self.target.relation_names("true").await?;
-        for name in noted.split('\n').filter_map(name_in).filter(|name| !in_target.contains(name)) {
-            // The server quotes the name anew, because the note comes from the other database.
-            let sql = format!(
-                "SELECT format('%I.%I', nspname, p[2]) FROM pg_namespace, parse_ident({}) p WHERE nspname = p[1]",
-                quote_literal(&name)
-            );
-            if self.target.is_sextant().await?
-                && let Some(table) = self.target.column(&sql).await?.pop()
-            {
-                self.target.query(&format!("CREATE TABLE {table} ({STAND_IN_COLUMN} int)")).await?;
-            }
         }
         Ok(())
     }

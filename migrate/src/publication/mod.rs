@@ -7,6 +7,7 @@
 //! | `identity` | checks, sets and restores replica identities |
 //! | `guard` | withdraws a table that loses its replica identity |
 //! | `follow` | makes the subscription follow all tables, and copies those with a gap again |
+//! | `stand_in` | lets the subscription pass the changes of a dropped or renamed table |
 //! | `altered` | compares the tables whose rows DDL may have changed |
 //!
 //! The publications list their tables, because the server refuses updates of a published table without a replica
@@ -17,6 +18,7 @@ mod follow;
 mod guard;
 mod identity;
 mod rehashed;
+mod stand_in;
 mod tables;
 
 use std::collections::BTreeSet;
@@ -146,6 +148,7 @@ impl Server {
             (new.iter().map(|table| &table.name).collect(), self.tables().await?);
         let published = kept.iter().chain(now.iter().filter(|table| names.contains(&table.name)));
         let streams: Vec<&str> = published.filter_map(|table| table.stream.as_deref()).collect();
+        self.note_columns().await?;
         self.note_layouts(new).await?;
         self.journal_set(STREAMS, &streams.join("\n")).await
     }
@@ -157,6 +160,7 @@ impl Server {
         }
         self.remove_guard().await?;
         self.journal_remove(altered::LAYOUTS).await?;
+        self.journal_remove(stand_in::COLUMNS).await?;
         self.journal_remove(STREAMS).await
     }
 }

@@ -54,11 +54,6 @@ fn escaped(name: &str) -> String {
     name.replace('%', "%25").replace('\n', "%0A")
 }
 
-/// Returns the name under which a noted stream was published.
-pub(super) fn name_in(stream: &str) -> Option<String> {
-    Some(stream.split_once(' ')?.1.replace("%0A", "\n").replace("%25", "%"))
-}
-
 /// Returns the tables to publish, given the names of the rehashed ones and the noted streams.
 fn choose(relations: &[Relation], rehashed: &BTreeSet<String>, noted: &str) -> Vec<Table> {
     let (noted, mut trees) =
@@ -191,12 +186,5 @@ mod tests {
         let names: Vec<String> =
             choose(&relations(), &BTreeSet::new(), "").into_iter().map(|table| table.name).collect();
         assert_eq!(names, ["plain", "part"]);
-    }
-
-    #[test]
-    fn a_note_keeps_any_name() {
-        let name = "public.\"a b\n%0A%25\"";
-        assert!(!escaped(name).contains('\n'));
-        assert_eq!(name_in(&format!("1,2 {}", escaped(name))).as_deref(), Some(name));
     }
 }
