@@ -61,7 +61,10 @@ pub fn check<'a>(
     options: &'a StartOptions,
     progress: &'a mut dyn Progress,
 ) -> Step<'a, CheckReport> {
-    Migration::run(urls, progress, async move |migration| Ok(migration.check(options).await?.0))
+    Migration::run(urls, progress, async move |migration| {
+        migration.require_no_cutover().await?;
+        Ok(migration.check(options).await?.0)
+    })
 }
 
 /// Copies the roles, the schema and the data, and waits until the target follows the source.

@@ -146,6 +146,10 @@ fn the_writes_move_repeatedly_past_pools_role_settings_and_event_triggers() {
         migration = migration.back();
     }
     migration.to.wait_for("select count(*) = 3 from orders");
+    let to = Database::at(pooled.port).create("empty", "");
+    let other = Migration { to, ..migration.back() };
+    other.fails(CUTOVER, "a cutover with a third");
+    other.fails("check", "moved the writes away from the source");
     migration.succeeds("verify");
     migration.succeeds("cancel");
     assert!(!migration.dump(&migration.from, SCHEMA).contains("sextant_migrate"));

@@ -105,6 +105,7 @@ impl Migration<'_> {
     /// Notes a new attempt on both sides, and returns its name.
     pub(super) async fn begin_attempt(&mut self, phase_of_source: Phase) -> Result<String> {
         let attempt = self.source.row("SELECT gen_random_uuid()").await?.text(0).to_owned();
+        self.note_target().await?;
         self.target.enter(Part::Target, Phase::Preparing, &attempt).await?;
         self.source.enter(Part::Source, phase_of_source, &attempt).await.map(|()| attempt)
     }

@@ -1,8 +1,13 @@
 //! What the two journals say about a cutover, and what a command must do about it. [`decide`] is pure.
 
+use sextant_client::ConnectionMode;
+
 use crate::error::{Result, refused};
 use crate::migration::Migration;
 use crate::server::Server;
+
+/// The note by which the source recognizes the target, which keeps no note of a finished cutover.
+const TARGET_IDENTITY: &str = "cutover.target";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Phase {
@@ -88,6 +93,17 @@ pub(super) fn decide(states: &States) -> Decision {
 }
 
 impl Server {
+    /// Returns the database's OID and, since new volumes all have the same OIDs, the identifier of its volume.
+    async fn identity(&mut self) -> Result<String> {
+        let mut parts = self.column("SELECT oid FROM pg_database WHERE datname = current_database()").await?;
+        if self.is_sextant().await? {
+            let mut sender = self.again(ConnectionMode::Replication).await?;
+            parts.extend(sender.column("IDENTIFY_SYSTEM").await?);
+            sender.close().await;
+        }
+        Ok(parts.join(" "))
+    }
+
     pub(super) async fn state(&mut self, part: Part) -> Result<Option<State>> {
         let Some(note) = self.journal_get(part.key()).await? else { return Ok(None) };
         let (name, attempt) = note.split_once(' ').unwrap_or_default();
@@ -116,10 +132,21 @@ impl Migration<'_> {
                 "a cutover in the other direction was interrupted. First run `sextant migrate cutover` or `cancel` with --from and --to exchanged",
             );
         }
-        Ok(decide(&States {
+        let decision = decide(&States {
             source: source.state(Part::Source).await?,
             target: target.state(Part::Target).await?,
-        }))
+        });
+        if decision == Decision::Finished
+            && source.journal_get(TARGET_IDENTITY).await? != Some(target.identity().await?)
+        {
+            return Ok(Decision::Unrelated);
+        }
+        Ok(decision)
+    }
+
+    pub(super) async fn note_target(&mut self) -> Result<()> {
+        let identity = self.target.identity().await?;
+        self.source.journal_set(TARGET_IDENTITY, &identity).await
     }
 
     /// Fails unless the source has the writes.
