@@ -37,7 +37,8 @@ fn the_printed_statements_remove_drift_in_both_directions() {
     assert_eq!(remove_drift(&migration), 7);
     migration.succeeds("cutover --way-back --timeout-s 150");
     new.sql("grant staff to joiner with admin option; alter database shop set timezone = 'Asia/Tokyo'");
-    assert_eq!(remove_drift(&migration.back()), 2);
+    new.sql("create role keeper superuser login in role staff; create role watcher login in role pg_monitor; create role clerk in role staff");
+    assert_eq!(remove_drift(&migration.back()), 4);
     migration.back().succeeds("cutover --timeout-s 150");
 }
 
@@ -60,7 +61,17 @@ fn providers_roles_arrive_without_powers() {
         if source == Source::Postgres18 {
             migration.from.sql("create role staff; grant staff to rds_app with inherit false");
         }
-        assert!(migration.succeeds("check").contains("anyone who reaches it can log in"));
+        let provider = migration.from.as_user("postgres");
+        provider.sql(
+            "create materialized view totals as select 1; alter materialized view totals owner to rds_app",
+        );
+        let printed = migration.succeeds("check");
+        assert!(
+            printed.contains("anyone who reaches it can log in")
+                && printed.contains("GRANT rds_app TO rds_master"),
+            "{printed}"
+        );
+        provider.sql("drop materialized view totals");
         migration.to.sql("alter role postgres password 'root'");
         migration.to.password = Some("root".to_owned());
         let printed = migration.succeeds("start");

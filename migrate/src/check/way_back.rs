@@ -63,6 +63,14 @@ impl Server {
             }
         }
         self.check_setting_sequences(report).await?;
+        let views = format!(
+            "SELECT format('a move back must refresh the materialized view %s. Run on both sides: %s', c.oid::regclass,
+                 CASE WHEN r.rolsuper THEN format('ALTER MATERIALIZED VIEW %s OWNER TO %I', c.oid::regclass, current_user)
+                      ELSE format('GRANT %I TO %I', r.rolname, current_user) END)
+             FROM {RELATIONS} JOIN pg_roles r ON r.oid = c.relowner
+             WHERE {OF_USER} AND c.relkind = 'm' AND NOT pg_has_role(r.oid, 'USAGE') ORDER BY 1"
+        );
+        self.column(&views).await?.into_iter().for_each(|problem| add(report, problem));
         if self.is_sextant().await? {
             return Ok(());
         }

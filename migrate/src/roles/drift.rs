@@ -80,6 +80,26 @@ fn stays_with_server(property: &Property, source: &Globals, target: &Globals) ->
     }
 }
 
+/// Keeps the volume's own roles from stopping a move back. Those are the missing roles that are superusers, or have no
+/// tie to this database or to a shared role. The comparison of the schemas finds any object that names one.
+pub(super) fn forget_unrelated_roles(source: &mut Globals, target: &Globals) {
+    let gives_access = |role: &str| match role {
+        "pg_read_all_data" | "pg_write_all_data" => true,
+        _ => target.has_role(role) && !role.starts_with("pg_") && role != BOOTSTRAP_ROLE,
+    };
+    let ties = source.values.keys().filter(|property| match property {
+        Property::Membership { role, .. } => gives_access(role),
+        Property::Privilege(..) | Property::Setting { in_database: true, .. } => true,
+        _ => false,
+    });
+    let tied: BTreeSet<&str> = ties.flat_map(Property::roles).collect();
+    let is_unrelated =
+        |role: &&str| !target.has_role(role) && (!tied.contains(role) || source.has_flag(role, "SUPERUSER"));
+    let unrelated: BTreeSet<Property> =
+        source.roles().filter(is_unrelated).map(|role| Property::Role(role.to_owned())).collect();
+    source.values.retain(|property, _| !unrelated.contains(property));
+}
+
 /// Returns what the target must change. A migration that an earlier release has started has no baseline, so only
 /// missing roles are known to be new.
 pub(super) fn find(source: &Globals, target: &Globals, baseline: Option<&Baseline>) -> Vec<Difference> {

@@ -44,7 +44,10 @@ impl Migration<'_> {
             None => self.source.journal_get(BASELINE).await?,
             found => found,
         };
-        let (source, target) = (self.source.globals().await?, self.target.globals().await?);
+        let (mut source, target) = (self.source.globals().await?, self.target.globals().await?);
+        if !self.target.is_sextant().await? {
+            drift::forget_unrelated_roles(&mut source, &target);
+        }
         Ok(drift::find(&source, &target, note.as_deref().map(Baseline::parse).as_ref()))
     }
 }
