@@ -19,6 +19,8 @@ const SCHEMA: &str = r"
     create materialized view doubled as select 2 * n as n from plain;
     create materialized view counted as select count(*) as n from carts;
     create or replace view plain as table counted;
+    alter database shop set timezone = 'Asia/Tokyo';
+    create materialized view zoned as select current_setting('timezone');
     create materialized view unfilled as select 1 with no data;
     insert into customers values (1);
     insert into carts (customer, note) values (1, E'a\tb\\N\013''é'), (null, null), (1, '');
@@ -45,6 +47,7 @@ fn round_trip(migration: &Migration) {
     old.sql(SCHEMA);
     let schema = migration.dump(old, &["--schema-only"]);
     migration.succeeds("start");
+    assert_eq!(new.sql("table zoned"), "Asia/Tokyo");
     assert_eq!(new.sql(STATE), old.sql(STATE));
     assert!(migration.succeeds("verify").contains("all are equal"));
 

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sextant_client::{ClientError, qualified_name};
+use sextant_client::{ClientError, ConnectionMode, qualified_name};
 
 use crate::error::{MigrateError, Result};
 use crate::migration::Migration;
@@ -77,13 +77,14 @@ impl Migration<'_> {
                 .run_with_short_locks(&format!("REFRESH MATERIALIZED VIEW {view} WITH NO DATA"))
                 .await?;
         }
+        // The command's session may be older than the database's settings.
+        let mut session = self.target.again(ConnectionMode::Sql).await?;
         let mut outcomes = Vec::new();
         loop {
             let (tried, mut failed) = (views.len(), Vec::new());
             for view in views {
                 self.progress.report(&format!("refreshing {view}"));
-                match self
-                    .target
+                match session
                     .run_with_short_locks(&format!("{USUAL_SETTINGS}; REFRESH MATERIALIZED VIEW {view}"))
                     .await
                 {
@@ -96,6 +97,7 @@ impl Migration<'_> {
             }
             if failed.len() == tried {
                 outcomes.extend(failed);
+                session.close().await;
                 return Ok(outcomes);
             }
             views = failed.into_iter().map(|(view, _)| view).collect();
