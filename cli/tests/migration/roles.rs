@@ -89,7 +89,8 @@ fn providers_roles_arrive_without_powers() {
                 app.sql("select pg_has_role('staff', 'member'), pg_has_role('staff', 'usage')"),
                 "t|f"
             );
-            migration.succeeds("cutover --way-back --timeout-s 150");
+            let printed = migration.succeeds("cutover --way-back --timeout-s 150");
+            assert!(printed.contains("no password in the target: cloud_master, rds_master."), "{printed}");
             migration = migration.back();
         }
         migration.succeeds("cutover --timeout-s 150");

@@ -124,6 +124,7 @@ impl Migration<'_> {
                 self.source.resume_writes().await?;
                 self.end_unjournalled_pause().await?;
                 self.require_possible(cutover).await?;
+                report.notes.extend(self.missing_passwords().await?);
                 None
             }
         };

@@ -16,6 +16,8 @@ mod read;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeSet;
+
 use drift::Baseline;
 use plan::Plan;
 pub(crate) use read::setting_in_sql;
@@ -36,6 +38,23 @@ impl Migration<'_> {
     pub(crate) async fn roles(&mut self, start: &StartOptions, report: &mut CheckReport) -> Result<Plan> {
         let (source, target) = (self.source.globals().await?, self.target.globals().await?);
         Ok(Plan::new(source, target, start.skip_unsupported, report))
+    }
+
+    /// Returns a warning if the target asks for passwords, and some of the source's login roles have none there. It is no
+    /// refusal, because they may be unused or have certificates.
+    pub(crate) async fn missing_passwords(&mut self) -> Result<Option<String>> {
+        if !self.target.is_sextant().await? {
+            return Ok(None);
+        }
+        let logins = self.source.column("SELECT rolname FROM pg_roles WHERE rolcanlogin").await?;
+        let logins: BTreeSet<String> = logins.into_iter().collect();
+        let sql = "SELECT rolname FROM pg_authid WHERE rolcanlogin AND rolpassword IS NULL
+                   AND EXISTS (SELECT FROM pg_authid WHERE rolsuper AND rolpassword IS NOT NULL) ORDER BY 1";
+        let mut roles = self.target.column(sql).await?;
+        roles.retain(|role| logins.contains(role));
+        Ok((!roles.is_empty()).then(|| {
+            format!("These roles have no password in the target: {}. To let them log in, run ALTER ROLE ... PASSWORD there.", roles.join(", "))
+        }))
     }
 
     /// Returns the differences that have arisen since `start`, each with the statement that removes it.
