@@ -13,37 +13,10 @@ use crate::migration::Migration;
 use crate::options::StartOptions;
 use crate::server::{NAME, OF_USER, RELATIONS, Server};
 
-/// The number of tables that one transaction reads.
-const TABLES_PER_QUERY: usize = 200;
-
-impl Table {
-    /// Returns the table as a statement names exactly the rows that are published under its name.
-    fn rows(&self) -> String {
-        format!("{}{}", if self.is_root { "" } else { "ONLY " }, self.name)
-    }
-}
-
 impl Server {
     pub(super) async fn relation_names(&mut self, condition: &str) -> Result<BTreeSet<String>> {
         let sql = format!("SELECT {NAME} FROM {RELATIONS} WHERE {OF_USER} AND {condition}");
         Ok(self.column(&sql).await?.into_iter().collect())
-    }
-
-    async fn empty(&mut self, table: &Table) -> Result<()> {
-        if !self.is_read_only_by_default().await? {
-            return refused(format!(
-                "the table {} must be copied, but the target accepts writes and has rows in it. Empty it there, and run this again",
-                table.name
-            ));
-        }
-        // A foreign key rules out TRUNCATE. DELETE would cascade, except in replica mode.
-        let is_replica = self.is_true("current_setting('session_replication_role') = 'replica'").await?;
-        match self.run_with_short_locks(&format!("TRUNCATE {}", table.rows())).await {
-            Err(error) if is_replica && error.has_code("0A000") => {
-                self.query(&format!("DELETE FROM {}", table.rows())).await.map(drop)
-            }
-            outcome => outcome,
-        }
     }
 }
 
@@ -57,12 +30,17 @@ impl Migration<'_> {
     ) -> Result<bool> {
         let subscribed: BTreeMap<String, bool> = self.subscribed_tables().await?.into_iter().collect();
         let is_trusted = |table: &Table| table.is_unbroken && subscribed.contains_key(&table.name);
-        let (kept, new): (Vec<_>, Vec<_>) = self.source.tables().await?.into_iter().partition(is_trusted);
+        let (kept, mut new): (Vec<_>, Vec<_>) = self.source.tables().await?.into_iter().partition(is_trusted);
         self.source.withdraw_all_but(&kept).await?;
         self.check_new_tables(&new, start, report).await?;
         if !report.is_ready {
             return Ok(false);
         }
+        let referencing = self.tables_emptied_with(&new).await?;
+        let (also_new, kept): (Vec<_>, Vec<_>) =
+            kept.into_iter().partition(|table| referencing.contains_key(&table.name));
+        new.extend(also_new);
+        self.source.withdraw_all_but(&kept).await?;
         if self.target.subscription(&self.name()).await? == Some(true) && self.source.lists_tables().await? {
             self.create_stand_ins().await?;
             if subscribed.len() > kept.len() {
@@ -82,7 +60,7 @@ impl Migration<'_> {
             .collect();
         self.target.set_full_identities(&keyless).await?;
         self.source.set_full_identities(&keyless).await?;
-        self.empty_in_target(&new, report).await?;
+        self.target.empty(&new, &referencing, report).await?;
         self.source.publish(&kept, &new).await.map(|()| !new.is_empty())
     }
 
@@ -107,21 +85,6 @@ impl Migration<'_> {
                 "the target could not find its rows: {problem}. Give it a primary key of plain columns on both sides"
             );
             report.add(true, "no_replica_identity", format!("TABLE {table}"), problem);
-        }
-        Ok(())
-    }
-
-    async fn empty_in_target(&mut self, tables: &[Table], report: &mut CheckReport) -> Result<()> {
-        for tables in tables.chunks(TABLES_PER_QUERY) {
-            let tests: Vec<String> =
-                tables.iter().map(|table| format!("SELECT EXISTS (SELECT FROM {})", table.rows())).collect();
-            let have_rows = self.target.query(&tests.join("; ")).await?;
-            for (table, _) in tables.iter().zip(have_rows).filter(|(_, has_rows)| has_rows.flag(0)) {
-                self.target.empty(table).await?;
-                let problem =
-                    "not all of its changes were replicated, so the target's rows are replaced by a new copy";
-                report.add(false, "copied_again", format!("TABLE {}", table.name), problem);
-            }
         }
         Ok(())
     }

@@ -7,6 +7,7 @@
 //! | `identity` | checks, sets and restores replica identities |
 //! | `guard` | withdraws a table that loses its replica identity |
 //! | `follow` | makes the subscription follow all tables, and copies those with a gap again |
+//! | `empty` | empties the target's tables for a new copy |
 //! | `stand_in` | lets the subscription pass the changes of a dropped or renamed table |
 //! | `altered` | compares the tables whose rows DDL may have changed |
 //!
@@ -14,6 +15,7 @@
 //! identity. An earlier release published all tables; such a publication is used as it is.
 
 mod altered;
+mod empty;
 mod follow;
 mod guard;
 mod identity;
