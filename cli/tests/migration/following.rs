@@ -13,6 +13,7 @@ fn alter_target(migration: &Migration, ddl: &str) {
 }
 
 #[test]
+#[ignore = "ci tier"]
 fn a_table_with_a_gap_is_copied_again() {
     let Some(servers) = Servers::start(Source::Postgres15, &[]) else { return };
     let migration = servers.create("shop");
@@ -136,4 +137,27 @@ fn version_18_keeps_its_identities() {
     migration.from.sql(&format!("{virtual_column}; update lines set cents = 2"));
     migration.fails("start --replica-identity-full", "it has a virtual generated column");
     migration.from.sql("delete from lines");
+}
+
+#[test]
+#[ignore = "ci tier"]
+fn a_referenced_table_is_copied_back_without_a_superuser() {
+    let Some(servers) = Servers::start(Source::Postgres18, &[]) else { return };
+    let mut migration = servers.create("shop");
+    migration.from.sql(include_str!("providers/rds.sql"));
+    migration.from.sql("alter database shop owner to rds_master");
+    migration.from = migration.from.as_user("rds_master");
+    migration.to.sql("alter role postgres password 'root'");
+    migration.to.password = Some("root".to_owned());
+    migration.from.sql(
+        "create table orders (id int primary key); create table lines (id int primary key references orders on delete cascade);
+         insert into orders values (1); insert into lines values (1)",
+    );
+    migration.succeeds("start");
+    migration.succeeds("cutover --way-back --timeout-s 150");
+    let back = migration.back();
+    back.from.sql("alter publication sextant_migrate_shop drop table orders; insert into orders values (2)");
+    let printed = back.succeeds("start");
+    assert!(printed.contains("public.lines: it references"), "{printed}");
+    back.succeeds("verify");
 }
