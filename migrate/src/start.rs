@@ -40,7 +40,7 @@ impl Migration<'_> {
         self.target.fence_new_tables().await?;
         self.carry_at_start(&mut report).await?;
         if is_repeated {
-            for difference in self.compare_schemas().await? {
+            for difference in self.compare_schemas().await?.blocking {
                 let problem = format!("{}. Correct this before the cutover", difference.problem);
                 report.add(false, "difference", difference.object, problem);
             }

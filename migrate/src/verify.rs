@@ -38,7 +38,7 @@ impl Comparison {
 
 #[derive(Debug, Default, Serialize)]
 pub struct VerifyReport {
-    /// Whether nothing differs, apart from what is `pending`.
+    /// Whether nothing differs, apart from what is `pending` or `tolerated`.
     pub is_equal: bool,
     pub tables: Vec<Comparison>,
     /// The number of large objects that were compared.
@@ -47,6 +47,8 @@ pub struct VerifyReport {
     pub differences: Vec<Difference>,
     /// The differences in what is not replicated. The cutover removes them.
     pub pending: Vec<Difference>,
+    /// The differences in the schemas that stop no cutover.
+    pub tolerated: Vec<Difference>,
     /// What was not compared, and what limits the result.
     pub notes: Vec<String>,
 }
@@ -59,8 +61,12 @@ impl Migration<'_> {
     pub(super) async fn verify(&mut self) -> Result<VerifyReport> {
         let is_following = self.target.subscription(&self.name()).await? == Some(true);
         self.progress.report("comparing the schemas, roles and grants");
-        let mut report =
-            VerifyReport { differences: self.compare_schemas().await?, ..VerifyReport::default() };
+        let found = self.compare_schemas().await?;
+        let mut report = VerifyReport {
+            differences: found.blocking,
+            tolerated: found.tolerated,
+            ..VerifyReport::default()
+        };
         if is_following {
             if self.subscribed_tables().await?.iter().any(|(_, is_copied)| !is_copied) {
                 return refused("the target is still copying tables. `sextant migrate start` waits for that");

@@ -58,7 +58,11 @@ impl Render for VerifyReport {
             let (source, target) = (describe(source), describe(target));
             writeln!(f, "{}: the source has {source}, the target {target}", printable(table))?;
         }
-        for (list, outlook) in [(&self.differences, ""), (&self.pending, ". The cutover carries them")] {
+        for (list, outlook) in [
+            (&self.differences, ""),
+            (&self.pending, ". The cutover carries them"),
+            (&self.tolerated, ". This stops no cutover"),
+        ] {
             for one in list {
                 writeln!(f, "{}: {}{outlook}", printable(&one.object), printable(&one.problem))?;
             }
@@ -70,6 +74,9 @@ impl Render for VerifyReport {
             .map(|one| if let Contents::Read { rows, .. } = one.source { rows } else { 0 })
             .sum();
         let verdict = match (different.len(), self.differences.len()) {
+            (0, 0) if !self.tolerated.is_empty() => {
+                "they differ, but in nothing that stops a cutover".to_owned()
+            }
             (0, 0) if self.pending.is_empty() => "all are equal".to_owned(),
             (0, 0) => "they differ only in what the cutover carries".to_owned(),
             (0, others) => counted(others, "difference"),

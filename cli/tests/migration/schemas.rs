@@ -54,7 +54,11 @@ fn ddl_is_found_until_both_sides_have_it(source: Source) {
             .contains("TABLE public.child: after a restore, it differs in its column order")
     );
     new.sql("begin read write; create index extra on orders (due); commit");
-    migration.succeeds("verify");
+    let printed = migration.succeeds("verify");
+    assert!(
+        printed.contains("INDEX public.extra: only the target") && !printed.contains("all are equal"),
+        "{printed}"
+    );
     for (change, _) in CHANGES {
         old.sql(change);
     }
@@ -113,7 +117,11 @@ fn a_rehearsal_leaves_nothing_and_a_restore_fires_nothing() {
     new.sql("begin read write; create view both_have as select 1 as n; commit");
     old.sql("create view both_have as select 1 as n");
     migration.succeeds("verify");
-    migration.succeeds("cutover --timeout-s 150");
+    // The second command finds no journal.
+    for step in ["cutover --timeout-s 150", "verify"] {
+        let printed = String::from_utf8(migration.command(step).output().unwrap().stdout).unwrap();
+        assert!(printed.contains("TYPE public.span: the target lacks it"), "{step}: {printed}");
+    }
     assert_eq!(
         new.sql(
             "select evtenabled, rolname, rolsuper from pg_event_trigger join pg_roles r on r.oid = evtowner"

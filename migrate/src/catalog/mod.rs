@@ -23,12 +23,19 @@ pub(crate) use self::compare::{Mismatch, Pair, Way};
 use crate::error::Result;
 use crate::migration::Migration;
 
-/// A difference between the source and the target that stops a cutover.
+/// A difference between the source and the target.
 #[derive(Debug, Serialize)]
 pub struct Difference {
     pub object: String,
     /// What differs, and what to do about it.
     pub problem: String,
+}
+
+/// The differences in schema, roles and privileges.
+pub(crate) struct Differences {
+    pub(crate) blocking: Vec<Difference>,
+    /// Those that stop no cutover: they change no results, or `start` may have accepted them.
+    pub(crate) tolerated: Vec<Difference>,
 }
 
 /// The OID of a system catalog, and the OID of an object in it.
@@ -59,15 +66,14 @@ impl Object {
 }
 
 impl Migration<'_> {
-    /// Returns the differences in schema, roles and privileges that stop a cutover. No transaction may be open.
-    pub(crate) async fn compare_schemas(&mut self) -> Result<Vec<Difference>> {
+    /// Compares the schemas, roles and privileges. No transaction may be open.
+    pub(crate) async fn compare_schemas(&mut self) -> Result<Differences> {
         self.progress.report("comparing the schemas");
         let baseline = self.schema_baseline().await?;
         let (source, target) = tokio::join!(self.source.catalog(), self.target.catalog());
         let (source, target) = (source?, target?);
         let pair = Pair { source: &source, target: &target };
         let mut mismatches = pair.mismatches();
-        mismatches.retain(|mismatch| baseline.stops_cutover(pair, mismatch));
         // Sextant goes first, so that PostgreSQL is rarely asked.
         let servers = match self.target.is_sextant().await? {
             true => [&mut self.target, &mut self.source],
@@ -79,10 +85,17 @@ impl Migration<'_> {
             server.query("ROLLBACK").await?;
             reparsed?;
         }
-        let difference = |mismatch: &Mismatch| Difference {
-            object: mismatch.object.clone(),
-            problem: format!("{}. {}", pair.describe(mismatch), mismatch.remedy()),
-        };
-        Ok(mismatches.iter().map(difference).chain(self.compare_roles().await?).collect())
+        let (mut blocking, mut tolerated) = (Vec::new(), Vec::new());
+        for mismatch in &mismatches {
+            let (object, problem) = (mismatch.object.clone(), pair.describe(mismatch));
+            match baseline.stops_cutover(pair, mismatch) {
+                true => {
+                    blocking.push(Difference { object, problem: format!("{problem}. {}", mismatch.remedy()) })
+                }
+                false => tolerated.push(Difference { object, problem }),
+            }
+        }
+        blocking.extend(self.compare_roles().await?);
+        Ok(Differences { blocking, tolerated })
     }
 }

@@ -8,6 +8,7 @@ use super::bypass::LATE_WRITES;
 use super::state::{Part, Phase};
 use super::{CutoverReport, too_late, within};
 use crate::carry::Baseline;
+use crate::catalog::{Difference, Differences};
 use crate::error::{Result, refused};
 use crate::migration::Migration;
 use crate::options::CutoverOptions;
@@ -24,6 +25,8 @@ pub(super) struct Prepared {
     baseline: Baseline,
     /// The altered tables that can be compared only without writers.
     unproven: Vec<Layout>,
+    /// The differences in the schemas that do not stop the cutover.
+    tolerated: Vec<Difference>,
 }
 
 impl Server {
@@ -73,7 +76,7 @@ impl Migration<'_> {
         self.target.hold_event_triggers().await?;
         let source_fingerprint = self.source.schema_fingerprint().await?;
         let compared = self.target.schema_fingerprint().await?;
-        self.require_equal_schemas().await?;
+        let mut tolerated = self.require_equal_schemas().await?;
         let attempt = self.begin_attempt(Phase::Preparing).await?;
         self.approach(cutover.timeout).await?;
         let unproven = self.compare_altered_tables().await?;
@@ -81,7 +84,7 @@ impl Migration<'_> {
         // Carrying data may run DDL in the target, which would hide a user's.
         let target_fingerprint = self.target.schema_fingerprint().await?;
         if target_fingerprint != compared {
-            self.require_equal_schemas().await?;
+            tolerated = self.require_equal_schemas().await?;
         }
         // An earlier attempt may have left a way back that lacks tables, or is no longer wanted.
         self.remove_way_back().await?;
@@ -99,7 +102,7 @@ impl Migration<'_> {
             self.target.require_fingerprint(&target_fingerprint)
         )?;
         self.approach(cutover.timeout).await?;
-        Ok(Prepared { attempt, source_fingerprint, baseline, unproven })
+        Ok(Prepared { attempt, source_fingerprint, baseline, unproven, tolerated })
     }
 
     /// Notes a new attempt on both sides, and returns its name.
@@ -110,11 +113,12 @@ impl Migration<'_> {
         self.source.enter(Part::Source, phase_of_source, &attempt).await.map(|()| attempt)
     }
 
-    async fn require_equal_schemas(&mut self) -> Result<()> {
+    /// Fails on the blocking differences, and returns the others.
+    async fn require_equal_schemas(&mut self) -> Result<Vec<Difference>> {
         self.progress.report("comparing the schemas, roles and grants");
-        let differences = self.compare_schemas().await?;
+        let Differences { blocking: differences, tolerated } = self.compare_schemas().await?;
         if differences.is_empty() {
-            return Ok(());
+            return Ok(tolerated);
         }
         let shown = differences.iter().take(DIFFERENCES_SHOWN);
         let mut list: Vec<String> = shown.map(|one| format!("{}: {}", one.object, one.problem)).collect();
@@ -145,6 +149,7 @@ impl Migration<'_> {
         prepared: &Prepared,
         report: &mut CutoverReport,
     ) -> Result<()> {
+        report.notes.extend(prepared.tolerated.iter().map(|one| format!("{}: {}", one.object, one.problem)));
         within(cutover.timeout, "the source's jobs have not stopped", self.stop_source_jobs()).await?;
         self.progress.report("pausing the writes");
         let (started, mut awaited) = (Instant::now(), "the source has not become read-only".to_owned());
