@@ -118,6 +118,7 @@ fn the_check_lists_what_stays_behind_and_what_would_stall() {
         ));
         let printed =
             Migration { from, ..migration.clone() }.fails("check", "obstacle: TABLE public.bad: some rows");
+        assert_lists(&printed, &["only ASCII letters"]);
         assert!(!printed.contains("public.good"), "{printed}");
         assert_eq!(printed.contains("--way-back: it is not available"), encoding == "WIN1252", "{printed}");
     }

@@ -104,6 +104,16 @@ impl Migration<'_> {
             );
             report.add(false, "collation", "database", problem);
         }
+        let folds_only_ascii =
+            "datctype IN ('C', 'POSIX') FROM pg_database WHERE datname = current_database()";
+        if language(&there) == "C"
+            && self.source.is_true(folds_only_ascii).await?
+            && !self.source.is_sextant().await?
+        {
+            let problem = "lower, upper and ILIKE know only ASCII letters in the source, but all letters in the target. \
+                           That can change generated columns, which `sextant migrate verify` shows";
+            report.add(false, "collation", "database", problem);
+        }
         Ok(())
     }
 }
