@@ -161,3 +161,22 @@ fn a_referenced_table_is_copied_back_without_a_superuser() {
     assert!(printed.contains("public.lines: it references"), "{printed}");
     back.succeeds("verify");
 }
+
+#[test]
+fn a_change_that_the_target_has_undone_is_noticed() {
+    let Some(servers) = Servers::start(Source::Postgres15, &[]) else { return };
+    let migration = servers.create("shop");
+    migration.from.sql(
+        "create table emptied (id int primary key, n int); insert into emptied values (1, 42);
+         create table rounded (id int primary key, n numeric(10, 4)); insert into rounded values (1, 1.2345)",
+    );
+    migration.succeeds("start");
+    alter_target(
+        &migration,
+        "alter table emptied drop n; alter table emptied add n int;
+         alter table rounded alter n type numeric(10, 2); alter table rounded alter n type numeric(10, 4)",
+    );
+    migration.fails("cutover --timeout-s 150", "public.emptied was altered");
+    migration.succeeds("start");
+    assert_eq!(migration.to.sql("select emptied.n, rounded.n from emptied, rounded"), "42|1.2345");
+}

@@ -24,6 +24,7 @@ impl Migration<'_> {
         };
         let (name, publications) = (self.target.replication_name(), self.target.publications());
         self.target.ensure_publications(false).await?;
+        self.source.note_subscribed_layouts().await?;
         let late = "the way back needs a slot, but the open and prepared transactions of the target's server have not ended";
         within(cutover.timeout, late, self.target.ensure_slot(self.progress)).await?;
 

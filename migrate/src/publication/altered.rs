@@ -1,21 +1,26 @@
 //! Compares the tables that were altered since they were published. Each side runs DDL on its own, so a statement such as
 //! `ADD COLUMN ... DEFAULT now()` gives equal schemas but different rows.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::tables::Table;
 use crate::error::{Result, refused};
 use crate::migration::Migration;
-use crate::server::Server;
+use crate::server::{NAME, OF_USER, RELATIONS, Server};
 use crate::verify::VerifyReport;
 
 /// The note with the layout of each table as it was published, one on each line.
 pub(super) const LAYOUTS: &str = "publication.layouts";
+/// The same note of a subscriber.
+pub(super) const SUBSCRIBED_LAYOUTS: &str = "publication.subscribed_layouts";
 
-/// A published table, with a text that changes with its columns and with each rewrite.
+/// A table, with a text that changes with its columns and with each rewrite.
 pub(crate) struct Layout {
     oid: String,
     text: String,
+    /// The name under which both sides know its changes.
+    published_as: String,
+    is_published: bool,
     /// Its own name and that of its root, under one of which it is compared.
     names: [String; 2],
 }
@@ -23,30 +28,54 @@ pub(crate) struct Layout {
 impl Server {
     async fn layouts(&mut self) -> Result<Vec<Layout>> {
         let sql = format!(
-            "SELECT c.oid, concat_ws(' ', c.oid, c.relfilenode, a.digest), c.oid::regclass, pg_partition_root(c.oid)
-             FROM pg_class c JOIN ({}) e ON e.prrelid = c.oid LEFT JOIN (
+            "SELECT c.oid, concat_ws(' ', c.oid, c.relfilenode, md5({NAME}), a.digest), c.oid::regclass, pg_partition_root(c.oid),
+                    {NAME}, e.oid IS NOT NULL
+             FROM {RELATIONS} LEFT JOIN ({}) e ON e.prrelid = c.oid LEFT JOIN (
                  SELECT attrelid, md5(string_agg(concat_ws(' ', attnum, attname, atttypid, atttypmod), ',' ORDER BY attnum)) AS digest
-                 FROM pg_attribute WHERE attnum > 0 AND NOT attisdropped GROUP BY attrelid) a ON a.attrelid = c.oid",
+                 FROM pg_attribute WHERE attnum > 0 AND NOT attisdropped GROUP BY attrelid) a ON a.attrelid = c.oid
+             WHERE {OF_USER} AND c.relkind IN ('r', 'p')",
             self.entries()
         );
         let rows = self.query(&sql).await?;
+        let roots = rows.iter().filter(|row| self.rehashed.contains(row.text(4)));
+        let roots: BTreeMap<&str, &str> = roots.map(|row| (row.text(2), row.text(4))).collect();
         let layouts = rows.iter().map(|row| Layout {
             oid: row.text(0).to_owned(),
             text: row.text(1).to_owned(),
+            published_as: roots.get(row.text(3)).copied().unwrap_or(row.text(4)).to_owned(),
+            is_published: row.flag(5),
             names: [2, 3].map(|n| row.text(n).to_owned()),
         });
         Ok(layouts.collect())
     }
 
     /// Notes the layouts of the tables `new`. An altered table among the others stays without one.
-    pub(super) async fn note_layouts(&mut self, new: &[Table]) -> Result<()> {
-        let noted = self.journal_get(LAYOUTS).await?.unwrap_or_default();
+    pub(super) async fn note_layouts(&mut self, key: &str, new: &[Table]) -> Result<()> {
+        let noted = self.journal_get(key).await?.unwrap_or_default();
         let noted: BTreeSet<&str> = noted.lines().collect();
-        let new: BTreeSet<&str> = new.iter().map(|table| table.oid.as_str()).collect();
-        let is_known = |one: &Layout| new.contains(one.oid.as_str()) || noted.contains(one.text.as_str());
+        let new: BTreeSet<&str> = new.iter().map(|table| table.name.as_str()).collect();
+        let is_known =
+            |one: &Layout| new.contains(one.published_as.as_str()) || noted.contains(one.text.as_str());
         let texts: Vec<String> =
             self.layouts().await?.into_iter().filter(is_known).map(|one| one.text).collect();
-        self.journal_set(LAYOUTS, &texts.join("\n")).await
+        self.journal_set(key, &texts.join("\n")).await
+    }
+
+    /// Notes all layouts of a database that subscribes without a copy.
+    pub(crate) async fn note_subscribed_layouts(&mut self) -> Result<()> {
+        let tables = self.tables().await?;
+        self.note_layouts(SUBSCRIBED_LAYOUTS, &tables).await
+    }
+
+    /// Returns the published names of the tables whose layouts the note `key` lacks.
+    async fn altered_names(&mut self, key: &str) -> Result<BTreeSet<String>> {
+        let noted = self.journal_get(key).await?.unwrap_or_default();
+        let (noted, layouts) = (noted.lines().collect::<BTreeSet<_>>(), self.layouts().await?);
+        Ok(layouts
+            .into_iter()
+            .filter(|one| !noted.contains(one.text.as_str()))
+            .map(|one| one.published_as)
+            .collect())
     }
 }
 
@@ -57,9 +86,10 @@ impl Migration<'_> {
         if !self.source.lists_tables().await? {
             return Ok(Vec::new());
         }
-        let noted = self.source.journal_get(LAYOUTS).await?.unwrap_or_default();
-        let (noted, mut altered) = (noted.lines().collect::<BTreeSet<_>>(), self.source.layouts().await?);
-        altered.retain(|one| !noted.contains(one.text.as_str()));
+        let mut names = self.source.altered_names(LAYOUTS).await?;
+        names.extend(self.target.altered_names(SUBSCRIBED_LAYOUTS).await?);
+        let mut altered = self.source.layouts().await?;
+        altered.retain(|one| one.is_published && names.contains(&one.published_as));
         let unequal = self.unequal_names(&altered, true).await?;
         if self.target.is_sextant().await? {
             self.refuse_unequal(&altered, &unequal).await?;

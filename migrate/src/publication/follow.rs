@@ -6,6 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::altered::SUBSCRIBED_LAYOUTS;
 use super::tables::{Identity, Table};
 use crate::check::CheckReport;
 use crate::error::{Result, refused};
@@ -61,6 +62,7 @@ impl Migration<'_> {
         self.target.set_full_identities(&keyless).await?;
         self.source.set_full_identities(&keyless).await?;
         self.target.empty(&new, &referencing, report).await?;
+        self.target.note_layouts(SUBSCRIBED_LAYOUTS, &new).await?;
         self.source.publish(&kept, &new).await.map(|()| !new.is_empty())
     }
 

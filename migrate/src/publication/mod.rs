@@ -151,7 +151,7 @@ impl Server {
         let published = kept.iter().chain(now.iter().filter(|table| names.contains(&table.name)));
         let streams: Vec<&str> = published.filter_map(|table| table.stream.as_deref()).collect();
         self.note_columns().await?;
-        self.note_layouts(new).await?;
+        self.note_layouts(altered::LAYOUTS, new).await?;
         self.journal_set(STREAMS, &streams.join("\n")).await
     }
 
