@@ -130,6 +130,7 @@ impl Render for CutoverReport {
 
 impl Render for Detached {
     fn render(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        self.notes.iter().try_for_each(|note| writeln!(f, "note: {}", printable(note)))?;
         let fence = if self.was_fenced { "The fence is lifted. " } else { "" };
         writeln!(
             f,

@@ -1,5 +1,7 @@
 //! Large objects, unlogged tables, sequences and materialized views move in and back, and `verify` compares them.
 
+use sextant_testkit::{output, tool_command};
+
 use crate::harness::{Database, Migration, Servers, Source};
 
 const SCHEMA: &str = r"
@@ -99,8 +101,19 @@ fn unreplicated_data_moves_in_and_back() {
     migration
         .from
         .sql("create unlogged table t as select jsonb_build_object(repeat(chr(233), 2), 1, 'abc', 2)");
+    migration.from.sql(
+        "create table orders (id serial primary key, down int generated always as identity (increment -1))",
+    );
     migration.succeeds("start");
+    let order = "insert into orders default values returning *";
+    migration.from.sql(order);
     assert!(migration.succeeds("verify").contains("all are equal"));
+
+    // A follower that opens without a cutover does not repeat the keys that it has received.
+    let detach = ["migrate", "detach", "--force", "--database", &migration.to.url()];
+    let (status, printed) = output(tool_command("sextant").args(detach));
+    assert!(status.success(), "{printed}");
+    assert_eq!(migration.to.sql(order), "2|-2");
 }
 
 #[test]

@@ -2,16 +2,26 @@
 
 use std::collections::BTreeMap;
 
-use sextant_client::{qualified_name, quote_literal};
+use sextant_client::{ClientError, qualified_name, quote_literal};
 
 use crate::check::CheckReport;
 use crate::checksum::JOIN_EXTENSION;
-use crate::error::Result;
+use crate::error::{MigrateError, Result};
 use crate::migration::Migration;
 use crate::server::{OF_USER, RELATIONS, Server};
 
 /// The number of sequences in one transaction. PostgreSQL takes a lock for each.
 const BATCH_SEQUENCES: usize = 500;
+
+/// Selects a statement for each column that a sequence fills, which moves the sequence past its values, and the sequence.
+const ADVANCES: &str = "SELECT format('SELECT setval(%1$L, used) FROM %1$s, (SELECT %2$s(%3$I)::int8 AS used FROM %4$s WHERE %3$I BETWEEN %5$s AND %6$s) u WHERE used %7$s last_value',
+        seqrelid::regclass, CASE WHEN seqincrement > 0 THEN 'max' ELSE 'min' END, attname, attrelid::regclass, seqmin, seqmax,
+        CASE WHEN seqincrement > 0 THEN '>=' ELSE '<=' END), seqrelid::regclass
+    FROM (SELECT objid, refobjid, refobjsubid FROM pg_depend WHERE classid = 'pg_class'::regclass AND refclassid = classid AND deptype IN ('a', 'i')
+          UNION SELECT refobjid, adrelid, adnum FROM pg_depend JOIN pg_attrdef d ON d.oid = objid
+                WHERE classid = 'pg_attrdef'::regclass AND refclassid = 'pg_class'::regclass) fed (sequence, relation, number)
+    JOIN pg_sequence ON seqrelid = sequence JOIN pg_attribute ON attrelid = relation AND attnum = number JOIN pg_type t ON t.oid = atttypid
+    WHERE NOT seqcycle AND coalesce(nullif(typbasetype, 0), t.oid)::regtype = ANY ('{int2,int4,int8,numeric}'::regtype[])";
 
 struct Sequence {
     name: String,
@@ -33,6 +43,25 @@ impl Sequence {
 }
 
 impl Server {
+    /// Moves the sequences past the replicated rows, for a follower that opens without a cutover. Returns a note for each
+    /// that it could not move.
+    pub(crate) async fn advance_sequences(&mut self) -> Result<Vec<String>> {
+        let mut notes = Vec::new();
+        for advance in self.query(ADVANCES).await? {
+            match self.query(advance.text(0)).await {
+                Ok(_) => {}
+                Err(MigrateError::Server { error: ClientError::Server(error), .. }) => {
+                    notes.push(format!(
+                        "The sequence {} may be behind its column: {error}. Use setval.",
+                        advance.text(1)
+                    ));
+                }
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(notes)
+    }
+
     /// Returns the sequences by schema and name, which the versions quote differently.
     async fn sequences(&mut self) -> Result<BTreeMap<String, Sequence>> {
         let sql = format!(

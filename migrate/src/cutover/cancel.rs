@@ -9,6 +9,8 @@ use crate::migration::Migration;
 use crate::options::DetachOptions;
 use crate::server::Server;
 
+const NOT_REPLICATED: &str = "The sequences of columns continue after the values in those columns. Other sequences, large objects, \
+    unlogged tables, materialized views and jobs are as of the last `start` or `cutover`.";
 const MOVED: &str = "the writes have moved to the target";
 
 #[derive(Debug, Serialize)]
@@ -20,6 +22,7 @@ pub struct Cancelled {
 pub struct Detached {
     /// Whether the migration had made the database read-only.
     pub was_fenced: bool,
+    pub notes: Vec<String>,
 }
 
 impl Migration<'_> {
@@ -105,6 +108,11 @@ impl Server {
         for name in subscriptions {
             self.unsubscribe(&name).await?;
         }
+        let mut notes = Vec::new();
+        if was_fenced {
+            notes = self.advance_sequences().await?;
+            notes.push(NOT_REPLICATED.to_owned());
+        }
         if options.resume_jobs {
             self.resume_jobs().await?;
         }
@@ -117,7 +125,7 @@ impl Server {
         }
         self.end_read_only_sessions().await?;
         self.stop_publishing().await?;
-        self.remove_own_objects().await.map(|()| Detached { was_fenced })
+        self.remove_own_objects().await.map(|()| Detached { was_fenced, notes })
     }
 }
 
