@@ -71,6 +71,10 @@ impl Migration<'_> {
             if self.subscribed_tables().await?.iter().any(|(_, is_copied)| !is_copied) {
                 return refused("the target is still copying tables. `sextant migrate start` waits for that");
             }
+            match self.require_no_cutover().await {
+                Err(MigrateError::Refused(state)) => report.notes.push(format!("Note that {state}.")),
+                outcome => outcome?,
+            }
             match self.require_all_tables_followed().await {
                 Err(MigrateError::Refused(problem)) => {
                     report.differences.push(difference("replication", problem))

@@ -78,6 +78,8 @@ fn round_trip(migration: &Migration) {
         "select lo_truncate(lo_open(5001, 131072), 4096), lo_unlink(5004), lo_from_bytea(0, 'newer');
          update carts set customer = 1 where id = 1; insert into carts (note) values ('last'); delete from new_events",
     );
+    old.sql("begin read write; select lo_create(5005); commit");
+    migration.back().fails("cutover --timeout-s 150", "large objects were written in the target");
     migration.back().succeeds("cutover --timeout-s 150");
     assert_eq!(old.sql(STATE), new.sql(STATE));
     assert_eq!(old.sql("table doubled"), "10");

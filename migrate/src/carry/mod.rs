@@ -89,7 +89,13 @@ impl Migration<'_> {
     async fn carry_bulk(&mut self) -> Result<Baseline> {
         let (mut unlogged_tables, _) = list_tables(&mut self.source, &mut self.target).await?;
         unlogged_tables.retain(|table| table.is_unlogged);
+        let has_late_objects = self.target.has_late_large_objects().await?;
         self.target.forget_stamps().await?;
+        if has_late_objects {
+            return refused(
+                "large objects were written in the target after the writes had left it. Save those that you need: the next run replaces them with the source's",
+            );
+        }
         self.carry_sequences().await?;
         self.copy_jobs().await?;
         let large_objects = self.carry_large_objects(None).await?;
