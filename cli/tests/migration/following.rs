@@ -180,3 +180,21 @@ fn a_change_that_the_target_has_undone_is_noticed() {
     migration.succeeds("start");
     assert_eq!(migration.to.sql("select emptied.n, rounded.n from emptied, rounded"), "42|1.2345");
 }
+
+#[test]
+#[ignore = "ci tier"]
+fn a_generated_column_with_other_values_is_noticed() {
+    let Some(servers) = Servers::start(Source::Postgres15, &[]) else { return };
+    let migration = servers.create("shop");
+    migration.from.sql(
+        "create function product(int) returns text immutable language plpgsql as 'begin return version(); end';
+         create table made (id int primary key, maker text generated always as (product(id)) stored); insert into made values (1)",
+    );
+    migration.succeeds("start");
+    migration.fails("cutover --timeout-s 150", "computes a generated column differently");
+    let ddl = "alter table made alter maker drop expression";
+    alter_target(&migration, ddl);
+    migration.from.sql(ddl);
+    migration.succeeds("start");
+    migration.succeeds("verify");
+}

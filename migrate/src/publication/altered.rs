@@ -1,5 +1,5 @@
 //! Compares the tables that were altered since they were published. Each side runs DDL on its own, so a statement such as
-//! `ADD COLUMN ... DEFAULT now()` gives equal schemas but different rows.
+//! `ADD COLUMN ... DEFAULT now()` gives equal schemas but different rows. Sextant also computes generated columns anew.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,6 +21,7 @@ pub(crate) struct Layout {
     /// The name under which both sides know its changes.
     published_as: String,
     is_published: bool,
+    has_generated_column: bool,
     /// Its own name and that of its root, under one of which it is compared.
     names: [String; 2],
 }
@@ -29,9 +30,10 @@ impl Server {
     async fn layouts(&mut self) -> Result<Vec<Layout>> {
         let sql = format!(
             "SELECT c.oid, concat_ws(' ', c.oid, c.relfilenode, md5({NAME}), a.digest), c.oid::regclass, pg_partition_root(c.oid),
-                    {NAME}, e.oid IS NOT NULL
+                    {NAME}, e.oid IS NOT NULL, a.is_generated
              FROM {RELATIONS} LEFT JOIN ({}) e ON e.prrelid = c.oid LEFT JOIN (
-                 SELECT attrelid, md5(string_agg(concat_ws(' ', attnum, attname, atttypid, atttypmod), ',' ORDER BY attnum)) AS digest
+                 SELECT attrelid, md5(string_agg(concat_ws(' ', attnum, attname, atttypid, atttypmod, attgenerated), ',' ORDER BY attnum)) AS digest,
+                        bool_or(attgenerated = 's') AS is_generated
                  FROM pg_attribute WHERE attnum > 0 AND NOT attisdropped GROUP BY attrelid) a ON a.attrelid = c.oid
              WHERE {OF_USER} AND c.relkind IN ('r', 'p')",
             self.entries()
@@ -44,6 +46,7 @@ impl Server {
             text: row.text(1).to_owned(),
             published_as: roots.get(row.text(3)).copied().unwrap_or(row.text(4)).to_owned(),
             is_published: row.flag(5),
+            has_generated_column: row.flag(6),
             names: [2, 3].map(|n| row.text(n).to_owned()),
         });
         Ok(layouts.collect())
@@ -89,9 +92,14 @@ impl Migration<'_> {
         let mut names = self.source.altered_names(LAYOUTS).await?;
         names.extend(self.target.altered_names(SUBSCRIBED_LAYOUTS).await?);
         let mut altered = self.source.layouts().await?;
-        altered.retain(|one| one.is_published && names.contains(&one.published_as));
+        // On the way back, every busy table with a generated column would have to be read in the pause.
+        let is_sextant = self.target.is_sextant().await?;
+        altered.retain(|one| {
+            one.is_published
+                && (names.contains(&one.published_as) || (is_sextant && one.has_generated_column))
+        });
         let unequal = self.unequal_names(&altered, true).await?;
-        if self.target.is_sextant().await? {
+        if is_sextant {
             self.refuse_unequal(&altered, &unequal).await?;
         }
         altered.retain(|one| one.names.iter().any(|name| unequal.contains(name)));
@@ -121,6 +129,13 @@ impl Migration<'_> {
         let mut kept = self.source.tables().await?;
         kept.retain(|table| table.is_unbroken && !broken.contains(table.oid.as_str()));
         self.source.publish(&kept, &[]).await?;
+        if tables.iter().any(|one| one.has_generated_column && one.names.contains(first)) {
+            return refused(format!(
+                "the rows of the table {first} differ between the two sides. Either it was altered during the migration, or the target \
+                 computes a generated column differently. In that case, first replace the column on both sides, or keep the source's \
+                 values with ALTER COLUMN ... DROP EXPRESSION on both. Run `sextant migrate start` to copy it again"
+            ));
+        }
         refused(format!(
             "the table {first} was altered during the migration, and its rows now differ between the two sides. \
              Run `sextant migrate start` to copy it again"
