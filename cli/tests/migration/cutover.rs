@@ -114,6 +114,7 @@ fn a_cutover_names_what_stops_it_and_what_passes_its_fence() {
     paused.fails("compare these tables: public.orders");
     migration.fails("cancel", "the writes have moved to the target");
 
+    old.sql("begin read write; create publication sextant_migrate_dumped; commit");
     assert!(detach(old, &[]));
     assert_eq!(migration.dump(old, SCHEMA), schema);
 }
@@ -127,11 +128,11 @@ fn the_writes_move_repeatedly_past_pools_role_settings_and_event_triggers() {
     let pooled = Database { port: migration.to.port + 10, ..migration.to.clone() };
     migration.from.sql(&format!(
         "{ORDERS}; create role app login; alter role app set default_transaction_read_only = off;
-         create table ddl (id serial primary key);
+         create table ddl (id serial primary key); create table loose (n numeric); alter table loose replica identity full;
          create function audit() returns event_trigger language plpgsql as 'begin insert into public.ddl default values; end';
          create event trigger audit on ddl_command_end execute function audit(); alter event trigger audit enable always"
     ));
-    migration.succeeds("start");
+    assert!(migration.succeeds("start").contains("tables without a key: public.loose"));
     migration.to.sql("begin read write; create table scratch (n int primary key); commit");
     migration.fails(WAY_BACK, "only the target has the table public.scratch");
     migration.to.sql("begin read write; drop table scratch; commit");

@@ -63,6 +63,9 @@ impl Server {
             }
         }
         self.check_setting_sequences(report).await?;
+        if let Some(note) = self.ambiguous_rows().await? {
+            report.add(false, "way_back", "--way-back", note);
+        }
         let views = format!(
             "SELECT format('a move back must refresh the materialized view %s. Run on both sides: %s', c.oid::regclass,
                  CASE WHEN r.rolsuper THEN format('ALTER MATERIALIZED VIEW %s OWNER TO %I', c.oid::regclass, current_user)
@@ -109,6 +112,24 @@ impl Server {
             add(report, problem);
         }
         Ok(())
+    }
+
+    /// Returns a note on the tables without a key in which rows can be equal but not identical.
+    pub(crate) async fn ambiguous_rows(&mut self) -> Result<Option<String>> {
+        if self.is_sextant().await? {
+            return Ok(None);
+        }
+        let sql = format!(
+            "SELECT DISTINCT c.oid::regclass::text FROM {RELATIONS} JOIN pg_attribute a ON a.attrelid = c.oid JOIN pg_type t ON t.oid = a.atttypid
+             LEFT JOIN pg_type e ON e.oid = greatest(t.typbasetype, t.typelem) LEFT JOIN pg_collation o ON o.oid = a.attcollation
+             WHERE {OF_USER} AND c.relkind = 'r' AND c.relpersistence = 'p'
+             AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND (indisprimary OR indisreplident))
+             AND (NOT o.collisdeterministic OR coalesce(e.typname, t.typname) IN ('float4', 'float8', 'interval', 'jsonb', 'citext')
+                  OR coalesce(e.typname, t.typname) = 'numeric' AND greatest(a.atttypmod, t.typtypmod) < 0) ORDER BY 1"
+        );
+        let tables = self.column(&sql).await?.join(", ");
+        let problem = "PostgreSQL may apply a change to either of two rows that differ only as 1.0 and 1.00 do, in these tables without a key";
+        Ok((!tables.is_empty()).then(|| format!("{problem}: {tables}")))
     }
 
     /// PostgreSQL 16 applies a change as the table's owner, and stops if row-level security applies to that role.

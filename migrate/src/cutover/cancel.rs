@@ -125,6 +125,11 @@ impl Server {
         }
         self.end_read_only_sessions().await?;
         self.stop_publishing().await?;
+        // A restored dump has the publications under the name of the database that was dumped.
+        let restored = "SELECT format('DROP PUBLICATION %I', pubname) FROM pg_publication WHERE starts_with(pubname, 'sextant_migrate_')";
+        for sql in self.column(restored).await? {
+            self.run_with_short_locks(&sql).await?;
+        }
         self.remove_own_objects().await.map(|()| Detached { was_fenced, notes })
     }
 }

@@ -125,6 +125,9 @@ impl Migration<'_> {
                 self.end_unjournalled_pause().await?;
                 self.require_possible(cutover).await?;
                 report.notes.extend(self.missing_passwords().await?);
+                if cutover.way_back {
+                    report.notes.extend(self.source.ambiguous_rows().await?);
+                }
                 None
             }
         };
