@@ -50,6 +50,13 @@ impl Dump {
         self.schema.extract_if(.., |sql| sql.contains(OWN)).collect()
     }
 
+    /// Undoes the one change to the user's objects on the side that has given up the writes.
+    pub(super) fn enable_event_triggers(&mut self) {
+        for sql in &mut self.schema {
+            *sql = sql.replace("\n\nALTER EVENT TRIGGER logged DISABLE;", "");
+        }
+    }
+
     /// Restores the schema on another server and dumps it there, because each major version prints definitions in its own way.
     pub(super) fn reprint(&mut self, migration: &Migration, server: &Database) {
         let scratch = server.create("reprinted", "strategy file_copy");

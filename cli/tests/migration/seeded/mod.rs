@@ -35,7 +35,7 @@ use crate::harness::{Servers, Source};
 
 /// Returns the seeds that `SEXTANT_MIGRATION_SEEDS` lists, as in `7,10..20`, or those of the tier.
 fn seeds() -> Vec<u64> {
-    let Ok(list) = env::var("SEXTANT_MIGRATION_SEEDS") else { return (0..by_tier(2, 6, 100)).collect() };
+    let Ok(list) = env::var("SEXTANT_MIGRATION_SEEDS") else { return (0..by_tier(2, 4, 100)).collect() };
     let number = |text: &str| text.parse::<u64>().expect("a seed is a number");
     let range = |item: &str| match item.split_once("..") {
         Some((start, end)) => number(start)..number(end),

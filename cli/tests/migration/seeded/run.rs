@@ -141,7 +141,7 @@ impl Run<'_> {
         self.steps.note("comparing the dumps");
         source.as_user("app").refuses("begin read write; insert into ledger values (0)", "25006");
         self.writers.check_ledger(&target);
-        self.assert_equal_dumps();
+        self.assert_equal_dumps(&source);
         Ok(())
     }
 
@@ -239,11 +239,13 @@ impl Run<'_> {
         })
     }
 
-    fn assert_equal_dumps(&self) {
+    fn assert_equal_dumps(&self, retired: &Database) {
         let sides = [own(&self.inward.from), own(&self.inward.to)];
         let [mut postgres, mut sextant] = sides.each_ref().map(|side| Dump::of(self.inward, side));
         postgres.take_own_objects();
         sextant.take_own_objects();
+        let follower = if retired.port == sides[0].port { &mut postgres } else { &mut sextant };
+        follower.enable_event_triggers();
         // Sextant lacks the functions that Cloud SQL grants to its own role.
         postgres
             .schema
