@@ -14,14 +14,22 @@ use crate::server::{self, Server};
 const PROBE_PATIENCE: Duration = Duration::from_secs(15);
 /// The time in which a stopped subscriber lets go of its slot.
 const SLOT_PATIENCE: Duration = Duration::from_secs(10);
+/// Selects a startup option for each timeout that the server has.
+const NO_TIMEOUTS: &str = "SELECT format(' -c %s=0', name)
+    FROM unnest('{statement_timeout,lock_timeout,idle_in_transaction_session_timeout,idle_session_timeout,transaction_timeout}'::text[]) name
+    WHERE current_setting(name, true) IS NOT NULL";
 
 impl Migration<'_> {
     /// Lets the source subscribe to the target, which publishes no change until it opens.
     pub(super) async fn build_way_back(&mut self, cutover: &CutoverOptions) -> Result<()> {
-        let reached = match &cutover.target_url {
+        let mut reached = match &cutover.target_url {
             Some(url) => server::parse("--target-url", url)?,
             None => self.target.options.clone(),
         };
+        // PostgreSQL's subscriber would be subject to the timeouts of the target's database and role.
+        let no_timeouts = self.target.column(NO_TIMEOUTS).await?.concat();
+        let options = format!("{}{no_timeouts}", reached.get("options").unwrap_or_default());
+        reached.set("options", options.trim_start());
         let (name, publications) = (self.target.replication_name(), self.target.publications());
         self.target.ensure_publications(false).await?;
         self.source.note_subscribed_layouts().await?;
