@@ -62,6 +62,7 @@ impl Server {
                 report.add(false, "way_back", "--way-back", problem);
             }
         }
+        self.check_worker_settings(report).await?;
         self.check_setting_sequences(report).await?;
         if let Some(note) = self.ambiguous_rows().await? {
             report.add(false, "way_back", "--way-back", note);
@@ -130,6 +131,40 @@ impl Server {
         let tables = self.column(&sql).await?.join(", ");
         let problem = "PostgreSQL may apply a change to either of two rows that differ only as 1.0 and 1.00 do, in these tables without a key";
         Ok((!tables.is_empty()).then(|| format!("{problem}: {tables}")))
+    }
+
+    /// PostgreSQL's worker reads the names and values of a change with the settings of its database and role.
+    async fn check_worker_settings(&mut self, report: &mut CheckReport) -> Result<()> {
+        if self.is_sextant().await? {
+            return Ok(());
+        }
+        let sql = format!(
+            "WITH settings AS (
+                 SELECT DISTINCT ON (1) split_part(item, '=', 1) AS name, lower(split_part(item, '=', 2)) AS value
+                 FROM pg_db_role_setting, unnest(setconfig) item
+                 WHERE setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))
+                   AND setrole IN (0, (SELECT oid FROM pg_roles WHERE rolname = current_user))
+                 ORDER BY 1, setrole DESC, setdatabase DESC),
+             columns AS (
+                 SELECT concat(n.nspname, c.relname, a.attname) AS names, t.typcategory, ARRAY[t.oid, t.typelem, t.typbasetype] AS types
+                 FROM {RELATIONS} JOIN pg_attribute a ON a.attrelid = c.oid JOIN pg_type t ON t.oid = a.atttypid
+                 WHERE {OF_USER} AND c.relkind IN ('r', 'p', 'c'))
+             SELECT name, value FROM settings WHERE EXISTS (SELECT FROM columns WHERE CASE name
+                 WHEN 'client_encoding' THEN octet_length(names) > length(names)
+                     AND pg_encoding_to_char(pg_char_to_encoding(value::name)) NOT IN ('UTF8', 'SQL_ASCII')
+                 WHEN 'xmloption' THEN value = 'document' AND 'xml'::regtype = ANY (types)
+                 WHEN 'array_nulls' THEN NOT value::bool AND typcategory = 'A' END)"
+        );
+        for row in self.query(&sql).await? {
+            let (name, value) = (row.text(0), row.text(1));
+            let cure =
+                "On both sides, reset it, or override it for this user with ALTER ROLE ... IN DATABASE";
+            add(
+                report,
+                format!("the source would misread changes with its setting {name} = {value}. {cure}"),
+            );
+        }
+        Ok(())
     }
 
     /// PostgreSQL 16 applies a change as the table's owner, and stops if row-level security applies to that role.

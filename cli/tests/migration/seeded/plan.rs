@@ -119,6 +119,12 @@ impl Plan {
         let mut causes = Vec::from_iter(features.filter_map(|piece| piece.no_way_back.as_deref()));
         causes.extend((is_15 && self.provider.is_some()).then_some("superuser"));
         causes.extend(["LATIN1", "WIN1252"].into_iter().filter(|encoding| *encoding == self.encoding));
+        let uses = |text: &str| self.features.iter().any(|piece| piece.sql.contains(text));
+        let has_wide_names = self.encoding == "UTF8" && (uses("größe") || uses("顧客"));
+        for (name, matters) in [("client_encoding", has_wide_names), ("xmloption", uses(" xml,"))] {
+            let is_set = self.settings.iter().any(|setting| setting.starts_with(name));
+            causes.extend((is_set && matters).then_some(name));
+        }
         causes
     }
 }
