@@ -57,6 +57,17 @@ impl Dump {
         }
     }
 
+    /// Removes the names that version 18 gives NOT NULL constraints, which Sextant does not keep.
+    pub(super) fn remove_not_null_names(&mut self) {
+        let unnamed = |line: &str| match (line.find(" CONSTRAINT "), line.rfind(" NOT NULL")) {
+            (Some(start), Some(end)) if !line.contains(" CHECK ") => [&line[..start], &line[end..]].concat(),
+            _ => line.to_owned(),
+        };
+        for sql in &mut self.schema {
+            *sql = sql.split_inclusive('\n').map(unnamed).collect();
+        }
+    }
+
     /// Restores the schema on another server and dumps it there, because each major version prints definitions in its own way.
     pub(super) fn reprint(&mut self, migration: &Migration, server: &Database) {
         let scratch = server.create("reprinted", "strategy file_copy");

@@ -252,6 +252,8 @@ impl Run<'_> {
             .retain(|sql| !(sql.contains("replication_origin") && sql.ends_with(" TO cloudsqlsuperuser;")));
         if self.plan.source == Source::Postgres18 && postgres.schema != sextant.schema {
             sextant.reprint(self.inward, &self.twin);
+            sextant.remove_not_null_names();
+            postgres.remove_not_null_names();
         }
         assert_same("the schemas of PostgreSQL and Sextant", &postgres.schema, &sextant.schema);
         assert_same("the rows of PostgreSQL and Sextant", &postgres.data, &sextant.data);
