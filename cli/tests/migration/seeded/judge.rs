@@ -61,6 +61,8 @@ impl Dump {
     pub(super) fn remove_not_null_names(&mut self) {
         let unnamed = |line: &str| match (line.find(" CONSTRAINT "), line.rfind(" NOT NULL")) {
             (Some(start), Some(end)) if !line.contains(" CHECK ") => [&line[..start], &line[end..]].concat(),
+            // The primary key of a child table repeats the inherited constraint.
+            _ if line.trim_start().starts_with("NOT NULL id") => String::new(),
             _ => line.to_owned(),
         };
         for sql in &mut self.schema {
