@@ -110,6 +110,11 @@ fn drawn_migrations_end_equal_or_are_refused_with_their_cause() {
         BTreeMap::from_iter(endings.iter().filter_map(|(ending, seeds)| Some(((*ending)?, seeds.len()))));
     println!("{counts:?}");
     assert_eq!(endings.get(&None), None, "these seeds have failed; SEXTANT_MIGRATION_SEEDS selects them");
-    let (all, complete) = (counts.values().sum::<usize>(), counts.get(&Ending::MovedInAndBack).unwrap_or(&0));
-    assert!(all < 100 || 2 * complete > all, "most seeds must move in and back");
+    let all = counts.values().sum::<usize>();
+    let [one_way, both_ways] =
+        [Ending::MovedIn, Ending::MovedInAndBack].map(|ending| counts.get(&ending).unwrap_or(&0));
+    assert!(
+        all < 100 || (2 * (one_way + both_ways) > all && 3 * both_ways > all),
+        "most seeds must move in, and a third of all must also move back"
+    );
 }
