@@ -31,9 +31,13 @@ pub struct CopySnapshot {
 
 impl CopySnapshot {
     pub async fn begin(publisher: &mut Connection) -> ClientResult<CopySnapshot> {
+        let sql = "SELECT oid, relfilenode FROM pg_catalog.pg_class WHERE relkind = 'r'";
+        // Sextant's catalog does not follow the snapshot, so its numbers from before the snapshot take precedence.
+        let is_sextant = "pg_catalog.to_regclass('pg_catalog.sextant_subscriptions') IS NOT NULL";
+        let earlier = publisher.query(&format!("{sql} AND {is_sextant}")).await?;
         let position = publisher.begin_at_known_position().await?;
-        let sql = "SELECT oid, relfilenode FROM pg_catalog.pg_class WHERE relkind = 'r'; SAVEPOINT unlocked";
-        let rows = publisher.query(sql).await?;
+        let mut rows = publisher.query(&format!("{sql}; SAVEPOINT unlocked")).await?;
+        rows.extend(earlier);
         let files = rows.iter().map(|row| (row.text(0).to_owned(), row.text(1).to_owned())).collect();
         Ok(CopySnapshot { position, files })
     }
