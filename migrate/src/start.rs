@@ -61,13 +61,14 @@ impl Migration<'_> {
             return Ok(report);
         }
         let id = self.target.column("SELECT gen_random_uuid()").await?.concat();
+        let slot = self.source.new_slot_name().await?;
         self.begin_schema().await?;
         self.target.journal_set(MIGRATION_ID, &id).await?;
         self.restore(&definitions).await?;
         let (name, connection) = (self.name(), quote_literal(&reached.to_connection_string()));
         self.target
             .query(&format!(
-                "CREATE SUBSCRIPTION {name} CONNECTION {connection} PUBLICATION {} WITH (connect = false)",
+                "CREATE SUBSCRIPTION {name} CONNECTION {connection} PUBLICATION {} WITH (connect = false, slot_name = '{slot}')",
                 self.source.publications()
             ))
             .await?;
@@ -98,7 +99,8 @@ impl Migration<'_> {
         let has_new_tables = self.publish_untrusted_tables(start, report).await?;
         if is_unused && report.is_ready {
             self.source.publish_changes(true).await?;
-            self.source.ensure_slot(self.progress).await?;
+            let slot = self.target.subscribed_slot(&name).await?;
+            self.source.ensure_slot(&slot, self.progress).await?;
             self.target.query(&format!("ALTER SUBSCRIPTION {name} ENABLE")).await?;
         }
         if has_new_tables { self.refresh_subscription().await } else { Ok(()) }

@@ -1,6 +1,6 @@
-//! Moves a plain database in and back.
+//! Moves a plain database in and back, or to a second target.
 
-use crate::harness::{Servers, Source};
+use crate::harness::{Migration, Servers, Source};
 
 #[test]
 fn a_table_moves_in_and_back() {
@@ -23,4 +23,23 @@ fn a_table_moves_in_and_back() {
     old.as_user("app").sql(order);
     assert_eq!(old.sql("select count(*) from orders"), "3");
     assert_eq!(migration.dump(old, &["--schema-only", "--create"]), schema);
+}
+
+#[test]
+#[ignore = "ci tier"]
+fn an_abandoned_target_cannot_read_the_slot_of_the_next_migration() {
+    let Some(servers) = Servers::start(Source::Postgres15, &[]) else { return };
+    let first = servers.create("shop");
+    let second = Migration { to: first.to.create("second", ""), ..first.clone() };
+    first.from.sql("create table orders (id int primary key)");
+    first.succeeds("start");
+    first.to.sql("begin read write; alter subscription sextant_migrate_shop disable; commit");
+    second.succeeds("cancel");
+    second.succeeds("start");
+    first.to.sql("begin read write; alter subscription sextant_migrate_shop enable; commit");
+    first
+        .to
+        .wait_for("exists (select from sextant_subscriptions where last_error like '%slot%does not exist%')");
+    first.from.sql("insert into orders values (1)");
+    second.to.wait_for("select count(*) = 1 from orders");
 }

@@ -83,7 +83,7 @@ impl Server {
         self.query("ROLLBACK").await?;
         // Only flushed commits are decoded.
         self.mark_log().await?;
-        let (slot, publications) = (self.replication_name(), self.publications());
+        let (slot, publications) = (self.slot_name().await?.unwrap_or_default(), self.publications());
         // A row change starts with its table's OID, and a TRUNCATE ends with a list of them. Transactions with an
         // origin have come by the way back.
         let sql = format!(

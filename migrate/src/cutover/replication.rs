@@ -34,11 +34,12 @@ impl Migration<'_> {
         self.target.ensure_publications(false).await?;
         self.source.note_subscribed_layouts().await?;
         let late = "the way back needs a slot, but the open and prepared transactions of the target's server have not ended";
-        within(cutover.timeout, late, self.target.ensure_slot(self.progress)).await?;
+        let slot = self.target.new_slot_name().await?;
+        within(cutover.timeout, late, self.target.ensure_slot(&slot, self.progress)).await?;
 
         self.progress.report("testing the way back");
         let subscribe = format!(
-            "CREATE SUBSCRIPTION {name} CONNECTION {} PUBLICATION {publications} WITH (create_slot = false, copy_data = false)",
+            "CREATE SUBSCRIPTION {name} CONNECTION {} PUBLICATION {publications} WITH (slot_name = '{slot}', create_slot = false, copy_data = false)",
             quote_literal(&reached.to_connection_string())
         );
         // The probe is a message, because a row would also reach the consumers of the user's own publications.
@@ -94,9 +95,9 @@ impl Server {
         let (started, active) = (Instant::now(), format!("{} AND active", self.own_slot()));
         while let Some(process) = self.column(&format!("SELECT active_pid {active}")).await?.pop() {
             if started.elapsed() > SLOT_PATIENCE {
-                let (side, name) = (self.side(), self.replication_name());
+                let side = self.side();
                 return refused(format!(
-                    "{side}: process {process} still uses the slot {name}, and must be ended"
+                    "{side}: process {process} still uses the slot of the migration, and must be ended"
                 ));
             }
             self.try_rolled_back(&format!("SELECT pg_terminate_backend(active_pid) {active}")).await?;

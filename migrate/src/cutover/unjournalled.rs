@@ -32,7 +32,7 @@ impl Migration<'_> {
     /// Takes such a cutover to the commit point, and returns the attempt's name.
     pub(super) async fn adopt_cutover(&mut self, report: &mut CutoverReport) -> Result<String> {
         if self.source.subscription(&self.target.replication_name()).await?.is_some() {
-            self.target.ensure_slot(self.progress).await?;
+            self.target.ensure_slot(&self.target.replication_name(), self.progress).await?;
         }
         // The slot may already have rows of the way back.
         self.source.journal_set(LATE_WRITES, "{}").await?;

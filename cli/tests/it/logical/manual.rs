@@ -100,7 +100,7 @@ fn a_database_under_load_moves_in_and_back_as_the_manual_says() {
             run(verify, false, &["public.parent: the source has 0 rows"]);
             new.sql("begin read write; delete from parent; commit");
             old.sql("alter table hashed add forgotten int default 1");
-            run(cutover, false, &["the target lacks the column public.hashed_"]);
+            run(cutover, false, &["COLUMN public.hashed.forgotten: the target lacks it"]);
             new.sql("begin read write; alter table hashed add forgotten int default 1; commit");
             run(cutover, true, &["Writes paused"]);
             old.refuses("insert into parent values (1)", "read-only");
