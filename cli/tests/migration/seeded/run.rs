@@ -156,7 +156,10 @@ impl Run<'_> {
         self.steps.events.push(format!("{} {sides:?}", piece.name));
         let (source, target) = (own(&migration.from), own(&migration.to));
         let ddl = format!("set role app; {}", piece.sql);
-        let change_target = || target.sql(&format!("begin read write; {ddl}; commit"));
+        // A provider's administrator cannot disable a superuser's event trigger, whose rows the fence refuses.
+        let mode = if migration.to.user == target.user { "origin" } else { "replica" };
+        let begin = format!("begin read write; set local session_replication_role = {mode}");
+        let change_target = || target.sql(&format!("{begin}; {ddl}; commit"));
         if sides == Sides::Both {
             change_target();
         }
