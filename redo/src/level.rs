@@ -153,8 +153,12 @@ impl FeatureLevel {
     /// engines refuse the volume based on its control page.
     pub const ONLINE_DDL: FeatureLevel = FeatureLevel(36);
 
+    /// Text search indexes serve prefixes: the index keys of format 27. Only engines read them, and older engines
+    /// refuse the volume based on its control page.
+    pub const PREFIX_SEARCH: FeatureLevel = FeatureLevel(37);
+
     /// The feature level of this build: the highest level defined in this module.
-    pub const CURRENT: FeatureLevel = FeatureLevel::ONLINE_DDL;
+    pub const CURRENT: FeatureLevel = FeatureLevel::PREFIX_SEARCH;
 
     /// Whether a build of this level supports `feature`.
     #[must_use]

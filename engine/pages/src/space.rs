@@ -72,6 +72,9 @@ pub const FORMAT_WITH_AGING: u32 = 11;
 /// The format version of a volume whose partitions may be pending detachment, or use PostgreSQL's hash functions
 /// for all types. Earlier builds would route rows to the wrong partition.
 pub const FORMAT_WITH_ONLINE_DDL: u32 = 12;
+/// The format version of a volume whose GIN indexes may store lexemes as text. Earlier builds would insert and
+/// search for their hashes.
+pub const FORMAT_WITH_PREFIX_SEARCH: u32 = 13;
 
 /// Returns the format version that a writer gives every volume at a feature level. Earlier versions are adopted
 /// only when their features are used.
@@ -86,8 +89,11 @@ pub fn level_of_format(format: u32) -> Option<FeatureLevel> {
     FORMATS_BY_LEVEL.iter().rfind(|(_, from)| format >= *from).map(|(level, _)| *level)
 }
 
-const FORMATS_BY_LEVEL: [(FeatureLevel, u32); 2] =
-    [(FeatureLevel::AGING, FORMAT_WITH_AGING), (FeatureLevel::ONLINE_DDL, FORMAT_WITH_ONLINE_DDL)];
+const FORMATS_BY_LEVEL: [(FeatureLevel, u32); 3] = [
+    (FeatureLevel::AGING, FORMAT_WITH_AGING),
+    (FeatureLevel::ONLINE_DDL, FORMAT_WITH_ONLINE_DDL),
+    (FeatureLevel::PREFIX_SEARCH, FORMAT_WITH_PREFIX_SEARCH),
+];
 
 const FORMAT_AT: usize = 28;
 const MAGIC_AT: usize = 32;
@@ -335,8 +341,8 @@ fn check(page: &[u8; PAGE_SIZE]) -> Result<(), StorageError> {
         return corrupt("the first page of the volume is not a control page");
     }
     match format_of(page) {
-        INITIAL_FORMAT_VERSION..=FORMAT_WITH_ONLINE_DDL => Ok(()),
-        found => Err(StorageError::Format { found, known: FORMAT_WITH_ONLINE_DDL }),
+        INITIAL_FORMAT_VERSION..=FORMAT_WITH_PREFIX_SEARCH => Ok(()),
+        found => Err(StorageError::Format { found, known: FORMAT_WITH_PREFIX_SEARCH }),
     }
 }
 
@@ -547,9 +553,9 @@ mod tests {
         assert!(pool.has_aging_format() && !pool.has_online_ddl_format());
         raise_format(&pool, FORMAT_WITH_ONLINE_DDL).await.unwrap();
         assert!(pool.has_online_ddl_format());
-        raise_format(&pool, FORMAT_WITH_ONLINE_DDL + 1).await.unwrap();
+        raise_format(&pool, FORMAT_WITH_PREFIX_SEARCH + 1).await.unwrap();
         let refused = format_if_new(&pool).await.unwrap_err();
-        assert!(matches!(refused, StorageError::Format { found: 13, known: 12 }), "{refused}");
+        assert!(matches!(refused, StorageError::Format { found: 14, known: 13 }), "{refused}");
     }
 
     #[tokio::test]
