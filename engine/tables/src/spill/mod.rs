@@ -6,7 +6,7 @@
 //! | `cipher` | encryption of temporary files |
 //! | `file` | runs of records in one file, written once and read sequentially |
 //! | `page_file`, `disk_space` | the evicted pages of temporary tables, and their space on the disk |
-//! | `sorter` | external merge sort |
+//! | `sorter`, `records`, `merge` | external merge sort, its entries in memory, and the merge of its runs |
 //! | `set` | a set of keys that can spill to disk |
 //!
 //! Invariant: an operator's memory use is limited to its [`Budget`] plus the blocks of the runs that it reads
@@ -15,7 +15,9 @@
 mod cipher;
 mod disk_space;
 mod file;
+mod merge;
 mod page_file;
+mod records;
 mod set;
 mod sorter;
 #[cfg(test)]
