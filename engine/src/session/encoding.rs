@@ -10,7 +10,7 @@ use bytes::{BufMut, Bytes, BytesMut};
 use sextant_sql::Column;
 use sextant_sql::CopyEncoding;
 use sextant_values::{
-    Datum, FormatContext, SqlResult, SqlType, TypeCatalog, encode_binary_declared, encode_text,
+    Datum, FormatContext, SqlResult, SqlType, TypeCatalog, encode_binary_declared, encode_text, oids,
 };
 
 use super::binary_text::convert;
@@ -81,6 +81,14 @@ pub(super) fn put_value(
     is_binary: bool,
     (formatting, encoding): (&FormatContext<'_>, CopyEncoding),
 ) -> SqlResult<()> {
+    // Most values are texts, whose length is known in advance.
+    if let (Datum::Text(text), false, CopyEncoding::Utf8) = (datum, is_binary, encoding)
+        && column.ty.oid != oids::XML
+    {
+        out.put_u32(text.len() as u32);
+        out.put_slice(text.as_bytes());
+        return Ok(());
+    }
     out.put_i32(-1);
     if datum.is_null() {
         return Ok(());

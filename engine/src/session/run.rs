@@ -353,16 +353,18 @@ impl Session {
         portal.sent = 0;
         loop {
             // The rows of a batch may share one large value, so the buffer is also flushed between them.
-            while running.next < running.batch.len() && !wire.needs_flush() {
-                let row = running.batch.row(running.next);
+            if running.next < running.batch.len() {
                 let formatting = running.execution.formatting();
                 let how = (&formatting, self.derived.encoding);
-                rows::write(&mut wire.out, row, portal.columns(), &portal.formats, how)?;
-                running.next += 1;
-                portal.sent += 1;
-                if portal.sent == limit {
-                    // Like PostgreSQL, suspend at the limit without checking for more rows.
-                    return Ok(Sent::Limit);
+                while running.next < running.batch.len() && !wire.needs_flush() {
+                    let row = running.batch.row(running.next);
+                    rows::write(&mut wire.out, row, portal.columns(), &portal.formats, how)?;
+                    running.next += 1;
+                    portal.sent += 1;
+                    if portal.sent == limit {
+                        // Like PostgreSQL, suspend at the limit without checking for more rows.
+                        return Ok(Sent::Limit);
+                    }
                 }
             }
             let start = self.stopwatch.start();

@@ -1,5 +1,6 @@
 //! Text input and output of values, as used by the simple query protocol, COPY, literals and casts.
 
+use std::cell::Cell;
 use std::fmt::Write;
 
 use bytes::{BufMut, BytesMut};
@@ -10,19 +11,35 @@ use super::{
     sqlstate, tid, uuid, xid, xml,
 };
 
+thread_local! {
+    /// An empty buffer for the text of a short value.
+    static SCRATCH: Cell<String> = const { Cell::new(String::new()) };
+}
+
+/// The largest capacity that [`SCRATCH`] keeps.
+const SCRATCH_BYTES_MAX: usize = 512;
+
 /// Appends the text form of a value. Appends nothing for NULL, which the protocol encodes in the length field.
 pub fn encode_text(datum: &Datum, ty: SqlType, f: &FormatContext<'_>, out: &mut BytesMut) {
     sextant_resources::checkpoint();
     match datum {
         // Strings and integers dominate query results, so write them without an intermediate `String`.
         Datum::Text(s) if ty.oid != oids::XML => out.put_slice(s.as_bytes()),
+        Datum::Int2(n) => put_integer(i64::from(*n), out),
         Datum::Int4(n) => put_integer(i64::from(*n), out),
         Datum::Int8(n) if !matches!(ty.oid, oids::TID | oids::PG_LSN | oids::XID8) => put_integer(*n, out),
         Datum::Numeric(n) => {
             // Writing to a growing buffer cannot fail.
             let _ = write!(out, "{n}");
         }
-        _ => out.put_slice(to_text(datum, ty, f).as_bytes()),
+        _ => {
+            let mut text = text_in(SCRATCH.take(), datum, ty, f);
+            out.put_slice(text.as_bytes());
+            if text.capacity() <= SCRATCH_BYTES_MAX {
+                text.clear();
+                SCRATCH.set(text);
+            }
+        }
     }
 }
 
@@ -45,7 +62,11 @@ pub(crate) fn output(datum: &Datum, ty: SqlType, f: &FormatContext<'_>) -> Text 
 /// Returns the text form of a value, or an empty string for NULL.
 #[must_use]
 pub fn to_text(datum: &Datum, ty: SqlType, f: &FormatContext<'_>) -> String {
-    let mut s = String::new();
+    text_in(String::new(), datum, ty, f)
+}
+
+/// Like [`to_text`], using the empty buffer `s` if possible.
+fn text_in(mut s: String, datum: &Datum, ty: SqlType, f: &FormatContext<'_>) -> String {
     match datum {
         Datum::Null => {}
         Datum::Bool(b) => s.push(if *b { 't' } else { 'f' }),

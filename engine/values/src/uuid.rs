@@ -26,14 +26,13 @@ fn read(text: &str) -> Option<[u8; 16]> {
 
 /// Appends a UUID in the standard form: lowercase, with four hyphens.
 pub(crate) fn write(uuid: &[u8; 16], out: &mut String) {
-    for (n, byte) in uuid.iter().enumerate() {
-        if matches!(n, 4 | 6 | 8 | 10) {
-            out.push('-');
-        }
-        for digit in [byte >> 4, byte & 15] {
-            out.extend(char::from_digit(u32::from(digit), 16));
-        }
+    const DIGITS: &[u8; 16] = b"0123456789abcdef";
+    const POSITIONS: [usize; 16] = [0, 2, 4, 6, 9, 11, 14, 16, 19, 21, 24, 26, 28, 30, 32, 34];
+    let mut text = [b'-'; 36];
+    for (byte, at) in uuid.iter().zip(POSITIONS) {
+        (text[at], text[at + 1]) = (DIGITS[usize::from(byte >> 4)], DIGITS[usize::from(byte & 15)]);
     }
+    out.push_str(std::str::from_utf8(&text).unwrap_or_default());
 }
 
 #[cfg(test)]
