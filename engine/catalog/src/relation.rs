@@ -5,7 +5,7 @@ use std::ops::Bound;
 
 use sextant_pages::btree::Direction;
 use sextant_pages::buffer::StorageError;
-use sextant_tables::table::{IndexScan, MAX_ROW, RowBatch, RowId, TableScan};
+use sextant_tables::table::{IndexScan, KeyChange, MAX_ROW, RowBatch, RowId, TableScan};
 use sextant_tables::txn::{LockWait, RowLock, Snapshot, Transaction, TxnError};
 use sextant_tables::yielding;
 use sextant_values::row::has_large_values;
@@ -174,13 +174,48 @@ pub async fn update(
     Ok(())
 }
 
-/// Encodes the new version of a row, if the update involves no index and no out-of-line value.
-pub fn encode_plain_update(table: &TableInfo, old: &[Datum], new: &[Datum]) -> SqlResult<Option<Vec<u8>>> {
-    if index_method::has_indexes(table) || !table.indexes.iter().all(|index| index.has_same_inputs(old, new))
-    {
+/// An update that no index can reject, so that it can be written together with later ones.
+pub struct DeferrableUpdate {
+    /// The encoded new version.
+    pub bytes: Vec<u8>,
+    /// The keys that change, each with the position of its index among the table's.
+    pub keys: Vec<(usize, KeyChange)>,
+}
+
+/// Prepares an update, if it involves no out-of-line value and changes only keys of B-trees that are not unique.
+pub fn deferrable_update(
+    table: &TableInfo,
+    row: RowId,
+    (old, new): (&[Datum], &[Datum]),
+) -> SqlResult<Option<DeferrableUpdate>> {
+    if index_method::has_indexes(table) {
         return Ok(None);
     }
-    encode_inline(table, new)
+    let mut keys = Vec::new();
+    for (n, index) in table.indexes.iter().enumerate().filter(|(_, index)| !index.has_same_inputs(old, new)) {
+        if index.unique || index.exclusion.is_some() || !index.ready {
+            return Ok(None);
+        }
+        let key_of = |values: &[Datum]| {
+            let mut key = Vec::with_capacity(16);
+            SqlResult::Ok(index.encode_key(values, &mut key)?.map(|_| key))
+        };
+        let change = KeyChange { row, old: key_of(old)?, new: key_of(new)? };
+        if change.new.as_ref().is_some_and(|key| table.store.check_key_length(key.len()).is_err()) {
+            return Ok(None);
+        }
+        if change.old != change.new {
+            keys.push((n, change));
+        }
+    }
+    Ok(encode_inline(table, new)?.map(|bytes| DeferrableUpdate { bytes, keys }))
+}
+
+/// Encodes the new version of a row, if the update changes no index key and involves no out-of-line value.
+#[deprecated(since = "0.4.0", note = "use `deferrable_update`")]
+pub fn encode_plain_update(table: &TableInfo, old: &[Datum], new: &[Datum]) -> SqlResult<Option<Vec<u8>>> {
+    let update = deferrable_update(table, RowId(0), (old, new))?;
+    Ok(update.filter(|update| update.keys.is_empty()).map(|update| update.bytes))
 }
 
 /// Encodes a row, if it fits in a page without an out-of-line value.

@@ -1,7 +1,7 @@
 //! Batched index maintenance for multi-row inserts. Rows go into their table at once. Their index keys are buffered and then
 //! inserted in index order, so that adjacent keys reach a leaf together, which saves time and log volume.
 //! Rows that triggers or routines produce one at a time can be buffered too, and are flushed with the keys.
-//! So are the new versions of locked rows that a long UPDATE changes without touching an index, the
+//! So are the new versions of locked rows that a long UPDATE or upsert changes without touching a unique key, the
 //! deletions of a long DELETE, and the rows of [`super::insert_series`].
 //!
 //! Invariants:
@@ -14,10 +14,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use sextant_catalog::relation::DeferrableUpdate;
 use sextant_catalog::{RowBatch, TableInfo, relation, stored};
 use sextant_redo::Lsn;
 use sextant_session::SessionContext;
-use sextant_tables::table::{KeyBuffer, RowId};
+use sextant_tables::table::{KeyBuffer, KeyChange, RowId};
 use sextant_tables::txn::{Transaction, TransactionAttachment};
 use sextant_tables::yielding;
 use sextant_values::{Datum, SqlError, SqlResult};
@@ -56,6 +57,10 @@ struct UnwrittenRows {
 pub(super) struct UnwrittenChanges {
     pub(super) table: Arc<TableInfo>,
     rows: Vec<(RowId, Option<Vec<u8>>)>,
+    /// The highest id in `rows`.
+    highest: RowId,
+    /// The keys that these versions change, by the position of their index among the table's.
+    keys: BTreeMap<usize, Vec<KeyChange>>,
 }
 
 /// The buffered index keys of one table.
@@ -120,6 +125,11 @@ impl PendingIndexKeys {
     /// Whether the buffer holds rows or keys that may still violate a constraint.
     fn has_unchecked_rows(&self) -> bool {
         !self.tables.is_empty() || self.unwritten.is_some()
+    }
+
+    /// Whether the buffered keys must be inserted, given a limit of `most` bytes.
+    fn is_full(&self, most: usize) -> bool {
+        self.held >= most.min(KeyBuffer::BYTES_MAX).min(sextant_resources::operator_limit() / 2)
     }
 
     fn part(&mut self, table: &Arc<TableInfo>) -> &mut Part {
@@ -196,20 +206,68 @@ pub(super) async fn insert_later(
     Ok(())
 }
 
-/// Buffers the result of [`relation::encode_plain_update`], or with `None` a deletion. All calls of a
-/// statement are for one table.
+/// Buffers the update of a locked row, or with `None` its deletion. All calls of a statement are for one table.
 pub(super) async fn change_later(
     txn: &mut Transaction,
     table: &Arc<TableInfo>,
-    row: (RowId, Option<Vec<u8>>),
+    (id, update): (RowId, Option<DeferrableUpdate>),
+    ctx: &SessionContext,
 ) -> SqlResult<()> {
     if PendingIndexKeys::of(txn).changes.as_ref().is_some_and(|changes| changes.rows.len() >= BATCH) {
-        flush(txn).await?;
+        Box::pin(write_changes(txn)).await?;
+        if PendingIndexKeys::of(txn).is_full(ctx.maintenance_memory()) {
+            Box::pin(enter_all(txn)).await?;
+        }
     }
-    let empty = || UnwrittenChanges { table: table.clone(), rows: Vec::new() };
+    let empty =
+        || UnwrittenChanges { table: table.clone(), rows: Vec::new(), highest: id, keys: BTreeMap::new() };
     let changes = PendingIndexKeys::of(txn).changes.get_or_insert_with(empty);
     assert_eq!(changes.table.oid, table.oid, "buffered changes are written before another statement runs");
-    changes.rows.push(row);
+    let (bytes, keys) = update.map(|update| (update.bytes, update.keys)).unzip();
+    for (index, key) in keys.unwrap_or_default() {
+        changes.keys.entry(index).or_default().push(key);
+    }
+    changes.highest = changes.highest.max(id);
+    changes.rows.push((id, bytes));
+    Ok(())
+}
+
+/// Writes the buffered changes if one is for this row, which the statement is about to lock again.
+pub(super) async fn write_change_of(txn: &mut Transaction, id: RowId) -> SqlResult<()> {
+    let changes = txn.attached::<PendingIndexKeys>().and_then(|pending| pending.changes.as_ref());
+    if changes.is_some_and(|changes| id <= changes.highest && changes.rows.iter().any(|(row, _)| *row == id))
+    {
+        Box::pin(write_changes(txn)).await?;
+    }
+    Ok(())
+}
+
+/// Writes the buffered versions in row order, and buffers their new index keys.
+async fn write_changes(txn: &mut Transaction) -> SqlResult<()> {
+    let Some(UnwrittenChanges { table, mut rows, keys, .. }) = PendingIndexKeys::of(txn).changes.take()
+    else {
+        return Ok(());
+    };
+    for (index, changes) in &keys {
+        table.indexes[*index].store.note_key_changes(txn, &table.store, changes).await?;
+    }
+    rows.sort_unstable_by_key(|(id, _)| *id);
+    table.store.change_many(txn, &rows).await?;
+    let pending = PendingIndexKeys::of(txn);
+    for (index, changes) in keys {
+        let buffer = &mut pending.part(&table).keys[index];
+        let before = buffer.memory_bytes();
+        for KeyChange { row, new, .. } in changes {
+            buffer.push(row, |out| {
+                SqlResult::Ok(new.map(|key| {
+                    out.extend_from_slice(&key);
+                    false
+                }))
+            })?;
+        }
+        let added = buffer.memory_bytes() - before;
+        pending.held += added;
+    }
     Ok(())
 }
 
@@ -243,7 +301,7 @@ async fn write_rows(
     }
     let added = part.held().saturating_sub(held);
     loading.held += added;
-    let is_much = loading.held >= most.min(KeyBuffer::BYTES_MAX).min(sextant_resources::operator_limit() / 2);
+    let is_much = loading.is_full(most);
     relation::insert_method_entries(txn, table, first, rows).await?;
     if is_much { Box::pin(enter_all(txn)).await } else { Ok(()) }
 }
@@ -269,9 +327,7 @@ pub async fn flush_pending_keys(txn: &mut Transaction) -> SqlResult<()> {
 #[inline(never)]
 fn flush(txn: &mut Transaction) -> BoxFuture<'_, SqlResult<()>> {
     Box::pin(async move {
-        if let Some(UnwrittenChanges { table, rows }) = PendingIndexKeys::of(txn).changes.take() {
-            Box::pin(table.store.change_many(txn, &rows)).await?;
-        }
+        Box::pin(write_changes(txn)).await?;
         for part in PendingIndexKeys::of(txn).series.take_rows() {
             Box::pin(part.write(txn)).await?;
         }

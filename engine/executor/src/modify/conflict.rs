@@ -11,6 +11,7 @@ use sextant_tables::table::{LockOutcome, RowId};
 use sextant_tables::txn::{LockWait, RowLock, TxnError};
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
+use super::bulk_insert;
 use super::dml::{ModifyProgress, ModifyTable, OnConflictPlan, SetClause};
 use super::leaves::LeafTable;
 use super::policies::{PolicyRowKind, check_policies};
@@ -75,6 +76,7 @@ impl ModifyTable {
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<Option<Vec<Datum>>> {
         let (mut bytes, leaf) = (Vec::new(), self.leaf_tables.get(leaf));
+        bulk_insert::write_change_of(cx.txn, other).await?;
         let sets_key = !sets.affected_key_columns.is_empty()
             || sets.assigned_columns().any(|column| leaf.unique_key_columns.contains(&column));
         let lock = if sets_key { RowLock::Update } else { RowLock::NoKeyUpdate };

@@ -275,6 +275,9 @@ impl ModifyTable {
             } else {
                 for (id, seen) in ids.iter().zip(found.rows()) {
                     let Some(at) = *id else { continue };
+                    if rows.may_repeat() {
+                        bulk_insert::write_change_of(cx.txn, at.1).await?;
+                    }
                     self.change_row(rows, (at, seen), &mut bytes, cx, changed).await?;
                 }
             }
@@ -343,12 +346,12 @@ impl ModifyTable {
         }
     }
 
-    /// Whether this is a long UPDATE or DELETE of one table that never comes back to a row.
+    /// Whether this is a long UPDATE, upsert or DELETE of one table. A DELETE must never come back to a row.
     fn can_buffer_changes(&self, changed: &ModifyProgress, cx: &ExecCx<'_>) -> bool {
         changed.count >= bulk_insert::UNBUFFERED_ROWS
             && matches!(
                 self.kind,
-                ModifyKind::Update(TargetRows::Scan(..), _) | ModifyKind::Delete(TargetRows::Scan(..))
+                ModifyKind::Update(..) | ModifyKind::Insert(..) | ModifyKind::Delete(TargetRows::Scan(..))
             )
             && self.returning.is_empty()
             && !(self.leaf_tables.has_child_tables() || cx.has_modifying_cte)
@@ -371,10 +374,10 @@ impl ModifyTable {
         let mut place = None;
         if from == to {
             if self.can_buffer_changes(changed, cx)
-                && let Some(bytes) = relation::encode_plain_update(&leaf.table, &old, &new)?
+                && let Some(update) = relation::deferrable_update(&leaf.table, id, (&old[..], &new[..]))?
             {
                 capture::changing(&leaf.table, id, Some((&old[..], &new[..])), cx).await?;
-                bulk_insert::change_later(cx.txn, &leaf.table, (id, Some(bytes))).await?;
+                bulk_insert::change_later(cx.txn, &leaf.table, (id, Some(update)), cx.ctx).await?;
             } else {
                 capture::update(&leaf.table, id, &old, &new, cx).await?;
             }
@@ -446,7 +449,7 @@ impl ModifyTable {
         let own = leaf.to_leaf_layout_with_stored_columns(id, &old[..self.table.columns.len()], cx).await?;
         if self.can_buffer_changes(changed, cx) {
             capture::changing(&leaf.table, id, None, cx).await?;
-            bulk_insert::change_later(cx.txn, &leaf.table, (id, None)).await?;
+            bulk_insert::change_later(cx.txn, &leaf.table, (id, None), cx.ctx).await?;
         } else {
             capture::delete(&leaf.table, id, cx).await?;
         }

@@ -44,6 +44,14 @@ pub enum KeyExtractor {
     Method(SeveralKeys, Arc<dyn IndexMethod>),
 }
 
+/// How an update changes the key of a row in a B-tree. `None` means that a partial index excludes that version.
+#[derive(Debug)]
+pub struct KeyChange {
+    pub row: RowId,
+    pub old: Option<Vec<u8>>,
+    pub new: Option<Vec<u8>>,
+}
+
 /// A handle to an index of a table.
 #[derive(Clone)]
 pub struct Index {
@@ -351,6 +359,22 @@ impl Index {
         row: RowId,
     ) -> Result<(), TxnError> {
         Box::pin(self.note_key_change(txn, table, None, row)).await
+    }
+
+    /// Logs the purge notes for the keys that updates change. The caller must insert the new keys afterwards, with [`Index::insert_all`].
+    pub async fn note_key_changes(
+        &self,
+        txn: &mut Transaction,
+        table: &Table,
+        changes: &[KeyChange],
+    ) -> Result<(), TxnError> {
+        txn.write_notes(table, |notes| {
+            for KeyChange { row, old, new } in changes {
+                notes.lost_keys(self.tree.root, row.0, old.as_deref().map(stored_key).as_deref());
+                notes.gained_keys(self.tree.root, row.0, new.as_deref().map(stored_key).as_deref());
+            }
+        })
+        .await
     }
 
     /// Coordinates the insertion of an entry with purge.

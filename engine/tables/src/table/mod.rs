@@ -61,7 +61,7 @@ pub use build::BuildError;
 pub use copy::{RowVersionScan, RowVersions};
 pub use covering::{CoveringIndex, IncludedValuesFn};
 pub use exclusion_waits::{OvertakenRows, UndecidedCheck};
-pub use index::{Index, IndexKey, KeyExtractor};
+pub use index::{Index, IndexKey, KeyChange, KeyExtractor};
 pub use index_scan::{EntryValues, IndexScan};
 pub use mirror::{Mirror, RowConverter, WriteThrottle};
 pub use modify::LockOutcome;
