@@ -50,6 +50,12 @@ impl RowBatch {
         self.data[n * self.width..(n + 1) * self.width].iter_mut().map(std::mem::take).collect()
     }
 
+    /// Appends row `n` to `out`, and leaves NULLs in its place.
+    #[inline]
+    pub fn move_row(&mut self, n: usize, out: &mut RowBatch) {
+        out.push(self.data[n * self.width..(n + 1) * self.width].iter_mut().map(std::mem::take));
+    }
+
     /// Allocates memory for `rows` more rows.
     #[inline]
     pub fn reserve(&mut self, rows: usize) {

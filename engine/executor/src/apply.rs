@@ -1,4 +1,4 @@
-//! LATERAL joins, which run the right side once for each left row.
+//! LATERAL joins, which rescan the right side once for each left row.
 
 use std::sync::Arc;
 
@@ -6,13 +6,16 @@ use sextant_catalog::RowBatch;
 use sextant_expr::rel::JoinKind;
 use sextant_pages::buffer::PrefetchWindow;
 use sextant_planner::{Apply, Instrumentation, Plan};
+use sextant_tables::yielding;
 use sextant_values::{Datum, SqlError, SqlResult};
 
 use super::ExecCx;
 use super::node::{BATCH, Node};
 use super::scan::FIRST_ROWS;
 use super::scan::prefetch::prefetch_inner_side;
+use crate::eval::evaluate;
 use crate::postponed_error::BatchStart;
+use crate::rescan::{RepeatedTree, Rescan};
 
 /// The executor node for a LATERAL join.
 pub struct ApplyNode {
@@ -20,11 +23,17 @@ pub struct ApplyNode {
     left: Node,
     right: Arc<Plan>,
     watch: Option<Instrumentation>,
+    tree: RepeatedTree,
+    /// The values of the outer references for the current left row.
+    args: Vec<Datum>,
+    /// The number of left rows for which the right side has started.
+    runs: usize,
     /// The current batch of left rows.
     batch: RowBatch,
     /// The index in `batch` of the row for which the right side is running.
     row: usize,
-    running: Option<Running>,
+    /// Whether the right side has returned a row for the current left row, once it has started.
+    has_matched: Option<bool>,
     /// The number of rows at which the next batch ends.
     batch_rows: usize,
     /// Whether the right side has effects, and must run only when the consumer asks for its rows.
@@ -32,13 +41,6 @@ pub struct ApplyNode {
     /// The error that follows the last batch.
     postponed: Option<SqlError>,
     prefetch: PrefetchWindow,
-}
-
-/// The execution of the right side for one left row.
-struct Running {
-    args: Vec<Datum>,
-    node: Node,
-    matched: bool,
 }
 
 impl ApplyNode {
@@ -56,12 +58,36 @@ impl ApplyNode {
             watch,
             batch,
             row: 0,
-            running: None,
+            tree: RepeatedTree::default(),
+            args: Vec::new(),
+            runs: 0,
+            has_matched: None,
             batch_rows: BATCH,
             is_stepwise: false,
             postponed: None,
             prefetch: PrefetchWindow::default(),
         }
+    }
+
+    /// Uses the nodes with which an earlier apply ran the same right side.
+    pub(super) fn with_tree(self, tree: RepeatedTree) -> ApplyNode {
+        ApplyNode { tree, ..self }
+    }
+
+    /// Returns the left input, the nodes of the right side, and the number of times that these have run.
+    pub(super) fn into_parts(self) -> (Node, RepeatedTree, usize) {
+        (self.left, self.tree, self.runs)
+    }
+
+    /// Returns to the start, if this is the node for `apply`.
+    pub(super) fn rescan(&mut self, left: &Plan, apply: &Arc<Apply>, how: Rescan<'_>) -> bool {
+        let is_own = Arc::ptr_eq(&self.apply, apply);
+        if is_own {
+            self.left.rescan(left, how);
+            (self.batch, self.row, self.has_matched) = (RowBatch::new(0), 0, None);
+            (self.batch_rows, self.postponed) = (BATCH, None);
+        }
+        is_own
     }
 
     /// Hints that the consumer will stop early; see [`Node::hint_early_stop`].
@@ -101,52 +127,63 @@ impl ApplyNode {
         self.batch_rows = (self.batch_rows * 2).min(BATCH);
         while out.len() < wanted {
             if self.row == self.batch.len() {
-                if !out.is_empty() {
+                if !out.is_empty() || self.left.is_exhausted() {
                     break;
                 }
                 let Some(batch) = self.left.next_boxed(cx).await? else { break };
                 (self.batch, self.row, *start) = (batch, 0, BatchStart::now(cx));
             }
-            let left = self.batch.row(self.row);
-            let running = match &mut self.running {
-                Some(running) => running,
-                None => {
-                    let args = &self.apply.outer_refs;
-                    if let Some(rows) = self.prefetch.advance(self.row..self.batch.len()) {
-                        Box::pin(prefetch_inner_side(&self.right, args, (&self.batch, rows), cx)).await?;
-                    }
-                    let args = cx.values(args, left).await?;
-                    let mut node = Node::instrumented(&self.right, self.watch.as_ref());
-                    if gives_left {
-                        node.hint_one_row();
-                    } else if self.is_stepwise {
-                        node.hint_early_stop(false);
-                    }
-                    self.running.insert(Running { args, node, matched: false })
-                }
-            };
-            let mut inner = ExecCx { outer_values: &running.args, ..cx.reborrow() };
-            let found = running.node.next_boxed(&mut inner).await?;
-            running.matched |= found.is_some();
+            if self.has_matched.is_none() {
+                self.start_right_side(cx).await?;
+            }
+            let (left, Some(node)) = (self.batch.row(self.row), self.tree.running()) else { break };
+            let mut inner = ExecCx { outer_values: &self.args, ..cx.reborrow() };
+            let found = node.next_batch(&mut inner).await?;
+            let has_matched = self.has_matched == Some(true) || found.is_some();
+            self.has_matched = Some(has_matched);
             // Semi and anti joins return no right columns, so they stop after the first match.
             if let Some(found) = found.filter(|_| !gives_left) {
                 found.append_to(out, left);
-                if !running.node.is_exhausted() {
+                if !node.is_exhausted() {
                     continue;
                 }
             }
             let is_alone = match self.apply.kind {
                 JoinKind::Inner | JoinKind::Full => false,
-                JoinKind::Left | JoinKind::Anti => !running.matched,
-                JoinKind::Semi => running.matched,
+                JoinKind::Left | JoinKind::Anti => !has_matched,
+                JoinKind::Semi => has_matched,
             };
             if is_alone {
                 let nulls = std::iter::repeat_n(Datum::Null, right_width);
                 out.push(left.iter().cloned().chain(nulls));
             }
-            self.running = None;
+            self.has_matched = None;
             self.row += 1;
         }
+        Ok(())
+    }
+
+    /// Starts the right side for the current left row.
+    async fn start_right_side(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<()> {
+        let outer_refs = &self.apply.outer_refs;
+        if let Some(rows) = self.prefetch.advance(self.row..self.batch.len()) {
+            Box::pin(prefetch_inner_side(&self.right, outer_refs, (&self.batch, rows), cx)).await?;
+        }
+        sextant_resources::check_stack()?;
+        yielding::yield_if_due_amortized().await;
+        let (eval, left) = (cx.eval_context(), self.batch.row(self.row));
+        self.args.clear();
+        for expr in outer_refs {
+            self.args.push(evaluate!(cx, &eval, expr, left).into_owned());
+        }
+        let how = Rescan { watch: self.watch.as_ref(), has_new_outer_values: true };
+        let node = self.tree.start(&self.right, how);
+        if self.apply.kind.outputs_left_only() {
+            node.hint_one_row();
+        } else if self.is_stepwise {
+            node.hint_early_stop(false);
+        }
+        self.runs += 1;
         Ok(())
     }
 }

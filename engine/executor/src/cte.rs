@@ -1,5 +1,7 @@
 //! Scans of CTEs that are not inlined. Each CTE runs once, and only as far as its readers need. Its rows are cached
 //! for the other readers, in memory up to `work_mem` and then in temporary files.
+//!
+//! A recursive CTE with one reader is not cached, unless that reader runs again.
 
 use std::sync::Arc;
 
@@ -83,6 +85,8 @@ pub struct CteScanNode {
     query: Arc<Cte>,
     args: Arc<Vec<Expr>>,
     rows: Option<Arc<CteRows>>,
+    /// The CTE's nodes and outer values, if its rows are passed on without being cached.
+    stream: Option<(Box<Node>, Vec<Datum>)>,
     /// The index of the chunk being read.
     part: usize,
     /// The index of the next batch, if the chunk is in memory.
@@ -97,7 +101,24 @@ pub struct CteScanNode {
 
 impl CteScanNode {
     pub(super) fn new(query: Arc<Cte>, args: Arc<Vec<Expr>>) -> CteScanNode {
-        CteScanNode { query, args, rows: None, part: 0, batch: 0, read: 0, file: None, has_hint: false }
+        CteScanNode {
+            query,
+            args,
+            rows: None,
+            stream: None,
+            part: 0,
+            batch: 0,
+            read: 0,
+            file: None,
+            has_hint: false,
+        }
+    }
+
+    /// Returns to the start, if this is the node with `args`.
+    pub(super) fn rescan(&mut self, args: &Arc<Vec<Expr>>) -> bool {
+        (self.rows, self.stream, self.file) = (None, None, None);
+        (self.part, self.batch, self.read) = (0, 0, 0);
+        Arc::ptr_eq(&self.args, args)
     }
 
     /// Hints that the consumer will stop early; see [`Node::hint_early_stop`].
@@ -105,20 +126,34 @@ impl CteScanNode {
         self.has_hint = true;
     }
 
+    /// Finds the CTE's cached rows, or starts it.
+    async fn start(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<()> {
+        let values = cx.values(&self.args, &[]).await?;
+        let remembered = cx.subplan_cache()?;
+        let plan = sextant_resources::interruptible(|| self.query.plan())?;
+        let source = || Node::instrumented(plan, remembered.watch.as_ref());
+        if remembered.is_first_scan_of(&self.query) && self.query.can_stream() {
+            self.stream = Some((Box::new(source()), values));
+        } else {
+            self.rows =
+                Some(remembered.cte_rows(&self.query, &values, || CteRows::new(source(), values.clone())));
+        }
+        Ok(())
+    }
+
     pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
-        let rows = match &self.rows {
-            Some(rows) => rows.clone(),
-            None => {
-                let args = &self.args;
-                let values = cx.values(args, &[]).await?;
-                let remembered = cx.subplan_cache()?;
-                let plan = sextant_resources::interruptible(|| self.query.plan())?;
-                let new =
-                    || CteRows::new(Node::instrumented(plan, remembered.watch.as_ref()), values.clone());
-                let rows = remembered.cte_rows(&self.query, &values, new);
-                self.rows.insert(rows).clone()
+        if self.rows.is_none() && self.stream.is_none() {
+            self.start(cx).await?;
+        }
+        if let Some((source, args)) = &mut self.stream {
+            if std::mem::take(&mut self.has_hint) {
+                source.hint_early_stop(false);
             }
-        };
+            return source
+                .next_boxed(&mut ExecCx { outer_values: args, epq_rows: &[], ..cx.reborrow() })
+                .await;
+        }
+        let Some(rows) = self.rows.clone() else { return Ok(None) };
         loop {
             match self.find(&rows) {
                 Found::Batch(batch) => {

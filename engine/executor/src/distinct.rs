@@ -4,9 +4,10 @@
 use std::collections::HashSet;
 use std::sync::Arc;
 
+use foldhash::fast::RandomState;
 use sextant_catalog::RowBatch;
 use sextant_expr::Expr;
-use sextant_planner::Aggregation;
+use sextant_planner::{Aggregation, Plan};
 use sextant_tables::spill::Budget;
 use sextant_values::{Datum, SqlResult, SqlType};
 
@@ -15,6 +16,7 @@ use super::aggregate::AggregateNode;
 use super::node::{Node, put_row_key};
 use super::spill::{LEVELS, Partitions, Source, SpilledRun, hash_budget, hash_budget_at};
 use super::vectorized::{VectorAggregation, tree};
+use crate::rescan::Rescan;
 
 /// The memory overhead of a hash set entry, in bytes.
 const OVERHEAD: usize = 48;
@@ -23,7 +25,7 @@ const OVERHEAD: usize = 48;
 pub struct DistinctNode {
     source: Source,
     types: Arc<Vec<SqlType>>,
-    seen: HashSet<Box<[u8]>>,
+    seen: HashSet<Box<[u8]>, RandomState>,
     key: Vec<u8>,
     budget: Option<Budget>,
     level: u32,
@@ -40,7 +42,7 @@ impl DistinctNode {
     /// Hints that the consumer will stop early; see [`Node::hint_early_stop`].
     pub(super) fn hint_early_stop(&mut self) {
         self.may_aggregate = false;
-        if let Source::Node(input) = &mut self.source {
+        if let Some(input) = self.source.node_mut() {
             input.hint_early_stop(false);
         }
     }
@@ -49,7 +51,7 @@ impl DistinctNode {
         DistinctNode {
             source: Source::Node(Box::new(input)),
             types,
-            seen: HashSet::new(),
+            seen: HashSet::default(),
             key: Vec::new(),
             budget: None,
             level: 0,
@@ -61,9 +63,15 @@ impl DistinctNode {
         }
     }
 
+    pub(super) fn rescan(&mut self, input: &Plan, types: &Arc<Vec<SqlType>>, how: Rescan<'_>) {
+        let old = self.source.node_mut().map(Node::detach);
+        let fresh = DistinctNode::new(how.renewed(old, input), types.clone());
+        *self = DistinctNode { source: fresh.source.kept(), ..fresh };
+    }
+
     /// Puts an aggregation above the input, if that will be vectorized.
     async fn try_aggregation(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<()> {
-        let Source::Node(input) = &mut self.source else { return Ok(()) };
+        let Some(input) = self.source.node_mut() else { return Ok(()) };
         if self.types.is_empty() || !tree::is_worthwhile(input, cx).await? {
             return Ok(());
         }
@@ -74,8 +82,8 @@ impl DistinctNode {
         if given.len() == self.types.len()
             && VectorAggregation::new(&pipeline, &given, &plan, &cx.eval_context()).is_some()
         {
-            let rows = std::mem::replace(&mut **input, Node::One(true));
-            **input = Node::Aggregate(Box::new(AggregateNode::new(rows, Arc::new(plan))));
+            let rows = input.detach();
+            *input = Node::Aggregate(Box::new(AggregateNode::new(rows, Arc::new(plan))));
             self.is_aggregated = true;
         }
         Ok(())
@@ -115,7 +123,7 @@ impl DistinctNode {
         let key = self.key.as_slice();
         let budget = self.budget.get_or_insert_with(|| hash_budget(cx));
         if !budget.is_full() || self.level >= LEVELS {
-            let first = self.seen.insert(key.into());
+            let first = !self.seen.contains(key) && self.seen.insert(key.into());
             if first {
                 budget.charge(key.len() + OVERHEAD);
             }

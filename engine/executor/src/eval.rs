@@ -49,6 +49,7 @@ macro_rules! keep_last_if {
         };
         if !passes {
             $out.pop();
+            $cx.count_removed(1);
         }
         passes
     }};

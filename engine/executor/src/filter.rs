@@ -22,11 +22,13 @@ pub(super) async fn filtered(
         return singly(input, rows, Some(filter), cx).await;
     }
     while let Some(mut batch) = input.next_boxed(cx).await? {
-        let (start, mut passed) = (BatchStart::now(cx), 0);
+        let (start, mut passed, tested) = (BatchStart::now(cx), 0, batch.len());
         let sifted = sift(&mut batch, filter, &mut passed, cx).await;
         if let Err(error) = sifted {
             batch.truncate(passed);
             *input = Node::Failed(start.postpone(error, &batch, cx)?);
+        } else {
+            cx.count_removed(tested - passed);
         }
         if !batch.is_empty() {
             return Ok(Some(batch));
@@ -82,6 +84,7 @@ pub(super) async fn singly(
             if let Some(filter) = filter
                 && !satisfies!(cx, &eval, filter, &row)
             {
+                cx.count_removed(1);
                 continue;
             }
             return Ok(Some(RowBatch::from_row(row)));

@@ -219,6 +219,12 @@ impl FunctionScanNode {
         }
     }
 
+    /// Returns to the start, if this is the node for `items`.
+    pub(super) fn rescan(&mut self, items: &Arc<Vec<FunctionScanItem>>) -> bool {
+        (self.running, self.count) = (None, 0);
+        Arc::ptr_eq(&self.items, items)
+    }
+
     /// Hints that the consumer will stop early. As in PostgreSQL, most functions in FROM still run to their end.
     pub(super) fn hint_early_stop(&mut self) {
         self.is_on_demand = !self.ordinality && matches!(&self.items[..], [only] if is_inlinable(only));

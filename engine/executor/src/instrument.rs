@@ -22,6 +22,12 @@ impl InstrumentedNode {
         InstrumentedNode { node, seen, has_begun: false }
     }
 
+    /// Prepares to count another run, and returns the wrapped node.
+    pub(super) fn restart(&mut self) -> &mut Node {
+        self.has_begun = false;
+        &mut self.node
+    }
+
     /// Counts this run of the node, unless it is counted already, and returns the node's statistics.
     pub(super) fn begin(&mut self) -> &Arc<NodeStatistics> {
         if !std::mem::replace(&mut self.has_begun, true) {
@@ -37,7 +43,7 @@ impl InstrumentedNode {
         keep: Option<usize>,
     ) -> SqlResult<Option<RowBatch>> {
         self.begin();
-        let mut cx = ExecCx { spill: self.seen.spill(), ..cx.reborrow() };
+        let mut cx = ExecCx { spill: self.seen.spill(), statistics: Some(&*self.seen), ..cx.reborrow() };
         let batch = measured(&self.seen, self.node.next_of_at_most(&mut cx, keep)).await;
         if let Node::Scan(scanner) = &mut self.node {
             self.seen.record_fetched_rows(std::mem::take(&mut scanner.fetched_rows));

@@ -21,6 +21,7 @@
 //! | `incremental`, `merge_append` | sorting and grouping of presorted rows; merging of sorted inputs |
 //! | `pruned_append` | partitions that are pruned at run time |
 //! | `cte`, `recursive` | shared CTEs; recursive CTEs |
+//! | `rescan`, `dependence` | running a tree again, and what its rows depend on |
 //! | `subquery`, `subplan_cache` | uncorrelated subqueries; cached results of correlated subqueries |
 //! | `lock`, `row_mark_copy` | row locking above joins and sorts, with EvalPlanQual rechecks |
 //! | `modify` | INSERT, UPDATE, DELETE and MERGE, with constraints, triggers and policies |
@@ -37,6 +38,7 @@ mod apply;
 mod choice;
 mod cte;
 mod cursor_rows;
+mod dependence;
 mod deprecated;
 mod distinct;
 mod eval;
@@ -58,6 +60,7 @@ mod postponed_error;
 mod projection;
 mod pruned_append;
 mod recursive;
+mod rescan;
 pub mod routines;
 mod row_mark_copy;
 mod scan;
@@ -89,6 +92,7 @@ pub use modify::triggers::{AfterRowEvent, FireTriggers};
 pub use node::Node;
 use sextant_expr::rel::Cte;
 use sextant_expr::{EvalCx, SubplanResults, SubquerySlot};
+use sextant_planner::{NodeCounter, NodeStatistics};
 use sextant_query::bind::{Binder, LateBound};
 use sextant_session::{OpenDatabase, SessionContext};
 use sextant_tables::spill::Spill;
@@ -123,6 +127,8 @@ pub struct ExecCx<'a> {
     /// Whether the statement has a data-modifying CTE. If so, other parts of the statement may encounter rows that the CTE has
     /// changed.
     pub has_modifying_cte: bool,
+    /// The statistics of the running node, under EXPLAIN ANALYZE.
+    pub statistics: Option<&'a NodeStatistics>,
 }
 
 /// The single row that replaces the FROM item `alias` during an EvalPlanQual recheck.
@@ -162,6 +168,7 @@ impl<'a> ExecCx<'a> {
             spill: &db.spill,
             epq_rows: &[],
             has_modifying_cte: false,
+            statistics: None,
         }
     }
 
@@ -180,6 +187,7 @@ impl<'a> ExecCx<'a> {
             spill: self.spill,
             epq_rows: self.epq_rows,
             has_modifying_cte: self.has_modifying_cte,
+            statistics: self.statistics,
         }
     }
 
@@ -192,6 +200,20 @@ impl<'a> ExecCx<'a> {
             subplan_cache: self.subplan_cache.map(|cache| cache as &dyn SubplanResults),
             ..EvalCx::new(self.db, self.ctx, self.params)
         }
+    }
+
+    /// Counts events of the running node for EXPLAIN ANALYZE.
+    #[inline]
+    pub(crate) fn count(&self, counter: NodeCounter, count: usize) {
+        if let Some(seen) = self.statistics {
+            seen.add(counter, count as u64);
+        }
+    }
+
+    /// Counts rows that the running node's filter has removed.
+    #[inline]
+    pub(crate) fn count_removed(&self, rows: usize) {
+        self.count(NodeCounter::RemovedByFilter, rows);
     }
 
     /// Calls [`LateBound::get`] for the running statement.

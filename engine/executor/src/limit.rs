@@ -4,10 +4,12 @@ use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
 use sextant_expr::Expr;
+use sextant_planner::Plan;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::ExecCx;
 use super::node::{BATCH, Node};
+use crate::rescan::Rescan;
 
 /// The executor node for LIMIT and OFFSET.
 pub struct Limit {
@@ -21,6 +23,16 @@ pub struct Limit {
 impl Limit {
     pub(super) fn new(input: Node, limit: Option<Arc<Expr>>, offset: Option<Arc<Expr>>) -> Limit {
         Limit { input, limit, offset, left: None }
+    }
+
+    pub(super) fn rescan(
+        &mut self,
+        input: &Plan,
+        (limit, offset): (Option<Arc<Expr>>, Option<Arc<Expr>>),
+        how: Rescan<'_>,
+    ) {
+        self.input.rescan(input, how);
+        (self.limit, self.offset, self.left) = (limit, offset, None);
     }
 
     pub(super) fn is_exhausted(&self) -> bool {

@@ -37,8 +37,8 @@ use crate::modify::stepped::SteppedChange;
 use crate::projection::{Projection, needs_row_at_a_time, start_row};
 use crate::pruned_append::PrunedAppendNode;
 use crate::row_mark_copy::RowMarkCopyNode;
-use crate::vectorized::Cutoff;
 use crate::vectorized::tree::LoadedBuildRows;
+use crate::vectorized::{Cutoff, PausedPipeline};
 
 /// The target number of rows in a batch that a node produces.
 pub(super) const BATCH: usize = 256;
@@ -79,6 +79,10 @@ pub enum Node {
     RowAtATime(Box<Node>, Vec<Vec<Datum>>),
     /// The rows of a join's right side that the vectorized path loaded and the row executor now needs.
     LoadedBuildRows(Box<LoadedBuildRows>),
+    /// The rest of a `ReadAhead` whose batches come from a vectorized pipeline.
+    PausedPipeline(Box<PausedPipeline>),
+    /// A tree whose rows a pipeline has computed. It returns no rows, and is kept for a rescan.
+    Spent(Box<Node>),
     /// The RETURNING rows of a data-modifying statement that has already run.
     Returned(Box<ReturnedRows>),
     /// The RETURNING rows of a data-modifying CTE that runs as they are read.
@@ -239,6 +243,13 @@ impl Node {
             Node::Functions(functions) => functions.is_exhausted(),
             Node::ProjectSet(sets) => sets.is_exhausted(),
             Node::Limit(limit) => limit.is_exhausted(),
+            Node::Filter(input, _) => input.is_exhausted(),
+            Node::WorkTableScan(scan) => scan.is_exhausted(),
+            Node::Sort(sort) => sort.is_exhausted(),
+            Node::ReadAhead(batches, rest) => {
+                batches.is_empty() && rest.as_ref().is_none_or(|rest| rest.is_exhausted())
+            }
+            Node::Spent(_) => true,
             Node::Project(projection) => {
                 projection.done == projection.batch.len() && projection.input.is_exhausted()
             }
@@ -266,6 +277,7 @@ impl Node {
         match self.bare_mut() {
             Node::Scan(scanner) => Some(scanner),
             Node::Project(projection) => projection.input.scanner(),
+            Node::Filter(input, _) => input.scanner(),
             Node::Join(join) => join.sides_mut().and_then(|(left, _)| left.scanner()),
             _ => None,
         }
@@ -445,6 +457,7 @@ impl Node {
                 batch.push([]);
                 batch
             }))),
+            Node::Spent(_) => Box::pin(std::future::ready(Ok(None))),
             Node::Failed(error) => Box::pin(std::future::ready(Err(error.clone()))),
             Node::Scan(scanner) => step!(scanner.next_batch(cx).await),
             Node::Project(projection) => step!(projection.next(cx, None).await),
@@ -464,11 +477,10 @@ impl Node {
             Node::LoadedBuildRows(rows) => step!(rows.next_batch(cx).await),
             Node::Stepped(change) => step!(change.next(cx).await),
             Node::Returned(rows) => step!(rows.next_batch().await),
-            Node::ReadAhead(batches, rest) => step!(match (batches.pop_front(), rest) {
-                (Some(batch), _) => Ok(Some(batch)),
-                (None, Some(rest)) => rest.next_boxed(cx).await,
-                (None, None) => Ok(None),
-            }),
+            Node::ReadAhead(batches, rest) => step!(read_ahead(batches, rest, cx).await),
+            Node::PausedPipeline(_) => {
+                Box::pin(std::future::ready(Err(SqlError::internal("a paused pipeline has no reader"))))
+            }
             Node::RowAtATime(input, rows) => step!(singly(input, rows, None, cx).await),
             Node::Aggregate(aggregate) => step!(aggregate.next(cx).await),
             Node::Window(window) => step!(window.next(cx).await),
@@ -492,9 +504,31 @@ impl Node {
 }
 
 /// Whether `exprs` just pass on all columns of a select list.
-fn repeats_select_list(input: &Plan, exprs: &[Expr]) -> bool {
+pub(super) fn repeats_select_list(input: &Plan, exprs: &[Expr]) -> bool {
     matches!(input, Plan::Project(_, list) if list.len() == exprs.len())
         && exprs.iter().enumerate().all(|(n, expr)| matches!(expr, Expr::Column(column) if *column == n))
+}
+
+async fn read_ahead(
+    batches: &mut VecDeque<RowBatch>,
+    rest: &mut Option<Box<Node>>,
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<Option<RowBatch>> {
+    loop {
+        if let Some(batch) = batches.pop_front() {
+            return Ok(Some(batch));
+        }
+        let resumed = match rest.as_deref_mut() {
+            Some(Node::PausedPipeline(paused)) => Box::pin(paused.resume(cx)).await?,
+            Some(node) => return node.next_boxed(cx).await,
+            None => return Ok(None),
+        };
+        // Take the new batches over, so that the tree does not grow with each pause.
+        (*batches, *rest) = match resumed {
+            Node::ReadAhead(batches, rest) => (batches, rest),
+            other => (VecDeque::new(), Some(Box::new(other))),
+        };
+    }
 }
 
 async fn appended(

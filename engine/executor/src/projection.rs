@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
 use sextant_expr::{EvalCx, Expr, Interrupt};
-use sextant_planner::{NodeStatistics, Work};
+use sextant_planner::{NodeStatistics, Plan, Work};
 use sextant_tables::yielding;
 use sextant_tables::yielding::YieldCheck;
 use sextant_values::{Datum, SqlError, SqlResult};
@@ -14,6 +14,7 @@ use sextant_volume_interface::BoxFuture;
 use super::ExecCx;
 use super::node::{BATCH, BATCH_BYTES, Node};
 use crate::postponed_error::BatchStart;
+use crate::rescan::Rescan;
 
 /// The executor node that evaluates expressions for each input row.
 pub struct Projection {
@@ -63,6 +64,16 @@ impl Projection {
             postponed: None,
             seen,
         }
+    }
+
+    /// Returns to the start, if this is the node for `exprs`.
+    pub(super) fn rescan(&mut self, input: &Plan, exprs: &Arc<Vec<Expr>>, how: Rescan<'_>) -> bool {
+        let is_own = Arc::ptr_eq(&self.exprs, exprs);
+        if is_own {
+            (self.batch, self.done, self.postponed) = (RowBatch::new(0), 0, None);
+            self.input.rescan(input, how);
+        }
+        is_own
     }
 
     /// Returns the next batch. `keep` is the number of rows that the consumer needs, if that is known.

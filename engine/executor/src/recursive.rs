@@ -5,15 +5,21 @@ use std::collections::HashSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use foldhash::fast::RandomState;
 use sextant_catalog::RowBatch;
 use sextant_expr::rel::WorkingTable;
 use sextant_planner::{Instrumentation, Plan, RecursiveUnion};
 use sextant_tables::spill::Budget;
-use sextant_values::{Datum, SqlError, SqlResult};
+use sextant_tables::yielding;
+use sextant_values::{SqlError, SqlResult};
 
 use super::ExecCx;
-use super::node::{BATCH, Node, row_key};
+use super::node::{BATCH, BATCH_BYTES, Node, put_row_key};
 use super::spill::{SpilledRowReader, SpilledRun, Spool, budget, hash_budget, row_size};
+use crate::dependence::Dependence;
+use crate::postponed_error::BatchStart;
+use crate::rescan::{RepeatedTree, Rescan};
+use crate::vectorized::{run_ahead, tree};
 
 /// The memory overhead of a hash set entry, in bytes.
 const OVERHEAD: usize = 48;
@@ -26,64 +32,89 @@ pub(crate) struct WorkingRows {
 }
 
 enum Held {
-    Memory(Vec<Vec<Datum>>),
+    Memory(Vec<RowBatch>),
     Stored(SpilledRun),
 }
 
 /// The next working table, while it is being filled.
 #[derive(Default)]
 struct Collected {
-    rows: Vec<Vec<Datum>>,
-    count: u64,
+    batches: Vec<RowBatch>,
+    /// The memory of `batches`, in bytes.
+    bytes: usize,
     budget: Option<Budget>,
     spool: Option<Spool>,
 }
 
 impl Collected {
     async fn add(&mut self, batch: &RowBatch, cx: &ExecCx<'_>) -> SqlResult<()> {
-        self.count += batch.len() as u64;
-        let budget = self.budget.get_or_insert_with(|| budget(cx));
-        for row in batch.rows() {
-            if let Some(spool) = &mut self.spool {
-                spool.push(row).await?;
-                continue;
-            }
-            budget.charge(row_size(row));
-            self.rows.push(row.to_vec());
-            if budget.is_full() {
-                let spool = self.spool.insert(Spool::new(budget)?);
-                for row in std::mem::take(&mut self.rows) {
-                    budget.release(row_size(&row));
-                    spool.push(&row).await?;
-                }
+        if let Some(spool) = &mut self.spool {
+            return Box::pin(spool.push_all(batch)).await;
+        }
+        let (budget, bytes) = (self.budget.get_or_insert_with(|| budget(cx)), bytes_of(batch));
+        budget.charge(bytes);
+        self.bytes += bytes;
+        match self.batches.last_mut().filter(|last| last.len() + batch.len() <= BATCH) {
+            Some(last) => batch.rows().for_each(|row| last.push(row.iter().cloned())),
+            None => self.batches.push(batch.clone()),
+        }
+        if budget.is_full() {
+            budget.release(std::mem::take(&mut self.bytes));
+            let spool = self.spool.insert(Spool::new(budget)?);
+            for batch in std::mem::take(&mut self.batches) {
+                Box::pin(spool.push_all(&batch)).await?;
             }
         }
         Ok(())
     }
 
-    async fn finish(self) -> SqlResult<WorkingRows> {
+    /// Takes the rows that were added since the last call, if there are any.
+    async fn finish(&mut self) -> SqlResult<Option<WorkingRows>> {
         static NUMBERS: AtomicU64 = AtomicU64::new(1);
-        let held = match self.spool {
-            Some(spool) => Held::Stored(spool.finish().await?),
-            None => Held::Memory(self.rows),
+        let held = match self.spool.take() {
+            Some(spool) => Held::Stored(Box::pin(spool.finish()).await?),
+            None if self.batches.is_empty() => return Ok(None),
+            None => Held::Memory(std::mem::take(&mut self.batches)),
         };
-        Ok(WorkingRows { number: NUMBERS.fetch_add(1, Ordering::Relaxed), held })
+        if let Some(budget) = &mut self.budget {
+            budget.release(std::mem::take(&mut self.bytes));
+        }
+        Ok(Some(WorkingRows { number: NUMBERS.fetch_add(1, Ordering::Relaxed), held }))
     }
+}
+
+fn bytes_of(batch: &RowBatch) -> usize {
+    batch.rows().map(row_size).sum()
 }
 
 /// The executor node for a recursive CTE.
 pub struct RecursiveNode {
     recursion: Arc<RecursiveUnion>,
+    base: Node,
     step: Arc<Plan>,
+    tree: RepeatedTree,
     watch: Option<Instrumentation>,
-    /// The node that is producing rows: first the non-recursive term, then one iteration of the recursive term.
-    running: Option<Node>,
+    /// Whether the recursive term has no effects, so that it may run before its rows are needed.
+    is_pure: bool,
+    is_on_demand: bool,
+    run: Run,
+}
+
+/// The state of one run of a recursive CTE.
+#[derive(Default)]
+struct Run {
+    /// The working table of the current iteration, or `None` while the non-recursive term runs.
     working: Option<Arc<WorkingRows>>,
     next: Collected,
+    is_over: bool,
     /// For UNION without ALL, the encoded rows seen so far.
-    seen: HashSet<Vec<u8>>,
-    is_on_demand: bool,
+    seen: HashSet<Box<[u8]>, RandomState>,
+    key: Vec<u8>,
     budget: Option<Budget>,
+    /// The number of rows returned so far.
+    returned: usize,
+    /// The error that follows the last batch.
+    postponed: Option<SqlError>,
 }
 
 impl RecursiveNode {
@@ -95,62 +126,122 @@ impl RecursiveNode {
     ) -> RecursiveNode {
         RecursiveNode {
             recursion,
+            base,
+            is_pure: Dependence::of(&step) < Dependence::Anything,
             step,
+            tree: RepeatedTree::default(),
             watch: watch.cloned(),
-            running: Some(base),
-            working: None,
-            next: Collected::default(),
-            seen: HashSet::new(),
             is_on_demand: false,
-            budget: None,
+            run: Run::default(),
         }
+    }
+
+    /// Returns to the start, if this is the node for `recursion`.
+    pub(super) fn rescan(&mut self, base: &Plan, recursion: &Arc<RecursiveUnion>, how: Rescan<'_>) -> bool {
+        let is_own = Arc::ptr_eq(&self.recursion, recursion);
+        if is_own {
+            self.base.rescan(base, how);
+            self.run = Run::default();
+        }
+        is_own
     }
 
     /// Hints that the consumer will stop early; see [`Node::hint_early_stop`].
     pub(super) fn hint_early_stop(&mut self) {
         self.is_on_demand = true;
-        self.running.iter_mut().for_each(|running| running.hint_early_stop(false));
+        self.running().into_iter().for_each(|running| running.hint_early_stop(false));
     }
 
+    /// Returns the node that is producing rows: first the non-recursive term, then the recursive term.
+    fn running(&mut self) -> Option<&mut Node> {
+        match self.run.working {
+            _ if self.run.is_over => None,
+            Some(_) => self.tree.running(),
+            None => Some(&mut self.base),
+        }
+    }
+
+    /// Returns the next batch. It may join the rows of several iterations, up to as many as were returned before.
     pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
-        while let Some(running) = &mut self.running {
-            if let Some(working) = &self.working {
-                // Install this node's working table again: another execution of the same CTE may have
-                // replaced it.
-                cx.subplan_cache()?.set_working(&self.recursion.working_table, working.clone());
-            }
-            if let Some(mut batch) = running.next_boxed(cx).await? {
-                self.keep_new(&mut batch, cx)?;
-                if !batch.is_empty() {
-                    self.next.add(&batch, cx).await?;
-                    return Ok(Some(batch));
+        if let Some(error) = &self.run.postponed {
+            return Err(error.clone());
+        }
+        if let Some(working) = &self.run.working {
+            // Install this node's working table again: another execution of the same CTE may have
+            // replaced it.
+            cx.subplan_cache()?.set_working(&self.recursion.working_table, working.clone());
+        }
+        let Some(mut out) = self.next_new_rows(cx).await? else { return Ok(None) };
+        let wanted = if self.reads_ahead() { self.run.returned.min(BATCH / 2) } else { 0 };
+        let (start, mut bytes) = (BatchStart::now(cx), 0);
+        while out.len() < wanted && bytes < BATCH_BYTES {
+            match self.next_new_rows(cx).await {
+                Ok(Some(more)) => {
+                    bytes += bytes_of(&more);
+                    more.append_to(&mut out, &[]);
                 }
+                Ok(None) => break,
+                Err(error) => {
+                    self.run.postponed = Some(start.postpone(error, &out, cx)?);
+                    break;
+                }
+            }
+        }
+        self.run.returned += out.len();
+        Ok(Some(out))
+    }
+
+    fn reads_ahead(&self) -> bool {
+        self.is_pure && !self.is_on_demand && self.run.working.is_some()
+    }
+
+    /// Returns the next rows of either term, and adds them to the next working table.
+    async fn next_new_rows(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
+        while let Some(running) = self.running() {
+            yielding::yield_if_due_amortized().await;
+            let found = if running.is_exhausted() { None } else { running.next_batch(cx).await? };
+            let Some(mut batch) = found else {
+                self.start_iteration(cx).await?;
                 continue;
-            }
-            let found = std::mem::take(&mut self.next);
-            self.running = None;
-            if found.count > 0 {
-                self.working = Some(Arc::new(found.finish().await?));
-                self.running = Some(Node::instrumented(&self.step, self.watch.as_ref()));
-                if self.is_on_demand {
-                    self.hint_early_stop();
-                }
+            };
+            self.keep_new(&mut batch, cx)?;
+            if !batch.is_empty() {
+                self.run.next.add(&batch, cx).await?;
+                return Ok(Some(batch));
             }
         }
         Ok(None)
     }
 
+    /// Starts the recursive term for the rows that the previous term has returned, if there are any.
+    async fn start_iteration(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<()> {
+        let Some(working) = self.run.next.finish().await?.map(Arc::new) else {
+            self.run.is_over = true;
+            return Ok(());
+        };
+        cx.subplan_cache()?.set_working(&self.recursion.working_table, working.clone());
+        let is_first = self.run.working.replace(working).is_none();
+        let (watch, reads_ahead) = (self.watch.as_ref(), self.reads_ahead());
+        self.tree.expect_rescans(&self.step, watch);
+        let node = self.tree.start(&self.step, Rescan { watch, has_new_outer_values: is_first });
+        if self.is_on_demand {
+            node.hint_early_stop(false);
+        } else if reads_ahead && tree::is_sequential(node, cx) {
+            run_ahead(node, cx).await?;
+        }
+        Ok(())
+    }
+
     /// For UNION without ALL, removes the rows that were seen before.
     fn keep_new(&mut self, batch: &mut RowBatch, cx: &ExecCx<'_>) -> SqlResult<()> {
         let Some(types) = &self.recursion.distinct_types else { return Ok(()) };
-        let budget = self.budget.get_or_insert_with(|| hash_budget(cx));
-        let seen = &mut self.seen;
+        let Run { seen, key, budget, .. } = &mut self.run;
+        let budget = budget.get_or_insert_with(|| hash_budget(cx));
         batch.retain(|row| {
-            let key = row_key(row, types);
-            let len = key.len();
-            let is_new = seen.insert(key);
+            put_row_key(row, types, key);
+            let is_new = !seen.contains(&key[..]) && seen.insert(key[..].into());
             if is_new {
-                budget.charge(len + OVERHEAD);
+                budget.charge(key.len() + OVERHEAD);
             }
             SqlResult::Ok(is_new)
         })
@@ -161,6 +252,7 @@ impl RecursiveNode {
 pub struct WorkTableScanNode {
     table: Arc<WorkingTable>,
     rows: Option<Arc<WorkingRows>>,
+    /// The position of the next batch in memory.
     at: usize,
     file: Option<SpilledRowReader>,
 }
@@ -168,6 +260,16 @@ pub struct WorkTableScanNode {
 impl WorkTableScanNode {
     pub(super) fn new(table: Arc<WorkingTable>) -> WorkTableScanNode {
         WorkTableScanNode { table, rows: None, at: 0, file: None }
+    }
+
+    /// Returns to the start, if this is the node for `table`.
+    pub(super) fn rescan(&mut self, table: &Arc<WorkingTable>) -> bool {
+        (self.rows, self.at, self.file) = (None, 0, None);
+        Arc::ptr_eq(&self.table, table)
+    }
+
+    pub(super) fn is_exhausted(&self) -> bool {
+        matches!(self.rows.as_deref(), Some(WorkingRows { held: Held::Memory(batches), .. }) if self.at >= batches.len())
     }
 
     pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
@@ -181,11 +283,9 @@ impl WorkTableScanNode {
             }
         };
         match &rows.held {
-            Held::Memory(rows) => {
-                let mut out = RowBatch::new(width);
-                rows[self.at..].iter().take(BATCH).for_each(|row| out.push(row.iter().cloned()));
-                self.at += out.len();
-                Ok((!out.is_empty()).then_some(out))
+            Held::Memory(batches) => {
+                self.at += 1;
+                Ok(batches.get(self.at - 1).cloned())
             }
             Held::Stored(stored) => {
                 let file = match &mut self.file {

@@ -51,6 +51,11 @@ impl SmallSorter {
         self.entries.len() <= ROWS && self.bytes <= self.bytes_most
     }
 
+    /// Whether a row with this key cannot be among the first rows.
+    pub(super) fn discards(&self, key: &[u8]) -> bool {
+        self.is_heap && key >= self.entries[0].0.as_slice()
+    }
+
     /// Returns the greatest retained row, once the sorter has switched to a top-N heap.
     pub(super) fn last_kept(&self) -> Option<&[Datum]> {
         self.entries.first().filter(|_| self.is_heap).map(|(_, row)| row.as_slice())

@@ -3,19 +3,22 @@
 use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
+use sextant_expr::row_codec::{decode_row_into, encode_row};
 use sextant_expr::{EvalCx, SortKey};
+use sextant_planner::Plan;
 use sextant_session::session::debug_switches::ExecutionPathSwitch;
 use sextant_tables::spill::{SortedReader, Sorter};
-use sextant_tables::yielding;
+
 use sextant_tables::yielding::YieldCheck;
 use sextant_values::{Datum, SqlResult, key};
 
 use super::ExecCx;
-use super::node::{BATCH, Node};
+use super::node::{BATCH, BATCH_BYTES, Node};
 use super::spill::{Row, budget};
-use crate::eval::evaluate;
+use crate::eval::{evaluate, yield_between_rows};
+use crate::rescan::Rescan;
 use crate::small_sort::{Entry, SmallSorter};
-use crate::vectorized::{preselect_top_rows, tree};
+use crate::vectorized::{preselect_top_rows, run_ahead, tree};
 
 /// The executor node for a sort.
 pub struct SortNode {
@@ -44,6 +47,15 @@ impl SortNode {
         SortNode { input, keys, sorted: None, width: 0 }
     }
 
+    pub(super) fn rescan(&mut self, input: &Plan, keys: &Arc<Vec<SortKey>>, how: Rescan<'_>) {
+        self.input.rescan(input, how);
+        (self.keys, self.sorted) = (keys.clone(), None);
+    }
+
+    pub(super) fn is_exhausted(&self) -> bool {
+        matches!(&self.sorted, Some(InOrder::Few(rows)) if rows.as_slice().is_empty())
+    }
+
     /// Returns the next batch of sorted rows. `keep` is the total number of rows that the consumer needs.
     pub(super) async fn next(
         &mut self,
@@ -64,10 +76,14 @@ impl SortNode {
                 rows.take(BATCH).for_each(|(_, row)| out.push(row));
             }
             InOrder::Many(sorted) => {
+                let mut bytes = 0;
+                out.reserve(BATCH);
                 while out.len() < BATCH
-                    && let Some((_, Row(row))) = sorted.next().await?
+                    && bytes < BATCH_BYTES
+                    && let Some((_, row)) = sorted.next_encoded().await?
                 {
-                    out.push(row);
+                    bytes += row.len();
+                    out.push_with(|data| decode_row_into(row, data).map(|()| true))?;
                 }
             }
         }
@@ -75,8 +91,12 @@ impl SortNode {
     }
 
     async fn sort(&mut self, cx: &mut ExecCx<'_>, keep: usize) -> SqlResult<InOrder> {
-        if keep < usize::MAX && tree::is_worthwhile(&mut self.input, cx).await? {
-            Box::pin(preselect_top_rows(&mut self.input, &self.keys, keep, cx)).await?;
+        if tree::is_worthwhile(&mut self.input, cx).await? {
+            // Without a join, the scan itself discards the rows that a LIMIT does not need.
+            match keep < usize::MAX && !tree::has_join(&self.input) {
+                true => Box::pin(preselect_top_rows(&mut self.input, &self.keys, keep, cx)).await?,
+                false => run_ahead(&mut self.input, cx).await?,
+            }
         }
         let mut taking = match cx.ctx.execution_paths().spill {
             ExecutionPathSwitch::Force => ActiveSorter::Many(Sorter::new(budget(cx), keep)),
@@ -84,33 +104,25 @@ impl SortNode {
                 ActiveSorter::Few(SmallSorter::new(keep, budget(cx).limit()))
             }
         };
-        let mut untold = 0;
+        let (mut untold, mut key, eval) = (0, Vec::new(), cx.eval_context());
         while !self.input.is_exhausted()
-            && let Some(batch) = self.input.next_boxed(cx).await?
+            && let Some(mut batch) = self.input.next_boxed(cx).await?
         {
             self.width = batch.width();
             untold += batch.len();
-            let mut rows = batch.into_rows();
-            loop {
-                match push_some(&mut taking, &mut rows, &self.keys, cx).await? {
-                    Pushed::All => break,
-                    Pushed::Full => {
-                        if let ActiveSorter::Few(few) = taking {
-                            let mut sorter = Sorter::new(budget(cx), keep);
-                            for (key, row) in few.into_unsorted() {
-                                if sorter.push(key, Row(row)) {
-                                    Box::pin(sorter.prune_or_spill()).await?;
-                                }
-                            }
-                            taking = ActiveSorter::Many(sorter);
-                        } else if let ActiveSorter::Many(sorter) = &mut taking {
-                            Box::pin(sorter.prune_or_spill()).await?;
-                            if let Some(Row(last)) = sorter.top_n_cutoff() {
-                                self.input.discard_rows_after(last, &self.keys);
-                            }
-                        }
+            let mut pace = YieldCheck::default();
+            for n in 0..batch.len() {
+                yield_between_rows!(pace);
+                key.clear();
+                put_sort_key(&self.keys, batch.row(n), &eval, cx, &mut key).await?;
+                let is_full = match &mut taking {
+                    ActiveSorter::Few(few) => {
+                        !few.discards(&key) && !few.push(key.clone(), batch.take_row(n))
                     }
-                    Pushed::Some => yielding::yield_if_due().await,
+                    ActiveSorter::Many(sorter) => sorter.push_with(&key, |out| encode_row(batch.row(n), out)),
+                };
+                if is_full {
+                    taking = ActiveSorter::Many(Box::pin(self.make_room(taking, keep, cx)).await?);
                 }
             }
             if let (ActiveSorter::Few(few), true) = (&taking, untold > BOUND_UPDATE_ROWS)
@@ -125,41 +137,31 @@ impl SortNode {
             ActiveSorter::Many(sorter) => Box::pin(sorter.finish()).await.map(InOrder::Many),
         }
     }
-}
 
-/// The reason why `push_some` stopped adding rows.
-enum Pushed {
-    /// All rows were added.
-    All,
-    /// The sorter is full.
-    Full,
-    /// The time slice has ended.
-    Some,
-}
-
-/// Adds rows to the sorter until they run out, the sorter is full or the time slice ends.
-async fn push_some(
-    taking: &mut ActiveSorter,
-    rows: &mut (impl Iterator<Item = Vec<Datum>> + Send),
-    keys: &[SortKey],
-    cx: &mut ExecCx<'_>,
-) -> SqlResult<Pushed> {
-    let (eval, mut pace) = (cx.eval_context(), YieldCheck::default());
-    let mut usual = 16;
-    loop {
-        if pace.should_yield() {
-            return Ok(Pushed::Some);
-        }
-        let Some(row) = rows.next() else { return Ok(Pushed::All) };
-        let mut bytes = Vec::with_capacity(usual);
-        put_sort_key(keys, &row, &eval, cx, &mut bytes).await?;
-        usual = bytes.len();
-        let is_full = match taking {
-            ActiveSorter::Few(few) => !few.push(bytes, row),
-            ActiveSorter::Many(sorter) => sorter.push(bytes, Row(row)),
-        };
-        if is_full {
-            return Ok(Pushed::Full);
+    /// Returns a general sorter with the rows of `full`, and with room for more.
+    async fn make_room(
+        &mut self,
+        full: ActiveSorter,
+        keep: usize,
+        cx: &ExecCx<'_>,
+    ) -> SqlResult<Sorter<Row>> {
+        match full {
+            ActiveSorter::Few(few) => {
+                let mut sorter = Sorter::new(budget(cx), keep);
+                for (key, row) in few.into_unsorted() {
+                    if sorter.push(key, Row(row)) {
+                        sorter.prune_or_spill().await?;
+                    }
+                }
+                Ok(sorter)
+            }
+            ActiveSorter::Many(mut sorter) => {
+                sorter.prune_or_spill().await?;
+                if let Some(Row(last)) = sorter.top_n_cutoff() {
+                    self.input.discard_rows_after(last, &self.keys);
+                }
+                Ok(sorter)
+            }
         }
     }
 }

@@ -240,6 +240,8 @@ impl SpilledRowReader {
 /// The input of one pass of a spilling operator: a plan node or spilled rows.
 pub(super) enum Source {
     Node(Box<Node>),
+    /// A node that is kept for a rescan after its last row, and whether it has returned that row.
+    Kept(Box<Node>, bool),
     Stored(SpilledRowReader),
     Nothing,
 }
@@ -249,13 +251,36 @@ impl Source {
     pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         let batch = match self {
             Source::Node(node) => node.next_boxed(cx).await?,
+            Source::Kept(node, false) if !node.is_exhausted() => node.next_boxed(cx).await?,
             Source::Stored(rows) => rows.next().await?,
-            Source::Nothing => None,
+            Source::Kept(..) | Source::Nothing => None,
         };
         if batch.is_none() {
-            // Drop the exhausted input to free its memory.
-            *self = Source::Nothing;
+            self.close();
         }
         Ok(batch)
+    }
+
+    /// Ends the input. Unless it is kept, that frees its memory.
+    pub(super) fn close(&mut self) {
+        match self {
+            Source::Kept(_, is_over) => *is_over = true,
+            _ => *self = Source::Nothing,
+        }
+    }
+
+    /// Makes a node outlive its last row.
+    pub(super) fn kept(self) -> Source {
+        match self {
+            Source::Node(node) => Source::Kept(node, false),
+            other => other,
+        }
+    }
+
+    pub(super) fn node_mut(&mut self) -> Option<&mut Node> {
+        match self {
+            Source::Node(node) | Source::Kept(node, _) => Some(node),
+            Source::Stored(_) | Source::Nothing => None,
+        }
     }
 }

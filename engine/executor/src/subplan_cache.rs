@@ -3,9 +3,10 @@
 //!
 //! Subquery results may use up to `work_mem`. Beyond that they are evicted, except those without arguments.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::{Arc, OnceLock};
 
+use foldhash::fast::RandomState;
 use parking_lot::Mutex;
 use sextant_expr::rel::{CorrelatedSubquery, Cte, SubqueryKind, WorkingTable};
 use sextant_expr::{HashedInListCache, SubplanResults, encode_values};
@@ -19,6 +20,7 @@ use super::{ExecCx, OpenedTables, subquery};
 use crate::cte::CteRows;
 use crate::hashed_exists::ExistsSets;
 use crate::modify::self_modified::ModifiedRows;
+use crate::rescan::RepeatedTree;
 
 /// The memory overhead of a cached result, in bytes.
 const OVERHEAD: usize = 120;
@@ -34,10 +36,14 @@ pub struct SubplanCache {
     pub(crate) uncorrelated: OnceLock<Arc<[PlannedSubquery]>>,
     /// The rows of each CTE, for the arguments with which it last ran.
     cte_rows: Mutex<Vec<CommonRows>>,
+    /// The addresses of the CTEs of which a scan has started.
+    scanned_ctes: Mutex<BTreeSet<usize>>,
     working: Mutex<Vec<(Arc<WorkingTable>, Arc<WorkingRows>)>>,
     /// Cached lookup sets for lists of values.
     value_sets: HashedInListCache,
     exists_sets: ExistsSets,
+    /// The trees of the correlated subqueries that are not running, by the IDs of their plans.
+    idle_trees: Mutex<BTreeMap<usize, RepeatedTree>>,
     /// The rows that the statement has changed, if it may encounter a row twice.
     pub(crate) modified_rows: ModifiedRows,
     opened_tables: OpenedTables,
@@ -48,7 +54,7 @@ pub struct SubplanCache {
 /// Cached subquery results, keyed by the subquery's address and its encoded arguments.
 #[derive(Default)]
 struct Answers {
-    known: HashMap<(usize, Vec<u8>), Answer>,
+    known: HashMap<(usize, Vec<u8>), Answer, RandomState>,
     budget: Option<Budget>,
     /// The latest row of each volatile subquery whose fields are read separately.
     shared_rows: Vec<SharedRow>,
@@ -127,9 +133,19 @@ impl SubplanCache {
         key
     }
 
+    /// Exchanges `tree` with the idle tree of a correlated subquery.
+    pub(crate) fn swap_tree(&self, subquery: &PlannedSubquery, tree: &mut RepeatedTree) {
+        std::mem::swap(self.idle_trees.lock().entry(subquery.node_id()).or_default(), tree);
+    }
+
     /// Whether any CTE has started to run.
     pub(crate) fn has_cte_rows(&self) -> bool {
         !self.cte_rows.lock().is_empty()
+    }
+
+    /// Records the start of a scan of a CTE, and returns whether it is the first.
+    pub(super) fn is_first_scan_of(&self, query: &Arc<Cte>) -> bool {
+        self.scanned_ctes.lock().insert(Arc::as_ptr(query).addr())
     }
 
     /// Returns the cached rows of a CTE for these arguments. Calls `new` if the CTE has not run, or last ran with other arguments.
@@ -209,7 +225,7 @@ pub(crate) async fn run(
     };
     let value = match hashed {
         Some(exists) => exists.map(Datum::Bool),
-        None => subquery::value(planned, &mut inner, watch).await,
+        None => subquery::value(planned, &mut inner, watch, Some(remembered)).await,
     }?;
     remembered.remember(&query, (&args, field), value.clone(), cx);
     Ok(value)

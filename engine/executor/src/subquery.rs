@@ -11,6 +11,7 @@ use sextant_values::{Array, Datum, SqlError, SqlResult, sqlstate};
 
 use super::{ExecCx, ModifyTable, Node, PendingCteEvents, SubplanCache, hash_budget};
 use crate::first_row::SingleRow;
+use crate::rescan::{RepeatedTree, Rescan};
 
 /// The SQLSTATE classes of cardinality violations, data exceptions and the errors that PL/pgSQL raises.
 const VALUE_ERROR_CLASSES: [&str; 3] = ["21", "22", "P0"];
@@ -47,7 +48,7 @@ async fn answer(
     let mut cx = ExecCx { spill: seen.as_ref().map_or(cx.spill, |seen| seen.spill()), ..cx.reborrow() };
     let cx = &mut cx;
     if subquery.kind != SubqueryKind::List {
-        return value(subquery, cx, watch).await.map(SubqueryResult::Value);
+        return value(subquery, cx, watch, None).await.map(SubqueryResult::Value);
     }
     Box::pin(value_list(subquery, Node::instrumented(&subquery.plan, watch), cx)).await
 }
@@ -73,11 +74,12 @@ pub(crate) fn can_defer_error(error: &SqlError, cx: &ExecCx<'_>) -> bool {
     is_of_values && !cx.subplan_cache.is_some_and(SubplanCache::has_cte_rows)
 }
 
-/// Runs a subquery and returns its result as a single value.
+/// Runs a subquery and returns its result as a single value. A `cache` keeps its nodes for the next run.
 pub(crate) async fn value(
     subquery: &PlannedSubquery,
     cx: &mut ExecCx<'_>,
     watch: Option<&Instrumentation>,
+    cache: Option<&SubplanCache>,
 ) -> SqlResult<Datum> {
     if watch.is_none()
         && matches!(subquery.kind, SubqueryKind::Exists | SubqueryKind::Scalar)
@@ -90,13 +92,26 @@ pub(crate) async fn value(
             _ => row.and_then(|row| row.into_iter().next()).unwrap_or_default(),
         });
     }
-    let mut node = Node::instrumented(&subquery.plan, watch);
+    let mut tree = RepeatedTree::default();
+    if let Some(cache) = cache {
+        cache.swap_tree(subquery, &mut tree);
+    }
+    let node = tree.start(&subquery.plan, Rescan { watch, has_new_outer_values: true });
+    let value = collect(subquery, node, cx).await?;
+    if let Some(cache) = cache {
+        cache.swap_tree(subquery, &mut tree);
+    }
+    Ok(value)
+}
+
+/// Reduces the rows of a subquery to its value.
+async fn collect(subquery: &PlannedSubquery, node: &mut Node, cx: &mut ExecCx<'_>) -> SqlResult<Datum> {
     Ok(match subquery.kind {
         SubqueryKind::Exists => {
             node.hint_one_row();
             Datum::Bool(node.next_boxed(cx).await?.is_some())
         }
-        SubqueryKind::Scalar => scalar(&mut node, cx).await?,
+        SubqueryKind::Scalar => scalar(node, cx).await?,
         SubqueryKind::List | SubqueryKind::Elements | SubqueryKind::Array => {
             let mut items = Vec::new();
             while let Some(batch) = node.next_boxed(cx).await? {

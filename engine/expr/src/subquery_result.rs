@@ -171,6 +171,11 @@ impl SubqueryValueSetBuilder {
 }
 
 impl SubqueryValueSet {
+    /// Whether one of the values is NULL.
+    pub fn has_null(&self) -> bool {
+        self.has_null
+    }
+
     /// Returns the distinct non-NULL values, or `None` if there were too many to retain.
     pub fn retained_values(&self) -> Option<&[Datum]> {
         self.retained_values.as_deref()

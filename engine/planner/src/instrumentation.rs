@@ -29,6 +29,25 @@ pub struct NodeStatistics {
     counts: Mutex<Counts>,
 }
 
+/// An event that EXPLAIN ANALYZE counts for a node.
+#[derive(Debug, Clone, Copy)]
+pub enum NodeCounter {
+    /// A row failed the node's filter, or a pair of rows failed the join filter.
+    RemovedByFilter,
+    /// A row that an index method found failed the index conditions.
+    RemovedByRecheck,
+    /// A scan used its fallback instead of the planned access path.
+    Fallbacks,
+    /// A scan evaluated its filter on vectors, and returned rows to the row executor.
+    VectorizedFilters,
+    /// A join sent left rows to index lookups.
+    Lookups,
+    /// A join loaded its right rows.
+    HashBuilds,
+    /// A join used a hash table of an earlier run.
+    HashReuses,
+}
+
 /// The totals of all runs of a node.
 #[derive(Clone, Copy, Default)]
 struct Counts {
@@ -41,6 +60,8 @@ struct Counts {
     is_starting: bool,
     /// The rows that an index-only scan fetched from the table.
     fetched_rows: u64,
+    /// The value of each [`NodeCounter`].
+    events: [u64; NodeCounter::HashReuses as usize + 1],
     /// The most additional workers with which the node ran in a vectorized pipeline, if it did.
     vectorized: Option<usize>,
 }
@@ -141,6 +162,18 @@ impl NodeStatistics {
 
     pub(super) fn fetched_rows(&self) -> u64 {
         self.counts.lock().fetched_rows
+    }
+
+    pub fn add(&self, counter: NodeCounter, count: u64) {
+        self.counts.lock().events[counter as usize] += count;
+    }
+
+    pub(super) fn count(&self, counter: NodeCounter) -> u64 {
+        self.counts.lock().events[counter as usize]
+    }
+
+    pub(super) fn loops(&self) -> u64 {
+        self.counts.lock().loops
     }
 
     /// Returns the startup time, the total time and the rows of an average run, and the number of runs.

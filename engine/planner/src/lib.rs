@@ -62,7 +62,7 @@ pub(crate) use estimate::{Estimate, estimate};
 pub use explain::{ExplainOutput, Value};
 pub use hashed_exists::HashedExists;
 pub use index_method::MethodAccess;
-pub use instrumentation::{Instrumentation, NodeStatistics, Work, format_millis};
+pub use instrumentation::{Instrumentation, NodeCounter, NodeStatistics, Work, format_millis};
 pub use lookup::{IndexLookupJoin, LookupTarget};
 pub use partitions::fixed_keys::share_fixed_keys;
 pub use partitions::{PartitionLocks, PartitionPruning, PartitionRecorder, ReachableScans};

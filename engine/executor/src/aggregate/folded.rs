@@ -14,7 +14,7 @@ use super::Pass;
 use super::slot::state_cx;
 use crate::ExecCx;
 use crate::node::{BATCH, Node};
-use crate::vectorized::{Cutoff, MergedGroups, VectorAggregation, run_needed_subqueries, tree};
+use crate::vectorized::{Cutoff, MergedGroups, VectorAggregation, run_ahead, run_needed_subqueries, tree};
 
 /// The output of an aggregation that was vectorized for all its rows.
 pub(super) struct VectorizedGroups {
@@ -70,9 +70,11 @@ impl Pass {
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<Option<VectorizedGroups>> {
         run_needed_subqueries(input, Some(&*self.plan), cx).await?;
-        let Some((pipeline, given)) = tree::pipeline(input, cx) else { return Ok(None) };
-        let Some(program) = VectorAggregation::new(&pipeline, &given, &self.plan, &cx.eval_context()) else {
-            return Ok(None);
+        let compiled = tree::pipeline(input, cx).and_then(|(pipeline, given)| {
+            VectorAggregation::new(&pipeline, &given, &self.plan, &cx.eval_context()).zip(Some(pipeline))
+        });
+        let Some((program, pipeline)) = compiled else {
+            return run_ahead(input, cx).await.map(|()| None);
         };
         let Some((mut groups, is_complete)) = program.run(pipeline, input, cx).await? else {
             return Ok(None);

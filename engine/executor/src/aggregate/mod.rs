@@ -13,7 +13,8 @@ use foldhash::fast::RandomState;
 use sextant_catalog::RowBatch;
 use sextant_expr::EvalCx;
 use sextant_expr::rel::AggregateCall;
-use sextant_planner::Aggregation;
+use sextant_expr::row_codec::{decode_row_into, encode_row};
+use sextant_planner::{Aggregation, Plan};
 use sextant_tables::spill::{Budget, Sorter};
 use sextant_tables::yielding;
 use sextant_tables::yielding::YieldCheck;
@@ -29,10 +30,13 @@ use super::eval::{evaluate, yield_between_rows};
 use super::node::{BATCH, Node};
 use super::spill::{LEVELS, Partitions, Row, SpilledRowReader, SpilledRun, hash_budget_at, row_size};
 use super::vectorized::{Cutoff, tree};
+use crate::rescan::Rescan;
 
 /// The executor node for hash aggregation.
 pub struct AggregateNode {
     input: Option<Node>,
+    /// In a node that has been rescanned, the place for the input after its last row.
+    spent_input: Option<Node>,
     plan: Arc<Aggregation>,
     groups: std::vec::IntoIter<Group>,
     /// The groups, if the vectorized path has aggregated all rows.
@@ -57,7 +61,35 @@ impl Group {
 impl AggregateNode {
     pub(super) fn new(input: Node, plan: Arc<Aggregation>) -> AggregateNode {
         let groups = Vec::new().into_iter();
-        AggregateNode { input: Some(input), plan, groups, vectorized: None, stored: Vec::new(), width: 0 }
+        AggregateNode {
+            input: Some(input),
+            spent_input: None,
+            plan,
+            groups,
+            vectorized: None,
+            stored: Vec::new(),
+            width: 0,
+        }
+    }
+
+    /// Returns to the start, if this is the node for `plan`.
+    pub(super) fn rescan(&mut self, input: &Plan, plan: &Arc<Aggregation>, how: Rescan<'_>) -> bool {
+        let is_own = Arc::ptr_eq(&self.plan, plan);
+        if is_own {
+            let input = how.renewed(self.input.take().or(self.spent_input.take()), input);
+            *self = AggregateNode {
+                spent_input: Some(Node::One(true)),
+                ..AggregateNode::new(input, plan.clone())
+            };
+        }
+        is_own
+    }
+
+    /// Frees the input after its last row, unless a rescan will need it.
+    fn retire(&mut self, input: Node) {
+        if let Some(place) = &mut self.spent_input {
+            *place = input;
+        }
     }
 
     pub(super) fn plan(&self) -> &Aggregation {
@@ -111,6 +143,7 @@ impl AggregateNode {
                     && let Some(groups) = Box::pin(pass.fold(&mut input, cx)).await?
                 {
                     self.vectorized = Some(Box::new(groups));
+                    self.retire(input);
                     continue;
                 }
                 while !input.is_exhausted()
@@ -119,6 +152,7 @@ impl AggregateNode {
                     self.width = batch.width();
                     pass.take(&batch, cx).await?;
                 }
+                self.retire(input);
             } else if let Some(stored) = self.stored.pop() {
                 pass.level = level;
                 let mut rows: SpilledRowReader = stored.read(self.width, pass.budget.block_size());
@@ -188,7 +222,9 @@ impl Pass {
             for (value, (_, ty)) in keys.iter().zip(&plan.group_keys) {
                 key::encode(value, *ty, KeyOrder::default(), &mut bytes);
             }
-            by_key.insert(bytes, groups.len());
+            if !plan.group_keys.is_empty() {
+                by_key.insert(bytes, groups.len());
+            }
             groups.push(Group::new(keys.clone(), &plan.calls));
         }
         let sorter = Sorter::new(budget.empty_with_same_limit(), usize::MAX);
@@ -198,7 +234,7 @@ impl Pass {
 
     async fn take(&mut self, batch: &RowBatch, cx: &mut ExecCx<'_>) -> SqlResult<()> {
         let (plan, eval) = (self.plan.clone(), cx.eval_context());
-        let (mut pace, mut buffer) = (YieldCheck::default(), Vec::new());
+        let (mut pace, mut buffer, mut key) = (YieldCheck::default(), Vec::new(), Vec::new());
         for row in batch.rows() {
             yield_between_rows!(pace);
             self.keys.clear();
@@ -233,9 +269,9 @@ impl Pass {
                         }
                     }
                     Remaining::Sort => {
-                        let mut key = place(group, n);
+                        put_slot_number(group * plan.calls.len() + n, &mut key)?;
                         put_sort_key(call, args, row, &eval, cx, &mut key).await?;
-                        if self.sorter.push(key, Row(args.to_vec())) {
+                        if self.sorter.push_with(&key, |out| encode_row(args, out)) {
                             Box::pin(self.sorter.prune_or_spill()).await?;
                         }
                     }
@@ -330,17 +366,22 @@ impl Pass {
         self.announce(cx).await?;
         if !self.sorter.is_empty() {
             let (mut sorted, mut last) = (Box::pin(self.sorter.finish()).await?, Vec::new());
-            while let Some((key, Row(args))) = sorted.next().await? {
+            let mut args = Vec::new();
+            while let Some((key, encoded)) = sorted.next_encoded().await? {
                 yielding::yield_if_due_amortized().await;
                 let damaged =
                     || SqlError::internal("could not find the group that an aggregate's arguments belong to");
-                let (group, rest) = key.split_first_chunk().ok_or_else(damaged)?;
-                let (n, _) = rest.split_first_chunk().ok_or_else(damaged)?;
-                let (group, n) = (u64::from_be_bytes(*group) as usize, u32::from_be_bytes(*n) as usize);
+                let slot = u32::from_be_bytes(*key.first_chunk().ok_or_else(damaged)?) as usize;
+                let (group, n) = (slot / self.plan.calls.len(), slot % self.plan.calls.len());
                 let call = self.plan.calls.get(n).ok_or_else(damaged)?;
-                if call.distinct && key == last {
-                    continue;
+                if call.distinct {
+                    if key == last.as_slice() {
+                        continue;
+                    }
+                    key.clone_into(&mut last);
                 }
+                args.clear();
+                decode_row_into(encoded, &mut args)?;
                 let slot = self.groups.get_mut(group).and_then(|group| group.slots.get_mut(n));
                 let slot = slot.ok_or_else(damaged)?;
                 match &call.user_defined {
@@ -350,7 +391,6 @@ impl Pass {
                     }
                     None => _ = slot.state.add(&args, &state_cx(call, &cx.eval_context()))?,
                 }
-                last = key;
             }
         }
         let stored = match self.partitions {
@@ -361,12 +401,11 @@ impl Pass {
     }
 }
 
-/// Encodes a group and an aggregate call as a sort key prefix, so that the call's inputs for that group sort
-/// together.
-fn place(group: usize, call: usize) -> Vec<u8> {
-    // Leave room for a short sort key.
-    let mut key = Vec::with_capacity(32);
-    key.extend_from_slice(&(group as u64).to_be_bytes());
-    key.extend_from_slice(&(call as u32).to_be_bytes());
-    key
+/// Starts a sort key with the number of a call's slot among those of all groups, so that the slot's inputs sort together.
+fn put_slot_number(slot: usize, key: &mut Vec<u8>) -> SqlResult<()> {
+    let slot = u32::try_from(slot)
+        .map_err(|_| SqlError::internal("an aggregation has too many groups in memory"))?;
+    key.clear();
+    key.extend_from_slice(&slot.to_be_bytes());
+    Ok(())
 }

@@ -1,6 +1,7 @@
 //! The build phase of a hash join, which loads the right rows into a hash table. When memory runs out, some partitions spill to
 //! disk with all their current and future rows.
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
@@ -165,6 +166,13 @@ impl Build {
             }
         }
         Ok((self.table, Some(SpilledBuild { level: self.level, resident, right, keys })))
+    }
+
+    /// Returns the rows that a build at the last partitioning level has taken, without those that cannot match.
+    pub(super) fn into_batches(self) -> VecDeque<RowBatch> {
+        let mut batches = self.table.into_batches(self.join.right_width);
+        batches.extend(self.rest.into_iter().map(RowBatch::from_row));
+        batches
     }
 
     /// Discards the in-memory rows, which the caller already has on disk, and returns a fresh memory budget.

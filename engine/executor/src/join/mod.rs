@@ -14,6 +14,7 @@
 //! | `key_filter` | a Bloom filter over the keys of spilled right rows |
 //! | `probe` | probing the hash table with left rows |
 //! | `blocks` | the block nested loop join |
+//! | `kept` | the state that outlives a run, if the join is rescanned |
 //!
 //! If the right side has a suitable index and the left side has few rows, each left row does an index lookup instead ([`IndexLookupJoin`]).
 //! If the consumer may stop early, the first left rows do so in any case, and the hash table is built only for the rest.
@@ -26,6 +27,7 @@
 
 mod blocks;
 mod build;
+mod kept;
 mod key_filter;
 mod probe;
 mod rows;
@@ -36,17 +38,21 @@ use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
 use sextant_expr::rel::JoinKind;
-use sextant_planner::{IndexLookupJoin, Instrumentation, Join, LookupTarget};
+use sextant_planner::{IndexLookupJoin, Instrumentation, Join, LookupTarget, NodeCounter};
 use sextant_values::SqlResult;
 
 use self::blocks::BlockNestedLoop;
 use self::build::{Build, Fit};
+use self::kept::Kept;
 use self::probe::Probe;
+use self::table::Table;
 use super::ExecCx;
 use super::apply::ApplyNode;
 use super::node::Node;
 use super::scan::{FIRST_ROWS, ROWS_PER_LOOKUP};
 use super::spill::{LEVELS, Source, SpilledRun, budget, hash_budget_at};
+use crate::rescan::RepeatedTree;
+use crate::vectorized::{run_ahead, tree};
 
 /// The maximum number of left rows that an adaptive join buffers while it chooses between index lookups and a hash join.
 const LOOKUP_ROWS_MAX: usize = 10_000;
@@ -62,6 +68,10 @@ pub struct JoinNode {
     is_decided: bool,
     /// The node that performs the index lookups, if they were chosen.
     lookups: Option<Box<ApplyNode>>,
+    /// The nodes of the right side that earlier lookups have used.
+    lookup_tree: RepeatedTree,
+    /// The state that outlives a run, from the first rescan on.
+    kept: Option<Box<Kept>>,
     /// The number of further left rows that do lookups before the hash join takes over.
     first_lookups: usize,
     /// The number of rows that a consumer that stops early probably needs.
@@ -90,8 +100,7 @@ enum Pass {
 
 impl JoinNode {
     pub(super) fn new(left: Node, right: Node, join: Arc<Join>, watch: Option<&Instrumentation>) -> JoinNode {
-        // A join without keys cannot be partitioned, so it starts at the maximum partitioning depth.
-        let level = if join.hash_keys.is_empty() { LEVELS } else { 0 };
+        let level = first_level(&join);
         let (left, right) = (Side::Node(Box::new(left)), Side::Node(Box::new(right)));
         let later = vec![Pair { left, right, level }];
         let is_decided = join.index_lookup.is_none();
@@ -102,6 +111,8 @@ impl JoinNode {
             watch: watch.cloned(),
             is_decided,
             lookups: None,
+            lookup_tree: RepeatedTree::default(),
+            kept: None,
             first_lookups: 0,
             first_rows: FIRST_ROWS,
             is_on_demand: false,
@@ -126,9 +137,10 @@ impl JoinNode {
     }
 
     /// Returns the node that looks up the matches of the rows of `left`.
-    fn lookups_for(&self, left: Node, lookup: &IndexLookupJoin) -> Box<ApplyNode> {
+    fn lookups_for(&mut self, left: Node, lookup: &IndexLookupJoin) -> Box<ApplyNode> {
         let mut lookups =
-            ApplyNode::new(left, lookup.right_plan.clone(), lookup.apply.clone(), self.watch.as_ref());
+            ApplyNode::new(left, lookup.right_plan.clone(), lookup.apply.clone(), self.watch.as_ref())
+                .with_tree(std::mem::take(&mut self.lookup_tree));
         if self.is_on_demand {
             lookups.hint_row_count(self.first_rows);
         }
@@ -139,7 +151,7 @@ impl JoinNode {
     pub(super) fn unstarted_inputs(&self) -> Option<(&Arc<Join>, &Node, &Node)> {
         match &self.later[..] {
             [Pair { left: Side::Node(left), right: Side::Node(right), .. }]
-                if self.pass.is_none() && self.lookups.is_none() =>
+                if self.pass.is_none() && self.lookups.is_none() && !self.uses_kept_rows() =>
             {
                 Some((&self.join, left, right))
             }
@@ -162,7 +174,7 @@ impl JoinNode {
         if lookup.always_uses_lookup {
             let left = std::mem::replace(&mut **left, Node::One(true));
             self.lookups = Some(self.lookups_for(left, lookup));
-            self.later.clear();
+            self.retire_inputs();
             return Ok(());
         }
         let few = lookup_threshold(lookup).await?;
@@ -174,7 +186,7 @@ impl JoinNode {
         while count <= few {
             let Some(batch) = left.next_boxed(cx).await? else {
                 self.lookups = Some(self.lookups_for(Node::ReadAhead(first, None), lookup));
-                self.later.clear();
+                self.retire_inputs();
                 return Ok(());
             };
             count += batch.len();
@@ -187,14 +199,14 @@ impl JoinNode {
 
     /// Starts the lookups for the next batch of left rows, unless it is too large.
     async fn look_up_next_batch(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<()> {
-        let allowed = std::mem::take(&mut self.first_lookups);
+        let (allowed, join) = (std::mem::take(&mut self.first_lookups), self.join.clone());
         let (Some(lookup), Some(Pair { left: Side::Node(left), .. })) =
-            (&self.join.index_lookup, self.later.first_mut())
+            (&join.index_lookup, self.later.first_mut())
         else {
             return Ok(());
         };
         let Some(batch) = left.next_boxed(cx).await? else {
-            self.later.clear();
+            self.retire_inputs();
             return Ok(());
         };
         if batch.len() >= allowed {
@@ -208,6 +220,9 @@ impl JoinNode {
     }
 
     pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
+        if !self.is_decided && self.kept.is_some() {
+            Box::pin(self.hash_after_many_lookups(cx)).await?;
+        }
         if !self.is_decided {
             let join = self.join.clone();
             if let Some(lookup) = &join.index_lookup {
@@ -215,12 +230,13 @@ impl JoinNode {
             }
         }
         while self.lookups.is_some() || self.first_lookups > 0 {
-            if let Some(lookups) = &mut self.lookups
-                && let Some(batch) = lookups.next(cx).await?
-            {
-                return Ok(Some(batch));
+            if let Some(lookups) = &mut self.lookups {
+                cx.count(NodeCounter::Lookups, 1);
+                if let Some(batch) = Box::pin(lookups.next(cx)).await? {
+                    return Ok(Some(batch));
+                }
             }
-            self.lookups = None;
+            self.retire_lookups();
             if self.first_lookups > 0 {
                 self.look_up_next_batch(cx).await?;
             }
@@ -235,13 +251,83 @@ impl JoinNode {
                     return Ok(batch);
                 }
             }
+            self.retire_pass();
             if let Some(Pass::Probe(probe)) = self.pass.take() {
                 self.later.extend(Box::pin(probe.finish()).await?);
             }
             let Some(pair) = self.later.pop() else { return Ok(None) };
-            self.pass = Some(Box::pin(begin(&self.join, pair, cx)).await?);
+            self.pass = Some(Box::pin(self.begin(pair, cx)).await?);
         }
     }
+
+    /// Reads the right input and, depending on its size, starts a hash probe or a block nested loop.
+    async fn begin(&mut self, mut pair: Pair, cx: &mut ExecCx<'_>) -> SqlResult<Pass> {
+        let join = self.join.clone();
+        let budget = if join.hash_keys.is_empty() { budget(cx) } else { hash_budget_at(cx, pair.level) };
+        let (block, is_first) = (budget.block_size(), matches!(pair.right, Side::Node(_)));
+        let mut left = pair.left.source(join.left_width, block);
+        let mut right = pair.right.source(join.right_width, block);
+        if let Some(kept) = self.kept.as_mut().filter(|_| is_first) {
+            (left, right) = (left.kept(), right.kept());
+            if let Some(table) = kept.right.table.take() {
+                cx.count(NodeCounter::HashReuses, 1);
+                kept.right.keep(right.node_mut());
+                return self.probe_whole_table(left, table, cx).await;
+            }
+        }
+        cx.count(NodeCounter::HashBuilds, 1);
+        if let Some(node) = right.node_mut()
+            && tree::is_sequential(node, cx)
+        {
+            run_ahead(node, cx).await?;
+        }
+        let (mut build, mut fit) = (Build::new(join.clone(), budget, pair.level), Fit::Yes);
+        while fit == Fit::Yes
+            && let Some(batch) = right.next(cx).await?
+        {
+            fit = build.take(batch, cx).await?;
+        }
+        if fit == Fit::No {
+            let (stored, budget) = match pair.right {
+                Side::Stored(stored) => (stored, build.into_budget()),
+                Side::Node(_) => build.store(right, cx).await?,
+            };
+            return Ok(Pass::Blocks(Box::new(BlockNestedLoop::new(join, left, stored, budget))));
+        }
+        if let Some(kept) = &mut self.kept {
+            kept.right.retire(right.node_mut());
+        }
+        match build.finish().await? {
+            (table, None) if is_first => self.probe_whole_table(left, table, cx).await,
+            (table, divided) => Ok(Pass::Probe(Box::new(Probe::new(join, left, table, divided)))),
+        }
+    }
+
+    /// Starts the probe of a hash table that holds all right rows.
+    async fn probe_whole_table(
+        &mut self,
+        mut left: Source,
+        table: Table,
+        cx: &mut ExecCx<'_>,
+    ) -> SqlResult<Pass> {
+        if table.len() == 0 && matches!(self.join.kind, JoinKind::Inner | JoinKind::Semi) {
+            // No left row can match, so their keys are not evaluated.
+            left.close();
+        } else if let Some(kept) = &mut self.kept
+            && !self.is_on_demand
+            && kept.looks_up_left_rows(&self.join)
+        {
+            Box::pin(kept.narrow_left(&self.join, &mut left, &table, cx)).await?;
+        }
+        let mut probe = Box::new(Probe::new(self.join.clone(), left, table, None));
+        probe.has_all_right_rows = true;
+        Ok(Pass::Probe(probe))
+    }
+}
+
+/// Returns the partitioning level of a join's inputs. A join without keys cannot be partitioned, so it starts at the last.
+fn first_level(join: &Join) -> u32 {
+    if join.hash_keys.is_empty() { LEVELS } else { 0 }
 }
 
 /// Returns the largest number of left rows for which index lookups are preferred to a hash join.
@@ -252,34 +338,6 @@ pub(super) async fn lookup_threshold(lookup: &IndexLookupJoin) -> SqlResult<usiz
         LookupTarget::Catalog { max_rows, .. } => return Ok(LOOKUP_ROWS_MAX.min(*max_rows)),
     };
     Ok(usize::try_from(rows / ROWS_PER_LOOKUP).map_or(LOOKUP_ROWS_MAX, |few| few.min(LOOKUP_ROWS_MAX)))
-}
-
-/// Reads the right input and, depending on its size, starts a hash probe or a block nested loop.
-async fn begin(join: &Arc<Join>, mut pair: Pair, cx: &mut ExecCx<'_>) -> SqlResult<Pass> {
-    let budget = if join.hash_keys.is_empty() { budget(cx) } else { hash_budget_at(cx, pair.level) };
-    let block = budget.block_size();
-    let mut build = Build::new(join.clone(), budget, pair.level);
-    let mut right = pair.right.source(join.right_width, block);
-    let mut fit = Fit::Yes;
-    while fit == Fit::Yes
-        && let Some(batch) = right.next(cx).await?
-    {
-        fit = build.take(batch, cx).await?;
-    }
-    let mut left = pair.left.source(join.left_width, block);
-    if fit == Fit::Yes {
-        let (table, divided) = build.finish().await?;
-        // No left row can match, so their keys are not evaluated.
-        if table.len() == 0 && divided.is_none() && matches!(join.kind, JoinKind::Inner | JoinKind::Semi) {
-            left = Source::Node(Box::new(Node::One(true)));
-        }
-        return Ok(Pass::Probe(Box::new(Probe::new(join.clone(), left, table, divided))));
-    }
-    let (stored, budget) = match pair.right {
-        Side::Stored(stored) => (stored, build.into_budget()),
-        Side::Node(_) => build.store(right, cx).await?,
-    };
-    Ok(Pass::Blocks(Box::new(BlockNestedLoop::new(join.clone(), left, stored, budget))))
 }
 
 impl Side {

@@ -27,6 +27,8 @@ pub(super) struct Probe {
     table: Table,
     divided: Option<SpilledBuild>,
     partitions: Option<Partitions>,
+    /// Whether `table` holds the whole right input.
+    pub(super) has_all_right_rows: bool,
     /// The current batch of left rows.
     batch: RowBatch,
     /// The index in `batch` of the row that is probing.
@@ -64,6 +66,7 @@ impl Probe {
         let found = if join.kind == JoinKind::Full { vec![false; table.len()] } else { Vec::new() };
         Probe {
             scratch: join.scratch(),
+            has_all_right_rows: false,
             found,
             done: 0,
             join,
@@ -77,6 +80,10 @@ impl Probe {
             postponed: None,
             key: Vec::new(),
         }
+    }
+
+    pub(super) fn into_parts(self) -> (Source, Table) {
+        (self.left, self.table)
     }
 
     /// Returns the next batch of joined rows. With `is_on_demand`, it returns a partial batch instead of

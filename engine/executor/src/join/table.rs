@@ -1,12 +1,14 @@
 //! The in-memory hash table of a join. Rows with equal keys are returned in insertion order.
 
-use std::collections::HashMap;
 use std::collections::hash_map::{Entry, IntoIter};
+use std::collections::{HashMap, VecDeque};
 
 use foldhash::fast::RandomState;
+use sextant_catalog::RowBatch;
 use sextant_tables::spill::Budget;
 use sextant_values::Datum;
 
+use crate::node::BATCH;
 use crate::spill::row_size;
 
 /// The memory overhead per row, in bytes: a link to the next row and a match flag.
@@ -75,6 +77,22 @@ impl Table {
     /// Returns the index of the next row with the same key as row `n`.
     pub(super) fn after(&self, n: usize) -> Option<usize> {
         Some(self.next[n]).filter(|next| *next != END)
+    }
+
+    pub(super) fn keys(&self) -> impl Iterator<Item = &[u8]> {
+        self.chains.keys().map(Vec::as_slice)
+    }
+
+    /// Returns all rows, which have `width` columns, in insertion order.
+    pub(super) fn into_batches(self, width: usize) -> VecDeque<RowBatch> {
+        let mut batches = VecDeque::new();
+        for (n, row) in self.rows.into_iter().enumerate() {
+            if n.is_multiple_of(BATCH) {
+                batches.push_back(RowBatch::new(width));
+            }
+            batches[n / BATCH].push(row);
+        }
+        batches
     }
 
     /// Empties the table and returns a reader of the rows that have keys.

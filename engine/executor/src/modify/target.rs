@@ -186,7 +186,10 @@ impl TargetRowReader {
             TargetRowReader::Scan(scanner, seen) => {
                 let rows = match seen {
                     None => scanner.next_batch(cx).await?,
-                    Some(seen) => Box::pin(measured(seen, scanner.next_batch(cx))).await?,
+                    Some(seen) => {
+                        let mut cx = ExecCx { statistics: Some(&**seen), ..cx.reborrow() };
+                        Box::pin(measured(seen, scanner.next_batch(&mut cx))).await?
+                    }
                 };
                 ids.extend(scanner.batch_row_ids.iter().map(|id| Some((0, *id))));
                 Ok(rows)

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use sextant_catalog::{RowBatch, stored};
 use sextant_expr::{ColumnUse, Expr};
-use sextant_planner::Scan;
+use sextant_planner::{MethodAccess, Scan};
 use sextant_tables::table::RowId;
 use sextant_values::large::{Deferral, DeferredValue, LargeValueLocation, large_columns};
 use sextant_values::row::has_large_values;
@@ -68,6 +68,7 @@ pub(super) async fn decode_large(
         let passes = cx.is_true(&filter, out.row(out.len() - 1)).await;
         out.pop();
         if !passes? {
+            cx.count_removed(1);
             return Ok(None);
         }
     }
@@ -118,4 +119,24 @@ pub(crate) async fn decode_newest(
     row.extend(scan.outputs_row_id.then_some(Datum::Int8(id.0.cast_signed())));
     out.push(row);
     Ok(keep_last_if!(cx, &cx.eval_context(), &scan.filter, out))
+}
+
+/// Whether a candidate row of an index method fails the index conditions. Only EXPLAIN ANALYZE tests them apart from the filter, which
+/// decides about a row for which they raise an error.
+pub(super) async fn fails_recheck(
+    scan: &Scan,
+    access: &MethodAccess,
+    (id, bytes): (RowId, &[u8]),
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<bool> {
+    let mut cx = ExecCx { statistics: None, ..cx.reborrow() };
+    for (condition, _) in &access.conditions {
+        match decode(scan, Some(condition), id, bytes, &mut cx, &mut RowBatch::new(scan.width())).await {
+            Ok(Some(_)) => {}
+            Ok(None) => return Ok(true),
+            Err(error) if error.is_about_data() => break,
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(false)
 }

@@ -81,7 +81,7 @@ fn read(
     if !access.index.unique {
         out.reserve(FIRST_ROWS.min(entries_max));
     }
-    let of = (&scan.table.store, cx.snapshot);
+    let (of, mut removed) = ((&scan.table.store, cx.snapshot), 0);
     access.index.store.lookup_cached_up_to(of, &wanted, entries_max, &mut |id, bytes| {
         if has_large_values(bytes) {
             return None;
@@ -94,11 +94,13 @@ fn read(
             Some(filter) if has_key => filter.start_test(row, &eval).ok()?,
             _ => has_key,
         };
+        removed += usize::from(has_key && !passes);
         match passes {
             true => found(id),
             false => out.pop(),
         }
         Some(())
     })?;
+    cx.count_removed(removed);
     Some(out)
 }

@@ -7,33 +7,31 @@ mod method;
 pub(crate) mod prefetch;
 pub(crate) mod range;
 mod row_ids;
+mod sequential;
 mod skip;
 
 use std::sync::Arc;
 
 use btree::IndexState;
-use decode::{decode, decode_any, decode_large, decode_newest};
+use decode::{decode, decode_newest};
 use method::MethodScan;
 use range::ranges;
 use row_ids::RowIdScan;
+use sequential::Reading;
+pub(crate) use sequential::test_first_rows;
 use sextant_catalog::RowBatch;
 use sextant_expr::rel::RowLocking;
 use sextant_expr::{Expr, KeyCx};
 use sextant_pages::btree::{Direction, PositionHint};
-use sextant_planner::{AccessPath, IndexAccess, KeyValues, Scan};
-use sextant_session::session::debug_switches::ExecutionPathSwitch;
+use sextant_planner::{AccessPath, IndexAccess, KeyValues, NodeCounter, Scan};
 use sextant_tables::stats::RelationCounter;
 use sextant_tables::table::{RowId, TableScan};
-use sextant_tables::yielding::YieldCheck;
-use sextant_tables::{table, yielding};
-use sextant_values::row::has_large_values;
+use sextant_tables::yielding;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::lock::lock_row;
 use super::{EpqTuple, ExecCx};
-use crate::eval::keep_last_if;
 use crate::postponed_error::BatchStart;
-use crate::vectorized::{ROWS, VectorFilter, storage_pushdown};
 
 /// The number of rows in an index scan's first batch. Batches then grow up to `ROWS_MAX`, so little is wasted when few rows are
 /// needed.
@@ -79,26 +77,6 @@ enum State {
     Done,
 }
 
-/// The state of a sequential scan.
-struct Reading {
-    scan: TableScan,
-    /// The encoded rows of one or more leaf pages.
-    batch: table::RowBatch,
-    /// The number of rows of `batch` that have been consumed.
-    taken: usize,
-    sieve: VectorFilterState,
-    /// The row id ranges to scan after the current one, if only part of the table is read.
-    parts: std::vec::IntoIter<(RowId, RowId)>,
-}
-
-/// The state of a sequential scan's vectorized filter.
-enum VectorFilterState {
-    /// The filter is not compiled yet, because that pays off only from the second batch.
-    Later,
-    No,
-    Yes(Box<VectorFilter>),
-}
-
 /// Whether the transaction has locked a partitioned table for a query, but not the partition that `scan` reads.
 fn lacks_partition_lock(scan: &Scan, cx: &ExecCx<'_>) -> bool {
     use sextant_tables::txn::TableLock::{
@@ -131,13 +109,21 @@ impl Scanner {
         }
     }
 
+    /// Returns to the start, without any hints. The buffers are kept.
+    pub(super) fn rescan(&mut self) {
+        self.batch_row_ids.clear();
+        self.unlocked.clear();
+        (self.state, self.wanted) = (State::Start, None);
+        (self.first_rows, self.returned_row, self.row_limit) = (None, None, 0);
+    }
+
     /// Hints that the consumer discards rows that fail `condition`. Such rows may still be returned, because only sequential scans
     /// without row locking use the hint.
     pub(super) fn hint_filter(&mut self, condition: Expr) {
         if let State::Table(reading) = &mut self.state
             && self.scan.locking.is_none()
         {
-            reading.sieve = VectorFilterState::Later;
+            reading.compile_filter_again();
             self.wanted = Some(condition);
         }
     }
@@ -192,7 +178,7 @@ impl Scanner {
             None => State::Done,
             Some((from, end)) => {
                 let scan = TableScan::for_range(cx.snapshot.clone(), from, end);
-                State::Table(Box::new(Reading { parts, ..Reading::new(scan) }))
+                State::Table(Box::new(Reading::new(scan).followed_by(parts)))
             }
         };
     }
@@ -246,7 +232,7 @@ impl Scanner {
                 }
                 State::Table(reading) => {
                     yielding::yield_if_due().await;
-                    if reading.taken == reading.batch.len()
+                    if reading.is_used_up()
                         && !Box::pin(reading.next(&self.scan, self.wanted.as_ref(), cx)).await?
                     {
                         self.state = State::Done;
@@ -256,7 +242,7 @@ impl Scanner {
                     let most = self.first_rows.filter(|rows| *rows > 0).unwrap_or(usize::MAX);
                     let (began, mut rows) = (BatchStart::now(cx), RowBatch::new(self.scan.width()));
                     let taken =
-                        take(&self.scan, reading, (&mut self.batch_row_ids, &mut rows), most, cx).await;
+                        reading.take(&self.scan, (&mut self.batch_row_ids, &mut rows), most, cx).await;
                     if let Err(error) = taken {
                         rows.truncate(self.batch_row_ids.len());
                         self.state = State::Failed(began.postpone(error, &rows, cx)?);
@@ -367,6 +353,9 @@ async fn start(
     }
     let few =
         matches!(scan.access, AccessPath::Adaptive(..)) && Box::pin(prefers_lookups(scan, &keys)).await?;
+    if !few && !matches!(scan.access, AccessPath::Table | AccessPath::Index(_)) {
+        cx.count(NodeCounter::Fallbacks, 1);
+    }
     let Some(access) = index(scan, few) else {
         return Ok(State::Table(Box::new(Reading::new(TableScan::new(cx.snapshot.clone())))));
     };
@@ -438,6 +427,13 @@ async fn fetch_row(
         return Ok(None);
     }
     scan.table.store.stats.table.add(RelationCounter::RowsFetched, 1);
+    if cx.statistics.is_some()
+        && let AccessPath::Method(access) = &scan.access
+        && Box::pin(decode::fails_recheck(scan, access, (id, &bytes[..]), cx)).await?
+    {
+        cx.count(NodeCounter::RemovedByRecheck, 1);
+        return Ok(None);
+    }
     decode(scan, scan.filter.as_ref(), id, bytes, cx, out).await
 }
 
@@ -455,89 +451,6 @@ async fn epq_row(scan: &Scan, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>
     Ok(decode_newest(scan, *id, bytes, cx, &mut out).await?.then_some(out))
 }
 
-/// Decodes buffered rows until they run out, `most` have passed, the limit for out-of-line values is reached or
-/// the time slice ends.
-async fn take(
-    scan: &Scan,
-    reading: &mut Reading,
-    (ids, out): (&mut Vec<RowId>, &mut RowBatch),
-    most: usize,
-    cx: &mut ExecCx<'_>,
-) -> SqlResult<()> {
-    ids.clear();
-    if take_sifted(scan, reading, ids, out)? {
-        return Ok(());
-    }
-    if scan.filter.is_none() {
-        out.reserve(most.min(reading.batch.len() - reading.taken));
-    }
-    let (eval, mut pace, mut fetched) = (cx.eval_context(), YieldCheck::default(), 0);
-    while reading.taken < reading.batch.len()
-        && out.len() < most
-        && fetched < FETCH_MAX
-        && !pace.should_yield()
-    {
-        let (id, bytes) = reading.batch.get(reading.taken);
-        reading.taken += 1;
-        let passes = if has_large_values(bytes) {
-            let len = Box::pin(decode_large(scan, scan.filter.as_ref(), id, bytes, cx, out)).await?;
-            fetched += len.unwrap_or(0);
-            len.is_some()
-        } else {
-            out.push_with(|data| decode_any(scan, id, bytes, data))?;
-            keep_last_if!(cx, &eval, &scan.filter, out)
-        };
-        if passes {
-            ids.push(id);
-        }
-    }
-    Ok(())
-}
-
-/// Tests the first rows of a sequential scan, which runs the subqueries that they need. Returns whether any of
-/// them passes.
-pub(crate) async fn test_first_rows(scan: &Scan, cx: &mut ExecCx<'_>) -> SqlResult<bool> {
-    let (mut reading, mut ids) = (Reading::new(TableScan::new(cx.snapshot.clone())), Vec::new());
-    reading.scan.next_rows(&scan.table.store, &mut reading.batch, ROWS).await?;
-    let mut has_passed = false;
-    while reading.taken < reading.batch.len() && (!has_passed || has_pending_subquery(scan, cx)) {
-        yielding::yield_if_due().await;
-        take(scan, &mut reading, (&mut ids, &mut RowBatch::new(scan.width())), FIRST_ROWS, cx).await?;
-        has_passed |= !ids.is_empty();
-    }
-    Ok(has_passed)
-}
-
-fn has_pending_subquery(scan: &Scan, cx: &ExecCx<'_>) -> bool {
-    scan.filter.as_ref().is_some_and(|filter| filter.has_pending_subquery(cx.subquery_results))
-}
-
-/// Applies the vectorized filter to the next rows and decodes those that pass. Returns false if the rows must be filtered one at a
-/// time instead.
-fn take_sifted(
-    scan: &Scan,
-    reading: &mut Reading,
-    ids: &mut Vec<RowId>,
-    out: &mut RowBatch,
-) -> SqlResult<bool> {
-    let VectorFilterState::Yes(sieve) = &reading.sieve else { return Ok(false) };
-    let Some((passing, end)) = sieve.passing(scan, &reading.batch, reading.taken) else {
-        return Ok(false);
-    };
-    // Out-of-line values need asynchronous fetches, which the row-at-a-time path performs.
-    if passing.iter().any(|n| has_large_values(reading.batch.get(*n as usize).1)) {
-        return Ok(false);
-    }
-    out.reserve(passing.len());
-    for n in passing {
-        let (id, bytes) = reading.batch.get(n as usize);
-        out.push_with(|data| decode_any(scan, id, bytes, data))?;
-        ids.push(id);
-    }
-    reading.taken = end;
-    Ok(true)
-}
-
 /// Locks a row and decodes its newest version, if it still passes the filter.
 async fn lock(
     scan: &Scan,
@@ -552,43 +465,5 @@ async fn lock(
         // This version has passed the filter.
         Some(false) => Ok(decode(scan, None, id, bytes, cx, out).await?.is_some()),
         None => Ok(false),
-    }
-}
-
-impl Reading {
-    fn new(scan: TableScan) -> Reading {
-        let (batch, parts) = (table::RowBatch::new(), Vec::new().into_iter());
-        Reading { scan, batch, taken: 0, sieve: VectorFilterState::Later, parts }
-    }
-
-    /// Configures the table scan with the filter and columns to push down to storage nodes.
-    fn select(&mut self, scan: &Scan, cx: &ExecCx<'_>) {
-        let is_forced = cx.ctx.execution_paths().storage_filters == ExecutionPathSwitch::Force;
-        self.scan.offer_or_force_pushdown(is_forced, || storage_pushdown(scan, cx));
-    }
-
-    /// Buffers the next rows. The first call reads only one leaf, because a few rows may be enough.
-    async fn next(&mut self, scan: &Scan, wanted: Option<&Expr>, cx: &ExecCx<'_>) -> SqlResult<bool> {
-        self.taken = 0;
-        let is_worth_it = match cx.ctx.execution_paths().vectorized {
-            ExecutionPathSwitch::Auto => !self.batch.is_empty(),
-            ExecutionPathSwitch::Force => true,
-            ExecutionPathSwitch::Off => false,
-        };
-        // A filter can be compiled once a row has needed its subqueries.
-        let is_pending = has_pending_subquery(scan, cx);
-        if is_worth_it && !is_pending && matches!(self.sieve, VectorFilterState::Later) {
-            let sieve = VectorFilter::new(scan, wanted, &cx.eval_context());
-            self.sieve = sieve.map_or(VectorFilterState::No, |sieve| VectorFilterState::Yes(Box::new(sieve)));
-        }
-        if !(is_pending && self.batch.is_empty()) {
-            self.select(scan, cx);
-        }
-        let enough = if matches!(self.sieve, VectorFilterState::Yes(_)) { ROWS } else { 1 };
-        while !self.scan.next_rows(&scan.table.store, &mut self.batch, enough).await? {
-            let Some((from, end)) = self.parts.next() else { return Ok(false) };
-            self.scan = TableScan::for_range(cx.snapshot.clone(), from, end);
-        }
-        Ok(true)
     }
 }

@@ -84,7 +84,7 @@ impl VectorAggregation {
         let budget = hash_budget(cx);
         let budget = budget.divided_by((budget.limit() / tree::MEMORY_MIN).clamp(1, workers.count()));
         let new_sink = || PartialAggregation::new(&self, budget.empty_with_same_limit(), is_ordered);
-        let (driven, work) = Work::of(drive(pipeline, &workers, new_sink, cx)).await;
+        let (driven, work) = Work::of(drive(pipeline, (&workers, None), new_sink, cx)).await;
         let Driven { pipeline, sinks, gaps, stage_rows } = driven?;
         let is_complete = gaps.is_empty();
         if !is_complete {

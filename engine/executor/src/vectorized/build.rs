@@ -69,7 +69,7 @@ async fn choose_method(mut pipeline: Pipeline, left: &mut Node, cx: &ExecCx<'_>)
         return Ok(Method::Lookups(Some(pipeline)));
     }
     // All rows of an unfiltered table are probably too many, so they are only counted.
-    let is_filtered = pipeline.scan.filter.is_some() || pipeline.has_built_join();
+    let is_filtered = pipeline.is_filtered();
     let outputs = outputs(&pipeline, &given, &cx.eval_context()).filter(|_| is_filtered);
     let rows = gather(pipeline, outputs.clone().unwrap_or_default(), Some(few), cx).await?;
     Ok(if rows.found > few {
@@ -82,25 +82,39 @@ async fn choose_method(mut pipeline: Pipeline, left: &mut Node, cx: &ExecCx<'_>)
     })
 }
 
-/// Computes the rows of a right input with a pipeline of its own, if it has joins or a filter that workers can share.
-fn run_ahead<'a>(node: &'a mut Node, cx: &'a mut ExecCx<'_>) -> BoxFuture<'a, SqlResult<()>> {
+/// Computes the rows of `node`, all of which its consumer reads, with a pipeline if it has joins or a filter that workers can share.
+/// Projections and filters that the pipeline cannot compute stay in the row executor.
+pub(crate) fn run_ahead<'a>(node: &'a mut Node, cx: &'a mut ExecCx<'_>) -> BoxFuture<'a, SqlResult<()>> {
     Box::pin(async move {
         sextant_resources::check_stack()?;
-        if !tree::is_worthwhile(node, cx).await? {
+        if !tree::is_worthwhile(node, cx).await?
+            || !(tree::has_join(node) || can_share_filter(node, cx).await?)
+        {
             return Ok(());
         }
         super::run_needed_subqueries(node, None, cx).await?;
-        let Some((pipeline, given)) = tree::pipeline(node, cx) else { return Ok(()) };
-        let Some(outputs) = outputs(&pipeline, &given, &cx.eval_context()) else { return Ok(()) };
-        let is_parallel =
-            Parallelism::of(pipeline.scan.table.store.max_stored_rows().await?, cx) != Parallelism::NONE;
-        if (pipeline.join_count() > 0 || is_parallel && pipeline.scan.filter.is_some())
-            && let Some(pipeline) = build_hash_tables(pipeline, node, cx).await?
-        {
+        let compiled = tree::pipeline(node, cx).and_then(|(pipeline, given)| {
+            outputs(&pipeline, &given, &cx.eval_context()).map(|outputs| (pipeline, outputs))
+        });
+        let Some((pipeline, outputs)) = compiled else {
+            return match node.bare_mut() {
+                Node::Project(projection) => run_ahead(projection.input_mut(), cx).await,
+                Node::Filter(input, _) => run_ahead(input, cx).await,
+                _ => Ok(()),
+            };
+        };
+        if let Some(pipeline) = build_hash_tables(pipeline, node, cx).await? {
             gather(pipeline, outputs, None, cx).await?.replace(node, cx);
         }
         Ok(())
     })
+}
+
+/// Whether the scan below `node` has a filter, and enough rows for several workers.
+async fn can_share_filter(node: &mut Node, cx: &ExecCx<'_>) -> SqlResult<bool> {
+    let filtered = node.scanner().map(|scanner| scanner.scan()).filter(|scan| scan.filter.is_some());
+    let Some(table) = filtered.map(|scan| scan.table.clone()) else { return Ok(false) };
+    Ok(Parallelism::of(table.store.max_stored_rows().await?, cx) != Parallelism::NONE)
 }
 
 /// Loads a right input into its hash table. Returns false if the rows do not fit or are unsupported, together with any rows that

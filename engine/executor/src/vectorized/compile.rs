@@ -95,6 +95,7 @@ impl Compiler<'_> {
             let ty = match expr {
                 Expr::Call(call) => call.result_type,
                 Expr::Cast(cast) => cast.target_type,
+                Expr::Routine(call) if !call.callee.for_each_element => call.callee.result_type,
                 Expr::MinMax(_, ty, _) => *ty,
                 _ => return None,
             };
@@ -119,13 +120,13 @@ impl Compiler<'_> {
                 _ => Some((VectorExpr::IsNull(*not, self.presence(of)?.into()), SqlType::BOOL)),
             },
             Expr::In(needle, list, ty, not) => self.members(needle, list, *ty, *not),
+            Expr::InSubquery(needle, n, ty, not) => {
+                let set = self.eval.subquery_values(*n).ok().filter(|set| !set.has_null())?;
+                self.members_among(needle, set.retained_values()?, *ty, *not)
+            }
             Expr::Quantified(of) => {
                 let (ty, array) = (of.membership_test_type()?, self.fixed(&of.array)?);
-                // For an empty array, the result is not NULL even if the operand is.
-                let items = Some(&array.as_array()?.items)
-                    .filter(|items| (1..=self.list_max()).contains(&items.len()))?;
-                let list: Vec<Expr> = items.iter().cloned().map(Expr::Const).collect();
-                self.members(&of.left_operand, &list, ty, of.requires_all)
+                self.members_among(&of.left_operand, &array.as_array()?.items, ty, of.requires_all)
             }
             Expr::Case(whens, otherwise) => self.case(whens, otherwise),
             Expr::Cast(cast) if !expr.is_runtime_constant() => self.cast(cast),
@@ -235,6 +236,16 @@ impl Compiler<'_> {
         }
         let (code, of) = self.any(expr)?;
         (is_text(of) && (of.oid == oids::BPCHAR) == padded).then_some(code)
+    }
+
+    /// Compiles a membership test in the values of an array or a subquery.
+    fn members_among(&self, needle: &Expr, items: &[Datum], ty: SqlType, not: bool) -> Option<Compiled> {
+        // Without any value, the result is not NULL even if the operand is.
+        if !(1..=self.list_max()).contains(&items.len()) {
+            return None;
+        }
+        let list: Vec<Expr> = items.iter().cloned().map(Expr::Const).collect();
+        self.members(needle, &list, ty, not)
     }
 
     fn members(&self, needle: &Expr, list: &[Expr], ty: SqlType, not: bool) -> Option<Compiled> {

@@ -15,7 +15,7 @@ use sextant_values::{SqlError, SqlResult};
 use super::datums::TextArena;
 use super::eval::Chunk;
 use super::parallel::Workers;
-use super::{Pipeline, ROWS, VectorResult};
+use super::{Pipeline, ROWS, VectorResult, count_omitted_rows};
 use crate::ExecCx;
 
 /// The maximum number of row ids in a range. At the start of each range, a worker waits for uncached pages.
@@ -52,7 +52,7 @@ pub(super) struct Driven<S> {
     pub(super) stage_rows: StageRows,
 }
 
-/// The rows that each stage of a pipeline has produced outside the gaps, by the first row id of each worker's range.
+/// The rows that each stage of a pipeline has removed and produced outside the gaps, by the first row id of each worker's range.
 #[derive(Default)]
 pub(super) struct StageRows(Vec<(RowId, Vec<u64>)>);
 
@@ -72,6 +72,10 @@ struct Shared {
     pipeline: Pipeline,
     snapshot: Snapshot,
     storage_filters: ExecutionPathSwitch,
+    /// Whether the rows that storage nodes filter out are counted.
+    is_instrumented: bool,
+    /// The first row of a single worker that does not read the whole table.
+    resume_at: Option<RowId>,
     /// The first row id that no worker has claimed.
     next: AtomicU64,
     /// One past the table's last row id.
@@ -82,10 +86,10 @@ struct Shared {
     stops: AtomicBool,
 }
 
-/// Runs a pipeline over all rows of its table.
+/// Runs a pipeline over all rows of its table or, with a single worker, over those from `resume_at` on.
 pub(super) async fn drive<S: Sink>(
     pipeline: Pipeline,
-    workers: &Workers,
+    (workers, resume_at): (&Workers, Option<RowId>),
     new_sink: impl Fn() -> S,
     cx: &ExecCx<'_>,
 ) -> SqlResult<Driven<S>> {
@@ -97,6 +101,8 @@ pub(super) async fn drive<S: Sink>(
         pipeline,
         snapshot: cx.snapshot.clone(),
         storage_filters: cx.ctx.execution_paths().storage_filters,
+        is_instrumented: cx.statistics.is_some(),
+        resume_at,
         // Each worker starts with a preassigned range.
         next: AtomicU64::new(1 + count * piece),
         end: ids + 1,
@@ -153,7 +159,13 @@ impl<S: Sink> Worker<S> {
     /// Reads one range after another from the row id `first` on, or else the whole table.
     async fn work(mut self, shared: Arc<Shared>, first: Option<u64>) -> SqlResult<Worker<S>> {
         let (mut scan, mut batch) = (TableScan::new(shared.snapshot.clone()), RowBatch::new());
+        if shared.is_instrumented {
+            count_omitted_rows(&shared.pipeline.scan, &mut scan);
+        }
         let Some(mut from) = first else {
+            if let Some(from) = shared.resume_at {
+                scan.set_range(from, RowId(u64::MAX));
+            }
             // Only a scan without a range takes the predicate lock of a serializable transaction.
             self.read(&shared, &mut scan, &mut batch, RowId(u64::MAX)).await?;
             self.stage_rows.0.push((RowId(0), std::mem::take(&mut self.counts)));
@@ -193,6 +205,7 @@ impl<S: Sink> Worker<S> {
             if !scan.next_rows(&pipeline.scan.table.store, batch, ROWS * 3 / 4).await? {
                 return Ok(());
             }
+            add_counts(&mut self.counts, &[scan.take_omitted_rows() as u64]);
             let mut at = 0;
             while let Some(first) = batch.id(at) {
                 if shared.stops.load(Relaxed) || !self.sink.make_room(shared.has_gaps.load(Relaxed)).await? {

@@ -15,6 +15,7 @@ use super::vector::{Values, Vector, VectorKind, VectorRef, either, place};
 use super::{RowFallback, VectorResult};
 
 /// The rows of a batch that have passed the filters so far, and the columns loaded for them.
+#[derive(Clone)]
 pub(super) struct Chunk<'a> {
     pub(super) rows: Rows<'a>,
     /// The positions of these rows in the batch.
@@ -24,6 +25,7 @@ pub(super) struct Chunk<'a> {
 }
 
 /// The right rows that a join matched to the rows of a chunk.
+#[derive(Clone)]
 pub(super) struct Joined<'a> {
     /// The pipeline's column number for the first right column.
     pub(super) first: usize,
@@ -104,6 +106,22 @@ impl<'a> Chunk<'a> {
         let mut subset = Chunk { rows: self.rows, picked: self.picked.clone(), columns, joined: Vec::new() };
         subset.pick(kept);
         subset
+    }
+
+    /// Returns the positions of the pairs that pass `condition`. A pair is the row at one of `places` and its row of `right`.
+    pub(super) fn passing_pairs(
+        &self,
+        (places, right): (&[u32], Joined<'a>),
+        condition: &'a VectorExpr,
+    ) -> VectorResult<Vec<u32>> {
+        // The positions follow the rows as if they were those of one more join, to which no column belongs.
+        let positions =
+            Joined { first: usize::MAX, held: right.held, rows: (0..places.len() as u32).collect() };
+        let mut pairs = self.clone();
+        pairs.join(places, Some(right));
+        pairs.joined.push(positions);
+        pairs.sift(condition)?;
+        Ok(pairs.joined.pop().map(|positions| positions.rows).unwrap_or_default())
     }
 
     /// Keeps only the rows at `places`, and attaches the right rows that they matched.

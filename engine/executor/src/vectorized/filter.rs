@@ -19,35 +19,59 @@ pub(super) fn columns_of(scan: &Scan) -> Vec<PipelineColumn> {
 
 /// A scan filter compiled for vectorized evaluation.
 pub(crate) struct VectorFilter {
-    condition: VectorExpr,
+    /// The leading conditions of the filter, as far as they can be vectorized.
+    conditions: Vec<VectorExpr>,
+    /// The condition that the consumer has hinted at.
+    wanted: Option<VectorExpr>,
+    /// Whether the filter has further conditions, for which the row executor must test the passing rows.
+    pub(crate) is_partial: bool,
+}
+
+/// The result of filtering a chunk.
+pub(crate) struct Sifted {
+    /// The positions of the passing rows in the batch.
+    pub(crate) passing: Vec<u32>,
+    /// The number of rows that the scan's own conditions removed.
+    pub(crate) removed: usize,
+    /// The position after the chunk.
+    pub(crate) end: usize,
 }
 
 impl VectorFilter {
     /// Compiles a scan's filter together with the optional hint `wanted`. Returns `None` if there is nothing to compile, or if the
-    /// filter cannot be vectorized.
+    /// filter's first condition cannot be vectorized.
     pub(crate) fn new(scan: &Scan, wanted: Option<&Expr>, eval: &EvalCx<'_>) -> Option<VectorFilter> {
         let columns = columns_of(scan);
         let code = |expr: &Expr| Compiler { columns: &columns, eval, is_exhaustive: false }.condition(expr);
-        let filter = scan.filter.as_ref();
-        let condition = match (filter.map(code), wanted.and_then(code)) {
-            // If the filter cannot be vectorized, do not apply the hint either: the filter must see every row, because it may
-            // raise an error for any of them.
-            (Some(None), _) | (None, None) => return None,
-            (Some(Some(filter)), Some(wanted)) => VectorExpr::All(vec![filter, wanted]),
-            (Some(Some(one)), None) | (None, Some(one)) => one,
+        let parts = match &scan.filter {
+            Some(Expr::And(parts)) => &parts[..],
+            other => other.as_slice(),
         };
-        Some(VectorFilter { condition })
+        let conditions: Vec<VectorExpr> = parts.iter().map_while(code).collect();
+        let is_partial = conditions.len() < parts.len();
+        // The hint must not hide a row from the remaining conditions, which may raise an error for it.
+        let wanted = wanted.filter(|_| !is_partial).and_then(code);
+        (!conditions.is_empty() || wanted.is_some()).then_some(VectorFilter {
+            conditions,
+            wanted,
+            is_partial,
+        })
     }
 
-    /// Filters the next chunk of a batch. Returns the positions of the passing rows and the end of the chunk, or `None` if the row
-    /// executor must filter these rows.
-    pub(crate) fn passing(&self, scan: &Scan, batch: &RowBatch, from: usize) -> Option<(Vec<u32>, usize)> {
+    /// Filters the next chunk of a batch. Returns `None` if the row executor must filter these rows.
+    pub(crate) fn apply(&self, scan: &Scan, batch: &RowBatch, from: usize) -> Option<Sifted> {
         #[cfg(feature = "testing")]
         super::counters::VECTORIZED_BATCHES.set(super::counters::VECTORIZED_BATCHES.get() + 1);
         let rows = Rows { batch, layout: &scan.table.layout, texts: &TextArena::default() };
         let mut chunk = Chunk::new(rows, from, ROWS);
-        let end = from + chunk.len();
-        chunk.sift(&self.condition).ok()?;
-        Some((chunk.picked, end))
+        let tested = chunk.len();
+        for condition in &self.conditions {
+            chunk.sift(condition).ok()?;
+        }
+        let removed = tested - chunk.len();
+        if let Some(wanted) = &self.wanted {
+            chunk.sift(wanted).ok()?;
+        }
+        Some(Sifted { passing: chunk.picked, removed, end: from + tested })
     }
 }

@@ -1,5 +1,6 @@
 //! Runs a pipeline ahead of a consumer that needs rows, such as a hash table or index lookups. The rows keep the order of a serial
-//! scan. Once memory is full or a chunk falls back, the row executor produces the remaining rows.
+//! scan. When memory is full, the pipeline pauses until the consumer has taken them. Once a chunk falls back, the row executor
+//! produces the remaining rows.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -10,7 +11,7 @@ use sextant_catalog::RowBatch;
 use sextant_expr::{EvalCx, Expr};
 use sextant_planner::Work;
 use sextant_tables::table::RowId;
-use sextant_values::{Datum, SqlResult};
+use sextant_values::{Datum, SqlError, SqlResult};
 
 use super::code::Typed;
 use super::drive::{Driven, Sink, drive};
@@ -20,6 +21,9 @@ use super::{Pipeline, RowFallback, VectorResult, tree};
 use crate::ExecCx;
 use crate::node::Node;
 use crate::spill::{hash_budget, row_size};
+
+/// A resumed pipeline pauses after this many bytes of rows, so that they are still in the CPU cache for the consumer.
+const RESUMED_BYTES: usize = 2 << 20;
 
 /// The output columns of a pipeline, with `None` for those that are always NULL.
 pub(super) type Outputs = Arc<[Option<Typed>]>;
@@ -42,6 +46,9 @@ pub(super) fn outputs(pipeline: &Pipeline, given: &[Expr], eval: &EvalCx<'_>) ->
 /// The first rows of a pipeline.
 pub(super) struct Gathered {
     pub(super) pipeline: Pipeline,
+    outputs: Outputs,
+    /// Whether the pipeline paused because memory was full, and can resume at `rest`.
+    can_resume: bool,
     batches: VecDeque<RowBatch>,
     /// The id of the first table row that has not been processed.
     pub(super) rest: Option<RowId>,
@@ -60,9 +67,21 @@ pub(super) async fn gather(
     most: Option<usize>,
     cx: &ExecCx<'_>,
 ) -> SqlResult<Gathered> {
+    gather_from(pipeline, outputs, (most, None), cx).await
+}
+
+/// Like [`gather`], from the row `resume_at` on. A pipeline that has filled the memory once continues with one worker, because its consumer
+/// then does most of the work.
+async fn gather_from(
+    pipeline: Pipeline,
+    outputs: Outputs,
+    (most, resume_at): (Option<usize>, Option<RowId>),
+    cx: &ExecCx<'_>,
+) -> SqlResult<Gathered> {
     let rows = pipeline.scan.table.store.max_stored_rows().await?;
-    let workers = Parallelism::of(rows, cx).reserve();
-    let (room, found) = (hash_budget(cx).limit() / workers.count(), Arc::<AtomicUsize>::default());
+    let workers = if resume_at.is_some() { Parallelism::NONE } else { Parallelism::of(rows, cx) }.reserve();
+    let limit = hash_budget(cx).limit().min(if resume_at.is_some() { RESUMED_BYTES } else { usize::MAX });
+    let (room, found) = (limit / workers.count(), Arc::<AtomicUsize>::default());
     let new_sink = || RowSink {
         outputs: outputs.clone(),
         batches: Vec::new(),
@@ -71,9 +90,10 @@ pub(super) async fn gather(
         found: found.clone(),
         most,
     };
-    let (driven, work) = Work::of(drive(pipeline, &workers, new_sink, cx)).await;
+    let (driven, work) = Work::of(drive(pipeline, (&workers, resume_at), new_sink, cx)).await;
     let Driven { pipeline, sinks, gaps, stage_rows } = driven?;
     let rest = gaps.iter().map(|(from, _)| *from).chain(sinks.iter().filter_map(|sink| sink.dropped)).min();
+    let can_resume = most.is_none() && rest != resume_at && sinks.iter().any(|sink| sink.room == 0);
     let is_kept = |id: RowId| rest.is_none_or(|rest| id < rest);
     let mut batches: Vec<_> =
         sinks.into_iter().flat_map(|sink| sink.batches).filter(|(id, _)| is_kept(*id)).collect();
@@ -82,6 +102,8 @@ pub(super) async fn gather(
     let stage_rows = stage_rows.before(rest);
     Ok(Gathered {
         pipeline,
+        outputs,
+        can_resume,
         batches,
         rest,
         found: found.load(Relaxed),
@@ -96,14 +118,42 @@ impl Gathered {
     pub(super) fn replace(self, node: &mut Node, cx: &ExecCx<'_>) {
         tree::record(tree::statistics(node), self.work, &self.stage_rows, self.workers);
         let mut input = std::mem::replace(node, Node::One(true));
-        let rest = self.rest.map(|rest| {
-            tree::restore(self.pipeline, &mut input);
-            if let Some(scanner) = input.scanner() {
-                scanner.read_parts(vec![(rest, RowId(u64::MAX))], cx);
+        let rest = match self.rest {
+            None => Node::Spent(Box::new(input)),
+            Some(rest) if self.can_resume => {
+                let paused =
+                    PausedPipeline { pipeline: Some(self.pipeline), outputs: self.outputs, rest, input };
+                Node::PausedPipeline(Box::new(paused))
             }
-            Box::new(input)
-        });
-        *node = Node::ReadAhead(self.batches, rest);
+            Some(rest) => {
+                tree::restore(self.pipeline, &mut input);
+                if let Some(scanner) = input.scanner() {
+                    scanner.read_parts(vec![(rest, RowId(u64::MAX))], cx);
+                }
+                input
+            }
+        };
+        *node = Node::ReadAhead(self.batches, Some(Box::new(rest)));
+    }
+}
+
+/// The executor node for the remaining rows of a pipeline that has filled its memory.
+pub struct PausedPipeline {
+    /// The pipeline, until it resumes.
+    pipeline: Option<Pipeline>,
+    outputs: Outputs,
+    rest: RowId,
+    /// The tree from which the pipeline was made, or after resuming, the node for the remaining rows.
+    input: Node,
+}
+
+impl PausedPipeline {
+    /// Runs the pipeline until it pauses again, and returns the node for all remaining rows.
+    pub(crate) async fn resume(&mut self, cx: &ExecCx<'_>) -> SqlResult<Node> {
+        let lost = || SqlError::internal("a vectorized pipeline was resumed after an error");
+        let (pipeline, outputs) = (self.pipeline.take().ok_or_else(lost)?, self.outputs.clone());
+        gather_from(pipeline, outputs, (None, Some(self.rest)), cx).await?.replace(&mut self.input, cx);
+        Ok(std::mem::replace(&mut self.input, Node::One(true)))
     }
 }
 

@@ -30,6 +30,11 @@ pub(crate) enum PipelineColumn {
     Used(SqlType),
 }
 
+impl PipelineColumn {
+    /// A column whose type is not known. Its values are held as `Datum`s, and may be composite.
+    pub(super) const OPAQUE: PipelineColumn = PipelineColumn::Used(SqlType::RECORD);
+}
+
 /// The values of one column for all right rows.
 struct Column {
     ty: SqlType,
@@ -41,6 +46,8 @@ struct Column {
     texts: Vec<u8>,
     /// The end offset of each value in `texts`.
     ends: Vec<u32>,
+    /// The memory that `Datum`s own, in bytes.
+    heap_bytes: usize,
 }
 
 /// A columnar hash table of a join's right rows.
@@ -75,17 +82,17 @@ impl Key<'_> {
 }
 
 impl Column {
-    fn new(ty: SqlType) -> Option<Column> {
-        let kind = VectorKind::of_column(ty)?;
+    fn new(ty: SqlType) -> Column {
+        let kind = VectorKind::of_column(ty).unwrap_or(VectorKind::Datum);
         let values = match kind {
             VectorKind::Int => Values::Ints(Vec::new()),
             VectorKind::Float => Values::Floats(Vec::new()),
             VectorKind::Bool => Values::Bools(Vec::new()),
             VectorKind::Decimal => Values::Decimals(Decimals::default()),
             VectorKind::Text | VectorKind::NullFlagOnly => Values::NullFlagOnly,
-            VectorKind::Datum => return None,
+            VectorKind::Datum => Values::Datums(Vec::new()),
         };
-        Some(Column { ty, kind, values, nulls: Vec::new(), texts: Vec::new(), ends: Vec::new() })
+        Column { ty, kind, values, nulls: Vec::new(), texts: Vec::new(), ends: Vec::new(), heap_bytes: 0 }
     }
 
     /// Appends the value of row `n`.
@@ -113,7 +120,12 @@ impl Column {
                 let Datum::Numeric(value) = value else { return Err(RowFallback) };
                 values.push_numeric(value)?;
             }
-            Values::Texts(_) | Values::Datums(_) | Values::NullFlagOnly => {
+            Values::Datums(_) if matches!(value, Datum::Large(_)) => return Err(RowFallback),
+            Values::Datums(values) => {
+                self.heap_bytes += value.heap_bytes();
+                values.push(value.clone());
+            }
+            Values::Texts(_) | Values::NullFlagOnly => {
                 match value {
                     Datum::Text(text) => {
                         self.texts.extend_from_slice(bare(text, self.ty.is_bpchar_or_citext()))
@@ -143,7 +155,8 @@ impl Column {
                     values.display_scale.truncate(len.max(1));
                 }
             }
-            Values::Texts(_) | Values::Datums(_) | Values::NullFlagOnly => {
+            Values::Datums(values) => values.truncate(len),
+            Values::Texts(_) | Values::NullFlagOnly => {
                 self.ends.truncate(len);
                 self.texts.truncate(self.ends.last().map_or(0, |end| *end as usize));
             }
@@ -162,8 +175,8 @@ impl Column {
 
     /// Returns the values of the given rows as a vector, with NULL for `NONE`.
     fn gather(&self, rows: &[u32]) -> Vector<'_> {
-        fn some<T: Copy + Default>(values: &[T], rows: &[u32]) -> Vec<T> {
-            rows.iter().map(|row| values.get(*row as usize).copied().unwrap_or_default()).collect()
+        fn some<T: Clone + Default>(values: &[T], rows: &[u32]) -> Vec<T> {
+            rows.iter().map(|row| values.get(*row as usize).cloned().unwrap_or_default()).collect()
         }
         let values = match &self.values {
             Values::Ints(values) => Values::Ints(some(values, rows)),
@@ -178,7 +191,8 @@ impl Column {
                     some(&values.display_scale, rows)
                 },
             }),
-            Values::Texts(_) | Values::Datums(_) | Values::NullFlagOnly => Values::Texts(
+            Values::Datums(values) => Values::Datums(some(values, rows)),
+            Values::Texts(_) | Values::NullFlagOnly => Values::Texts(
                 rows.iter()
                     .map(|row| if *row == NONE { &[][..] } else { self.text(*row as usize) })
                     .collect(),
@@ -201,13 +215,13 @@ impl Column {
 }
 
 impl ColumnarJoinTable {
-    /// Creates an empty table with these columns. Returns `None` if a column's type cannot be vectorized.
-    pub(super) fn new(types: &[PipelineColumn]) -> Option<ColumnarJoinTable> {
+    /// Creates an empty table with these columns.
+    pub(super) fn new(types: &[PipelineColumn]) -> ColumnarJoinTable {
         let columns = types.iter().map(|typed| match typed {
-            PipelineColumn::Unused => Some(None),
-            PipelineColumn::Used(ty) => Column::new(*ty).map(Some),
+            PipelineColumn::Unused => None,
+            PipelineColumn::Used(ty) => Some(Column::new(*ty)),
         });
-        Some(ColumnarJoinTable { columns: columns.collect::<Option<_>>()?, ..ColumnarJoinTable::default() })
+        ColumnarJoinTable { columns: columns.collect(), ..ColumnarJoinTable::default() }
     }
 
     pub(super) fn len(&self) -> usize {
@@ -224,7 +238,7 @@ impl ColumnarJoinTable {
                 VectorKind::Datum => size_of::<Datum>(),
                 VectorKind::Bool | VectorKind::NullFlagOnly => 1,
             };
-            self.len * each + column.texts.len() + column.nulls.len()
+            self.len * each + column.texts.len() + column.nulls.len() + column.heap_bytes
         };
         let values: usize = self.columns.iter().flatten().map(of_column).sum();
         values + self.len * ROW + self.key_bytes.len() + size_of_val(&self.key_ends[..])

@@ -22,7 +22,7 @@
 //! | `calls`, `totals`, `sums` | aggregate calls and their accumulators |
 //! | `groups`, `codec` | tables of groups, which can be merged and spilled |
 //! | `join_table`, `build`, `probe` | the hash table of a join, filling it, and probing it |
-//! | `pipeline` | a scan with joins |
+//! | `pipeline` | a scan with filters and joins |
 //! | `tree` | converting a tree of executor nodes to a pipeline |
 //! | `subqueries` | running the subqueries whose results a pipeline needs |
 //! | `parallel`, `drive` | parallel workers, and running a pipeline on them |
@@ -69,12 +69,14 @@ pub(super) mod tree;
 mod vector;
 
 pub(super) use aggregate::VectorAggregation;
+pub(super) use build::run_ahead;
 pub(super) use filter::VectorFilter;
+pub(super) use gather::PausedPipeline;
 pub(super) use join_table::{ColumnarJoinTable, PipelineColumn};
 pub(super) use merge::MergedGroups;
 pub use parallel::set_max_processors;
 pub(super) use pipeline::Pipeline;
-pub(super) use pushdown::storage_pushdown;
+pub(super) use pushdown::{count_omitted_rows, storage_pushdown};
 pub(super) use subqueries::run_needed_subqueries;
 pub(super) use top_n::{Cutoff, preselect_top_rows};
 

@@ -1,4 +1,4 @@
-//! The input of a vectorized operator: a scan, followed by hash joins whose right rows are in memory.
+//! The input of a vectorized operator: a scan, followed by filters and by hash joins whose right rows are in memory.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -17,7 +17,7 @@ use super::eval::Chunk;
 use super::filter::columns_of;
 use super::join_table::{ColumnarJoinTable, PipelineColumn};
 use super::load::Rows;
-use super::probe::VectorJoin;
+use super::probe::{JoinKey, VectorJoin};
 use super::{VectorResult, pushdown};
 
 /// A vectorized scan with its filter and the hash joins above it.
@@ -26,6 +26,8 @@ pub(crate) struct Pipeline {
     filter: Option<VectorExpr>,
     /// The joins, innermost first.
     joins: Vec<VectorJoin>,
+    /// The filters above the scan, innermost first, each with the number of joins below it.
+    upper_filters: Vec<(usize, VectorExpr)>,
     /// The number of joins whose hash tables are built.
     filled: usize,
     /// All columns: the table's, followed by the right columns of each join.
@@ -46,7 +48,14 @@ impl Pipeline {
             }
             None => None,
         };
-        Some(Pipeline { scan: scan.clone(), filter, joins: Vec::new(), filled: 0, columns })
+        Some(Pipeline {
+            scan: scan.clone(),
+            filter,
+            joins: Vec::new(),
+            upper_filters: Vec::new(),
+            filled: 0,
+            columns,
+        })
     }
 
     /// Returns a compiler for expressions over the pipeline's columns.
@@ -63,8 +72,18 @@ impl Pipeline {
         self.joins.len()
     }
 
-    pub(super) fn has_built_join(&self) -> bool {
-        self.filled > 0
+    /// Adds a filter of the current output, given as the expressions `input`. Returns `None` if it cannot be vectorized.
+    pub(crate) fn filter(&mut self, condition: &Expr, input: &[Expr], eval: &EvalCx<'_>) -> Option<()> {
+        let mut condition = condition.clone();
+        condition.substitute_columns(input);
+        let code = self.compiler(eval).condition(&condition)?;
+        self.upper_filters.push((self.joins.len(), code));
+        Some(())
+    }
+
+    /// Whether the stages that can run so far may remove rows.
+    pub(super) fn is_filtered(&self) -> bool {
+        self.filter.is_some() || self.filled > 0 || self.upper_filters.iter().any(|(joins, _)| *joins == 0)
     }
 
     /// Adds a join of the current output, given as the expressions `left`, with right rows that have the columns `right`. Returns
@@ -76,13 +95,7 @@ impl Pipeline {
         right: &[PipelineColumn],
         eval: &EvalCx<'_>,
     ) -> Option<Vec<Expr>> {
-        let is_known = match join.kind {
-            JoinKind::Inner => true,
-            // In these joins, a residual condition affects which rows count as matched, which is not vectorized.
-            JoinKind::Left | JoinKind::Semi | JoinKind::Anti => join.filter.is_none(),
-            JoinKind::Full => false,
-        };
-        if !is_known
+        if join.kind == JoinKind::Full
             || join.hash_keys.is_empty()
             || join.hash_keys.iter().any(|(_, key, _)| key.is_costly() || key.is_volatile())
         {
@@ -94,7 +107,13 @@ impl Pipeline {
             expr
         };
         let compiler = self.compiler(eval);
-        let keys = join.hash_keys.iter().map(|(key, _, ty)| compiler.key(&below(key, &left), *ty));
+        let keys = join.hash_keys.iter().map(|(key, _, ty)| {
+            let key = below(key, &left);
+            Some(match compiler.key(&key, *ty) {
+                Some(code) => JoinKey { code, encoded_as: None },
+                None => JoinKey { code: compiler.typed(&key, *ty)?.code, encoded_as: Some(*ty) },
+            })
+        });
         let keys = keys.collect::<Option<Vec<_>>>()?;
         let first = self.columns.len();
         let columns = [&self.columns[..], right].concat();
@@ -105,7 +124,7 @@ impl Pipeline {
             ),
             None => None,
         };
-        self.joins.push(VectorJoin::new(join.clone(), (keys, filter), first, (left.clone(), right))?);
+        self.joins.push(VectorJoin::new(join.clone(), (keys, filter), first, (left.clone(), right)));
         if join.kind.outputs_left_only() {
             return Some(left);
         }
@@ -132,8 +151,8 @@ impl Pipeline {
         (joins, self.joins.into_iter().take(self.filled).map(|joining| joining.right).collect())
     }
 
-    /// Runs the next chunk of a batch through the filter and through the joins whose hash tables are built. Appends the
-    /// number of rows after each of these stages to `counts`.
+    /// Runs the next chunk of a batch through the filter and through the joins whose hash tables are built. Appends two
+    /// numbers for each of these stages to `counts`: the rows that its condition removed, and the rows that remain.
     pub(super) fn chunk<'a>(
         &'a self,
         (batch, texts): (&'a RowBatch, &'a TextArena),
@@ -145,10 +164,17 @@ impl Pipeline {
         if let Some(filter) = &self.filter {
             chunk.sift(filter)?;
         }
-        counts.push(chunk.len() as u64);
-        for joining in &self.joins[..self.filled] {
-            joining.apply(&mut chunk)?;
-            counts.push(chunk.len() as u64);
+        counts.extend([(positions.len() - chunk.len()) as u64, chunk.len() as u64]);
+        for joins in 0..=self.filled {
+            if let Some(joining) = self.joins[..joins].last() {
+                let removed = joining.apply(&mut chunk)?;
+                counts.extend([removed as u64, chunk.len() as u64]);
+            }
+            for (_, filter) in self.upper_filters.iter().filter(|(below, _)| *below == joins) {
+                let tested = chunk.len();
+                chunk.sift(filter)?;
+                counts.extend([(tested - chunk.len()) as u64, chunk.len() as u64]);
+            }
         }
         Ok(chunk)
     }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use sextant_expr::rel::JoinKind;
 use sextant_expr::{EvalCx, Expr};
 use sextant_planner::Join;
-use sextant_values::Datum;
+use sextant_values::{Datum, SqlType, key};
 
 use super::code::VectorExpr;
 use super::eval::{Chunk, Joined};
@@ -17,16 +17,23 @@ use super::{ROWS, RowFallback, VectorResult};
 /// The maximum number of output rows per chunk. A join with a higher fan-out falls back to the row executor.
 const FOUND_MAX: usize = 32 * ROWS;
 
+/// The left side of a join key.
+pub(super) struct JoinKey {
+    pub(super) code: VectorExpr,
+    /// The type of a key that is neither an integer nor a text that compares by its bytes. Such a key is encoded as in the row executor.
+    pub(super) encoded_as: Option<SqlType>,
+}
+
 /// A vectorized hash join and its hash table.
 pub(crate) struct VectorJoin {
     pub(super) join: Arc<Join>,
     /// The columns of the left input, as expressions over the pipeline's columns.
     pub(super) left: Vec<Expr>,
     /// The left-side expressions of the join keys.
-    keys: Vec<VectorExpr>,
+    keys: Vec<JoinKey>,
     /// Whether the join has a single integer key.
     is_int: bool,
-    /// The residual condition of an inner join, over the columns of both sides.
+    /// The residual condition, over the columns of both sides.
     filter: Option<VectorExpr>,
     /// The pipeline's column number for the first right column.
     first: usize,
@@ -39,38 +46,33 @@ pub(crate) struct VectorJoin {
 pub(crate) struct UnsupportedRow;
 
 impl VectorJoin {
-    /// Creates a join with an empty hash table. Returns `None` if a right column's type cannot be vectorized.
+    /// Creates a join with an empty hash table.
     pub(super) fn new(
         join: Arc<Join>,
-        (keys, filter): (Vec<VectorExpr>, Option<VectorExpr>),
+        (keys, filter): (Vec<JoinKey>, Option<VectorExpr>),
         first: usize,
         (left, right): (Vec<Expr>, &[PipelineColumn]),
-    ) -> Option<VectorJoin> {
-        let is_int =
-            matches!(&join.hash_keys[..], [(_, _, ty)] if VectorKind::of(*ty) == Some(VectorKind::Int));
-        Some(VectorJoin {
-            join,
-            left,
-            keys,
-            is_int,
-            filter,
-            first,
-            right: ColumnarJoinTable::new(right)?,
-            bytes: Vec::new(),
-        })
+    ) -> VectorJoin {
+        let is_int = keys.iter().all(|key| key.encoded_as.is_none())
+            && matches!(&join.hash_keys[..], [(_, _, ty)] if VectorKind::of(*ty) == Some(VectorKind::Int));
+        let right = ColumnarJoinTable::new(right);
+        VectorJoin { join, left, keys, is_int, filter, first, right, bytes: Vec::new() }
     }
 
     /// Adds a right row to the hash table.
     pub(crate) fn push(&mut self, row: &[Datum], eval: &EvalCx<'_>) -> Result<(), UnsupportedRow> {
         let mut key = None;
         self.bytes.clear();
-        for (_, expr, ty) in &self.join.hash_keys {
+        for ((_, expr, ty), left) in self.join.hash_keys.iter().zip(&self.keys) {
             // On an error, fall back to the row executor, which evaluates the key again and reports the
             // error.
             let value = expr.eval(row, eval).map_err(|_| UnsupportedRow)?;
             match (&*value, int_of(&value)) {
                 // A NULL key matches nothing, so the row need not be stored.
                 (Datum::Null, _) => return Ok(()),
+                (value, _) if left.encoded_as.is_some() => {
+                    key::encode_for_equality(value, *ty, &mut self.bytes)
+                }
                 (Datum::Text(text), _) => put_text(bare(text, ty.is_bpchar_or_citext()), &mut self.bytes),
                 (_, Some((n, _))) if self.is_int => key = Some(n),
                 (_, Some((n, _))) => self.bytes.extend_from_slice(&n.to_le_bytes()),
@@ -91,28 +93,63 @@ impl VectorJoin {
         std::mem::take(&mut self.right)
     }
 
-    /// Replaces the rows of a chunk with the join's output for them.
-    pub(super) fn apply<'a>(&'a self, chunk: &mut Chunk<'a>) -> VectorResult<()> {
+    /// Replaces the rows of a chunk with the join's output for them. Returns the number of pairs that the residual condition removed.
+    pub(super) fn apply<'a>(&'a self, chunk: &mut Chunk<'a>) -> VectorResult<usize> {
         if chunk.len() == 0 {
-            return Ok(());
+            return Ok(0);
         }
         for key in &self.keys {
-            chunk.load(key)?;
+            chunk.load(&key.code)?;
         }
-        let (places, found) = self.find(chunk)?;
-        let gives_right = !self.join.kind.outputs_left_only();
-        let found = gives_right.then_some(Joined { first: self.first, held: &self.right, rows: found });
-        chunk.join(&places, found);
-        match &self.filter {
-            Some(filter) => chunk.sift(filter),
-            None => Ok(()),
+        let (kind, mut removed) = (self.join.kind, 0);
+        let (places, found) = match &self.filter {
+            Some(filter) if kind != JoinKind::Inner => self.find_passing(chunk, filter, &mut removed)?,
+            _ => self.find(chunk, kind)?,
+        };
+        chunk.join(&places, (!kind.outputs_left_only()).then(|| self.right_rows(found)));
+        if let Some(filter) = self.filter.as_ref().filter(|_| kind == JoinKind::Inner) {
+            chunk.sift(filter)?;
+            removed = places.len() - chunk.len();
         }
+        Ok(removed)
+    }
+
+    fn right_rows(&self, rows: Vec<u32>) -> Joined<'_> {
+        Joined { first: self.first, held: &self.right, rows }
+    }
+
+    /// Like [`VectorJoin::find`], for a left, semi or anti join, in which `filter` decides whether a left row has a match.
+    fn find_passing<'a>(
+        &'a self,
+        chunk: &Chunk<'a>,
+        filter: &'a VectorExpr,
+        removed: &mut usize,
+    ) -> VectorResult<(Vec<u32>, Vec<u32>)> {
+        let (left, right) = self.find(chunk, JoinKind::Inner)?;
+        let mut passes = vec![false; left.len()];
+        for pair in chunk.passing_pairs((&left[..], self.right_rows(right.clone())), filter)? {
+            passes[pair as usize] = true;
+        }
+        let (mut places, mut found, mut pair) = (Vec::new(), Vec::new(), 0);
+        for n in 0..chunk.len() as u32 {
+            let before = found.len();
+            while left.get(pair) == Some(&n) {
+                // The row executor ends a semi or anti join's search at the first match.
+                let is_needed = found.len() == before || !self.join.kind.outputs_left_only();
+                *removed += usize::from(is_needed && !passes[pair]);
+                found.extend(passes[pair].then_some(right[pair]));
+                pair += 1;
+            }
+            end_left_row(self.join.kind, &mut found, before);
+            places.resize(found.len(), n);
+        }
+        Ok((places, found))
     }
 
     /// Probes the hash table. For each output row, returns its position in the chunk and the index of its right row.
-    fn find<'a>(&'a self, chunk: &Chunk<'a>) -> VectorResult<(Vec<u32>, Vec<u32>)> {
+    fn find<'a>(&'a self, chunk: &Chunk<'a>, kind: JoinKind) -> VectorResult<(Vec<u32>, Vec<u32>)> {
         let keys: Vec<VectorRef<'_, 'a>> =
-            self.keys.iter().map(|key| key.eval(chunk)).collect::<VectorResult<_>>()?;
+            self.keys.iter().map(|key| key.code.eval(chunk)).collect::<VectorResult<_>>()?;
         let ints = match &keys[..] {
             [one] if self.is_int => match &one.values {
                 Values::Ints(values) => Some(values),
@@ -130,24 +167,35 @@ impl VectorJoin {
                     Some(values) => Key::Int(values[place(values.len(), n)]),
                     None => {
                         bytes.clear();
-                        keys.iter().try_for_each(|key| put_key(&key.values, n, &mut bytes))?;
+                        for (vector, own) in keys.iter().zip(&self.keys) {
+                            match own.encoded_as {
+                                Some(ty) => key::encode_for_equality(&vector.datum(n, ty)?, ty, &mut bytes),
+                                None => put_key(&vector.values, n, &mut bytes)?,
+                            }
+                        }
                         Key::Bytes(&bytes)
                     }
                 };
                 self.right.each(key, |row| found.push(row));
             }
-            match (self.join.kind, found.len() > before) {
-                (JoinKind::Semi, true) => found.truncate(before + 1),
-                (JoinKind::Anti, true) => found.truncate(before),
-                (JoinKind::Anti | JoinKind::Left, false) => found.push(NONE),
-                _ => {}
-            }
+            end_left_row(kind, &mut found, before);
             places.resize(found.len(), n as u32);
             if found.len() > FOUND_MAX {
                 return Err(RowFallback);
             }
         }
         Ok((places, found))
+    }
+}
+
+/// Turns the matches of one left row, which start at `before`, into its output rows.
+#[inline]
+fn end_left_row(kind: JoinKind, found: &mut Vec<u32>, before: usize) {
+    match (kind, found.len() > before) {
+        (JoinKind::Semi, true) => found.truncate(before + 1),
+        (JoinKind::Anti, true) => found.truncate(before),
+        (JoinKind::Anti | JoinKind::Left, false) => found.push(NONE),
+        _ => {}
     }
 }
 

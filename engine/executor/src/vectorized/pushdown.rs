@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use sextant_planner::Scan;
 use sextant_session::session::debug_switches::ExecutionPathSwitch;
+use sextant_tables::table::TableScan;
 use sextant_tables::table::excerpt::{Column, Predicate, Selection};
 use sextant_values::Comparison;
 use sextant_values::row::fixed_len;
@@ -40,13 +41,24 @@ pub(super) fn selection(
     {
         return None;
     }
-    let types = scan.table.columns.iter().map(|column| column.ty);
-    let column = |(ty, is_wanted): (_, &bool)| {
-        Some(Column { size: fixed_len(ty).try_into().ok()?, is_wanted: *is_wanted })
-    };
-    let mut selection = Selection::new(types.zip(&scan.needed_columns).map(column).collect::<Option<_>>()?)?;
+    let mut selection = of_columns(scan, |n| scan.needed_columns[n])?;
     add_predicates(&mut selection, scan, conditions);
     (!selection.is_unfiltered()).then(|| Arc::new(selection))
+}
+
+/// Returns the selection of some columns of all rows.
+fn of_columns(scan: &Scan, is_wanted: impl Fn(usize) -> bool) -> Option<Selection> {
+    let columns = scan.table.columns.iter().enumerate().map(|(n, column)| {
+        Some(Column { size: fixed_len(column.ty).try_into().ok()?, is_wanted: is_wanted(n) })
+    });
+    Selection::new(columns.collect::<Option<_>>()?)
+}
+
+/// Makes a table scan count the rows that storage nodes filter out, for EXPLAIN ANALYZE.
+pub(crate) fn count_omitted_rows(scan: &Scan, rows: &mut TableScan) {
+    if scan.filter.is_some() {
+        rows.count_omitted_rows(|| of_columns(scan, |_| false).map(Arc::new));
+    }
 }
 
 /// Adds the predicates that storage nodes can evaluate for `conditions`, including those inside an AND.

@@ -3,7 +3,7 @@
 
 use std::borrow::Cow;
 
-use sextant_expr::{Call, EvalCx, Expr, FunctionImpl};
+use sextant_expr::{Call, EvalCx, Expr, FunctionImpl, RoutineCall};
 use sextant_session::SessionContext;
 use sextant_values::functions::partial::read_inline_json;
 use sextant_values::functions::{CallContext, ScalarBody};
@@ -49,7 +49,7 @@ impl Compiler<'_> {
         }
         let (mut tree, mut columns) = (expr.clone(), Vec::new());
         self.detach(&mut tree, &mut columns)?;
-        if needs_statement(&tree) {
+        if tree.uses_session_state() || self.needs_statement(&tree) {
             return None;
         }
         let (body, inputs) = match expr {
@@ -99,19 +99,34 @@ impl Compiler<'_> {
         let inputs = others.map(|((arg, ty), _)| self.typed(arg, *ty)).collect::<Option<_>>()?;
         Some((Body::Call(run, call.clone(), constants), inputs))
     }
-}
 
-/// Whether an expression needs the database, or state of the running statement.
-fn needs_statement(expr: &Expr) -> bool {
-    expr.any_subexpr(&mut |part| match part {
-        Expr::Call(call) => call.function.run.needs_session(),
-        Expr::Quantified(of) => needs_statement(&of.comparison),
-        Expr::Const(_) | Expr::Column(_) | Expr::Unary(..) | Expr::Binary(..) | Expr::Cast(_) => false,
-        Expr::Compare(..) | Expr::Distinct(..) | Expr::IsNull(..) | Expr::IsBool(..) | Expr::In(..) => false,
-        Expr::And(_) | Expr::Or(_) | Expr::Not(_) | Expr::Case(..) | Expr::Coalesce(_) => false,
-        Expr::MinMax(..) | Expr::Row(..) | Expr::Field(..) => false,
-        _ => true,
-    })
+    /// Whether an expression needs state of the running statement. A function that needs the database fails on a worker, so that
+    /// its chunk falls back.
+    fn needs_statement(&self, expr: &Expr) -> bool {
+        expr.any_subexpr(&mut |part| match part {
+            Expr::Call(call) => matches!(call.function.run, FunctionImpl::Waiting(_)),
+            Expr::Quantified(of) => self.needs_statement(&of.comparison),
+            Expr::Switch(switch) => switch.arms.iter().any(|arm| self.needs_statement(&arm.converted)),
+            Expr::Domain(_, rules) => {
+                let mut is_needed = false;
+                rules.for_each_check(&mut |check| is_needed = is_needed || self.needs_statement(check));
+                is_needed
+            }
+            // A worker cannot check the privilege to call a function, so the expansion does that here.
+            Expr::Routine(call) => {
+                let args = (0..call.args.len()).map(Expr::Column).collect();
+                let body = RoutineCall { callee: call.callee.clone(), args }.expanded(self.eval);
+                body.is_none_or(|body| self.needs_statement(&body))
+            }
+            Expr::Const(_) | Expr::Column(_) | Expr::Unary(..) | Expr::Binary(..) | Expr::Cast(_) => false,
+            Expr::Compare(..) | Expr::Distinct(..) | Expr::IsNull(..) | Expr::IsBool(..) | Expr::In(..) => {
+                false
+            }
+            Expr::And(_) | Expr::Or(_) | Expr::Not(_) | Expr::Case(..) | Expr::Coalesce(_) => false,
+            Expr::MinMax(..) | Expr::Row(..) | Expr::Field(..) => false,
+            _ => true,
+        })
+    }
 }
 
 impl Scalar {

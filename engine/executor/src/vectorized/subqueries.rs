@@ -27,9 +27,7 @@ pub(crate) async fn run_needed_subqueries(
     needed.retain(|n| results.get(*n).is_some_and(|slot| slot.get().is_none()));
     let Some(scan) = node.scanner().and_then(|scanner| scanner.vectorizable_scan(cx)) else { return Ok(()) };
     let filter = scan.filter.as_ref();
-    // A pipeline cannot test IN with a subquery in any case.
-    let is_list = |filter: &Expr| filter.any_subexpr(&mut |part| matches!(part, Expr::InSubquery(..)));
-    if filter.is_some_and(|filter| filter.is_volatile() || filter.is_costly() || is_list(filter))
+    if filter.is_some_and(|filter| filter.is_volatile() || filter.is_costly())
         || needed.is_empty() && !filter.is_some_and(|filter| filter.has_pending_subquery(results))
     {
         return Ok(());
@@ -55,6 +53,7 @@ fn above_scan(node: &Node, aggregation: Option<&Aggregation>) -> Vec<usize> {
             Node::Project(projection) if let Some((_, exprs)) = projection.fresh() => {
                 exprs.iter().for_each(&mut add)
             }
+            Node::Filter(_, condition) => add(condition),
             Node::Join(join) if let Some((join, ..)) = join.unstarted_inputs() => {
                 join.hash_keys.iter().flat_map(|key| [&key.0, &key.1]).chain(&join.filter).for_each(&mut add);
             }

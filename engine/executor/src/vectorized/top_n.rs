@@ -92,14 +92,14 @@ pub(crate) async fn preselect_top_rows(
     let (nodes, workers) = (tree::statistics(input), parallelism.reserve());
     let room = budget(cx).limit() / workers.count();
     let new_sink = || TopRows { program: program.clone(), keep, heap: BinaryHeap::new(), held: 0, room };
-    let (driven, work) = Work::of(drive(pipeline, &workers, new_sink, cx)).await;
+    let (driven, work) = Work::of(drive(pipeline, (&workers, None), new_sink, cx)).await;
     let Driven { sinks, mut gaps, stage_rows, .. } = driven?;
     let mut stage_rows = stage_rows.before(None);
     let mut found: Vec<Candidate> = sinks.into_iter().flat_map(|sink| sink.heap).collect();
     found.sort_unstable();
     found.truncate(keep);
     // The row executor counts the rows that it reads again.
-    stage_rows.iter_mut().for_each(|rows| *rows -= found.len() as u64);
+    stage_rows.iter_mut().skip(1).step_by(2).for_each(|rows| *rows -= found.len() as u64);
     tree::record(nodes, work, &stage_rows, workers.count());
     gaps.extend(found.iter().map(|row| (row.id, RowId(row.id.0 + 1))));
     gaps.sort_unstable();

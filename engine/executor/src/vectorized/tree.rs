@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use sextant_catalog::{RowBatch, TableInfo};
 use sextant_expr::Expr;
-use sextant_planner::{NodeStatistics, Scan, Work};
+use sextant_planner::{NodeCounter, NodeStatistics, Scan, Work};
 use sextant_session::session::debug_switches::ExecutionPathSwitch;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType};
 
@@ -74,9 +74,14 @@ pub(crate) fn pipeline(node: &Node, cx: &ExecCx<'_>) -> Option<(Pipeline, Vec<Ex
             exprs.iter_mut().for_each(|expr| expr.substitute_columns(&given));
             Some((pipeline, exprs))
         }
+        Node::Filter(input, condition) => {
+            let (mut pipeline, given) = pipeline(input, cx)?;
+            pipeline.filter(condition, &given, &cx.eval_context())?;
+            Some((pipeline, given))
+        }
         Node::Join(join) => {
             let (join, left, right) = join.unstarted_inputs()?;
-            let right = types(right)?;
+            let right = types(right, join.right_width);
             let (mut pipeline, given) = pipeline(left, cx)?;
             let given = pipeline.join(join, given, &right, &cx.eval_context())?;
             Some((pipeline, given))
@@ -85,29 +90,36 @@ pub(crate) fn pipeline(node: &Node, cx: &ExecCx<'_>) -> Option<(Pipeline, Vec<Ex
     }
 }
 
-/// Returns the output column types of a node, or `None` if they are unknown.
-fn types(node: &Node) -> Option<Vec<PipelineColumn>> {
+/// Returns the types of the first `width` output columns of a node.
+fn types(node: &Node, width: usize) -> Vec<PipelineColumn> {
+    let mut types = known_types(node).unwrap_or_default();
+    types.resize(width, PipelineColumn::OPAQUE);
+    types
+}
+
+/// Returns the types of a node's leading output columns, as far as they are known.
+fn known_types(node: &Node) -> Option<Vec<PipelineColumn>> {
     match node.bare() {
         Node::Scan(scanner) => Some(scan_types(scanner.scan())),
         Node::Project(projection) => {
             let (input, exprs) = projection.fresh()?;
-            let below = types(input)?;
+            let below = known_types(input).unwrap_or_default();
             let typed = |expr: &Expr| match expr {
-                Expr::Column(n) => below.get(*n).copied(),
-                Expr::Const(Datum::Null) => Some(PipelineColumn::Unused),
-                _ => None,
+                Expr::Column(n) if *n < below.len() => below[*n],
+                Expr::Const(Datum::Null) => PipelineColumn::Unused,
+                _ => PipelineColumn::OPAQUE,
             };
-            exprs.iter().map(typed).collect()
+            Some(exprs.iter().map(typed).collect())
         }
         Node::Join(join) => {
             let (join, left, right) = join.unstarted_inputs()?;
-            let mut both = types(left)?;
+            let mut both = types(left, join.left_width);
             if !join.kind.outputs_left_only() {
-                both.extend(types(right)?);
+                both.extend(types(right, join.right_width));
             }
             Some(both)
         }
-        Node::Filter(input, _) => types(input),
+        Node::Filter(input, _) => known_types(input),
         Node::Aggregate(aggregate) => {
             let plan = aggregate.plan();
             let calls = plan.calls.iter().map(|call| call.result_type);
@@ -135,11 +147,14 @@ fn table_of(node: &Node) -> Option<Arc<TableInfo>> {
     }
 }
 
+/// Whether a tree's left spine ends in a scan that can feed a pipeline.
+pub(crate) fn is_sequential(node: &Node, cx: &ExecCx<'_>) -> bool {
+    matches!(spine(node).last(), Some(Node::Scan(scanner)) if scanner.vectorizable_scan(cx).is_some())
+}
+
 /// Whether the session's settings and the size of the tree's leftmost table call for vectorization.
 pub(crate) async fn is_worthwhile(node: &mut Node, cx: &ExecCx<'_>) -> SqlResult<bool> {
-    let is_sequential =
-        matches!(spine(node).last(), Some(Node::Scan(scanner)) if scanner.vectorizable_scan(cx).is_some());
-    let Some(table) = is_sequential.then(|| table_of(node)).flatten() else { return Ok(false) };
+    let Some(table) = is_sequential(node, cx).then(|| table_of(node)).flatten() else { return Ok(false) };
     let paths = cx.ctx.execution_paths();
     Ok(match paths.vectorized {
         ExecutionPathSwitch::Auto => {
@@ -158,9 +173,14 @@ pub(super) fn spine(node: &Node) -> impl Iterator<Item = &Node> {
     std::iter::successors(Some(node.bare()), |node| below(node).map(Node::bare))
 }
 
+pub(crate) fn has_join(node: &Node) -> bool {
+    spine(node).any(|node| matches!(node, Node::Join(_)))
+}
+
 fn below(node: &Node) -> Option<&Node> {
     match node {
         Node::Project(projection) => projection.fresh().map(|(input, _)| input),
+        Node::Filter(input, _) => Some(input),
         Node::Join(join) => join.unstarted_inputs().map(|(_, left, _)| left),
         _ => None,
     }
@@ -170,6 +190,7 @@ fn below(node: &Node) -> Option<&Node> {
 pub(super) fn sides_of(node: &mut Node, above: usize) -> Option<(&mut Node, &mut Node)> {
     match node.bare_mut() {
         Node::Project(projection) => sides_of(projection.input_mut(), above),
+        Node::Filter(input, _) => sides_of(input, above),
         Node::Join(join) => {
             let (left, right) = join.sides_mut()?;
             if above == 0 { Some((left, right)) } else { sides_of(left, above - 1) }
@@ -188,7 +209,7 @@ pub(crate) fn restore(pipeline: Pipeline, node: &mut Node) {
     }
 }
 
-/// Returns the statistics of an instrumented tree's scan and joins in pipeline order, each with its work so far.
+/// Returns the statistics of an instrumented tree's scan, filters and joins in pipeline order, each with its work so far.
 pub(crate) fn statistics(node: &mut Node) -> Vec<(Arc<NodeStatistics>, Work)> {
     let own = match node {
         Node::Instrumented(watched) => Some(watched.begin().clone()),
@@ -196,6 +217,7 @@ pub(crate) fn statistics(node: &mut Node) -> Vec<(Arc<NodeStatistics>, Work)> {
     };
     let mut all = match node.bare_mut() {
         Node::Project(projection) => statistics(projection.input_mut()),
+        Node::Filter(input, _) => statistics(input),
         Node::Join(join) => join.sides_mut().map(|(left, _)| statistics(left)).unwrap_or_default(),
         _ => Vec::new(),
     };
@@ -211,6 +233,9 @@ pub(super) fn record(
     workers: usize,
 ) {
     for (stage, (seen, before)) in nodes.into_iter().enumerate() {
-        seen.record_pipeline((before, work), stage_rows.get(stage).copied().unwrap_or(0), workers - 1);
+        let count = |n: usize| stage_rows.get(2 * stage + n).copied().unwrap_or(0);
+        seen.add(NodeCounter::RemovedByFilter, count(0));
+        seen.add(NodeCounter::HashBuilds, 1);
+        seen.record_pipeline((before, work), count(1), workers - 1);
     }
 }

@@ -196,16 +196,14 @@ impl WindowCallState {
             }
             return anew.result(call, cx).await;
         }
-        let mut running = match self.running.take() {
-            Some(running) if running.rows.end > edges.start => running,
-            _ => Running::new(call, edges.start),
-        };
+        self.running.take_if(|running| running.rows.end <= edges.start);
+        let running = self.running.get_or_insert_with(|| Running::new(call, edges.start));
         if running.rows.start < edges.start {
             running.result = None;
             let gone = running.rows.start..edges.start;
             match running.take(call, gone, true, rows, cx).await? {
                 true => running.rows.start = edges.start,
-                false => running = Running::new(call, edges.start),
+                false => *running = Running::new(call, edges.start),
             }
         }
         if running.rows.end < edges.end {
@@ -219,7 +217,7 @@ impl WindowCallState {
             None => running.result(call, cx).await?,
         };
         running.result = Some(result.clone());
-        self.running = Some(running);
+
         Ok(result)
     }
 
@@ -307,6 +305,9 @@ fn not_positive(function: &str, code: &'static str) -> SqlError {
 /// Evaluates an expression for a row of the partition.
 async fn value(expr: &Expr, row: usize, rows: &mut Partition, cx: &mut ExecCx<'_>) -> SqlResult<Datum> {
     let row = rows.row(row).await?;
+    if let Expr::Column(n) = expr {
+        return Ok(row[*n].clone());
+    }
     Ok(evaluate!(cx, &cx.eval_context(), expr, row).into_owned())
 }
 

@@ -18,6 +18,7 @@ use std::sync::Arc;
 use sextant_catalog::RowBatch;
 use sextant_expr::rel::{WindowCall, WindowGroup};
 use sextant_parser::ast::FrameExclusion;
+use sextant_planner::Plan;
 use sextant_tables::yielding;
 use sextant_values::{Datum, SqlResult};
 
@@ -26,6 +27,7 @@ use self::frame::{FrameBounds, Offsets};
 use self::partition::Partition;
 use super::ExecCx;
 use super::node::{BATCH, Node};
+use crate::rescan::Rescan;
 
 /// A batch ends early once the string values in it total this many bytes.
 const BATCH_BYTES: usize = 1 << 20;
@@ -44,6 +46,8 @@ pub struct WindowNode {
     progress: Vec<WindowCallState>,
     /// The positions of the calls with volatile arguments.
     volatile: Vec<usize>,
+    /// The positions of the frames that a call reads.
+    used_frames: Vec<usize>,
     /// Whether the consumer may stop early, so that later rows must not have side effects yet.
     is_on_demand: bool,
 }
@@ -52,8 +56,11 @@ impl WindowNode {
     pub(super) fn new(input: Node, plan: Arc<WindowGroup>) -> WindowNode {
         let rows = Partition::new(input, plan.clone());
         let volatile = (0..plan.calls.len()).filter(|n| plan.calls[*n].0.is_volatile()).collect();
+        let is_used = |n: &usize| plan.calls.iter().any(|(call, frame)| frame == n && call.uses_frame());
+        let used_frames = (0..plan.frames.len()).filter(is_used).collect();
         WindowNode {
             plan,
+            used_frames,
             rows,
             offsets: None,
             edges: Vec::new(),
@@ -61,6 +68,10 @@ impl WindowNode {
             volatile,
             is_on_demand: false,
         }
+    }
+
+    pub(super) fn rescan(&mut self, input: &Plan, plan: &Arc<WindowGroup>, how: Rescan<'_>) {
+        *self = WindowNode::new(how.renewed(Some(self.rows.input.detach()), input), plan.clone());
     }
 
     /// See [`Node::hint_early_stop`].
@@ -77,17 +88,21 @@ impl WindowNode {
             }
             self.offsets = Some(offsets);
         }
-        let (mut out, mut bytes) = (None, 0);
+        let (mut out, mut bytes, mut results) = (None, 0, Vec::new());
         while bytes < BATCH_BYTES && out.as_ref().is_none_or(|out: &RowBatch| out.len() < BATCH) {
             yielding::yield_if_due_amortized().await;
             if !self.step(cx).await? {
                 break;
             }
-            let results = self.results(cx).await?;
+            self.compute(&mut results, cx).await?;
             let row = self.rows.current().await?;
             bytes += results.iter().map(Datum::heap_bytes).sum::<usize>();
             let out = out.get_or_insert_with(|| RowBatch::new(row.len() + results.len()));
-            out.push(row.iter().cloned().chain(results));
+            out.push_with(|data| {
+                data.extend_from_slice(row);
+                data.append(&mut results);
+                SqlResult::Ok(true)
+            })?;
             if !self.volatile.is_empty() || self.is_on_demand && self.rows.needs_input() {
                 break;
             }
@@ -112,20 +127,18 @@ impl WindowNode {
         if !self.rows.begin(cx).await? {
             return Ok(false);
         }
-        self.edges = self.plan.frames.iter().map(|_| FrameBounds::default()).collect();
-        self.progress = self.plan.calls.iter().map(|_| WindowCallState::default()).collect();
+        self.edges.clear();
+        self.edges.resize_with(self.plan.frames.len(), FrameBounds::default);
+        self.progress.clear();
+        self.progress.resize_with(self.plan.calls.len(), WindowCallState::default);
         Ok(true)
     }
 
-    /// Computes every window call for the current row.
-    async fn results(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Vec<Datum>> {
-        let plan = self.plan.clone();
-        for (n, frame) in plan.frames.iter().enumerate() {
-            if plan.calls.iter().any(|(call, of)| *of == n && call.uses_frame())
-                && let Some(offsets) = &self.offsets
-            {
-                self.edges[n].find(frame, &offsets[n], &mut self.rows, cx).await?;
-            }
+    /// Computes every window call for the current row into `results`, which is empty.
+    async fn compute(&mut self, results: &mut Vec<Datum>, cx: &mut ExecCx<'_>) -> SqlResult<()> {
+        let (plan, offsets) = (&*self.plan, self.offsets.as_deref().unwrap_or_default());
+        for &n in &self.used_frames {
+            self.edges[n].find(&plan.frames[n], &offsets[n], &mut self.rows, cx).await?;
         }
         if self.is_on_demand {
             // PostgreSQL finds the end of an aggregate's frame by reading the row after it.
@@ -135,7 +148,7 @@ impl WindowNode {
                 }
             }
         }
-        let mut results = Vec::with_capacity(plan.calls.len());
+
         let mut postponed = Vec::new();
         for ((call, frame), progress) in plan.calls.iter().zip(&mut self.progress) {
             if self.volatile.contains(&results.len()) && matches!(call, WindowCall::Aggregate(_)) {
@@ -146,9 +159,9 @@ impl WindowNode {
             }
         }
         if !postponed.is_empty() {
-            Box::pin(self.volatile_aggregates(&postponed, &mut results, cx)).await?;
+            Box::pin(self.volatile_aggregates(&postponed, results, cx)).await?;
         }
-        Ok(results)
+        Ok(())
     }
 
     /// Computes the aggregates at these positions. As in PostgreSQL, all take a row before any takes the next.

@@ -2,7 +2,10 @@
 
 use std::sync::Arc;
 
-use sextant_expr::rel::WindowGroup;
+use sextant_catalog::RowBatch;
+use sextant_expr::aggregates::WindowFunction;
+use sextant_expr::rel::{WindowCall, WindowGroup};
+use sextant_parser::ast::{FrameExclusion, FrameUnits};
 use sextant_tables::yielding;
 use sextant_values::key::KeyOrder;
 use sextant_values::{Datum, SqlResult, SqlType, compare_nulls_last};
@@ -12,14 +15,20 @@ use crate::ExecCx;
 use crate::node::Node;
 use crate::spill::budget;
 
+/// The number of rows beyond the needed one that a partition takes from its input at once.
+const ROWS_AHEAD: usize = 128;
+
 /// The rows of the current window partition, and the current position in it.
 pub(super) struct Partition {
     plan: Arc<WindowGroup>,
-    input: Node,
-    /// Input rows that are not consumed yet.
-    batch: std::vec::IntoIter<Vec<Datum>>,
-    /// The first row of the next partition, if it has been read.
-    ahead: Option<Vec<Datum>>,
+    pub(super) input: Node,
+    batch: RowBatch,
+    /// The number of rows of `batch` that have been moved into a partition.
+    taken: usize,
+    /// Whether the consumer may stop early, so that rows are taken only when they are needed.
+    is_on_demand: bool,
+    /// Whether a call depends on peer groups.
+    has_peer_groups: bool,
     /// Whether the input is exhausted.
     is_over: bool,
     rows: Option<PartitionBuffer>,
@@ -39,21 +48,36 @@ pub(super) struct Partition {
     group_end: Option<usize>,
 }
 
-fn values(row: &[Datum], columns: impl Iterator<Item = usize>) -> Vec<Datum> {
-    columns.map(|n| row[n].clone()).collect()
+/// Replaces the contents of `out` with some columns of a row.
+fn put_values(row: &[Datum], columns: impl Iterator<Item = usize>, out: &mut Vec<Datum>) {
+    out.clear();
+    out.extend(columns.map(|n| row[n].clone()));
 }
 
 fn is_same(row: &[Datum], columns: impl Iterator<Item = (usize, SqlType)>, key: &[Datum]) -> bool {
     columns.zip(key).all(|((n, ty), value)| compare_nulls_last(&row[n], value, ty).is_eq())
 }
 
+/// Whether a window call depends on which rows are peers.
+fn uses_peer_groups(plan: &WindowGroup) -> bool {
+    use WindowFunction as W;
+    plan.calls.iter().any(|(call, frame)| {
+        let frame = &plan.frames[*frame];
+        matches!(call, WindowCall::Function(W::Rank | W::DenseRank | W::PercentRank | W::CumeDist, _))
+            || call.uses_frame()
+                && (frame.units != FrameUnits::Rows || frame.exclude != FrameExclusion::NoOthers)
+    })
+}
+
 impl Partition {
     pub(super) fn new(input: Node, plan: Arc<WindowGroup>) -> Partition {
         Partition {
+            has_peer_groups: uses_peer_groups(&plan),
             plan,
             input,
-            batch: Vec::new().into_iter(),
-            ahead: None,
+            batch: RowBatch::new(0),
+            taken: 0,
+            is_on_demand: false,
             is_over: false,
             rows: None,
             is_whole: true,
@@ -67,40 +91,39 @@ impl Partition {
     }
 
     pub(super) fn hint_early_stop(&mut self) {
+        self.is_on_demand = true;
         self.input.hint_early_stop(false);
     }
 
     /// Whether reading another row would run the input.
     pub(super) fn needs_input(&self) -> bool {
-        self.batch.as_slice().is_empty() && !self.is_over
+        // The first row of the next partition has been read, although it is still in the batch.
+        self.taken + usize::from(self.is_whole) >= self.batch.len() && !self.is_over
     }
 
-    async fn read(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<Vec<Datum>>> {
-        loop {
-            if let Some(row) = self.ahead.take().or_else(|| self.batch.next()) {
-                return Ok(Some(row));
-            }
-            if self.is_over {
-                return Ok(None);
-            }
+    /// Ensures that the batch has a row that is not taken yet. Returns false at the end of the input.
+    async fn fill(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<bool> {
+        while self.taken == self.batch.len() && !self.is_over {
             match self.input.next_boxed(cx).await? {
-                Some(batch) => self.batch = batch.into_rows().collect::<Vec<_>>().into_iter(),
+                Some(batch) => (self.batch, self.taken) = (batch, 0),
                 None => self.is_over = true,
             }
         }
+        Ok(self.taken < self.batch.len())
     }
 
     /// Starts the next partition. Returns false if there is none.
     pub(super) async fn begin(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<bool> {
-        let Some(first) = self.read(cx).await? else { return Ok(false) };
-        self.key = values(&first, self.plan.partition_by.iter().map(|(n, _)| *n));
-        self.group_key = values(&first, self.plan.order_by.iter().map(|(n, _)| *n));
+        if !self.fill(cx).await? {
+            return Ok(false);
+        }
+        let first = self.batch.row(self.taken);
+        put_values(first, self.plan.partition_by.iter().map(|(n, _)| *n), &mut self.key);
+        put_values(first, self.plan.order_by.iter().map(|(n, _)| *n), &mut self.group_key);
         (self.at, self.group, self.group_start, self.group_end) = (0, 0, 0, None);
         self.is_whole = false;
-        let mut rows = PartitionBuffer::new(first.len(), budget(cx));
-        rows.push(first).await?;
-        self.rows = Some(rows);
-        Ok(true)
+        self.rows.get_or_insert_with(|| PartitionBuffer::new(first.len(), budget(cx))).clear();
+        self.reaches(0, cx).await
     }
 
     /// Returns the number of rows of the partition read so far.
@@ -109,20 +132,41 @@ impl Partition {
     }
 
     /// Whether the partition has a row at position `n`. Reads more input if necessary.
+    #[inline]
     pub(super) async fn reaches(&mut self, n: usize, cx: &mut ExecCx<'_>) -> SqlResult<bool> {
-        while n >= self.len() && !self.is_whole {
-            yielding::yield_if_due_amortized().await;
-            let row = self.read(cx).await?;
-            match (row, &mut self.rows) {
-                (Some(row), Some(rows))
-                    if is_same(&row, self.plan.partition_by.iter().copied(), &self.key) =>
-                {
-                    rows.push(row).await?;
-                }
-                (other, _) => (self.ahead, self.is_whole) = (other, true),
-            }
+        if n >= self.len() && !self.is_whole {
+            Box::pin(self.read_up_to(n, cx)).await?;
         }
         Ok(n < self.len())
+    }
+
+    /// Moves rows into the partition until it has row `n` or ends. Unless they are wanted on demand, so do some more of the same batch.
+    async fn read_up_to(&mut self, n: usize, cx: &mut ExecCx<'_>) -> SqlResult<()> {
+        let last = if self.is_on_demand { n } else { n.saturating_add(ROWS_AHEAD) };
+        while self.len() <= n || self.len() <= last && self.taken < self.batch.len() {
+            yielding::yield_if_due_amortized().await;
+            let has_row = self.taken < self.batch.len() || self.fill(cx).await?;
+            let is_first = self.len() == 0;
+            let is_own = has_row
+                && (is_first
+                    || is_same(
+                        self.batch.row(self.taken),
+                        self.plan.partition_by.iter().copied(),
+                        &self.key,
+                    ));
+            let Some(rows) = self.rows.as_mut().filter(|_| is_own) else {
+                self.is_whole = true;
+                break;
+            };
+            self.taken += 1;
+            if rows.push(&mut self.batch, self.taken - 1) {
+                rows.make_room().await?;
+            }
+            if rows.len() > n && rows.is_crowded() {
+                break;
+            }
+        }
+        Ok(())
     }
 
     /// Reads the whole partition and returns its row count.
@@ -132,14 +176,9 @@ impl Partition {
     }
 
     /// Returns the row at position `n`, which must already have been read.
+    #[inline]
     pub(super) async fn row(&mut self, n: usize) -> SqlResult<&[Datum]> {
-        match &mut self.rows {
-            Some(rows) => {
-                rows.load(n).await?;
-                rows.get(n)
-            }
-            None => Ok(&[]),
-        }
+        row_of(&mut self.rows, n).await
     }
 
     pub(super) async fn current(&mut self) -> SqlResult<&[Datum]> {
@@ -154,12 +193,13 @@ impl Partition {
         }
         self.at = next;
         let is_peer = match self.group_end {
+            _ if !self.has_peer_groups => true,
             Some(end) => next < end,
             None => self.is_in_order_at(next).await?,
         };
         if !is_peer {
-            let plan = self.plan.clone();
-            self.group_key = values(self.row(next).await?, plan.order_by.iter().map(|(n, _)| *n));
+            let row = row_of(&mut self.rows, next).await?;
+            put_values(row, self.plan.order_by.iter().map(|(n, _)| *n), &mut self.group_key);
             (self.group, self.group_start, self.group_end) = (self.group + 1, next, None);
         }
         Ok(true)
@@ -167,11 +207,7 @@ impl Partition {
 
     /// Whether row `n` belongs to the current peer group.
     async fn is_in_order_at(&mut self, n: usize) -> SqlResult<bool> {
-        let plan = self.plan.clone();
-        let key = std::mem::take(&mut self.group_key);
-        let is_equal = self.row(n).await.map(|row| is_same(row, order_columns(&plan), &key));
-        self.group_key = key;
-        is_equal
+        Ok(is_same(row_of(&mut self.rows, n).await?, order_columns(&self.plan), &self.group_key))
     }
 
     /// Returns the position after the current row's last peer.
@@ -196,7 +232,8 @@ impl Partition {
     /// Returns the first row of the peer group that follows the group of `row`.
     pub(super) async fn next_group(&mut self, row: usize, cx: &mut ExecCx<'_>) -> SqlResult<usize> {
         let plan = self.plan.clone();
-        let key = values(self.row(row).await?, plan.order_by.iter().map(|(n, _)| *n));
+        let mut key = Vec::new();
+        put_values(self.row(row).await?, plan.order_by.iter().map(|(n, _)| *n), &mut key);
         let mut next = row + 1;
         while self.reaches(next, cx).await? && is_same(self.row(next).await?, order_columns(&plan), &key) {
             next += 1;
@@ -216,6 +253,15 @@ impl Partition {
             rows.forget_before(n.min(at));
         }
     }
+}
+
+#[inline]
+async fn row_of(rows: &mut Option<PartitionBuffer>, n: usize) -> SqlResult<&[Datum]> {
+    let Some(rows) = rows else { return Ok(&[]) };
+    if rows.has_spilled() {
+        Box::pin(rows.load(n)).await?;
+    }
+    rows.get(n)
 }
 
 fn order_columns(plan: &WindowGroup) -> impl Iterator<Item = (usize, SqlType)> + '_ {

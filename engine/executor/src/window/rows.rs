@@ -52,28 +52,43 @@ impl PartitionBuffer {
         self.len
     }
 
-    pub(super) async fn push(&mut self, row: Vec<Datum>) -> SqlResult<()> {
-        let (bytes, most) = (row_size(&row), self.budget.limit() / 8);
+    /// Removes all rows, for the next partition. The memory of one chunk is kept.
+    pub(super) fn clear(&mut self) {
+        self.budget.release(usize::MAX);
+        self.chunks.truncate(1);
+        match self.chunks.front_mut() {
+            Some(Chunk { start, len, bytes, rows: Held::Memory(rows) }) => {
+                (*start, *len, *bytes) = (0, 0, 0);
+                rows.truncate(0);
+            }
+            _ => self.chunks.clear(),
+        }
+        self.read.clear();
+        (self.len, self.file) = (0, None);
+    }
+
+    /// Moves row `n` of a batch into the buffer. Returns true if [`PartitionBuffer::make_room`] must be called.
+    pub(super) fn push(&mut self, batch: &mut RowBatch, n: usize) -> bool {
+        let (bytes, most) = (row_size(batch.row(n)), self.budget.limit() / 8);
         let has_room = |chunk: &Chunk| chunk.len < CHUNK && chunk.bytes < most;
         if self.budget.is_full() || !self.chunks.back().is_some_and(has_room) {
-            let rows = Held::Memory(RowBatch::new(self.width));
+            let mut rows = RowBatch::new(self.width);
+            rows.reserve(self.chunks.back().map_or(0, |chunk| chunk.len));
+            let rows = Held::Memory(rows);
             self.chunks.push_back(Chunk { start: self.len, len: 0, bytes: 0, rows });
         }
         if let Some(Chunk { rows: Held::Memory(rows), len, bytes: held, .. }) = self.chunks.back_mut() {
-            rows.push(row);
+            batch.move_row(n, rows);
             *len += 1;
             *held += bytes;
         }
         self.len += 1;
         self.budget.charge(bytes);
-        if self.budget.is_full() {
-            self.make_room().await?;
-        }
-        Ok(())
+        self.budget.is_full()
     }
 
     /// Spills all chunks except the last to disk.
-    async fn make_room(&mut self) -> SqlResult<()> {
+    pub(super) async fn make_room(&mut self) -> SqlResult<()> {
         let file = match &self.file {
             Some(file) => file,
             None => self.file.insert(self.budget.create_file()?),
@@ -88,16 +103,29 @@ impl PartitionBuffer {
         Ok(())
     }
 
+    #[inline]
     fn chunk_of(&self, n: usize) -> Option<&Chunk> {
+        // Unless the rows are long, all chunks but the last are full.
+        let guess = self.chunks.get(n.checked_sub(self.chunks.front()?.start)? / CHUNK);
+        if let Some(chunk) = guess.filter(|chunk| (chunk.start..chunk.start + chunk.len).contains(&n)) {
+            return Some(chunk);
+        }
         let behind = self.chunks.partition_point(|chunk| chunk.start <= n);
         self.chunks.get(behind.checked_sub(1)?)
     }
 
+    /// Whether so much memory is in use that no row should be added before it is needed.
+    pub(super) fn is_crowded(&self) -> bool {
+        self.has_spilled() || self.chunks.back().is_some_and(|last| last.bytes > self.budget.limit() / 16)
+    }
+
+    #[inline]
+    pub(super) fn has_spilled(&self) -> bool {
+        self.file.is_some()
+    }
+
     /// Loads row `n` from disk if necessary, so that [`PartitionBuffer::get`] can return it.
     pub(super) async fn load(&mut self, n: usize) -> SqlResult<()> {
-        if self.file.is_none() {
-            return Ok(());
-        }
         let Some(Chunk { start, rows: Held::Disk(stored), .. }) = self.chunk_of(n) else { return Ok(()) };
         let start = *start;
         if let Some(at) = self.read.iter().position(|(first, _)| *first == start) {
@@ -112,6 +140,7 @@ impl PartitionBuffer {
     }
 
     /// Returns row `n`, which must have been loaded.
+    #[inline]
     pub(super) fn get(&self, n: usize) -> SqlResult<&[Datum]> {
         let chunk = self.chunk_of(n).filter(|chunk| n - chunk.start < chunk.len).ok_or_else(lost)?;
         match &chunk.rows {

@@ -69,6 +69,13 @@ impl Cte {
         self.readers.fetch_add(1, Ordering::Relaxed);
     }
 
+    /// Whether only one relation reads the CTE, and running it a second time would give the same rows and have no effect.
+    pub fn can_stream(&self) -> bool {
+        self.readers.load(Ordering::Relaxed) == 1
+            && self.materialized.is_none()
+            && !(self.changes_rows || self.rel.is_volatile() || self.rel.locks_rows())
+    }
+
     /// Returns the CTE's query if it is to be inlined into its readers.
     pub fn inlined(&self) -> Option<&Rel> {
         let is_inlined = match self.materialized {

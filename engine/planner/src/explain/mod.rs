@@ -1,22 +1,24 @@
 //! Formats plans for EXPLAIN.
 
+mod actual;
 mod columns;
 mod scans;
 mod structured;
 
 use std::sync::Arc;
 
-use sextant_expr::rel::{JoinKind, SetOperation};
+use sextant_expr::rel::{AggregateCall, JoinKind, SetOperation};
 use sextant_expr::{Expr, SortKey};
 pub use sextant_session::parse::explain::Format;
 use sextant_values::SqlType;
 pub use structured::{Field, Value};
 
+use self::actual::JoinStrategy;
 use self::columns::{Columns, reads_several_relations};
 use self::scans::explain_scan;
 use super::estimate::{Estimate, estimate, width};
 use super::subquery::hashed_if_planned;
-use super::{CtePlan, Instrumentation, Join, NodeStatistics, Plan, SubqueryPlans};
+use super::{CtePlan, Instrumentation, Join, NodeCounter, NodeStatistics, Plan, SubqueryPlans};
 
 /// A plan node's name, both as a line of the text format and as fields of the structured formats.
 struct Name {
@@ -45,6 +47,8 @@ struct Operator {
     depth: usize,
     name: Name,
     details: Vec<Field>,
+    /// The details that only the structured formats show.
+    omitted_in_text: Vec<&'static str>,
     /// The planner's estimate and the estimated row width.
     expected: Option<(Estimate, f64)>,
     /// The statistics that EXPLAIN ANALYZE collected.
@@ -113,20 +117,38 @@ impl<'w> ExplainOutput<'w> {
         let seen = self.watch.map(|watch| watch.node_statistics(place));
         let expected = self.expected.take();
         if let Some(part) = self.parts.last_mut() {
-            part.operators.push(Operator { depth, name, details: Vec::new(), expected, seen });
+            part.operators.push(Operator {
+                depth,
+                name,
+                details: Vec::new(),
+                omitted_in_text: Vec::new(),
+                expected,
+                seen,
+            });
         }
     }
 
     /// Adds a node for an internal step of an operator, which has no estimate or statistics of its own.
     fn part(&mut self, depth: usize, name: Name) {
         if let Some(part) = self.parts.last_mut() {
-            part.operators.push(Operator { depth, name, details: Vec::new(), expected: None, seen: None });
+            part.operators.push(Operator {
+                depth,
+                name,
+                details: Vec::new(),
+                omitted_in_text: Vec::new(),
+                expected: None,
+                seen: None,
+            });
         }
+    }
+
+    fn last_operator(&mut self) -> Option<&mut Operator> {
+        self.parts.last_mut()?.operators.last_mut()
     }
 
     /// Adds a detail line to the most recently added node.
     fn detail(&mut self, name: &'static str, value: Value) {
-        if let Some(operator) = self.parts.last_mut().and_then(|part| part.operators.last_mut()) {
+        if let Some(operator) = self.last_operator() {
             operator.details.push((name, value));
         }
     }
@@ -176,7 +198,7 @@ impl Operator {
         let indent = "  ".repeat(3 * depth + 1);
         let memory = self.seen.as_ref().and_then(|seen| seen.memory());
         lines.extend(memory.map(|memory| format!("{lead}{indent}{memory}")));
-        for (name, value) in &self.details {
+        for (name, value) in self.details.iter().filter(|(name, _)| !self.omitted_in_text.contains(name)) {
             let value = match value {
                 Value::Text(text) | Value::Unquoted(text) => text.clone(),
                 Value::Texts(texts) => texts.join(", "),
@@ -280,7 +302,10 @@ fn show(plan: &Plan, depth: usize, shown: &mut ExplainOutput<'_>) {
     shown.expect(plan);
     match plan {
         Plan::One => shown.operator(depth, Name::new("Result"), place),
-        Plan::Scan(scan) => explain_scan(scan, place, depth, shown),
+        Plan::Scan(scan) => {
+            explain_scan(scan, place, depth, shown);
+            show_subplans(&scan.filter, depth + 1, shown);
+        }
         Plan::Values(rows, _) if rows.is_empty() => {
             shown.operator(depth, Name::new("Result"), place);
             shown.detail("One-Time Filter", Value::Text("false".into()));
@@ -302,24 +327,25 @@ fn show(plan: &Plan, depth: usize, shown: &mut ExplainOutput<'_>) {
                 Plan::System(scan) => show_system_scan(scan, place, depth, shown),
                 _ => shown.operator(depth, Name::new("Filter"), place),
             }
-            shown.detail("Filter", Value::Text(shown.columns(input).show(filter)));
+            shown.filter(shown.columns(input).show(filter), place);
             if !matches!(**input, Plan::System(_)) {
                 show(input, depth + 1, shown);
             }
-            show_subplans(std::slice::from_ref(filter), depth + 1, shown);
+            show_subplans([&**filter], depth + 1, shown);
         }
         // A projection is too cheap to get a line of its own.
         Plan::Project(input, exprs) => {
             show(input, depth, shown);
-            show_subplans(exprs, depth + 1, shown);
+            show_subplans(exprs.iter(), depth + 1, shown);
         }
         Plan::Join(left, right, join) => {
+            let strategy = shown.join_strategy(place);
             show_join((left, right), join, place, depth, shown);
             show(left, depth + 1, shown);
-            if let Some(lookup) = &join.index_lookup {
+            if let Some(lookup) = join.index_lookup.as_ref().filter(|_| strategy != JoinStrategy::Hash) {
                 show(&lookup.right_plan, depth + 1, shown);
             }
-            if !join.is_nested_loop_of_lookups() {
+            if !join.is_nested_loop_of_lookups() && strategy != JoinStrategy::Lookups {
                 show(right, depth + 1, shown);
             }
         }
@@ -345,6 +371,8 @@ fn show(plan: &Plan, depth: usize, shown: &mut ExplainOutput<'_>) {
             shown.operator(depth, if keys.is_empty() { plain(name) } else { hashed(name) }, place);
             show_group_keys(input, keys, shown);
             show(input, depth + 1, shown);
+            let arguments = aggregation.calls.iter().flat_map(AggregateCall::exprs);
+            show_subplans(keys.iter().map(|(key, _)| key).chain(arguments), depth + 1, shown);
         }
         Plan::Window(input, _) => {
             shown.operator(depth, Name::new("WindowAgg"), place);
@@ -449,7 +477,7 @@ fn show_system_scan(scan: &super::SystemScan, place: usize, depth: usize, shown:
 }
 
 /// Adds the plans of the correlated subqueries in `exprs`.
-fn show_subplans(exprs: &[Expr], depth: usize, shown: &mut ExplainOutput<'_>) {
+fn show_subplans<'e>(exprs: impl IntoIterator<Item = &'e Expr>, depth: usize, shown: &mut ExplainOutput<'_>) {
     let mut found = Vec::new();
     for expr in exprs {
         expr.any_subexpr(&mut |part| {
@@ -500,6 +528,12 @@ fn show_join(
     if join.is_nested_loop_of_lookups() {
         return shown.operator(depth, join_name(join.kind, false), place);
     }
+    let strategy = shown.join_strategy(place);
+    let adaptive = Value::Text(strategy.description().to_owned());
+    if strategy == JoinStrategy::Lookups {
+        shown.operator(depth, join_name(join.kind, false), place);
+        return shown.detail("Adaptive", adaptive);
+    }
     let is_hashed = !join.hash_keys.is_empty();
     shown.operator(depth, join_name(join.kind, is_hashed), place);
     if is_hashed {
@@ -514,8 +548,10 @@ fn show_join(
             Some(n) => right.name(n),
         };
         shown.detail("Join Filter", Value::Text(filter.to_text(&name)));
+        shown.removed_rows("Rows Removed by Join Filter", place, NodeCounter::RemovedByFilter);
     }
     if join.index_lookup.is_some() {
-        shown.detail("Adaptive", Value::Text("Nested Loop".to_owned()));
+        shown.detail("Adaptive", adaptive);
     }
+    shown.counter("Hash Table Reuses", place, NodeCounter::HashReuses);
 }

@@ -5,7 +5,7 @@ use sextant_expr::Expr;
 use sextant_expr::immutable::index_expr_tree;
 
 use super::{ExplainOutput, Name, Value};
-use crate::{AccessPath, Bounds, IndexAccess, KeyValues, MethodAccess, Scan};
+use crate::{AccessPath, Bounds, IndexAccess, KeyValues, MethodAccess, NodeCounter, Scan};
 
 /// Adds the nodes of a scan through an index method.
 fn explain_method(
@@ -28,18 +28,21 @@ fn explain_method(
         );
         if !asked.is_empty() {
             shown.detail("Index Cond", Value::Text(asked.clone()));
+            shown.recheck(place);
         }
         shown.detail("Order By", Value::Text(key.expr.to_text(&names)));
     } else {
         shown.operator(depth, scan_name(scan, Name::new("Bitmap Heap Scan")), place);
         shown.detail("Recheck Cond", Value::Text(asked.clone()));
+        shown.recheck(place);
     }
     let mut others = Vec::new();
     scan.filter.iter().for_each(|filter| filter.clone().collect_conjuncts(&mut others));
     others.retain(|filter| access.conditions.iter().all(|(condition, _)| condition != filter));
     if let Some(others) = Expr::from_conjuncts(others) {
-        shown.detail("Filter", Value::Text(others.to_text(&names)));
+        shown.filter(others.to_text(&names), place);
     }
+    shown.counter("Fallback Loops", place, NodeCounter::Fallbacks);
     if access.order.is_none() {
         explain_bitmap_index_scan(&access.index.name, asked, depth + 1, shown);
     }
@@ -63,13 +66,15 @@ fn scan_name(scan: &Scan, name: Name) -> Name {
 
 /// Adds the node of a table scan.
 pub(super) fn explain_scan(scan: &Scan, place: usize, depth: usize, shown: &mut ExplainOutput<'_>) {
-    if let AccessPath::Method(access) = &scan.access {
+    let fallback = shown.used_fallback(scan, place);
+    let path = fallback.unwrap_or(&scan.access);
+    if let AccessPath::Method(access) = path {
         return explain_method(scan, access, place, depth, shown);
     }
     let table = &scan.table;
     let names = |n: usize| table.columns[n].name.clone();
-    let name = match scan.access.index() {
-        None => Name::new(&way(&scan.access)),
+    let name = match path.index() {
+        None => Name::new(&way(path)),
         Some(access) => {
             let direction = if access.is_backward { "Backward" } else { "Forward" };
             Name::new(index_scan_kind(access))
@@ -77,35 +82,41 @@ pub(super) fn explain_scan(scan: &Scan, place: usize, depth: usize, shown: &mut 
                 .with("Index Name", &access.index.name)
         }
     };
-    shown.operator(depth, scan_name(scan, name.spelled(way(&scan.access))), place);
+    shown.operator(depth, scan_name(scan, name.spelled(way(path))), place);
     let parenthesized = |access: &IndexAccess| match condition(access, &names) {
         none if none.is_empty() => none,
         condition => format!("({condition})"),
     };
-    if let Some(access) = scan.access.index() {
+    if let Some(access) = path.index() {
         if access.is_skip_scan() {
             shown.detail("Skip Key", Value::Text(column_text(access, 0, &names)));
         }
         if access.constrained_columns() > 0 {
             shown.detail("Index Cond", Value::Text(parenthesized(access)));
+            shown.recheck(place);
         }
     }
-    if let AccessPath::RowIds(ids) = &scan.access {
+    if let AccessPath::RowIds(ids) = path {
         let condition = key_values_text("ctid", ids, &names).unwrap_or_default();
         shown.detail("TID Cond", Value::Text(format!("({condition})")));
     }
-    if let AccessPath::Adaptive(_, otherwise) = &scan.access {
+    if let AccessPath::Adaptive(_, otherwise) = path {
         shown.detail("Fallback", Value::Text(way(otherwise)));
     }
     // A filter that the index enforces is not shown, because it is rechecked only for concurrently updated rows.
-    if let Some(filter) = if scan.access.index().is_some() { &scan.remaining_filter } else { &scan.filter } {
-        shown.detail("Filter", Value::Text(filter.to_text(&names)));
+    let is_enforced = path.index().is_some() && fallback.is_none();
+    if let Some(filter) = if is_enforced { &scan.remaining_filter } else { &scan.filter } {
+        shown.filter(filter.to_text(&names), place);
     }
-    if let Some(watch) = shown.watch.filter(|_| scan.entry_decoder.is_some()) {
+    match fallback {
+        Some(_) => shown.detail("Fallback From", Value::Text(way(&scan.access))),
+        None => shown.counter("Fallback Loops", place, NodeCounter::Fallbacks),
+    }
+    if let Some(watch) = shown.watch.filter(|_| scan.entry_decoder.is_some() && is_enforced) {
         shown
             .detail("Heap Fetches", Value::Unquoted(watch.node_statistics(place).fetched_rows().to_string()));
     }
-    if let AccessPath::Union { scans, .. } = &scan.access {
+    if let AccessPath::Union { scans, .. } = path {
         let is_or = scans.len() > 1;
         if is_or {
             shown.part(depth + 1, Name::new("BitmapOr"));

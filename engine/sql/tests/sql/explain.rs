@@ -21,7 +21,7 @@ async fn it_says_what_each_part_gave() {
         (
             "select id, k + 1 from t where id <= 10 and k > 8",
             "Index Scan using t_pkey on t (actual rows=1 loops=1)\n  Index Cond: (id <= 10)\n  \
-             Filter: (k > 8)",
+             Filter: (k > 8)\n  Rows Removed by Filter: 9",
         ),
         (
             "select * from (select k, count(*) from t group by k) g where k > 0 and 1 = 0",
@@ -45,7 +45,8 @@ async fn it_says_what_each_part_gave() {
         (
             "select count(*) from t where k in (select id from t where id between 1 and 2) and id > (select 2500)",
             "Aggregate (actual rows=1 loops=1)\n  ->  Index Scan using t_pkey on t (actual rows=100 loops=1)\n        \
-             Index Cond: (id > $1sub)\n        Filter: (k IN (SubPlan 0))\n  SubPlan 0\n    Memory: 1kB\n    \
+             Index Cond: (id > $1sub)\n        Filter: (k IN (SubPlan 0))\n        Rows Removed by Filter: 400\n  \
+             SubPlan 0\n    Memory: 1kB\n    \
              ->  Index Only Scan using t_pkey on t (actual rows=2 loops=1)\n          \
              Index Cond: (id >= 1 AND id <= 2)\n          Heap Fetches: 2\n  SubPlan 1\n    ->  Result (actual rows=1 loops=1)",
         ),
@@ -188,8 +189,10 @@ async fn other_formats_say_the_same() {
           "Actual Rows": 2,
           "Actual Loops": 1,
           "Index Cond": "(id IN (SubPlan 0))",
+          "Rows Removed by Index Recheck": 0,
           "Fallback": "Seq Scan",
-          "Filter": "((id IN (SubPlan 0)) AND (k < 3))"
+          "Filter": "((id IN (SubPlan 0)) AND (k < 3))",
+          "Rows Removed by Filter": 7
         },
         {
           "Node Type": "Seq Scan",
@@ -202,6 +205,8 @@ async fn other_formats_say_the_same() {
           "Actual Rows": 3000,
           "Actual Loops": 1,
           "Filter": "(s <> '<\\\"\n')",
+          "Rows Removed by Filter": 0,
+          "Vectorized Filter": true,
           "List Peak Memory Usage": 1
         }
       ]

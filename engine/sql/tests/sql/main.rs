@@ -22,6 +22,7 @@ mod dml;
 mod errors;
 mod excerpts;
 mod explain;
+mod explain_counters;
 mod expressions;
 mod extended_statistics;
 mod foreign_key_locks;

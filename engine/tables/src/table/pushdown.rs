@@ -3,7 +3,7 @@
 //! only if the snapshot sees all its writers as committed. Otherwise the leaf is read whole, and older versions are found in the
 //! usual way.
 
-use std::collections::VecDeque;
+use std::collections::{HashMap, VecDeque};
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -32,16 +32,23 @@ struct Stretch {
     /// All leaves of the range, including those that were cached and therefore not requested.
     leaves: Vec<PageId>,
     excerpts: PendingFilteredPages,
+    /// The same leaves with all their rows, if omitted rows are counted.
+    unfiltered: Option<PendingFilteredPages>,
 }
+
+/// A filtered page and, if omitted rows are counted, the same version of the leaf with all its rows.
+type Received = (FilteredPage, Option<FilteredPage>);
 
 /// The state of a scan that reads pages filtered by storage.
 pub(super) struct PushdownScan {
     pub(super) selection: Arc<Selection>,
+    /// See [`TableScan::count_omitted_rows`](super::TableScan::count_omitted_rows).
+    pub(super) all_rows: Option<Arc<Selection>>,
     /// The range of row ids for which no leaf pages have been requested from storage yet.
     unasked: Range<u64>,
     coming: VecDeque<Stretch>,
     /// The received filtered pages that the snapshot can use, in row id order.
-    here: VecDeque<FilteredPage>,
+    here: VecDeque<Received>,
     credit: usize,
     /// Whether to request every leaf from storage, even if that saves nothing.
     pub(super) is_forced: bool,
@@ -53,6 +60,7 @@ impl PushdownScan {
         let unasked = ids.start..ids.end.min(ROWS_END);
         PushdownScan {
             selection,
+            all_rows: None,
             unasked,
             coming: VecDeque::new(),
             here: VecDeque::new(),
@@ -73,14 +81,14 @@ impl PushdownScan {
         table: &Table,
         snapshot: &Snapshot,
         id: u64,
-    ) -> Result<Option<FilteredPage>, TxnError> {
+    ) -> Result<Option<Received>, TxnError> {
         self.ask(table).await?;
         while let Some(stretch) = self.coming.pop_front_if(|stretch| stretch.ids.start <= id) {
             self.receive(table, snapshot, stretch).await?;
             self.ask(table).await?;
         }
-        while self.here.pop_front_if(|excerpt| excerpt.ids.end <= id).is_some() {}
-        Ok(self.here.pop_front_if(|excerpt| excerpt.ids.start <= id))
+        while self.here.pop_front_if(|(excerpt, _)| excerpt.ids.end <= id).is_some() {}
+        Ok(self.here.pop_front_if(|(excerpt, _)| excerpt.ids.start <= id))
     }
 
     async fn ask(&mut self, table: &Table) -> Result<(), TxnError> {
@@ -92,13 +100,14 @@ impl PushdownScan {
             let next = behind.map(|key| row_id_lower_bound(&key)).filter(|next| *next > self.unasked.start);
             let ids = self.unasked.start..next.unwrap_or(ROWS_END);
             self.unasked.start = ids.end;
-            let excerpts = match (self.is_forced, pages.is_empty()) {
-                (false, _) => pool.request_filtered_pages(&pages, in_all, &self.selection),
-                (true, false) => pool.request_all_filtered_pages(&pages, &self.selection),
+            let request = |selection: &Arc<Selection>| match (self.is_forced, pages.is_empty()) {
+                (false, _) => pool.request_filtered_pages(&pages, in_all, selection),
+                (true, false) => pool.request_all_filtered_pages(&pages, selection),
                 // The table's root is its only leaf, so request the root page itself.
-                (true, true) => pool.request_all_filtered_pages(&[table.tree.root], &self.selection),
+                (true, true) => pool.request_all_filtered_pages(&[table.tree.root], selection),
             };
-            self.coming.push_back(Stretch { ids, in_all, leaves: pages, excerpts });
+            let (excerpts, unfiltered) = (request(&self.selection), self.all_rows.as_ref().map(request));
+            self.coming.push_back(Stretch { ids, in_all, leaves: pages, excerpts, unfiltered });
         }
         Ok(())
     }
@@ -110,17 +119,25 @@ impl PushdownScan {
         stretch: Stretch,
     ) -> Result<(), TxnError> {
         let (pool, mut whole) = (&table.system.shared_pool(), stretch.leaves);
+        let mut unfiltered = HashMap::new();
+        if let Some(pending) = stretch.unfiltered {
+            unfiltered.extend(pending.wait(pool).await);
+        }
         for (page, excerpt) in stretch.excerpts.wait(pool).await {
             PageUsage { filtered: 1, ..PageUsage::default() }.charge();
             // Check that the page is still the expected leaf: it may have been freed and reused since its
             // parent was read.
+            let all: Option<FilteredPage> = unfiltered.remove(&page).flatten();
             let is_ours = |excerpt: &FilteredPage| {
-                excerpt.root == table.tree.root && excerpt.ids.start < stretch.ids.end
+                excerpt.root == table.tree.root
+                    && excerpt.ids.start < stretch.ids.end
+                    && (self.all_rows.is_none() || all.as_ref().is_some_and(|all| all.lsn == excerpt.lsn))
             };
-            match excerpt.filter(is_ours) {
+            let excerpt = excerpt.filter(is_ours);
+            match excerpt {
                 Some(excerpt) if sees_writers(table, snapshot, &excerpt).await? => {
                     self.count(excerpt.size() <= PAGE_SIZE / 2);
-                    self.here.push_back(excerpt);
+                    self.here.push_back((excerpt, all));
                     whole.retain(|leaf| *leaf != page);
                 }
                 _ => self.count(false),

@@ -34,6 +34,9 @@ pub struct TableScan {
     selecting: Option<Box<PushdownScan>>,
     /// Whether [`TableScan::offer_pushdown`] has already asked the caller which columns and conditions to push down.
     is_told: bool,
+    /// A selection of all rows, if the scan counts those that storage nodes filter out.
+    all_rows: Option<Arc<Selection>>,
+    omitted_rows: usize,
 }
 
 /// Caches whether the snapshot sees the last committed transaction that the scan encountered. Adjacent rows
@@ -73,6 +76,8 @@ impl TableScan {
             ahead: ReadAhead::default(),
             selecting: None,
             is_told: false,
+            all_rows: None,
+            omitted_rows: 0,
         }
     }
 
@@ -120,6 +125,19 @@ impl TableScan {
             self.selecting = wanted()
                 .map(|selection| Box::new(PushdownScan::new(selection, first_id(from)..self.end, is_forced)));
         }
+    }
+
+    /// Makes the scan count the rows that storage nodes filter out. A filtered page does not tell their number, so each leaf is also
+    /// requested with `all_rows`, which should select no columns and no conditions.
+    pub fn count_omitted_rows(&mut self, all_rows: impl FnOnce() -> Option<Arc<Selection>>) {
+        if self.all_rows.is_none() {
+            self.all_rows = all_rows();
+        }
+    }
+
+    /// Returns the number of rows that [`TableScan::count_omitted_rows`] has counted since the last call.
+    pub fn take_omitted_rows(&mut self) -> usize {
+        std::mem::take(&mut self.omitted_rows)
     }
 
     /// Reads the visible rows of the next leaf into `out`. Returns false at the end; earlier batches may be empty.
@@ -175,9 +193,11 @@ impl TableScan {
     async fn read_excerpt(&mut self, table: &Table, from: u64, out: &mut RowBatch) -> Result<bool, TxnError> {
         self.selecting.take_if(|selecting| selecting.is_ineffective());
         let Some(selecting) = &mut self.selecting else { return Ok(false) };
-        let Some(excerpt) = selecting.excerpt_at(table, &self.snapshot, from).await? else {
+        selecting.all_rows.clone_from(&self.all_rows);
+        let Some((excerpt, unfiltered)) = selecting.excerpt_at(table, &self.snapshot, from).await? else {
             return Ok(false);
         };
+        let before = out.len();
         let (ours, (mut entries, arena)) = (from..self.end.min(ROWS_END), out.parts_mut());
         let enter = |row, place| {
             if ours.contains(&row) {
@@ -187,6 +207,13 @@ impl TableScan {
         let what = "storage returned a filtered page that cannot be decoded";
         let unpacked = excerpt.unpack(&selecting.selection, arena, enter);
         unpacked.map_err(|_| StorageError::Corrupt { page: table.tree.root, what })?;
+        if let Some((page, selection)) = unfiltered.zip(self.all_rows.as_deref()) {
+            let mut rows = 0_usize;
+            let counted =
+                page.unpack(selection, &mut Vec::new(), |row, _| rows += usize::from(ours.contains(&row)));
+            counted.map_err(|_| StorageError::Corrupt { page: table.tree.root, what })?;
+            self.omitted_rows += rows.saturating_sub(out.len() - before);
+        }
         table.stats.table.count_block(false);
         let next = excerpt.ids.end;
         self.from = ours.contains(&next).then(|| Bound::Included(row_key(next).to_vec()));
