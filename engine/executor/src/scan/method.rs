@@ -24,6 +24,8 @@ use crate::ExecCx;
 /// A scan is abandoned if it finds more than this many candidates, and a quarter of the table.
 const ALWAYS_FEW: usize = 1000;
 const ALWAYS_FEW_IF_TRACKED: usize = 100_000;
+/// The share by which two distances may differ through rounding alone.
+const SAME_DISTANCE: f64 = 0.005;
 
 /// A running scan through an index method.
 pub(crate) struct MethodScan {
@@ -85,7 +87,8 @@ impl MethodScan {
         keys: &KeyCx<'_>,
         cx: &ExecCx<'_>,
     ) -> SqlResult<Option<MethodScan>> {
-        let (at, ctx, wanted_rows) = (storage(scan, access), cx.ctx, first_rows.unwrap_or(1).max(row_limit));
+        let (at, ctx) = (storage(scan, access), cx.ctx);
+        let wanted_rows = first_rows.max((row_limit > 0).then_some(row_limit)).unwrap_or(usize::MAX);
         let Some(method) = at.index.method() else { return Ok(None) };
         let (condition, order) = {
             let parts = access.conditions.iter().map(|(_, condition)| evaluate_condition(condition, keys));
@@ -134,7 +137,7 @@ impl MethodScan {
     }
 
     /// Returns the next candidate that has not been fetched, if the current or the next batch has one.
-    async fn next_candidate(&mut self, at: IndexStorage<'_>) -> SqlResult<Option<RowId>> {
+    async fn next_candidate(&mut self, at: IndexStorage<'_>) -> SqlResult<Option<Candidate>> {
         yielding::yield_if_due_amortized().await;
         if self.candidates.is_empty() {
             self.floor = self.source.next_batch(at, &mut self.candidates).await?;
@@ -148,11 +151,36 @@ impl MethodScan {
                 self.candidates.iter().rev().take(upcoming.len()).map(|next| next.row).collect();
             Box::pin(at.table.prefetch_rows_by_id(&rows)).await?;
         }
-        Ok(self
-            .candidates
-            .pop()
-            .map(|candidate| candidate.row)
-            .filter(|row| self.seen.as_mut().is_none_or(|seen| seen.insert(*row))))
+        Ok(self.candidates.pop().filter(|next| self.seen.as_mut().is_none_or(|seen| seen.insert(next.row))))
+    }
+
+    /// Queues the last row of `out`, which was fetched for `candidate`. If the candidate is a nearer version of the row, the row is
+    /// left for its own entry instead, so that it does not pass for one of the nearest.
+    async fn queue_last_row(
+        &mut self,
+        (candidate, by): (Candidate, &SortKey),
+        out: &mut RowBatch,
+        cx: &mut ExecCx<'_>,
+    ) -> SqlResult<()> {
+        let row = out.rows().last().unwrap_or_default().to_vec();
+        out.pop();
+        let (distance, accuracy) = (cx.value(&by.expr, &row).await?, self.source.accuracy());
+        let is_farther = |distance: f64| distance - candidate.distance > distance.abs() * SAME_DISTANCE;
+        if accuracy != Accuracy::Exact
+            && is_farther(distance.magnitude())
+            && let Expr::Call(call) = &by.expr
+            && let Some(indexed) = call.args.iter().find(|operand| !operand.is_runtime_constant())
+        {
+            let value = cx.value(indexed, &row).await?;
+            if self.source.distance_of_entry(&value).is_some_and(is_farther)
+                && let Some(seen) = &mut self.seen
+            {
+                seen.remove(&candidate.row);
+                return Ok(());
+            }
+        }
+        self.nearest.push((candidate.row, row), (by, accuracy), &distance);
+        Ok(())
     }
 
     fn has_candidates(&self) -> bool {
@@ -191,16 +219,13 @@ impl MethodScan {
                 ids.resize(out.len(), id);
             } else if !self.has_candidates() {
                 return Ok(false);
-            } else if let Some(id) = self.next_candidate(storage(scan, access)).await?
-                && let Some(len) = fetch_row(scan, cx, (id, &mut self.near), bytes, out).await?
+            } else if let Some(candidate) = self.next_candidate(storage(scan, access)).await?
+                && let Some(len) = fetch_row(scan, cx, (candidate.row, &mut self.near), bytes, out).await?
             {
                 fetched += len;
                 match &access.order {
-                    Some((key, _)) => {
-                        let distance = cx.value(&key.expr, out.row(out.len() - 1)).await?;
-                        self.nearest.take_last_row(out, id, (key, self.source.accuracy()), &distance);
-                    }
-                    None => ids.push(id),
+                    Some((key, _)) => self.queue_last_row((candidate, key), out, cx).await?,
+                    None => ids.push(candidate.row),
                 }
             }
         }
@@ -210,16 +235,13 @@ impl MethodScan {
 }
 
 impl Nearest {
-    /// Moves the last row of `out` into the queue.
-    fn take_last_row(
+    /// Queues a row, unless it must be left out because a farther one has been returned.
+    fn push(
         &mut self,
-        out: &mut RowBatch,
-        id: RowId,
+        (id, row): (RowId, Vec<Datum>),
         (by, accuracy): (&SortKey, Accuracy),
         distance: &Datum,
     ) {
-        let row = out.rows().last().unwrap_or_default().to_vec();
-        out.pop();
         let mut sort_key = Vec::new();
         key::encode(distance, by.ty, by.order, &mut sort_key);
         if accuracy != Accuracy::Approximate || sort_key >= self.last {

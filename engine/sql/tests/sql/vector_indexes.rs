@@ -164,3 +164,72 @@ async fn an_indexed_column_keeps_dimensions_that_its_index_supports() {
     assert_eq!(c.err("alter table d alter v type vector(2001)").await.sqlstate, "54000");
     c.sql("alter table d alter v type vector(4)").await;
 }
+
+const METHODS: [&str; 2] = ["hnsw (v vector_l2_ops)", "ivfflat (v) with (lists = 20)"];
+
+/// Creates the table `d` with 1,000 values of the expression `vector`, and an index that all searches use.
+async fn indexed(vector: &str, dimensions: usize, index: &str) -> Client {
+    let mut c = fresh().await;
+    c.run(&[
+        "create extension vector",
+        &format!("create table d (id int, v vector({dimensions}))"),
+        &format!("insert into d select id, {vector} from generate_series(1, 1000) id"),
+        &format!("create index on d using {index}"),
+        "analyze d",
+        "set enable_seqscan = off",
+    ])
+    .await;
+    c
+}
+
+#[tokio::test]
+async fn entries_of_other_versions_do_not_make_far_rows_near() {
+    const NEAREST: &str = "select id from d order by v <-> '[0,0]' limit 3";
+    for index in METHODS {
+        let mut c = indexed("array[id, 0]", 2, index).await;
+        c.begin(Isolation::ReadCommitted);
+        c.sql("update d set v = array[(id - 900) / 1000.0, 0] where id > 900").await;
+        assert_eq!(c.sql(NEAREST).await, "901\n902\n903", "{index}");
+        let mut other = Client::new(&c.db);
+        other.sql("set enable_seqscan = off").await;
+        assert_eq!(other.sql(NEAREST).await, "1\n2\n3", "{index}");
+        c.rollback();
+        assert_eq!(c.sql(NEAREST).await, "1\n2\n3", "{index}");
+        c.begin(Isolation::ReadCommitted);
+        c.sql("update d set v = array[9000 - id, 0] where id <= 200").await;
+        assert_eq!(c.sql(NEAREST).await, "201\n202\n203", "{index}");
+        c.run(&["set hnsw.iterative_scan = off", "set ivfflat.iterative_scan = off"]).await;
+        assert_eq!(
+            c.sql(&format!("select count(*) from ({NEAREST}) n where id <= 200")).await,
+            "0",
+            "{index}"
+        );
+        c.rollback();
+    }
+}
+
+#[tokio::test]
+async fn vectors_that_round_to_one_point_are_told_apart() {
+    let vector = "(select array_agg(case k when 1 then 100000 else sin(id * k) end order by k) from generate_series(1, 80) k)";
+    for index in METHODS {
+        let mut c = indexed(vector, 80, index).await;
+        let nearest = |order| format!("array(select v <-> wanted.v from d order by {order} limit 3)");
+        let differ = format!("{} <> {}", nearest("v <-> wanted.v"), nearest("(v <-> wanted.v) + 0"));
+        assert_eq!(
+            c.sql(&format!("select count(*) from d wanted where id <= 10 and {differ}")).await,
+            "0",
+            "{index}"
+        );
+    }
+}
+
+#[tokio::test]
+async fn an_ordered_scan_without_a_limit_returns_every_row() {
+    for index in METHODS {
+        let mut c = indexed(&vector("id", 8), 8, index).await;
+        c.sql("set enable_sort = off").await;
+        let query = "select id from d order by v <-> '[1,0,0,0,0,0,0,0]'";
+        assert!(c.sql(&format!("explain {query}")).await.contains("Order By"));
+        assert_eq!(c.sql(query).await.lines().count(), 1000, "{index}");
+    }
+}

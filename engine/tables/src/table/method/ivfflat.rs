@@ -14,7 +14,7 @@ use sextant_values::extensions::vector::{Metric, Point};
 use sextant_values::{Datum, SqlResult};
 use sextant_volume_interface::BoxFuture;
 
-use super::points::{self, PointSet, append_sorted, split_key};
+use super::points::{self, PointSet, Scored, append_sorted, split_key};
 use super::storage::Entry;
 use super::{
     Accuracy, BuildOptions, Candidate, Candidates, IndexMethod, IndexQuery, IndexStorage, Pending, ScanCost,
@@ -32,6 +32,8 @@ const WITHOUT_DISTANCE: u16 = u16::MAX;
 const SAMPLES_PER_LIST: usize = 50;
 const SAMPLES_MIN: usize = 10_000;
 const ITERATIONS_MAX: usize = 12;
+/// The least number of points that the first batch of a scan may yield.
+const BATCH_MIN: usize = 64;
 
 /// The method `ivfflat`.
 #[derive(Debug, Clone, Copy)]
@@ -268,16 +270,31 @@ impl IndexMethod for IvfFlat {
                 centers.iter().take(probes_max).map(|center| center.id as u16).collect();
             lists.insert(0, UNASSIGNED);
             lists.extend((goes_on && centers.len() <= probes_max).then_some(WITHOUT_DISTANCE));
-            let scan = ListScan { query: point, lists: lists.into_iter(), batch: probes + 1, accuracy };
+            let scan = ListScan {
+                query: point,
+                metric: self.metric,
+                lists: lists.into_iter(),
+                list_count: if accuracy == Accuracy::Exact { usize::MAX } else { probes + 1 },
+                held: Vec::new(),
+                batch: query.wanted_rows.saturating_mul(2).max(BATCH_MIN),
+                accuracy,
+            };
             Ok(Some(Box::new(scan) as Box<dyn Candidates>))
         })
     }
 }
 
+/// A scan yields only the nearest points of the lists that it has read, because the next lists have many that are nearer than the
+/// rest. Each batch reads twice as many lists as the one before, and yields four times as many points.
 struct ListScan {
     query: Option<Point>,
+    metric: Metric,
     lists: std::vec::IntoIter<u16>,
-    /// The number of lists in a batch.
+    /// The number of lists that the next batch reads.
+    list_count: usize,
+    /// The points that have been read but not yielded.
+    held: Vec<Scored>,
+    /// The most points in the next batch, unless it is the last.
     batch: usize,
     accuracy: Accuracy,
 }
@@ -289,18 +306,28 @@ impl Candidates for ListScan {
         out: &'a mut Vec<Candidate>,
     ) -> Pending<'a, Option<f64>> {
         Box::pin(async move {
-            let mut found = Vec::new();
-            for list in self.lists.by_ref().take(self.batch) {
+            let mut found = std::mem::take(&mut self.held);
+            for list in self.lists.by_ref().take(self.list_count) {
                 PointSet { at, prefix: &list_prefix(list) }
                     .score(self.query.as_ref(), |_| true, &mut found)
                     .await?;
             }
+            let has_more = self.lists.len() > 0;
+            if has_more && found.len() > self.batch {
+                found.select_nth_unstable(self.batch);
+                self.held = found.split_off(self.batch);
+            }
+            (self.list_count, self.batch) = (self.list_count.saturating_mul(2), self.batch.saturating_mul(4));
             append_sorted(found, out);
-            Ok((self.lists.len() > 0).then_some(f64::INFINITY))
+            Ok(has_more.then(|| points::horizon(out, self.metric)))
         })
     }
 
     fn accuracy(&self) -> Accuracy {
         self.accuracy
+    }
+
+    fn distance_of_entry(&self, value: &Datum) -> Option<f64> {
+        points::distance_of_entry(self.query.as_ref(), value, self.metric)
     }
 }

@@ -129,7 +129,7 @@ pub struct IndexQuery<'a> {
     pub condition: IndexCondition<Datum>,
     /// The distance to order by.
     pub order: Option<IndexOperation<Datum>>,
-    /// The number of rows that the consumer probably needs.
+    /// The number of rows that the consumer probably needs, or `usize::MAX` if it needs all.
     pub wanted_rows: usize,
     /// Returns the value of a setting in the session.
     pub setting: &'a (dyn Fn(&str) -> Option<String> + Sync),
@@ -176,6 +176,12 @@ pub trait Candidates: Send + Sync {
 
     fn accuracy(&self) -> Accuracy {
         Accuracy::Exact
+    }
+
+    /// Returns the distance with which an approximate scan yields the entry of this indexed value. A candidate with a smaller one
+    /// comes from another version of the row.
+    fn distance_of_entry(&self, _value: &Datum) -> Option<f64> {
+        None
     }
 }
 

@@ -25,6 +25,8 @@ use crate::txn::TxnError;
 const PART_BYTES: usize = 3900;
 const TAG_BYTES: usize = 3;
 const TAG_BITS: u32 = 24;
+/// The share by which a row may be farther than all candidates.
+const HORIZON_MARGIN: f64 = 0.01;
 
 pub(super) type PointId = u64;
 
@@ -77,10 +79,31 @@ pub(super) fn append_sorted(mut points: Vec<Scored>, out: &mut Vec<Candidate>) {
     );
 }
 
-/// Reads the setting `name`, which is a method's `iterative_scan`. Returns whether a scan goes on after its first batch.
+/// Returns the distance up to which a search has found the rows, given the farthest of its candidates. Their distances are lower
+/// bounds, so a row beyond it must wait for the next batch. Where rounding has blurred the points, the search therefore widens by
+/// itself. The margin keeps it from reading all copies of one vector.
+pub(super) fn horizon(candidates: &[Candidate], metric: Metric) -> f64 {
+    let farthest = candidates.last().map_or(f64::MIN, |farthest| farthest.distance);
+    let least_possible = match metric {
+        Metric::InnerProduct => f64::MIN,
+        // The cosine distance of equal vectors may be rounded up.
+        Metric::Cosine => f32::EPSILON.into(),
+        _ => 0.0,
+    };
+    (farthest + farthest.abs() * HORIZON_MARGIN).max(least_possible)
+}
+
+/// Returns the distance from a query to the point that an index stores for `value`.
+pub(super) fn distance_of_entry(query: Option<&Point>, value: &Datum, metric: Metric) -> Option<f64> {
+    Some(query?.distance(&Point::from_value(value, metric)?.to_stored()).into())
+}
+
+/// Reads the setting `name`, which is a method's `iterative_scan`. Returns whether a scan goes on after its first batch. A scan
+/// whose consumer needs all rows is exact, because an approximate one would leave some out.
 pub(super) fn iteration(query: &IndexQuery<'_>, name: &str) -> (bool, Accuracy) {
     match (query.setting)(name).as_deref() {
         Some("off") => (false, Accuracy::Approximate),
+        _ if query.wanted_rows == usize::MAX => (true, Accuracy::Exact),
         Some("relaxed_order") => (true, Accuracy::Relaxed),
         _ => (true, Accuracy::Approximate),
     }

@@ -158,7 +158,9 @@ impl IndexMethod for Hnsw {
             };
             let graph = self.graph(at);
             scan.search.visited.reserve(32 * batch);
-            if let (Some(point), Some(entry)) = (&scan.query, graph.entry().await?) {
+            if accuracy != Accuracy::Exact
+                && let (Some(point), Some(entry)) = (&scan.query, graph.entry().await?)
+            {
                 let seeds = scan.search.descend(&graph, point, entry, 0, batch).await?;
                 scan.search.restart(&seeds);
             }
@@ -196,7 +198,7 @@ impl Candidates for HnswScan {
                 if found.len() == self.batch || !self.goes_on {
                     append_sorted(found, out);
                     self.batch = (2 * self.batch).min(BATCH_MAX);
-                    return Ok(self.goes_on.then_some(f64::INFINITY));
+                    return Ok(self.goes_on.then(|| points::horizon(out, self.method.metric)));
                 }
             }
             found.append(&mut self.search.take_rest());
@@ -212,5 +214,9 @@ impl Candidates for HnswScan {
 
     fn accuracy(&self) -> Accuracy {
         self.accuracy
+    }
+
+    fn distance_of_entry(&self, value: &Datum) -> Option<f64> {
+        points::distance_of_entry(self.query.as_ref(), value, self.method.metric)
     }
 }
