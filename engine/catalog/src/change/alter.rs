@@ -155,11 +155,12 @@ impl Catalog {
             self.view(Some(txn)).require_loaded(DefinitionId::Index(index.oid))?;
             let tree = self.fresh_tree(txn, index.store.tree).await?;
             let entries = self.prepare_entry_kind(index.method, &index.columns).await?;
-            if entries != index.entries {
+            let mut columns = index.columns.clone();
+            if self.use_lexeme_texts(&mut columns).await? || entries != index.entries {
                 // The new keys would miss the ranges that SERIALIZABLE readers lock in the old tree.
                 txn.lock_table(table.oid, TableLock::AccessExclusive, LockWait::Block).await?;
             }
-            let fresh = IndexInfo { entries, ..IndexInfo::clone(index) }.with_storage(
+            let fresh = IndexInfo { entries, columns, ..IndexInfo::clone(index) }.with_storage(
                 tree.root,
                 &table.columns,
                 self.view(Some(txn)).index_definition_clauses(index.oid),

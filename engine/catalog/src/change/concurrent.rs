@@ -115,6 +115,7 @@ impl Catalog {
             };
             let taken = IndexInfo {
                 entries: from.entries,
+                columns: from.columns.clone(),
                 store: Index { oid: index.oid, tree: index.store.tree, ..from.store.clone() },
                 ..IndexInfo::clone(index)
             };

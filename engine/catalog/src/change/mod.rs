@@ -303,13 +303,14 @@ impl Catalog {
         &self,
         txn: &mut Transaction,
         table: &TableInfo,
-        (new, clauses): (NewIndex, &IndexClauses),
+        (mut new, clauses): (NewIndex, &IndexClauses),
         valid: bool,
     ) -> SqlResult<Arc<IndexInfo>> {
         self.view(Some(txn)).require_readable(table)?;
         let tree = txn.create_tree_like(table.store.tree).await?;
         let oid = self.allocate_oid();
         let entries = self.prepare_entry_kind(new.method, &new.columns).await?;
+        self.use_lexeme_texts(&mut new.columns).await?;
         let predicate = new.predicate.as_ref();
         let store = index::store(
             oid,

@@ -263,7 +263,7 @@ impl IndexInfo {
             if part.recollated {
                 part.ty = part.ty.with_collation(was.collation);
             }
-            if let Some(class) = part.class.filter(|_| part.ty != was) {
+            if let Some(class) = part.class.filter(|_| part.ty.oid != was.oid) {
                 part.class = GinOperatorClass::from_name(class.name(), part.ty)
                     .or(GinOperatorClass::default_for_type(part.ty));
             }

@@ -28,6 +28,8 @@ const HAS_ENTRIES: i16 = 4;
 const OF_PATHS: i16 = 8;
 /// An extra flag in `pg_index.indoption`: the column has no entries, as with `btree_gin`.
 const IS_WHOLE: i16 = 16;
+/// An extra flag in `pg_index.indoption`: the column's keys are the texts of lexemes, not their hashes.
+const OF_TEXTS: i16 = 32;
 
 /// Returns the method of an index with these columns and clauses, or `None` for a B-tree or an index without entries.
 pub(crate) fn configure(
@@ -67,9 +69,13 @@ pub(crate) fn configure(
 /// Returns the extra flags of an index column for `pg_index.indoption`.
 pub(crate) fn option(index: &IndexInfo, part: &IndexColumn) -> i64 {
     let has_entries = if index.entries.has_method() { HAS_ENTRIES } else { 0 };
-    let of_paths = if part.class == Some(GinOperatorClass::Paths) { OF_PATHS } else { 0 };
+    let of_class = match part.class {
+        Some(GinOperatorClass::Paths) => OF_PATHS,
+        Some(GinOperatorClass::LexemeTexts) => OF_TEXTS,
+        _ => 0,
+    };
     let is_whole = if index.method == AccessMethod::Gin && part.class.is_none() { IS_WHOLE } else { 0 };
-    i64::from(has_entries | of_paths | is_whole)
+    i64::from(has_entries | of_class | is_whole)
 }
 
 /// Decodes the extra flags in `indoption`. Sets each column's GIN operator class and returns the kind of entries that the index has.
@@ -88,6 +94,7 @@ pub(crate) fn read_options(
         part.class = match option {
             _ if option & IS_WHOLE != 0 => None,
             _ if is_of_paths => Some(GinOperatorClass::Paths),
+            _ if option & OF_TEXTS != 0 => Some(GinOperatorClass::LexemeTexts),
             _ => of_type.or(of_string),
         };
     }
@@ -136,9 +143,8 @@ impl IndexColumn {
     /// Returns the name of the column's operator class, unless it is the default for the type.
     #[must_use]
     pub fn non_default_opclass(&self) -> Option<&'static str> {
-        self.class
-            .filter(|class| GinOperatorClass::default_for_type(self.ty) != Some(*class))
-            .map(GinOperatorClass::name)
+        let default = GinOperatorClass::default_for_type(self.ty).map(GinOperatorClass::name);
+        self.class.map(GinOperatorClass::name).filter(|name| default != Some(name))
     }
 }
 
@@ -228,6 +234,23 @@ pub(crate) fn update<'a>(
 }
 
 impl Catalog {
+    /// Makes the columns of an index that is about to be built store lexemes as text, if the volume's format allows that. Returns
+    /// whether a column has changed.
+    pub(crate) async fn use_lexeme_texts(&self, parts: &mut [IndexColumn]) -> SqlResult<bool> {
+        let is_hashed = |part: &IndexColumn| part.class == Some(GinOperatorClass::Lexemes);
+        let pool = self.system.pool();
+        if !parts.iter().any(is_hashed)
+            || pool.run(|| space::format_version(pool)).await.map_err(TxnError::from)?
+                < space::FORMAT_WITH_PREFIX_SEARCH
+        {
+            return Ok(false);
+        }
+        for part in parts.iter_mut().filter(|part| is_hashed(part)) {
+            part.class = Some(GinOperatorClass::LexemeTexts);
+        }
+        Ok(true)
+    }
+
     /// Returns the kind of entries for a new index with this method and these columns. It first raises the volume format to
     /// exclude builds that would not maintain the index. While such builds run, a GiST index is created without entries, as they do.
     pub async fn prepare_entry_kind(

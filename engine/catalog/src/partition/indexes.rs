@@ -7,6 +7,7 @@
 use std::sync::Arc;
 
 use sextant_values::PartitionMember;
+use sextant_values::inverted::GinOperatorClass;
 
 use crate::model::{CatalogSnapshot, ForeignKeyInfo, Relation, TableInfo};
 use crate::objects::index::{IndexColumn, IndexInfo};
@@ -21,6 +22,7 @@ fn has_same_keys((table, own): (&TableInfo, &IndexInfo), (parent, index): (&Tabl
     let order = |part: &IndexColumn| part.ty.text_order();
     let moved = Renaming::Table { from: &parent.name, to: &table.name };
     let predicate = index.predicate.as_ref().and_then(|predicate| rename(predicate.text(), moved).ok());
+    let class = |part: &IndexColumn| part.class.map(GinOperatorClass::name);
     own.unique == index.unique
         && own.exclusion.is_some() == index.exclusion.is_some()
         && own.nulls_equal == index.nulls_equal
@@ -33,7 +35,7 @@ fn has_same_keys((table, own): (&TableInfo, &IndexInfo), (parent, index): (&Tabl
             .eq(index.include.iter().map(|n| &parent.columns[*n].name))
         && own.method == index.method
         && own.columns.iter().map(order).eq(index.columns.iter().map(order))
-        && own.columns.iter().map(|part| part.class).eq(index.columns.iter().map(|part| part.class))
+        && own.columns.iter().map(class).eq(index.columns.iter().map(class))
         && names(table, own) == names(parent, index)
 }
 

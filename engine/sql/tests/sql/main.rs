@@ -54,6 +54,7 @@ mod spill;
 mod swap_patience;
 mod temporary;
 mod temporary_storage;
+mod text_indexes;
 mod tpch;
 mod transaction_status;
 mod types;

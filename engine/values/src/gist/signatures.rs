@@ -46,11 +46,11 @@ fn trigram_distance(query: &Operation<'_>) -> BoundsDistance {
 }
 
 pub(super) static TRIGRAMS: GistClass = GistClass {
-    operators: &["%", "%>", "%>>", "~~", "~~*"],
+    operators: &["%", "%>", "%>>", "~~", "~~*", "~", "~*"],
     distance_operators: &["<->", "<->>", "<->>>"],
     bounds: |value, _| signature(&keys(GinOperatorClass::Trigrams, value), SHORT),
     test: |query| match query.operator {
-        "~~" | "~~*" => key_test(GinOperatorClass::Trigrams, query),
+        "~~" | "~~*" | "~" | "~*" => key_test(GinOperatorClass::Trigrams, query),
         _ => BoundsTest::Within(trigram_distance(query), 1.0 - query.threshold),
     },
     distance: trigram_distance,

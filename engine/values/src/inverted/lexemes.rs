@@ -1,6 +1,7 @@
 //! GIN keys for tsvector (`tsvector_ops`).
 
 use super::{KeyCondition, KeyKind, key};
+use crate::Datum;
 use crate::textsearch::{Node, TsQuery, TsVector};
 
 fn lexeme_key(word: &str) -> u64 {
@@ -12,20 +13,33 @@ pub(super) fn keys(vector: &TsVector, out: &mut Vec<u64>) {
     out.extend(vector.lexemes().iter().map(|lexeme| lexeme_key(&lexeme.word)));
 }
 
-/// Returns the key condition for a tsquery. An empty query matches nothing.
-pub(super) fn search(query: &TsQuery) -> KeyCondition {
-    query.root.as_ref().map_or(KeyCondition::Nothing, of_node)
+/// Returns the lexemes of a tsvector. Other values have none.
+pub fn lexemes_of(value: &Datum) -> impl Iterator<Item = &str> {
+    let lexemes = if let Datum::TsVector(vector) = value { vector.lexemes() } else { &[] };
+    lexemes.iter().map(|lexeme| &*lexeme.word)
 }
 
-fn of_node(node: &Node) -> KeyCondition {
+/// Returns the condition on hashed keys for a tsquery. Hashes cannot serve a prefix.
+pub(super) fn search(query: &TsQuery) -> KeyCondition {
+    lexeme_condition(query, &|word, is_prefix| (!is_prefix).then(|| lexeme_key(word)))
+}
+
+/// Returns the key condition for a tsquery. `key` receives each word and whether it is a prefix, and returns `None` if the index
+/// cannot search for it. An empty query matches nothing.
+pub fn lexeme_condition<K: PartialEq>(
+    query: &TsQuery,
+    key: &dyn Fn(&str, bool) -> Option<K>,
+) -> KeyCondition<K> {
+    query.root.as_ref().map_or(KeyCondition::Nothing, |root| of_node(root, key))
+}
+
+fn of_node<K: PartialEq>(node: &Node, key: &dyn Fn(&str, bool) -> Option<K>) -> KeyCondition<K> {
     match node {
-        // Keys are hashes, so they cannot serve a prefix search.
-        Node::Word(word) if word.prefix => KeyCondition::Everything,
-        Node::Word(word) => KeyCondition::Key(lexeme_key(&word.text)),
+        Node::Word(word) => key(&word.text, word.prefix).map_or(KeyCondition::Everything, KeyCondition::Key),
         Node::Not(_) => KeyCondition::Everything,
-        Node::All(parts) => KeyCondition::all(parts.iter().map(of_node)),
-        Node::Any(parts) => KeyCondition::any(parts.iter().map(of_node)),
-        Node::Phrase(parts) => KeyCondition::all(parts.iter().map(|(_, part)| of_node(part))),
+        Node::All(parts) => KeyCondition::all(parts.iter().map(|part| of_node(part, key))),
+        Node::Any(parts) => KeyCondition::any(parts.iter().map(|part| of_node(part, key))),
+        Node::Phrase(parts) => KeyCondition::all(parts.iter().map(|(_, part)| of_node(part, key))),
     }
 }
 

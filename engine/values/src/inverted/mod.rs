@@ -9,12 +9,14 @@
 mod array;
 mod document;
 mod lexemes;
+mod regex;
 mod search;
 
 use siphasher::sip::SipHasher13;
 
 pub(crate) use array::integer_element_key;
 pub(crate) use document::{element_key, name_key, path_key, scalar_key};
+pub use lexemes::{lexeme_condition, lexemes_of};
 pub use search::KeyCondition;
 
 use crate::{Datum, SqlType, oids, trigrams};
@@ -32,6 +34,8 @@ pub enum GinOperatorClass {
     Lexemes,
     /// `gin_trgm_ops`: indexes the trigrams of a string.
     Trigrams,
+    /// `tsvector_ops` with the lexemes' texts as keys, which also serve prefixes. See [`lexemes_of`].
+    LexemeTexts,
 }
 
 /// An operator that a GIN index can serve, with the indexed column as its left operand.
@@ -57,8 +61,10 @@ pub enum GinStrategy {
     Matches,
     /// The condition `column LIKE pattern`, or ILIKE.
     IsLike,
-    /// The trigram similarity condition `column % text`.
+    /// A trigram similarity condition: `column % text`, `%>` or `%>>`.
     IsAlike,
+    /// The condition `column ~ pattern`, or `~*`.
+    MatchesRegex,
 }
 
 impl GinStrategy {
@@ -76,7 +82,8 @@ impl GinStrategy {
             "@?" => GinStrategy::FindsPath,
             "@@" => GinStrategy::Matches,
             "~~" | "~~*" => GinStrategy::IsLike,
-            "%" => GinStrategy::IsAlike,
+            "%" | "%>" | "%>>" => GinStrategy::IsAlike,
+            "~" | "~*" => GinStrategy::MatchesRegex,
             _ => return None,
         })
     }
@@ -126,7 +133,7 @@ impl GinOperatorClass {
             GinOperatorClass::Array => "array_ops",
             GinOperatorClass::Document => "jsonb_ops",
             GinOperatorClass::Paths => "jsonb_path_ops",
-            GinOperatorClass::Lexemes => "tsvector_ops",
+            GinOperatorClass::Lexemes | GinOperatorClass::LexemeTexts => "tsvector_ops",
             GinOperatorClass::Trigrams => "gin_trgm_ops",
         }
     }
@@ -144,12 +151,14 @@ impl GinOperatorClass {
                 Q::Contains | Q::HasName | Q::HasAnyName | Q::HasAllNames | Q::FindsPath | Q::Matches
             ),
             GinOperatorClass::Paths => matches!(question, Q::Contains | Q::FindsPath | Q::Matches),
-            GinOperatorClass::Lexemes => question == Q::Matches,
-            GinOperatorClass::Trigrams => matches!(question, Q::IsLike | Q::IsAlike),
+            GinOperatorClass::Lexemes | GinOperatorClass::LexemeTexts => question == Q::Matches,
+            GinOperatorClass::Trigrams => {
+                matches!(question, Q::IsLike | Q::IsAlike | Q::MatchesRegex | Q::Equals)
+            }
         }
     }
 
-    /// Appends the index keys of a value, unordered and possibly with duplicates. NULL has no keys.
+    /// Appends the hashed keys of a value, unordered and possibly with duplicates. NULL has no keys.
     pub fn extract_keys(self, value: &Datum, out: &mut Vec<u64>) {
         match (self, value) {
             (GinOperatorClass::Array, Datum::Array(array)) => array::keys(array, out),
@@ -185,11 +194,11 @@ impl GinOperatorClass {
             (GinStrategy::FindsPath, Datum::JsonPath(path)) => path.exists_index_condition(self),
             (GinStrategy::Matches, Datum::JsonPath(path)) => path.match_index_condition(self),
             (GinStrategy::Matches, Datum::TsQuery(query)) => lexemes::search(query),
-            (GinStrategy::IsLike, Datum::Text(pattern)) => KeyCondition::all(
-                trigrams::like_pattern_trigrams(pattern)
-                    .iter()
-                    .map(|one| KeyCondition::Key(trigram_key(one))),
-            ),
+            (GinStrategy::IsLike, Datum::Text(pattern)) => like_condition(pattern),
+            (GinStrategy::MatchesRegex, Datum::Text(pattern)) => regex::search(pattern),
+            (GinStrategy::Equals, Datum::Text(text)) => {
+                like_condition(&text.chars().flat_map(|c| ['\\', c]).collect::<String>())
+            }
             (GinStrategy::IsAlike, Datum::Text(text)) => KeyCondition::any(
                 trigrams::distinct_trigrams(text).iter().map(|one| KeyCondition::Key(trigram_key(one))),
             ),
@@ -223,6 +232,12 @@ fn key(behind: u64, part: KeyKind, bytes: &[u8]) -> u64 {
 
 fn trigram_key(trigram: &str) -> u64 {
     key(0, KeyKind::Trigram, trigram.as_bytes())
+}
+
+/// Returns the trigrams that a text must have to match a LIKE pattern.
+fn like_condition(pattern: &str) -> KeyCondition {
+    let trigrams = trigrams::like_pattern_trigrams(pattern);
+    KeyCondition::all(trigrams.iter().map(|one| KeyCondition::Key(trigram_key(one))))
 }
 
 // Names that release 0.2.0 exported.

@@ -3,7 +3,7 @@
 //!
 //! | module | purpose |
 //! | --- | --- |
-//! | `gin` | inverted indexes |
+//! | `gin`, `gin_terms`, `gin_scan` | inverted indexes: their keys, what a search asks of them, and the merging of posting lists |
 //! | `gist` | trees of bounds, for ranges, shapes and signatures |
 //! | `hnsw`, `ivfflat` | approximate nearest neighbours of vectors |
 //! | `points` | the stored vectors of both |
@@ -13,6 +13,8 @@
 //! A method yields candidates. The caller checks each row's visibility and conditions, and computes its exact distance.
 
 mod gin;
+mod gin_scan;
+pub(crate) mod gin_terms;
 mod gist;
 mod hnsw;
 mod ivfflat;

@@ -3,9 +3,9 @@
 use std::sync::OnceLock;
 
 use sextant_values::gist::{BoundsDistance, BoundsRef, BoundsTest, Operation};
+use sextant_values::inverted::KeyCondition;
 use sextant_values::{Datum, SqlResult};
 
-use super::super::gin::key_count;
 use super::super::{IndexCondition, IndexOperation, IndexQuery};
 use super::{Gist, bounds_of};
 use crate::txn::KeyPredicate;
@@ -124,5 +124,14 @@ fn distance_bytes(distance: &BoundsDistance) -> usize {
         BoundsDistance::Box(extents, _) => size_of_val(extents.as_slice()),
         BoundsDistance::Coordinate { .. } => 0,
         BoundsDistance::Trigrams { keys, .. } => size_of_val(keys.as_slice()),
+    }
+}
+
+/// Returns the number of keys in a condition.
+fn key_count(condition: &KeyCondition) -> usize {
+    match condition {
+        KeyCondition::Everything | KeyCondition::Nothing => 0,
+        KeyCondition::Key(_) => 1,
+        KeyCondition::All(parts) | KeyCondition::Any(parts) => parts.iter().map(key_count).sum(),
     }
 }

@@ -6,6 +6,7 @@ use sextant_redo::Lsn;
 use sextant_values::inverted::KeyCondition;
 
 use super::super::{KeyRange, Limits, Ssi};
+use crate::table::method::gin_terms::Term;
 use crate::txn::TxId;
 
 const LIMITS: Limits = Limits { ranges_of_relation: 16, ranges: 100, kept: 20 };
@@ -93,7 +94,7 @@ fn too_many_searches_are_promoted_to_the_whole_index() {
         missed
     };
     for key in 0..40u8 {
-        ssi.search(reader, 20_000, Arc::new(KeyCondition::Key(vec![key]))).unwrap();
+        ssi.search(reader, 20_000, Arc::new(KeyCondition::Key(Term::Key(vec![key])))).unwrap();
         assert!((0..=key).all(|searched| touches(&mut ssi, searched)));
         assert_eq!(touches(&mut ssi, 200), usize::from(key) >= LIMITS.ranges_of_relation);
         assert!(ssi.ranges <= LIMITS.ranges_of_relation);
