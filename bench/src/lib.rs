@@ -31,6 +31,7 @@
 //! | `catalog` | DDL, catalog queries and `pg_dump` with many tables |
 //! | `queries` | the queries of a web application |
 //! | `routines` | functions, procedures and triggers |
+//! | `sweep` | every built-in function, plan operator and form of DML at two sizes |
 //! | `vector`, `gist` | searches through vector and GiST indexes |
 //! | `scan`, `analytics` | analytical queries over whole tables |
 //! | `loads` | bulk loading |
@@ -86,6 +87,7 @@ mod scan;
 mod soak;
 mod sql;
 mod storage;
+mod sweep;
 pub mod table;
 mod tpch;
 mod vector;
@@ -122,6 +124,7 @@ pub struct BenchArgs {
     #[arg(long, default_value_t = 4)]
     pub tables: u32,
     /// Rows per table. Default 100,000; `aging`, `all --quick` and `routines --quick` 25,000; `aging --quick` 2,500.
+    /// For `sweep`, the larger size: 20,000, or 2,000 with --quick.
     #[arg(long)]
     pub rows: Option<u32>,
     /// Number of warehouses for tpcc.
@@ -136,7 +139,7 @@ pub struct BenchArgs {
     /// Scale factor of tpch: 1 is about 1 GB. Default 0.1, with --quick 0.01.
     #[arg(long, value_name = "FACTOR")]
     pub tpch_scale: Option<f64>,
-    /// Rounds per workload and system under test. Default 5, with --quick 3; `contention` 3, or 1.
+    /// Rounds per workload and system under test. Default 5, with --quick 3; `contention` and `sweep` 3, or 1.
     #[arg(long)]
     pub rounds: Option<u32>,
     /// Duration of each round in seconds. Default 20, with --quick 5, `all --quick` 2; `contention` 2, or 1.
@@ -164,7 +167,8 @@ pub struct BenchArgs {
     /// Comma-separated scenarios for `failover`. Default: all.
     #[arg(long, value_enum, value_delimiter = ',')]
     pub changes: Vec<FailoverCause>,
-    /// Comma-separated kinds of work for `routines`, as its report names them. Default: all.
+    /// Comma-separated kinds of work for `routines`, as its report names them. For `sweep`, parts of the names of
+    /// its lines. Default: all.
     #[arg(long, value_delimiter = ',')]
     pub kinds: Vec<String>,
     /// Segment layout of Sextant's volumes, as for `sextant dev`. With full-tail, pages are stored on three nodes instead of six,

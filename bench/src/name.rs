@@ -30,7 +30,7 @@ pub enum BenchName {
     SelectRandomRanges,
     /// The five transactions of TPC-C, without think time.
     Tpcc,
-    /// All benchmarks but `aging`, `footprint`, `large`, `pooling`, `scale`, `soak` and `vector`, in sequence.
+    /// All benchmarks but `aging`, `footprint`, `large`, `pooling`, `scale`, `soak`, `sweep` and `vector`, in sequence.
     All,
     /// One storage node: log appends, compared with fio.
     Append,
@@ -101,6 +101,8 @@ pub enum BenchName {
     Aging,
     /// One hot row with 16 and 1,000 clients; prepared statements with foreign keys on 10 and 2,000 partitions.
     Contention,
+    /// Every built-in function, plan operator and form of DML at two sizes, listed by speed beside one PostgreSQL server.
+    Sweep,
 }
 
 impl BenchName {
@@ -151,6 +153,7 @@ impl BenchName {
                 | BenchName::Large
                 | BenchName::Aging
                 | BenchName::Contention
+                | BenchName::Sweep
         );
         !is_other && !self.is_storage_benchmark()
     }
@@ -162,12 +165,13 @@ impl BenchName {
         match self {
             BenchName::All => {
                 // `all` does not need PgBouncer, pgvector or 1,000 connections, and does not spend an hour on `soak`. It also leaves
-                // out the benchmarks that wait for background work to settle.
+                // out `sweep` and the benchmarks that wait for background work to settle.
                 let is_there = |name: &BenchName| {
                     ![self, BenchName::Pooling, BenchName::Soak, BenchName::Vector, BenchName::Contention]
                         .contains(name)
                         && ![BenchName::Footprint, BenchName::Scale, BenchName::Large, BenchName::Aging]
                             .contains(name)
+                        && *name != BenchName::Sweep
                         && (*name != BenchName::Tpch || cfg!(feature = "tpch"))
                 };
                 Self::value_variants().iter().copied().filter(is_there).collect()
@@ -236,6 +240,7 @@ impl BenchName {
             None if self == BenchName::Isolation => "isolation",
             None if self == BenchName::Aging => "aging",
             None if self == BenchName::Contention => "contention",
+            None if self == BenchName::Sweep => "sweep",
             None => "all",
         }
     }

@@ -37,8 +37,10 @@ pub struct RunResults {
 pub fn run(args: &BenchArgs, sextant: &Path) -> Result<(), BenchError> {
     let (loads, others): (Vec<BenchName>, Vec<BenchName>) =
         args.name.selected_benchmarks().into_iter().partition(|name| name.is_standard_workload());
-    if !args.kinds.is_empty() && args.name != BenchName::Routines {
-        return Err(BenchError::Usage("--kinds applies only to the benchmark routines".to_owned()));
+    if !args.kinds.is_empty() && !matches!(args.name, BenchName::Routines | BenchName::Sweep) {
+        return Err(BenchError::Usage(
+            "--kinds applies only to the benchmarks routines and sweep".to_owned(),
+        ));
     }
     // Report missing programs before starting any server.
     if args.zones.zone_delay.is_none() && others.iter().any(|name| name.is_storage_benchmark()) {
@@ -93,6 +95,7 @@ fn other(
         BenchName::Analytics => BenchResult::Table(crate::analytics::run(args, sextant)?),
         BenchName::Queries => BenchResult::Table(queries::run(args, sextant)?),
         BenchName::Routines => BenchResult::Table(routines::run(args, sextant)?),
+        BenchName::Sweep => BenchResult::Table(crate::sweep::run(args, sextant)?),
         BenchName::Aging => BenchResult::Table(crate::aging::run(args, sextant)?),
         BenchName::Contention => BenchResult::Table(crate::contention::run(args, sextant)?),
         BenchName::Footprint => BenchResult::Table(storage::footprint::run(args, sextant)?),

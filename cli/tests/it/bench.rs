@@ -105,6 +105,23 @@ fn routines_give_postgresqls_answers() {
 
 #[test]
 #[ignore = "long tier"]
+fn the_sweep_finds_and_times_every_kind_of_line() {
+    let Some(printed) = run(&["sweep", "--rows", "1000", "--rounds", "1"]) else { return };
+    let lines = ["function:upper(text)", "operator:+(int4,int4)", "aggregate:sum(int4)", "window:rank()"];
+    for line in
+        lines.into_iter().chain(["set:unnest(_int4)", "cast:int8(int4)", "plan:union", "dml:update_all"])
+    {
+        assert!(figure(&printed, &format!("sweep_{line}_speed_vs_pg")) > 0.0, "{line}");
+    }
+    assert!(figure(&printed, "sweep_count") >= 1000.0, "{printed}");
+    // Only a discovered call may be invalid.
+    for file in ["plan", "dml"] {
+        assert!(!printed.contains(&format!("fails on PostgreSQL: {file}:")), "{printed}");
+    }
+}
+
+#[test]
+#[ignore = "long tier"]
 fn contention_loses_no_update_and_reports_both_systems() {
     let Some(printed) = run(&["contention", "--quick"]) else { return };
     for name in ["hot_row", "insert", "reference", "lookup", "pg_quorum_hot_row"] {
