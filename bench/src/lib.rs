@@ -130,6 +130,9 @@ pub struct BenchArgs {
     /// Number of warehouses for tpcc.
     #[arg(long, default_value_t = 1)]
     pub warehouses: u32,
+    /// Run each transaction of tpcc as one call of a stored procedure. The report notes this.
+    #[arg(long)]
+    pub procedures: bool,
     /// Number of items for tpcc, if fewer than the standard 100,000. The report notes the deviation.
     #[arg(long)]
     pub items: Option<u32>,

@@ -42,6 +42,9 @@ pub fn run(args: &BenchArgs, sextant: &Path) -> Result<(), BenchError> {
             "--kinds applies only to the benchmarks routines and sweep".to_owned(),
         ));
     }
+    if args.procedures && !matches!(args.name, BenchName::Tpcc | BenchName::Soak | BenchName::All) {
+        return Err(BenchError::Usage("--procedures applies only to benchmarks that run TPC-C".to_owned()));
+    }
     // Report missing programs before starting any server.
     if args.zones.zone_delay.is_none() && others.iter().any(|name| name.is_storage_benchmark()) {
         command::find("fio", "fio")?;

@@ -63,6 +63,17 @@ fn tpcc_runs_on_all_sides_and_leaves_them_consistent() {
 
 #[test]
 #[ignore = "long tier"]
+fn tpcc_as_stored_procedures_leaves_all_sides_consistent() {
+    let mut arguments = vec!["tpcc", "--procedures", "--warehouses", "2", "--clients", "3"];
+    arguments.extend(["--items", "500", "--customers", "30", "--rounds", "1", "--round-seconds", "2"]);
+    let Some(printed) = run(&arguments) else { return };
+    assert!(printed.contains("as stored procedures"), "{printed}");
+    assert_eq!(printed.matches("conditions 3.3.2.1 to 3.3.2.4 hold in 20 districts").count(), 3, "{printed}");
+    assert!(figure(&printed, "tpcc_new_orders_per_min") > 0.0, "{printed}");
+}
+
+#[test]
+#[ignore = "long tier"]
 fn restart_loses_nothing_and_times_every_crash() {
     let arguments = ["restart", "--quick", "--mib", "1,3", "--clients", "3"];
     let Some(printed) = run(&arguments) else { return };

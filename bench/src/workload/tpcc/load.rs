@@ -18,8 +18,15 @@ const CHUNK: usize = 256 << 10;
 /// The timestamp of all initial rows.
 const THEN: &str = "2026-01-01 00:00:00";
 
+/// The five transactions in PL/pgSQL.
+const ROUTINES: &str = include_str!("routines.sql");
+
 /// Drops, recreates and fills the tables.
-pub(super) async fn load(target: &ConnectionParams, size: Size) -> Result<(), BenchError> {
+pub(super) async fn load(
+    target: &ConnectionParams,
+    size: Size,
+    with_routines: bool,
+) -> Result<(), BenchError> {
     let filled = async {
         let client = sql::connect(target).await?;
         client.batch_execute(DROP).await?;
@@ -36,6 +43,9 @@ pub(super) async fn load(target: &ConnectionParams, size: Size) -> Result<(), Be
         }
         for statement in KEYS {
             client.batch_execute(statement).await?;
+        }
+        if with_routines {
+            client.batch_execute(ROUTINES).await?;
         }
         client.batch_execute("vacuum analyze").await
     };

@@ -7,7 +7,7 @@
 //! | [`rng`] | the standard's random numbers, strings and last names |
 //! | [`decimal`] | the wire format of `numeric` with four decimal places |
 //! | [`schema`], [`load`] | the tables and their initial contents |
-//! | [`transactions`] | the five transactions |
+//! | [`transactions`] | the five transactions, as single statements or as calls of the routines in `routines.sql` |
 //! | [`terminal`] | one client: chooses, retries and counts transactions |
 //! | [`consistency`] | conditions 1 to 4 of clause 3.3.2, checked at the end |
 //! | [`lasting`], [`orders`] | terminals that outlast failovers; the check that no acknowledged order is lost |
@@ -46,7 +46,8 @@ impl Tpcc {
     /// Creates the workload with the data size and client count from `args`.
     #[must_use]
     pub fn new(args: &BenchArgs) -> Tpcc {
-        let behavior = Behavior { roams: args.is_uniform(), ..Behavior::default() };
+        let behavior =
+            Behavior { roams: args.is_uniform(), calls_routines: args.procedures, ..Behavior::default() };
         Tpcc { size: Size::of(args), clients: args.clients.max(1), behavior }
     }
 
@@ -62,11 +63,12 @@ impl Tpcc {
 impl Workload for Tpcc {
     fn title(&self) -> String {
         let home = if self.behavior.roams { " or home warehouse" } else { "" };
-        format!("TPC-C transactions, {}, {} clients without think time{home}", self.size, self.clients)
+        let form = if self.behavior.calls_routines { " as stored procedures" } else { "" };
+        format!("TPC-C transactions{form}, {}, {} clients without think time{home}", self.size, self.clients)
     }
 
     fn load(&self, target: &ConnectionParams) -> Result<(), BenchError> {
-        sql::block_on(load::load(target, self.size))
+        sql::block_on(load::load(target, self.size, self.behavior.calls_routines))
     }
 
     fn run(&self, target: &ConnectionParams, seconds: u32) -> Result<Measurements, BenchError> {

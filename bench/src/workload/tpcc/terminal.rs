@@ -31,6 +31,8 @@ pub(super) struct Behavior {
     pub(super) only_reads: bool,
     /// It gives up a transaction that a failover ended, whose outcome may be unknown, and connects again.
     pub(super) outlasts_failovers: bool,
+    /// It runs each transaction as one call of a stored routine.
+    pub(super) calls_routines: bool,
 }
 
 /// One TPC-C client, with its connection and its home warehouse and district.
@@ -65,7 +67,7 @@ impl Terminal {
         number: u32,
         behavior: Behavior,
     ) -> Result<Terminal, BenchError> {
-        let (client, prepared) = open_session(target).await?;
+        let (client, prepared) = open_session(target, behavior).await?;
         let turn = number as i32;
         let (w_id, d_id) = (turn % size.warehouses + 1, turn / size.warehouses % DISTRICTS + 1);
         let rng = TpccRandom::new(if behavior.roams { fastrand::u64(..) } else { 1000 + u64::from(number) });
@@ -90,7 +92,7 @@ impl Terminal {
                 Ok(()) => tally.count(job.kind(), began, started.elapsed()),
                 Err(error) if self.behavior.outlasts_failovers && is_of_failover(&error) => {
                     tally.failed += 1;
-                    (self.client, self.prepared) = open_session(&self.target).await?;
+                    (self.client, self.prepared) = open_session(&self.target, self.behavior).await?;
                 }
                 Err(error) => return Err(sql::failed(NAMES[job.kind()])(error)),
             }
@@ -111,9 +113,14 @@ impl Terminal {
     }
 }
 
-async fn open_session(target: &ConnectionParams) -> Result<(Client, Prepared), BenchError> {
+async fn open_session(
+    target: &ConnectionParams,
+    behavior: Behavior,
+) -> Result<(Client, Prepared), BenchError> {
     let client = sql::connect(target).await.map_err(sql::failed("cannot connect a TPC-C terminal"))?;
-    let prepared = Prepared::on(&client).await.map_err(sql::failed("cannot prepare TPC-C's statements"))?;
+    let prepared = Prepared::on(&client, behavior.calls_routines)
+        .await
+        .map_err(sql::failed("cannot prepare TPC-C's statements"))?;
     Ok((client, prepared))
 }
 

@@ -21,6 +21,14 @@ impl CustomerKey {
             CustomerKey::Number(rng.customer(size))
         }
     }
+
+    /// Returns the two arguments by which a stored routine finds the customer.
+    pub(super) fn id_or_last_name(&self) -> (Option<i32>, Option<&str>) {
+        match self {
+            CustomerKey::Number(number) => (Some(*number), None),
+            CustomerKey::Last(last) => (None, Some(last.as_str())),
+        }
+    }
 }
 
 /// The prepared statement that looks up customers by last name.

@@ -17,6 +17,12 @@ impl Input {
     pub(super) fn draw(rng: &mut TpccRandom, w_id: i32) -> Input {
         Input { w_id, carrier: rng.between(1, 10) }
     }
+
+    /// Calls `tpcc_delivery`.
+    pub(super) async fn call(&self, client: &Client, routine: &Statement) -> Result<(), Error> {
+        client.query_one(routine, &[&self.w_id, &self.carrier]).await?;
+        Ok(())
+    }
 }
 
 pub(in super::super) struct Delivery {

@@ -9,7 +9,7 @@ mod order_status;
 mod payment;
 mod stock_level;
 
-use tokio_postgres::{Client, Error};
+use tokio_postgres::{Client, Error, Statement};
 
 use super::orders::Order;
 use super::rng::TpccRandom;
@@ -25,6 +25,15 @@ pub(super) const NAMES: [&str; 5] = ["new-order", "payment", "order-status", "de
 
 /// The percentage of each transaction type. Clause 5.2.3 requires at least 43, 4, 4 and 4 for the types other than new-order.
 const MIX: [i32; 5] = [45, 43, 4, 4, 4];
+
+/// The calls of the routines in `routines.sql`, in the order of [`NAMES`].
+const CALLS: [&str; 5] = [
+    "select * from tpcc_new_order($1, $2, $3, $4, $5, $6)",
+    "select tpcc_payment($1, $2, $3, $4, $5, $6, $7)",
+    "select * from tpcc_order_status($1, $2, $3, $4)",
+    "select tpcc_delivery($1, $2)",
+    "select tpcc_stock_level($1, $2, $3)",
+];
 
 /// A transaction to run, with its input.
 #[derive(Debug, Clone)]
@@ -46,6 +55,18 @@ impl Job {
             3 => Job::Delivery(delivery::Input::draw(rng, w_id)),
             _ => Job::StockLevel(stock_level::Input::draw(rng, w_id, d_id)),
         }
+    }
+
+    /// Runs the transaction as one call of its routine.
+    async fn call(&self, client: &Client, routine: &Statement) -> Result<Option<Order>, Error> {
+        let outcome = match self {
+            Job::NewOrder(input) => return input.call(client, routine).await,
+            Job::Payment(input) => input.call(client, routine).await,
+            Job::OrderStatus(input) => input.call(client, routine).await,
+            Job::Delivery(input) => input.call(client, routine).await,
+            Job::StockLevel(input) => input.call(client, routine).await,
+        };
+        outcome.map(|()| None)
     }
 
     pub(super) fn is_read_only(&self) -> bool {
@@ -73,8 +94,37 @@ fn kind(drawn: i32) -> usize {
     below.take_while(|bound| *bound < drawn).count()
 }
 
-/// The statements of all five transactions, prepared on one connection.
-pub(super) struct Prepared {
+/// All five transactions, prepared on one connection.
+pub(super) enum Prepared {
+    Statements(Box<Statements>),
+    /// The statements of [`CALLS`].
+    Calls(Vec<Statement>),
+}
+
+impl Prepared {
+    pub(super) async fn on(client: &Client, calls_routines: bool) -> Result<Prepared, Error> {
+        if !calls_routines {
+            return Ok(Prepared::Statements(Box::new(Statements::on(client).await?)));
+        }
+        let mut calls = Vec::new();
+        for call in CALLS {
+            calls.push(client.prepare(call).await?);
+        }
+        Ok(Prepared::Calls(calls))
+    }
+
+    /// Runs one transaction and commits it. An order for a nonexistent item is rolled back instead. Returns the order that a
+    /// New-Order committed.
+    pub(super) async fn run(&self, client: &mut Client, job: &Job) -> Result<Option<Order>, Error> {
+        match self {
+            Prepared::Statements(statements) => statements.run(client, job).await,
+            Prepared::Calls(calls) => job.call(client, &calls[job.kind()]).await,
+        }
+    }
+}
+
+/// The statements that a terminal sends one by one.
+pub(super) struct Statements {
     new_order: NewOrder,
     payment: Payment,
     order_status: OrderStatus,
@@ -82,9 +132,9 @@ pub(super) struct Prepared {
     stock_level: StockLevel,
 }
 
-impl Prepared {
-    pub(super) async fn on(client: &Client) -> Result<Prepared, Error> {
-        Ok(Prepared {
+impl Statements {
+    async fn on(client: &Client) -> Result<Statements, Error> {
+        Ok(Statements {
             new_order: NewOrder::prepare(client).await?,
             payment: Payment::prepare(client).await?,
             order_status: OrderStatus::prepare(client).await?,
@@ -93,9 +143,7 @@ impl Prepared {
         })
     }
 
-    /// Runs one transaction and commits it. An order for a nonexistent item is rolled back instead. Returns the order that a
-    /// New-Order committed.
-    pub(super) async fn run(&self, client: &mut Client, job: &Job) -> Result<Option<Order>, Error> {
+    async fn run(&self, client: &mut Client, job: &Job) -> Result<Option<Order>, Error> {
         let outcome = match job {
             Job::NewOrder(input) => return self.new_order.run(client, input).await,
             Job::Payment(input) => self.payment.run(client, input).await,

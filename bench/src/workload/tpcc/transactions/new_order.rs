@@ -1,6 +1,7 @@
 //! The New-Order transaction (clause 2.4): an order of 5 to 15 items. In 1% of orders the last item does not exist, and the
 //! transaction rolls back after doing all earlier work.
 
+use tokio_postgres::error::SqlState;
 use tokio_postgres::{Client, Error, Statement, Transaction};
 
 use super::super::decimal::Decimal;
@@ -39,6 +40,24 @@ impl Input {
             lines.iter_mut().last().into_iter().for_each(|last| last.i_id = UNUSED_ITEM);
         }
         Input { w_id, d_id: rng.between(1, DISTRICTS), c_id: rng.customer(size), lines }
+    }
+
+    /// Calls `tpcc_new_order`. Returns `None` if it rolled the order back.
+    pub(super) async fn call(&self, client: &Client, routine: &Statement) -> Result<Option<Order>, Error> {
+        let Input { w_id, d_id, c_id, lines } = self;
+        let items: Vec<i32> = lines.iter().map(|line| line.i_id).collect();
+        let suppliers: Vec<i32> = lines.iter().map(|line| line.supply_w_id).collect();
+        let quantities: Vec<i32> = lines.iter().map(|line| line.quantity).collect();
+        let outcome = client.query_one(routine, &[w_id, d_id, c_id, &items, &suppliers, &quantities]).await;
+        let id: i32 = match outcome {
+            Err(error)
+                if items.contains(&UNUSED_ITEM) && error.code() == Some(&SqlState::RAISE_EXCEPTION) =>
+            {
+                return Ok(None);
+            }
+            outcome => outcome?.try_get(0)?,
+        };
+        Ok(Some(Order { district: (*w_id, *d_id), id, customer: *c_id, lines: lines.len() as i32 }))
     }
 }
 

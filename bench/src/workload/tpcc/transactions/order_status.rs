@@ -17,6 +17,13 @@ impl Input {
     pub(super) fn draw(rng: &mut TpccRandom, size: Size, w_id: i32) -> Input {
         Input { w_id, d_id: rng.between(1, DISTRICTS), customer: CustomerKey::draw(rng, size) }
     }
+
+    /// Calls `tpcc_order_status`.
+    pub(super) async fn call(&self, client: &Client, routine: &Statement) -> Result<(), Error> {
+        let (id, last) = self.customer.id_or_last_name();
+        client.query(routine, &[&self.w_id, &self.d_id, &id, &last]).await?;
+        Ok(())
+    }
 }
 
 pub(in super::super) struct OrderStatus {

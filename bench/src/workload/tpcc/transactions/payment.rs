@@ -27,6 +27,14 @@ impl Input {
         let amount = Decimal::cents(i64::from(rng.between(100, 500_000)));
         Input { w_id, d_id, customer_w_id, customer_d_id, customer: CustomerKey::draw(rng, size), amount }
     }
+
+    /// Calls `tpcc_payment`.
+    pub(super) async fn call(&self, client: &Client, routine: &Statement) -> Result<(), Error> {
+        let Input { w_id, d_id, customer_w_id, customer_d_id, customer, amount } = self;
+        let (id, last) = customer.id_or_last_name();
+        client.query_one(routine, &[w_id, d_id, customer_w_id, customer_d_id, &id, &last, amount]).await?;
+        Ok(())
+    }
 }
 
 pub(in super::super) struct Payment {

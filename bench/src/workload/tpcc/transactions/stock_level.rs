@@ -22,6 +22,12 @@ impl Input {
     pub(super) fn draw(rng: &mut TpccRandom, w_id: i32, d_id: i32) -> Input {
         Input { w_id, d_id, threshold: rng.between(10, 20) }
     }
+
+    /// Calls `tpcc_stock_level`.
+    pub(super) async fn call(&self, client: &Client, routine: &Statement) -> Result<(), Error> {
+        client.query_one(routine, &[&self.w_id, &self.d_id, &self.threshold]).await?;
+        Ok(())
+    }
 }
 
 pub(in super::super) struct StockLevel {
