@@ -116,12 +116,17 @@ impl Migration<'_> {
 
     /// Waits until the target has confirmed all commits so far, and returns how long that took.
     pub(crate) async fn catch_up(&mut self, limit: Option<Duration>) -> Result<Duration> {
-        let (started, position, mut failures) =
-            (Instant::now(), self.source.mark_log().await?, Failures::default());
+        let (started, position) = (Instant::now(), self.source.mark_log().await?);
+        self.catch_up_to(&position, limit).await.map(|()| started.elapsed())
+    }
+
+    /// Waits until the target has confirmed the source's log up to `position`.
+    pub(crate) async fn catch_up_to(&mut self, position: &str, limit: Option<Duration>) -> Result<()> {
+        let (started, mut failures) = (Instant::now(), Failures::default());
         loop {
-            let behind = self.source.unconfirmed_bytes(&position).await?;
+            let behind = self.source.unconfirmed_bytes(position).await?;
             if behind == 0 {
-                return Ok(started.elapsed());
+                return Ok(());
             }
             if let Some(limit) = limit.filter(|limit| started.elapsed() > *limit) {
                 return refused(format!(

@@ -1,11 +1,11 @@
-//! Compares both databases at one position of the source's log. The subscription is held at that position only until the
+//! Compares both databases at one position of the source's log. The stream is held at that position only until the
 //! target has taken its snapshot, so writes and replication go on during the comparison.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use serde::Serialize;
-use sextant_client::ConnectionMode;
+use sextant_client::{ConnectionMode, quote_literal};
 
 use crate::carry::{BEGIN_SNAPSHOT, large_objects};
 use crate::catalog::Difference;
@@ -19,6 +19,8 @@ const ROUNDS_MAX: usize = 3;
 /// The hold ends with its session. This also ends it if the command hangs or its host vanishes.
 const HOLD_TIMEOUT: &str = "SET idle_in_transaction_session_timeout = '30s'";
 const HOLD_RENEWAL: Duration = Duration::from_secs(5);
+/// Older versions of PostgreSQL do not show that a subscription fails, so the wait for one is limited.
+const POSTGRES_PATIENCE: Duration = Duration::from_secs(30);
 
 #[derive(Debug, Serialize)]
 pub struct Comparison {
@@ -184,48 +186,55 @@ impl Migration<'_> {
                 "The target does not follow the source, so later writes to either show as differences."
                     .to_owned(),
             );
-        } else if !self.target.is_sextant().await? && report.tables.iter().any(|one| !one.is_equal) {
-            report.notes.push(
-                "PostgreSQL's subscription cannot be held, so concurrent writes show as differences."
-                    .to_owned(),
-            );
         }
         Ok(())
     }
 
     /// Starts a transaction in the target, and one in the source on the returned connection. Both see the same commits,
-    /// if the target is Sextant and follows the source.
+    /// if the target follows the source. The side that is Sextant holds the stream meanwhile.
     async fn take_snapshots(&mut self, is_following: bool) -> Result<Server> {
-        let (name, is_sextant) = (self.name(), self.target.is_sextant().await?);
         let snapshot = format!("{BEGIN_SNAPSHOT}; SELECT 1");
-        if is_following {
-            // Older versions of PostgreSQL do not show that a subscription fails, so the wait for it is limited.
-            self.catch_up((!is_sextant).then_some(Duration::from_secs(30))).await?;
-        }
-        if !is_following || !is_sextant {
+        if !is_following {
             let mut source = self.source.again(ConnectionMode::Sql).await?;
             source.query(&snapshot).await?;
             return self.target.query(&snapshot).await.map(|_| source);
         }
-        let mut holder = self.target.again(ConnectionMode::Sql).await?;
-        let mut source = self.source.again(ConnectionMode::Replication).await?;
-        let hold =
-            |position: u64| format!("SELECT sextant_hold_subscription('{name}', '0/0'::pg_lsn + {position})");
-        holder.query(&format!("{HOLD_TIMEOUT}; BEGIN; {}", hold(0))).await?;
-        self.progress.report("waiting for the source's open transactions to end");
-        let position = {
-            let mut begun = std::pin::pin!(source.begin_at_known_position());
-            loop {
-                if let Ok(position) = tokio::time::timeout(HOLD_RENEWAL, &mut begun).await {
-                    break position?;
-                }
-                holder.query("SELECT").await?;
-            }
+        let is_sextant = self.target.is_sextant().await?;
+        self.catch_up((!is_sextant).then_some(POSTGRES_PATIENCE)).await?;
+        let (function, name, mut holder) = if is_sextant {
+            ("sextant_hold_subscription", self.name(), self.target.again(ConnectionMode::Sql).await?)
+        } else {
+            let slot = self.source.slot_name().await?.unwrap_or_default();
+            ("sextant_hold_slot", slot, self.source.again(ConnectionMode::Sql).await?)
         };
-        holder.query(&hold(position.0)).await?;
+        let mut source = self.source.again(ConnectionMode::Replication).await?;
+        let hold = |position: &str| format!("SELECT {function}({}, '{position}')", quote_literal(&name));
+        holder.query(&format!("{HOLD_TIMEOUT}; BEGIN; {}", hold("0/0"))).await?;
+        self.progress.report("waiting for the source's open transactions to end");
+        let held_at = Instant::now();
+        let position = holder.keep_holding(source.begin_at_known_position()).await?.0;
+        let position = format!("{:X}/{:X}", position >> 32, position as u32);
+        holder.query(&hold(&position)).await?;
+        if !is_sextant {
+            let limit = POSTGRES_PATIENCE + held_at.elapsed();
+            holder.keep_holding(self.catch_up_to(&position, Some(limit))).await?;
+        }
         self.target.query(&snapshot).await?;
         holder.query("COMMIT").await?;
         holder.close().await;
         Ok(source)
+    }
+}
+
+impl Server {
+    /// Keeps this session's transaction from timing out until `work` has ended.
+    async fn keep_holding<T>(&mut self, work: impl Future<Output = Result<T>>) -> Result<T> {
+        let mut work = Box::pin(work);
+        loop {
+            if let Ok(outcome) = tokio::time::timeout(HOLD_RENEWAL, &mut work).await {
+                return outcome;
+            }
+            self.query("SELECT").await?;
+        }
     }
 }

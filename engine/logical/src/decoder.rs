@@ -18,6 +18,8 @@ pub struct Decoder {
     styles: FormatSettings,
     /// The transaction whose changes are being decoded, and whether the encoder has begun it.
     current: Option<(Committed, bool)>,
+    /// The next transaction, while a hold of the slot keeps it back.
+    held: Option<Committed>,
     /// The version of the catalog in which the encoder has looked up its publications.
     catalog_version: u64,
 }
@@ -35,7 +37,7 @@ impl Decoder {
         slot.check_not_lost()?;
         let encoder = slot.plugin.encoder(options)?;
         let reader = Reader::new(slot.log.clone(), slot.database, from.max(slot.confirmed()))?;
-        Ok(Decoder { slot, reader, encoder, styles, current: None, catalog_version: u64::MAX })
+        Ok(Decoder { slot, reader, encoder, styles, current: None, held: None, catalog_version: u64::MAX })
     }
 
     /// Whether the messages are binary rather than text.
@@ -50,7 +52,8 @@ impl Decoder {
 
     /// Returns the LSN up to which all commits have been decoded.
     pub fn position(&self) -> Lsn {
-        self.current.as_ref().map_or(self.reader.position(), |(txn, _)| Lsn(txn.end.0 - 1))
+        let next = self.current.as_ref().map(|(txn, _)| txn).or(self.held.as_ref());
+        next.map_or(self.reader.position(), |txn| Lsn(txn.end.0 - 1))
     }
 
     /// Waits until there may be more to decode.
@@ -58,7 +61,8 @@ impl Decoder {
         self.reader.wait().await;
     }
 
-    /// Does a bounded amount of work, and appends the messages for the changes that it finds. Returns false if no more durable commit is at or below `upto`.
+    /// Does a bounded amount of work, and appends the messages for the changes that it finds. Returns false if no more durable commit is at or below `upto`,
+    /// or a hold keeps the next one back.
     pub async fn decode(&mut self, catalog: &Catalog, upto: Lsn, out: &mut Output) -> SqlResult<bool> {
         let decoded = self.decode_next(catalog, upto, out).await;
         // A lost slot stops the recording of changes, so the reader's position cannot be trusted after that.
@@ -68,11 +72,21 @@ impl Decoder {
     async fn decode_next(&mut self, catalog: &Catalog, upto: Lsn, out: &mut Output) -> SqlResult<bool> {
         let (txn, has_begun) = match &mut self.current {
             Some(current) => current,
-            none => match self.reader.next(upto).await? {
-                Search::Found(txn) => none.insert((txn, false)),
-                Search::Unfinished => return Ok(true),
-                Search::CaughtUp => return Ok(false),
-            },
+            none => {
+                let next = match self.held.take() {
+                    Some(txn) => Search::Found(txn),
+                    None => self.reader.next(upto).await?,
+                };
+                match next {
+                    Search::Found(txn) if self.slot.holds_back(txn.end) => {
+                        self.held = Some(txn);
+                        return Ok(false);
+                    }
+                    Search::Found(txn) => none.insert((txn, false)),
+                    Search::Unfinished => return Ok(true),
+                    Search::CaughtUp => return Ok(false),
+                }
+            }
         };
         if self.catalog_version != catalog.version(None) {
             let view = catalog.view(None);

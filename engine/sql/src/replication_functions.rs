@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use sextant_catalog::{ObjectAddress, ReplicationFunction as F, RowBatch};
 use sextant_executor::{ExecCx, ReturnedRows, ReturnedRowsBuilder};
-use sextant_logical::{ActiveSlot, Decoder, NewSlot, Output, Plugin, PluginOption, SubscriptionHold};
+use sextant_logical::{
+    ActiveSlot, Decoder, NewSlot, Output, Plugin, PluginOption, SlotHold, SubscriptionHold,
+};
 use sextant_redo::Lsn;
 use sextant_session::Notice;
 use sextant_system_views::publications::columns_and_filter;
@@ -105,6 +107,9 @@ pub(crate) async fn run(function: F, args: &[Datum], cx: &mut ExecCx<'_>) -> Sql
                 .await
                 .map(|()| void())?
         }
+        (F::HoldSlot, [name, upto]) => {
+            hold_slot(text(name), lsn_argument(upto).unwrap_or(Lsn::ZERO), cx).map(|()| void())?
+        }
         (F::PublicationTables, [name]) => {
             return publication_tables(text(name), cx).await.map(FunctionResult::Set);
         }
@@ -154,6 +159,12 @@ async fn changes(
         .as_str()
         .ok_or_else(|| SqlError::new(sqlstate::NULL_NOT_ALLOWED, "slot name must not be null"))?;
     let slot = cx.db.changes.log.acquire_slot(name, cx.ctx.session().backend_pid)?;
+    if cx.txn.attached::<SlotHold>().is_some_and(|hold| hold.name == name) {
+        return Err(SqlError::new(
+            sqlstate::OBJECT_IN_USE,
+            "this transaction holds the slot, and would wait for itself",
+        ));
+    }
     let mut decoder = Decoder::new(
         slot,
         &cx.db.catalog,
@@ -212,6 +223,17 @@ async fn publication_tables(name: &str, cx: &mut ExecCx<'_>) -> SqlResult<Return
         rows.push(vec![Datum::Oid(how.published_as.oid), columns, filter]);
     }
     row_set(3, rows, cx).await
+}
+
+/// Lets a slot deliver only the commits at or below `upto` until the transaction ends.
+fn hold_slot(name: &str, upto: Lsn, cx: &mut ExecCx<'_>) -> SqlResult<()> {
+    if cx.txn.attached::<SlotHold>().is_none() {
+        let hold = SlotHold::new(Arc::clone(&cx.db.changes.log), name, cx.db.changes.database_oid())?;
+        cx.txn.attach(Box::new(hold));
+    }
+    let hold = cx.txn.attached::<SlotHold>().filter(|hold| hold.name == name);
+    hold.ok_or_else(|| SqlError::unsupported("holding several slots in one transaction"))?.move_to(upto);
+    Ok(())
 }
 
 /// Lets a subscription apply only the commits before `upto` until the transaction ends, and waits until it has applied them all.

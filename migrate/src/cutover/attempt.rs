@@ -12,7 +12,6 @@ use crate::catalog::{Difference, Differences};
 use crate::error::{Result, refused};
 use crate::migration::Migration;
 use crate::options::CutoverOptions;
-use crate::publication::Layout;
 use crate::server::Server;
 
 const DIFFERENCES_SHOWN: usize = 10;
@@ -23,8 +22,6 @@ pub(super) struct Prepared {
     pub(super) attempt: String,
     source_fingerprint: String,
     baseline: Baseline,
-    /// The altered tables that can be compared only without writers.
-    unproven: Vec<Layout>,
     /// The differences in the schemas that do not stop the cutover.
     tolerated: Vec<Difference>,
 }
@@ -79,7 +76,7 @@ impl Migration<'_> {
         let mut tolerated = self.require_equal_schemas().await?;
         let attempt = self.begin_attempt(Phase::Preparing).await?;
         self.approach(cutover.timeout).await?;
-        let unproven = self.compare_altered_tables().await?;
+        self.compare_altered_tables().await?;
         let baseline = self.carry_before_pause().await?;
         // Carrying data may run DDL in the target, which would hide a user's.
         let target_fingerprint = self.target.schema_fingerprint().await?;
@@ -102,7 +99,7 @@ impl Migration<'_> {
             self.target.require_fingerprint(&target_fingerprint)
         )?;
         self.approach(cutover.timeout).await?;
-        Ok(Prepared { attempt, source_fingerprint, baseline, unproven, tolerated })
+        Ok(Prepared { attempt, source_fingerprint, baseline, tolerated })
     }
 
     /// Notes a new attempt on both sides, and returns its name.
@@ -167,8 +164,6 @@ impl Migration<'_> {
             // The marker's commit also flushes the asynchronous commits before it.
             awaited = BEHIND.to_owned();
             self.catch_up(None).await?;
-            awaited = "the altered tables have not been compared".to_owned();
-            self.require_equal_rows(&prepared.unproven).await?;
             awaited = "the sequences, large objects and unlogged tables have not been copied".to_owned();
             let carried = self.carry_in_pause(&prepared.baseline).await?;
             (report.sequences, report.large_objects, report.unlogged_tables) =

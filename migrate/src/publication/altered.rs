@@ -15,7 +15,7 @@ pub(super) const LAYOUTS: &str = "publication.layouts";
 pub(super) const SUBSCRIBED_LAYOUTS: &str = "publication.subscribed_layouts";
 
 /// A table, with a text that changes with its columns and with each rewrite.
-pub(crate) struct Layout {
+struct Layout {
     oid: String,
     text: String,
     /// The name under which both sides know its changes.
@@ -83,42 +83,27 @@ impl Server {
 }
 
 impl Migration<'_> {
-    /// Fails if an altered table differs. PostgreSQL's subscription cannot be held, so concurrent writes look like
-    /// differences there. Such tables are returned for [`Migration::require_equal_rows`].
-    pub(crate) async fn compare_altered_tables(&mut self) -> Result<Vec<Layout>> {
+    /// Fails if an altered table differs.
+    pub(crate) async fn compare_altered_tables(&mut self) -> Result<()> {
         if !self.source.lists_tables().await? {
-            return Ok(Vec::new());
+            return Ok(());
         }
         let mut names = self.source.altered_names(LAYOUTS).await?;
         names.extend(self.target.altered_names(SUBSCRIBED_LAYOUTS).await?);
         let mut altered = self.source.layouts().await?;
-        // On the way back, every busy table with a generated column would have to be read in the pause.
+        // A move back may be urgent, and returns to the side that computed the generated columns first.
         let is_sextant = self.target.is_sextant().await?;
         altered.retain(|one| {
             one.is_published
                 && (names.contains(&one.published_as) || (is_sextant && one.has_generated_column))
         });
-        let unequal = self.unequal_names(&altered, true).await?;
-        if is_sextant {
-            self.refuse_unequal(&altered, &unequal).await?;
-        }
-        altered.retain(|one| one.names.iter().any(|name| unequal.contains(name)));
-        Ok(altered)
-    }
-
-    /// Fails if one of `tables` differs. The writes have stopped, and the target has caught up.
-    pub(crate) async fn require_equal_rows(&mut self, tables: &[Layout]) -> Result<()> {
-        let unequal = self.unequal_names(tables, false).await?;
-        self.refuse_unequal(tables, &unequal).await
-    }
-
-    async fn unequal_names(&mut self, tables: &[Layout], has_writers: bool) -> Result<BTreeSet<String>> {
-        let names: BTreeSet<&str> = tables.iter().flat_map(|one| &one.names).map(String::as_str).collect();
+        let names: BTreeSet<&str> = altered.iter().flat_map(|one| &one.names).map(String::as_str).collect();
         let mut report = VerifyReport::default();
         if !names.is_empty() {
-            self.compare_tables(has_writers, Some(&names), &mut report).await?;
+            self.compare_tables(true, Some(&names), &mut report).await?;
         }
-        Ok(report.tables.into_iter().filter(|one| !one.is_equal).map(|one| one.table).collect())
+        let unequal = report.tables.into_iter().filter(|one| !one.is_equal).map(|one| one.table).collect();
+        self.refuse_unequal(&altered, &unequal).await
     }
 
     /// Marks the streams of the unequal tables as broken, so that `start` copies them again.

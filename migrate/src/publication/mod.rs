@@ -25,7 +25,6 @@ mod tables;
 
 use std::collections::BTreeSet;
 
-pub(crate) use self::altered::Layout;
 use self::tables::Table;
 use crate::error::{Result, refused};
 use crate::server::Server;

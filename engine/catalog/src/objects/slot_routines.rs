@@ -20,11 +20,12 @@ pub enum ReplicationFunction {
     EmitBytes = 3578,
     PublicationTables = 6119,
     HoldSubscription = 9117,
+    HoldSlot = 9118,
 }
 
 use ReplicationFunction as F;
 
-const ALL: [(ReplicationFunction, &str); 11] = [
+const ALL: [(ReplicationFunction, &str); 12] = [
     (F::CreateSlot, "pg_create_logical_replication_slot"),
     (F::DropSlot, "pg_drop_replication_slot"),
     (F::AdvanceSlot, "pg_replication_slot_advance"),
@@ -36,6 +37,7 @@ const ALL: [(ReplicationFunction, &str); 11] = [
     (F::EmitBytes, "pg_logical_emit_message"),
     (F::PublicationTables, "pg_get_publication_tables"),
     (F::HoldSubscription, "sextant_hold_subscription"),
+    (F::HoldSlot, "sextant_hold_slot"),
 ];
 
 impl ReplicationFunction {
@@ -86,6 +88,7 @@ fn define(function: ReplicationFunction, name: &str) -> RoutineInfo {
             &[],
         ),
         F::HoldSubscription => define(&[("subname", SqlType::NAME), ("upto_lsn", lsn)], SqlType::VOID, &[]),
+        F::HoldSlot => define(&[slot, ("upto_lsn", lsn)], SqlType::VOID, &[]),
         F::PublicationTables => {
             let columns = [("relid", SqlType::OID), ("attrs", SqlType::INT2VECTOR), ("qual", SqlType::TEXT)];
             RoutineInfo {

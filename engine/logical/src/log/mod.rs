@@ -7,6 +7,7 @@
 //! | `append` | writes a transaction's changes |
 //! | `read` | returns transactions in commit order |
 //! | `slots` | creates, uses and drops slots |
+//! | `hold` | holds a slot at a position |
 //! | `restart` | decides when a slot's `restart_lsn` advances |
 //! | `maintain` | the background task: starts and frees segments, saves positions, enforces the size limit |
 //!
@@ -16,6 +17,7 @@
 
 mod append;
 mod directory;
+mod hold;
 mod maintain;
 mod read;
 mod restart;
@@ -29,6 +31,7 @@ use std::sync::atomic::{AtomicU8, AtomicU64};
 
 pub(crate) use append::{Description, PendingChanges, saved_pieces};
 use directory::Directory;
+pub use hold::SlotHold;
 use parking_lot::Mutex;
 pub(crate) use read::{Committed, Reader, Search};
 use segment::Segment;

@@ -53,6 +53,8 @@ pub(super) struct Slot {
     user: Option<i32>,
     next_restart: Option<Candidate>,
     sender: Option<SenderProgress>,
+    /// The LSN above which no commit is delivered, while a [`super::SlotHold`] exists.
+    pub(super) hold: Option<Lsn>,
 }
 
 /// The state of a session that streams a slot's changes, for `pg_stat_replication`.
@@ -103,6 +105,15 @@ pub struct ActiveSlot {
     is_removed_on_drop: bool,
 }
 
+pub(super) fn missing_slot(name: &str) -> SqlError {
+    SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("replication slot \"{name}\" does not exist"))
+}
+
+fn of_other_database(name: &str) -> SqlError {
+    let message = format!("replication slot \"{name}\" was not created in this database");
+    SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message)
+}
+
 impl Slot {
     pub(super) fn loaded(stored: StoredSlot) -> Slot {
         Slot {
@@ -112,7 +123,13 @@ impl Slot {
             user: None,
             next_restart: None,
             sender: None,
+            hold: None,
         }
+    }
+
+    /// Fails with 55000 unless the slot belongs to the database with this OID.
+    pub(super) fn check_database(&self, name: &str, database: u32) -> SqlResult<()> {
+        if self.stored.database == database { Ok(()) } else { Err(of_other_database(name)) }
     }
 
     pub(super) fn confirmed(&self) -> Lsn {
@@ -304,6 +321,7 @@ impl ChangeLog {
             user: Some(new.pid),
             next_restart: None,
             sender: None,
+            hold: None,
         };
         state.slots.insert(name.clone(), slot);
         state.publish_scopes();
@@ -314,10 +332,7 @@ impl ChangeLog {
     pub fn acquire_slot(self: &Arc<Self>, name: &str, pid: i32) -> SqlResult<ActiveSlot> {
         self.refuse_replica()?;
         let mut state = self.state.lock();
-        let missing = || {
-            SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("replication slot \"{name}\" does not exist"))
-        };
-        let slot = state.slots.get_mut(name).ok_or_else(missing)?;
+        let slot = state.slots.get_mut(name).ok_or_else(|| missing_slot(name))?;
         if let Some(other) = slot.user.or(slot.owner.filter(|owner| *owner != pid)) {
             return Err(SqlError::new(
                 sqlstate::OBJECT_IN_USE,
@@ -410,13 +425,12 @@ impl ActiveSlot {
 
     /// Fails with 55000 unless the slot belongs to the database with this OID.
     pub fn check_database(&self, database: u32) -> SqlResult<()> {
-        match self.database == database {
-            true => Ok(()),
-            false => Err(SqlError::new(
-                sqlstate::OBJECT_NOT_IN_STATE,
-                format!("replication slot \"{}\" was not created in this database", self.name),
-            )),
-        }
+        if self.database == database { Ok(()) } else { Err(of_other_database(&self.name)) }
+    }
+
+    /// Whether a hold keeps the slot from delivering the commit at this LSN.
+    pub(crate) fn holds_back(&self, commit: Lsn) -> bool {
+        self.with(|slot| slot.hold.is_some_and(|upto| commit > upto))
     }
 
     /// Fails with 55000 if the slot no longer has all its changes.
