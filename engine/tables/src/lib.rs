@@ -6,6 +6,7 @@
 //! | [`table`] | rows and index entries in B+trees, and vacuum |
 //! | [`spill`] | temporary files for sorts and hashes that exceed their memory |
 //! | [`stats`] | cumulative statistics, and the progress of long statements |
+//! | [`stripes`] | counters and other state that each thread writes in its own cache line |
 //! | [`yielding`] | cooperative yielding for CPU-bound work |
 //!
 //! Invariant: in this crate a row is opaque bytes, and an index key is whatever a caller-supplied function computes from them.
@@ -14,6 +15,7 @@
 mod deprecated;
 pub mod spill;
 pub mod stats;
+pub mod stripes;
 pub mod table;
 #[cfg(any(test, feature = "testing"))]
 pub mod testing;

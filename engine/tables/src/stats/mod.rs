@@ -6,13 +6,18 @@
 pub mod progress;
 pub mod rewrite;
 
+use std::sync::atomic::AtomicI64;
 use std::sync::atomic::Ordering::Relaxed;
-use std::sync::atomic::{AtomicI64, AtomicU64};
 use std::sync::{Arc, Weak};
 
 use foldhash::HashMap;
 use parking_lot::{Mutex, RwLock};
 use sextant_values::now_micros;
+
+use crate::stripes::Counters;
+
+const RELATION_COUNTERS: usize = RelationCounter::LastAutoVacuum as usize + 1;
+const DATABASE_COUNTERS: usize = DatabaseCounter::IdleInTransactionMicros as usize + 1;
 
 /// A statistic of a table or index.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -60,21 +65,21 @@ pub enum DatabaseCounter {
 
 /// The counters of one table or index.
 #[derive(Debug, Default)]
-pub struct RelationStats([AtomicU64; RelationCounter::LastAutoVacuum as usize + 1]);
+pub struct RelationStats(Counters<RELATION_COUNTERS>);
 
 impl RelationStats {
     #[inline]
     pub fn add(&self, counter: RelationCounter, count: u64) {
-        self.0[counter as usize].fetch_add(count, Relaxed);
+        self.0.add(counter as usize, count);
     }
 
     #[must_use]
     pub fn get(&self, counter: RelationCounter) -> u64 {
-        self.0[counter as usize].load(Relaxed)
+        self.0.get(counter as usize)
     }
 
     pub(crate) fn set(&self, counter: RelationCounter, value: u64) {
-        self.0[counter as usize].store(value, Relaxed);
+        self.0.set(counter as usize, value);
     }
 
     #[inline]
@@ -83,11 +88,11 @@ impl RelationStats {
     }
 
     fn add_all(&self, other: &RelationStats) {
-        self.0.iter().zip(&other.0).for_each(|(own, other)| _ = own.fetch_add(other.load(Relaxed), Relaxed));
+        (0..RELATION_COUNTERS).for_each(|counter| self.0.add(counter, other.0.get(counter)));
     }
 
     pub fn reset(&self) {
-        self.0.iter().for_each(|counter| counter.store(0, Relaxed));
+        self.0.reset();
     }
 }
 
@@ -141,8 +146,8 @@ impl TableStats {
     pub fn discount_copied_rows(&self, count: u64) {
         for counter in [RelationCounter::Inserted, RelationCounter::InsertedSinceVacuum] {
             // The counter may have been reset in between.
-            let lowered = |before: u64| Some(before.saturating_sub(count));
-            _ = self.table.0[counter as usize].fetch_update(Relaxed, Relaxed, lowered);
+            let before = self.table.0.take(counter as usize);
+            self.table.add(counter, before.saturating_sub(count));
         }
     }
 
@@ -166,7 +171,7 @@ impl Drop for TableStats {
 /// The counters of one database and its relations.
 #[derive(Debug, Default)]
 pub struct DatabaseStats {
-    counters: [AtomicU64; DatabaseCounter::IdleInTransactionMicros as usize + 1],
+    counters: Counters<DATABASE_COUNTERS>,
     tables: Mutex<HashMap<u32, Weak<TableStats>>>,
     dropped: Arc<RelationStats>,
     reset_at: AtomicI64,
@@ -179,12 +184,12 @@ impl DatabaseStats {
 
     #[inline]
     pub fn add(&self, counter: DatabaseCounter, count: u64) {
-        self.counters[counter as usize].fetch_add(count, Relaxed);
+        self.counters.add(counter as usize, count);
     }
 
     #[must_use]
     pub fn get(&self, counter: DatabaseCounter) -> u64 {
-        self.counters[counter as usize].load(Relaxed)
+        self.counters.get(counter as usize)
     }
 
     /// Returns the time since which the counters count, in microseconds since 2000-01-01 UTC.
@@ -231,7 +236,7 @@ impl DatabaseStats {
 
     /// Sets all counters to zero.
     pub fn reset(&self) {
-        self.counters.iter().for_each(|counter| counter.store(0, Relaxed));
+        self.counters.reset();
         self.dropped.reset();
         for stats in self.live_tables() {
             stats.table.reset();
