@@ -1,5 +1,5 @@
-//! Estimates the age of the oldest snapshot without reading the clock for each snapshot. The background pass periodically samples
-//! the snapshot counter instead. This module does no I/O.
+//! Estimates the age of the oldest snapshot without reading the clock for each snapshot. Each background pass begins a
+//! numbered period instead, and a snapshot notes its period. This module does no I/O.
 
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
@@ -7,15 +7,15 @@ use std::time::{Duration, Instant};
 /// The maximum number of samples. Beyond that, every second one is dropped, so old ages become less precise.
 const NOTES: usize = 256;
 
-/// Timestamped samples of the snapshot counter.
+/// The times at which periods began.
 #[derive(Debug, Default)]
 pub(super) struct SnapshotAges {
-    /// Each sample's time and the next snapshot number at that time, oldest first.
+    /// Each sample's time and the period that began then, oldest first.
     notes: VecDeque<(Instant, u64)>,
 }
 
 impl SnapshotAges {
-    /// Records the counter value `next`, and returns a lower bound on the age of snapshot number `oldest`.
+    /// Records the start of period `next`, and returns a lower bound on the age of a snapshot of period `oldest`.
     pub(super) fn observe(&mut self, now: Instant, oldest: Option<u64>, next: u64) -> Duration {
         let Some(oldest) = oldest else {
             self.notes.clear();
@@ -24,7 +24,7 @@ impl SnapshotAges {
         if self.notes.back().is_none_or(|(_, number)| *number < next) {
             self.notes.push_back((now, next));
         }
-        // The first sample whose counter exceeds `oldest` was recorded after that snapshot was taken. Earlier
+        // The first sample whose period exceeds `oldest` was recorded after that snapshot was taken. Earlier
         // samples are not needed.
         while self.notes.len() > 1 && self.notes[0].1 <= oldest {
             self.notes.pop_front();

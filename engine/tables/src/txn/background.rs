@@ -124,7 +124,7 @@ impl TransactionSystem {
         let store = self.pool().store();
         METRICS.oldest_snapshot_lag.set(i64::try_from(store.vdl().bytes_since(horizon)).unwrap_or(i64::MAX));
         self.note_ended();
-        let (oldest, next) = self.snapshot_numbers();
+        let (oldest, next) = self.snapshots.begin_period();
         let age = self.ages.lock().observe(std::time::Instant::now(), oldest, next);
         METRICS.oldest_snapshot_age.set(age.as_secs_f64());
         METRICS.waiting.set(i64::try_from(self.waiter_count()).unwrap_or(i64::MAX));

@@ -1,6 +1,7 @@
 //! The horizon of each table. Only snapshots that can read a table keep its old versions.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use sextant_pages::btree::Tree;
 use sextant_redo::Lsn;
@@ -86,9 +87,19 @@ impl TransactionSystem {
     pub(crate) fn horizon_for(&self, readers: Readers) -> Lsn {
         let own = self.snapshots.horizon(&**self.pool().store(), readers);
         match readers {
-            Readers::Volume | Readers::Database(_) => self.replica_registry().horizon(own),
+            Readers::Volume => {
+                let horizon = self.replica_registry().horizon(own);
+                self.known_horizon.fetch_max(horizon.0, Ordering::AcqRel);
+                horizon
+            }
+            Readers::Database(_) => self.replica_registry().horizon(own),
             Readers::Session(..) => own,
         }
+    }
+
+    /// Whether a commit is at or below [`TransactionSystem::horizon_of`] a tree. An old commit needs no lock.
+    pub(super) fn is_within_horizon(&self, commit: Lsn, tree: &Tree) -> bool {
+        commit.0 <= self.known_horizon.load(Ordering::Acquire) || commit <= self.horizon_of(tree)
     }
 
     /// Returns the horizon for the snapshots that can read a table's tree.

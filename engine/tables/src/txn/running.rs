@@ -7,7 +7,7 @@ use std::collections::VecDeque;
 
 use sextant_redo::Lsn;
 
-use super::{Outcome, Snapshot, TransactionSystem, TxId, TxnError};
+use super::{Outcome, Readers, Snapshot, TransactionSystem, TxId, TxnError};
 use crate::yielding;
 
 /// The number of ids examined between checks of the time slice.
@@ -40,7 +40,7 @@ impl TransactionSystem {
     /// Records the id below which all transactions have ended, and discards records that no snapshot needs.
     pub(super) fn note_ended(&self) {
         let begun = self.commits.next_id_synchronized();
-        let oldest = self.oldest_snapshot().unwrap_or_else(|| self.pool().store().vdl());
+        let oldest = self.snapshots.horizon(&**self.pool().store(), Readers::Volume);
         let mut ended = self.ended.lock();
         let Some((mut at, first)) = ended.0.back().copied() else { return };
         let mut next = first;

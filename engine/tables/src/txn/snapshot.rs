@@ -1,10 +1,16 @@
 //! Snapshots, each of which is an LSN. A snapshot is registered here while it is in use, so that nothing it may see is reclaimed.
 //!
-//! Invariant: snapshots are registered in LSN order, and the horizon is computed under the same mutex that is held while a new
-//! snapshot reads the VDL. No snapshot is therefore ever taken below a horizon that was already returned.
+//! A snapshot is registered in the stripe of the thread that takes it, and stays in that stripe.
+//!
+//! Invariant: no snapshot is ever taken below a horizon that was already returned. A new snapshot reads the VDL and
+//! registers under its stripe's mutex. A horizon reads the VDL **first**, then locks each stripe in turn, and is the
+//! minimum of that VDL and of what it finds. For any snapshot, one of the two held that stripe's mutex earlier:
+//! - If the snapshot did, the horizon finds it, unless it has ended.
+//! - If the horizon did, the snapshot read the VDL after the horizon had, and the VDL never decreases.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 use sextant_redo::Lsn;
@@ -14,6 +20,7 @@ use tokio::sync::watch;
 use super::horizons::SnapshotHolder;
 use super::lock::Release;
 use super::{DatabaseNumber, LockOwner, OwnTxIds, Readers, SsiHandle};
+use crate::stripes::{STRIPES, own_stripe};
 
 /// An MVCC snapshot, which determines the rows that a statement sees. It is cheap to clone; keep a clone for as long as anything
 /// reads with it.
@@ -42,6 +49,8 @@ impl Snapshot {
 #[derive(Debug)]
 struct Registration {
     lsn: Lsn,
+    /// The period in which the snapshot was taken.
+    period: u64,
     database: DatabaseNumber,
     holder: SnapshotHolder,
     /// A channel that closes with the registration, once another session has waited for that.
@@ -51,14 +60,33 @@ struct Registration {
 #[derive(Debug, Default)]
 struct Registered {
     next: u64,
-    /// Maps registration numbers to LSNs. Both only increase, so the first entry is the oldest by either measure.
+    /// The registrations by number. Their LSNs and periods are read under the mutex, so they ascend too.
     in_use: BTreeMap<u64, Registration>,
 }
 
-/// The registry of snapshots in use.
+/// The snapshots of some threads. The alignment also gives the counts of its `Arc` a cache line of their own.
 #[derive(Debug, Default)]
-pub(crate) struct Snapshots {
+#[repr(align(128))]
+struct Stripe {
     registered: Mutex<Registered>,
+}
+
+/// The registry of snapshots in use.
+#[derive(Debug)]
+pub(crate) struct Snapshots {
+    /// All stripes exist from the start, because the invariant needs a horizon to lock each of them.
+    stripes: Vec<Arc<Stripe>>,
+    /// A coarse clock for the ages of snapshots, which only [`Snapshots::begin_period`] writes.
+    period: AtomicU64,
+}
+
+impl Default for Snapshots {
+    fn default() -> Snapshots {
+        // A small machine gets fewer stripes, so that its horizons cost less.
+        let processors = std::thread::available_parallelism().map_or(1, usize::from);
+        let stripes = (0..STRIPES.min(4 * processors)).map(|_| Arc::default()).collect();
+        Snapshots { stripes, period: AtomicU64::new(0) }
+    }
 }
 
 /// A snapshot's registration, which ends when it is dropped.
@@ -66,7 +94,7 @@ pub(crate) struct Snapshots {
 pub(crate) struct Pin {
     pub(crate) lsn: Lsn,
     number: u64,
-    owner: Arc<Snapshots>,
+    owner: Arc<Stripe>,
 }
 
 impl Pin {
@@ -87,49 +115,62 @@ impl Drop for Pin {
 impl Snapshots {
     /// Registers a snapshot at the current VDL.
     pub(crate) fn take(
-        self: &Arc<Self>,
+        &self,
         store: &dyn LogStore,
         database: DatabaseNumber,
         holder: SnapshotHolder,
     ) -> Arc<Pin> {
-        let mut registered = self.registered.lock();
-        let lsn = store.vdl();
+        let stripe = &self.stripes[own_stripe() % self.stripes.len()];
+        let mut registered = stripe.registered.lock();
+        let (lsn, period) = (store.vdl(), self.period.load(Ordering::Relaxed));
         let number = registered.next;
         registered.next += 1;
-        registered.in_use.insert(number, Registration { lsn, database, holder, watched: None });
-        Arc::new(Pin { lsn, number, owner: self.clone() })
+        registered.in_use.insert(number, Registration { lsn, period, database, holder, watched: None });
+        drop(registered);
+        Arc::new(Pin { lsn, number, owner: stripe.clone() })
+    }
+
+    /// Returns the least value that `of` gives for a registration. The values must ascend within a stripe.
+    fn least<T: Ord>(&self, of: impl Fn(&Registration) -> Option<T>) -> Option<T> {
+        self.stripes.iter().filter_map(|stripe| stripe.registered.lock().in_use.values().find_map(&of)).min()
     }
 
     /// Returns the LSN at or below which all commits are visible to every current and future snapshot of `readers`.
     pub(crate) fn horizon(&self, store: &dyn LogStore, readers: Readers) -> Lsn {
-        let registered = self.registered.lock();
-        let oldest = registered.in_use.values().find(|one| readers.include(one.database, one.holder.session));
-        oldest.map_or_else(|| store.vdl(), |one| one.lsn)
+        // The VDL must be read before the stripes.
+        let vdl = store.vdl();
+        let oldest = self.least(|one| readers.include(one.database, one.holder.session).then_some(one.lsn));
+        oldest.map_or(vdl, |oldest| oldest.min(vdl))
     }
 
-    /// Returns a signal for each snapshot below `lsn` that another session of the database holds.
+    /// Returns a signal for each snapshot below `lsn` that another session of the database holds. The VDL must have
+    /// reached `lsn`, so that no such snapshot can appear in a stripe that was already visited.
     pub(super) fn watch_older(&self, lsn: Lsn, database: DatabaseNumber, asker: LockOwner) -> Vec<Release> {
         let mut releases = Vec::new();
-        for one in self.registered.lock().in_use.values_mut().take_while(|one| one.lsn < lsn) {
-            if let Some(session) =
-                one.holder.awaited_as.filter(|session| *session != asker && one.database == database)
-            {
-                let channel = one.watched.get_or_insert_with(|| watch::Sender::new(())).subscribe();
-                releases.push(Release { session, channel });
+        for stripe in &self.stripes {
+            for one in stripe.registered.lock().in_use.values_mut().take_while(|one| one.lsn < lsn) {
+                if let Some(session) =
+                    one.holder.awaited_as.filter(|session| *session != asker && one.database == database)
+                {
+                    let channel = one.watched.get_or_insert_with(|| watch::Sender::new(())).subscribe();
+                    releases.push(Release { session, channel });
+                }
             }
         }
         releases
     }
 
-    /// Returns the LSN of the oldest snapshot in use.
-    pub(crate) fn oldest(&self) -> Option<Lsn> {
-        self.registered.lock().in_use.first_key_value().map(|(_, one)| one.lsn)
+    /// Returns the LSN of the oldest snapshot in use. Like a horizon, it is not above any snapshot that is taken
+    /// meanwhile. `None` means that all snapshots from before the call have ended.
+    pub(crate) fn oldest(&self, store: &dyn LogStore) -> Option<Lsn> {
+        let vdl = store.vdl();
+        self.least(|one| Some(one.lsn)).map(|oldest| oldest.min(vdl))
     }
 
-    /// Returns the number of the oldest registration in use, and the next number to be assigned.
-    pub(crate) fn numbers(&self) -> (Option<u64>, u64) {
-        let registered = self.registered.lock();
-        (registered.in_use.first_key_value().map(|(number, _)| *number), registered.next)
+    /// Begins a new period. Returns the period of the oldest snapshot in use, and the new one.
+    pub(crate) fn begin_period(&self) -> (Option<u64>, u64) {
+        let next = self.period.fetch_add(1, Ordering::Relaxed) + 1;
+        (self.least(|one| Some(one.period)), next)
     }
 }
 
@@ -140,17 +181,66 @@ mod tests {
 
     use super::*;
 
+    fn append(store: &MemoryStore) -> Lsn {
+        let mut mtr = sextant_redo::Mtr::new();
+        let page = mtr.add_page(PageId(1), store.last());
+        mtr.patch(page, sextant_redo::patch::Patch::Fill { offset: 100, len: 1, byte: 1 });
+        let space = store.try_reserve(mtr.max_log_bytes() as u64).expect("it has no limit");
+        store.append(space, &mut mtr, &mut |_| {})
+    }
+
+    #[test]
+    fn no_snapshot_in_use_is_below_a_returned_horizon() {
+        let (store, snapshots, returned) = (MemoryStore::new(), Snapshots::default(), AtomicU64::new(0));
+        let publish = || {
+            let horizon = snapshots.horizon(&*store, Readers::Volume);
+            let oldest = snapshots.oldest(&*store).unwrap_or(horizon);
+            returned.fetch_max(horizon.max(oldest).0, Ordering::SeqCst);
+        };
+        let read = || {
+            for _ in 0..2000 {
+                let pin = snapshots.take(&*store, DatabaseNumber::FIRST, SnapshotHolder::default());
+                publish();
+                assert!(returned.load(Ordering::SeqCst) <= pin.lsn.0);
+            }
+        };
+        std::thread::scope(|scope| {
+            for _ in 0..4 {
+                scope.spawn(read);
+            }
+            for _ in 0..2000 {
+                append(&store);
+                publish();
+            }
+        });
+        assert_eq!(snapshots.horizon(&*store, Readers::Volume), store.vdl());
+    }
+
+    #[test]
+    fn the_snapshots_of_other_threads_are_found() {
+        let (store, snapshots) = (MemoryStore::new(), Snapshots::default());
+        let holder = SnapshotHolder { session: None, awaited_as: Some(LockOwner(1)) };
+        let take = || snapshots.take(&*store, DatabaseNumber::FIRST, holder);
+        let before = append(&store);
+        let own = take();
+        let other = std::thread::scope(|scope| scope.spawn(take).join().expect("it does not panic"));
+        assert_eq!(snapshots.begin_period(), (Some(0), 1));
+        let after = append(&store);
+        let newer = take();
+        assert_eq!(snapshots.watch_older(after, DatabaseNumber::FIRST, LockOwner(2)).len(), 2);
+        drop(own);
+        assert_eq!((snapshots.oldest(&*store), snapshots.begin_period()), (Some(before), (Some(0), 2)));
+        drop(other);
+        assert_eq!((snapshots.oldest(&*store), snapshots.begin_period()), (Some(after), (Some(1), 3)));
+        drop(newer);
+        assert_eq!((snapshots.oldest(&*store), snapshots.begin_period()), (None, (None, 4)));
+    }
+
     #[test]
     fn the_horizon_is_the_oldest_in_use() {
         let store = MemoryStore::new();
-        let log = || {
-            let mut mtr = sextant_redo::Mtr::new();
-            let page = mtr.add_page(PageId(1), store.last());
-            mtr.patch(page, sextant_redo::patch::Patch::Fill { offset: 100, len: 1, byte: 1 });
-            let space = store.try_reserve(mtr.max_log_bytes() as u64).expect("it has no limit");
-            store.append(space, &mut mtr, &mut |_| {})
-        };
-        let snapshots = Arc::new(Snapshots::default());
+        let log = || append(&store);
+        let snapshots = Snapshots::default();
         let take = || snapshots.take(&*store, DatabaseNumber::FIRST, SnapshotHolder::default());
         let before = log();
         let (first, second) = (take(), take());

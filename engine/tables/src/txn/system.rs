@@ -63,7 +63,9 @@ pub struct SharedTxnState {
     pub(crate) backlog: Backlog,
     pub(crate) purge: Purge,
     pub(crate) visitors: Visitors,
-    pub(super) snapshots: Arc<Snapshots>,
+    pub(super) snapshots: Snapshots,
+    /// The highest horizon of the whole volume so far. No later horizon of any table is below it.
+    pub(super) known_horizon: AtomicU64,
     /// Maps the number of each open database to its OID.
     pub(super) databases: Mutex<BTreeMap<DatabaseNumber, u32>>,
     /// The statistics of each open database.
@@ -163,7 +165,8 @@ impl TransactionSystem {
             backlog: Backlog::default(),
             purge: Purge::default(),
             visitors: Visitors::default(),
-            snapshots: Arc::default(),
+            snapshots: Snapshots::default(),
+            known_horizon: AtomicU64::new(0),
             databases: Mutex::new(BTreeMap::from([(DatabaseNumber::FIRST, 0)])),
             all_stats: Mutex::new(BTreeMap::from([(DatabaseNumber::FIRST, stats.clone())])),
             prepared,
@@ -433,11 +436,7 @@ impl TransactionSystem {
     /// Returns the LSN of the oldest snapshot in use, which limits vacuum, or `None` if there is none.
     #[must_use]
     pub fn oldest_snapshot(&self) -> Option<Lsn> {
-        self.snapshots.oldest()
-    }
-
-    pub(super) fn snapshot_numbers(&self) -> (Option<u64>, u64) {
-        self.snapshots.numbers()
+        self.snapshots.oldest(&**self.pool.store())
     }
 
     /// Locks the mutex that serializes unique checks of one key in one index. It is held only during the check.

@@ -152,7 +152,7 @@ impl TransactionSystem {
             let previous = self.previous_version(tree, row_id, &header, &mut row);
             // The horizon may have advanced since the caller read it, and the undo page may then have been reused. So what was read
             // counts only if the horizon is still below this version afterwards.
-            if matches!(outcome, Outcome::Committed(lsn) if lsn <= self.horizon_of(tree)) {
+            if matches!(outcome, Outcome::Committed(lsn) if self.is_within_horizon(lsn, tree)) {
                 return Ok(());
             }
             match previous? {
