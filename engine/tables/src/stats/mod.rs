@@ -3,6 +3,7 @@
 //! Counters live in the memory of one engine, and start at zero with it. A relation's counters are found by its OID, so they outlast
 //! TRUNCATE. When the last handle of a table is dropped, they remain in the totals of its database.
 
+mod index_cache;
 pub mod progress;
 pub mod rewrite;
 
@@ -101,6 +102,7 @@ impl RelationStats {
 pub struct TableStats {
     pub table: RelationStats,
     indexes: RwLock<Vec<(u32, Arc<RelationStats>)>>,
+    index_list: index_cache::ListVersion,
     /// The totals of the database's dropped tables.
     dropped: Arc<RelationStats>,
     rewrite: Mutex<Option<rewrite::RewriteProgress>>,
@@ -127,6 +129,7 @@ impl TableStats {
     /// Moves the counters of dropped indexes to the totals of the database.
     pub(crate) fn forget_indexes(&self, is_dropped: impl Fn(u32) -> bool) {
         for (_, stats) in self.indexes.write().extract_if(.., |(oid, _)| is_dropped(*oid)) {
+            self.index_list.renew();
             self.dropped.add_all(&stats);
         }
     }
@@ -210,7 +213,8 @@ impl DatabaseStats {
             tables.reserve(live);
         }
         let (table, indexes, rewrite) = Default::default();
-        let stats = Arc::new(TableStats { table, indexes, dropped: self.dropped.clone(), rewrite });
+        let (index_list, dropped) = (index_cache::ListVersion::unused(), self.dropped.clone());
+        let stats = Arc::new(TableStats { table, indexes, index_list, dropped, rewrite });
         tables.insert(oid, Arc::downgrade(&stats));
         stats
     }

@@ -72,11 +72,13 @@ impl Index {
             }
         }
         table.stats.table.add(RelationCounter::BlocksHit, count as u64);
-        let stats = table.stats.index(self.oid);
-        stats.add(RelationCounter::Scans, 1);
-        stats.add(RelationCounter::BlocksHit, 1);
-        stats.add(RelationCounter::RowsRead, count as u64);
-        stats.add(RelationCounter::RowsFetched, fetched);
+        let counts = [
+            (RelationCounter::Scans, 1),
+            (RelationCounter::BlocksHit, 1),
+            (RelationCounter::RowsRead, count as u64),
+            (RelationCounter::RowsFetched, fetched),
+        ];
+        table.stats.add_to_index(self.oid, &counts);
         Some(())
     }
 }
