@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use sextant_parser::{TokenClass, tokens};
+use sextant_tables::stripes::Striped;
 
 /// The maximum number of entries, which is PostgreSQL's default. Beyond it, the least frequently called entries are evicted.
 const TEXTS_MAX: usize = 5000;
@@ -18,7 +19,7 @@ const TEXT_BYTES_MAX: usize = 4096;
 pub struct StatementStatsEntry {
     pub id: i64,
     pub text: String,
-    counters: Mutex<StatementCounters>,
+    counters: Striped<Mutex<StatementCounters>>,
 }
 
 /// The counters of one statement. Times are in milliseconds.
@@ -44,6 +45,23 @@ impl StatementCounters {
         self.squares += (time - before) * (time - self.mean());
     }
 
+    /// Returns the counters of both sets of executions, with Chan's formula for the squared deviations.
+    fn merged(self, other: StatementCounters) -> StatementCounters {
+        if self.calls == 0 || other.calls == 0 {
+            return if self.calls == 0 { other } else { self };
+        }
+        let (calls, distance) = (self.calls + other.calls, other.mean() - self.mean());
+        let weight = self.calls as f64 * other.calls as f64 / calls as f64;
+        StatementCounters {
+            calls,
+            rows: self.rows + other.rows,
+            total: self.total + other.total,
+            min_time: self.min_time.min(other.min_time),
+            max_time: self.max_time.max(other.max_time),
+            squares: self.squares + other.squares + distance * distance * weight,
+        }
+    }
+
     pub fn mean(&self) -> f64 {
         if self.calls == 0 { 0.0 } else { self.total / self.calls as f64 }
     }
@@ -56,11 +74,14 @@ impl StatementCounters {
 impl StatementStatsEntry {
     /// Records one execution.
     pub fn record_execution(&self, time: Duration, rows: u64) {
-        self.counters.lock().add(time.as_secs_f64() * 1e3, rows);
+        self.counters.lock_own().add(time.as_secs_f64() * 1e3, rows);
     }
 
     pub fn counters(&self) -> StatementCounters {
-        *self.counters.lock()
+        self.counters
+            .copies()
+            .map(|copy| *copy.lock())
+            .fold(StatementCounters::default(), StatementCounters::merged)
     }
 }
 
@@ -87,7 +108,7 @@ impl StatementStatsTable {
         }
         let end = (0..=TEXT_BYTES_MAX.min(text.len())).rev().find(|at| text.is_char_boundary(*at));
         text.truncate(end.unwrap_or_default());
-        let tally = Arc::new(StatementStatsEntry { id, text, counters: Mutex::default() });
+        let tally = Arc::new(StatementStatsEntry { id, text, counters: Striped::default() });
         all.insert(id, tally.clone());
         tally
     }
@@ -102,7 +123,7 @@ impl StatementStatsTable {
         let all = std::mem::take(&mut *self.0.lock());
         let mut again = self.0.lock();
         for (id, tally) in all {
-            *tally.counters.lock() = StatementCounters::default();
+            tally.counters.copies().for_each(|copy| *copy.lock() = StatementCounters::default());
             again.insert(id, tally);
         }
     }
@@ -146,6 +167,21 @@ mod tests {
         ] {
             assert_eq!(without_constants(text), wanted);
         }
+    }
+
+    #[test]
+    fn the_stripes_of_an_entry_add_up() {
+        let all = StatementStatsTable::default();
+        let entry = all.get_or_create("select 1");
+        entry.record_execution(Duration::from_secs(3), 2);
+        let collision = entry.counters.lock_own();
+        (1..=2).for_each(|time| entry.record_execution(Duration::from_secs(time), 2));
+        drop(collision);
+        let counts = entry.counters();
+        assert_eq!((counts.calls, counts.rows, counts.min_time, counts.max_time), (3, 6, 1e3, 3e3));
+        assert!((counts.deviation() - (2e6_f64 / 3.0).sqrt()).abs() < 1e-6);
+        all.reset();
+        assert_eq!(entry.counters().calls, 0);
     }
 
     #[test]
