@@ -33,6 +33,7 @@ pub mod run;
 mod scheduler;
 pub mod server;
 pub mod session;
+mod striped_metrics;
 mod subscription;
 mod time_travel;
 mod volume_watch;

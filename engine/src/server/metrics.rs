@@ -7,6 +7,8 @@ use prometheus::{
     register_int_counter_vec, register_int_gauge,
 };
 
+use crate::striped_metrics::StripedCounter;
+
 /// The number of open sessions.
 pub(super) static CONNECTIONS: LazyLock<IntGauge> = LazyLock::new(|| {
     register_int_gauge!("sextant_sql_connections", "Sessions that are connected now")
@@ -69,15 +71,14 @@ pub(crate) fn register() {
     for gauge in [&IDLE_WITH_LOCKS_SECONDS, &TRANSACTION_SECONDS, &MEMORY, &MEMORY_LIMIT, &ABANDONED_CALLS] {
         LazyLock::force(gauge);
     }
-    for counter in [&PROTOCOL_ERRORS, &BYTES_IN, &BYTES_OUT] {
+    LazyLock::force(&PROTOCOL_ERRORS);
+    for counter in [&BYTES_IN, &BYTES_OUT] {
         LazyLock::force(counter);
     }
     for outcome in ["session", "cancel", "refused", "garbage", "late", "gone"] {
         STARTUPS.with_label_values(&[outcome]);
     }
-    for outcome in ["found", "contended", "nothing"] {
-        POLLS.with_label_values(&[outcome]);
-    }
+    LazyLock::force(&POLLS);
 }
 
 /// Accepted connections, by the outcome of their startup.
@@ -98,20 +99,18 @@ pub(super) static PROTOCOL_ERRORS: LazyLock<IntCounter> = LazyLock::new(|| {
     .expect("registered once")
 });
 
-pub(super) static BYTES_IN: LazyLock<IntCounter> = LazyLock::new(|| {
-    register_int_counter!("sextant_sql_received_bytes_total", "Bytes received from clients")
-        .expect("registered once")
+pub(super) static BYTES_IN: LazyLock<StripedCounter> = LazyLock::new(|| {
+    StripedCounter::register("sextant_sql_received_bytes_total", "Bytes received from clients")
 });
 
-pub(super) static BYTES_OUT: LazyLock<IntCounter> = LazyLock::new(|| {
-    register_int_counter!("sextant_sql_sent_bytes_total", "Bytes sent to clients").expect("registered once")
-});
+pub(super) static BYTES_OUT: LazyLock<StripedCounter> =
+    LazyLock::new(|| StripedCounter::register("sextant_sql_sent_bytes_total", "Bytes sent to clients"));
 
 /// The number of times that a session thread polled before sleeping, by outcome.
-pub(super) static POLLS: LazyLock<IntCounterVec> = LazyLock::new(|| {
+pub(super) static POLLS: LazyLock<[StripedCounter; 3]> = LazyLock::new(|| {
     let opts = Opts::new(
         "sextant_sql_idle_polls_total",
         "Times that an idle session thread polled for work before sleeping, by outcome: found, contended (another thread needed the processor) or nothing",
     );
-    register_int_counter_vec!(opts, &["outcome"]).expect("registered once")
+    StripedCounter::register_each(opts, "outcome", ["found", "contended", "nothing"])
 });

@@ -33,12 +33,13 @@ enum Outcome {
 }
 
 impl Outcome {
-    /// Returns the metric label.
-    fn name(self) -> &'static str {
+    /// Counts the outcome in the metrics.
+    fn count(self) {
+        let [found, contended, nothing] = &*metrics::POLLS;
         match self {
-            Outcome::Found => "found",
-            Outcome::Contended => "contended",
-            Outcome::Nothing => "nothing",
+            Outcome::Found => found.inc(),
+            Outcome::Contended => contended.inc(),
+            Outcome::Nothing => nothing.inc(),
         }
     }
 }
@@ -82,7 +83,7 @@ impl Poller {
                 let outcome = self.poll().await;
                 found = outcome == Outcome::Found;
                 tries.record_attempt(found);
-                metrics::POLLS.with_label_values(&[outcome.name()]).inc();
+                outcome.count();
             } else {
                 tries.record_opportunity();
             }

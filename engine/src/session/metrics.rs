@@ -2,50 +2,27 @@
 
 use std::sync::LazyLock;
 
-use prometheus::{
-    Histogram, HistogramOpts, IntCounter, IntCounterVec, Opts, register_histogram, register_int_counter,
-    register_int_counter_vec,
-};
+use prometheus::{HistogramOpts, IntCounterVec, Opts, register_int_counter_vec};
 use sextant_sql::StatementKind;
 
-/// Registers a latency histogram with buckets that double from 20 microseconds to about 10 seconds.
-fn latency(name: &str, help: &str) -> Histogram {
-    let buckets = (0..20).map(|n| 0.000_02 * f64::from(1u32 << n)).collect();
-    register_histogram!(HistogramOpts::new(name, help).buckets(buckets)).expect("registered once")
-}
+use crate::striped_metrics::{StripedCounter, StripedHistogram};
 
-fn counter(name: &str, help: &str) -> IntCounter {
-    register_int_counter!(name, help).expect("registered once")
+/// Registers a latency histogram with buckets that double from 20 microseconds to about 10 seconds.
+fn latency(name: &str, help: &str) -> StripedHistogram {
+    let buckets = (0..20).map(|n| 0.000_02 * f64::from(1u32 << n)).collect();
+    StripedHistogram::register(HistogramOpts::new(name, help).buckets(buckets))
 }
 
 /// Statements that completed, by kind.
-static STATEMENTS: LazyLock<IntCounterVec> = LazyLock::new(|| {
+static STATEMENTS: LazyLock<[StripedCounter; 8]> = LazyLock::new(|| {
     let opts = Opts::new("sextant_sql_statements_total", "Statements that completed, by kind");
-    register_int_counter_vec!(opts, &["kind"]).expect("registered once")
+    let kinds = ["select", "insert", "update", "delete", "copy", "ddl", "transaction", "other"];
+    StripedCounter::register_each(opts, "kind", kinds)
 });
-
-macro_rules! kinds {
-    ($($name:ident = $label:literal;)*) => {
-        $(static $name: LazyLock<IntCounter> = LazyLock::new(|| STATEMENTS.with_label_values(&[$label]));)*
-    };
-}
-
-kinds! {
-    QUERY = "select";
-    INSERT = "insert";
-    UPDATE = "update";
-    DELETE = "delete";
-    COPY = "copy";
-    DDL = "ddl";
-    BLOCK = "transaction";
-    OTHER = "other";
-}
 
 /// Registers the metrics, so that they are exported from startup, even on a standby.
 pub(crate) fn register() {
-    for kind in [&QUERY, &INSERT, &UPDATE, &DELETE, &COPY, &DDL, &BLOCK, &OTHER] {
-        LazyLock::force(kind);
-    }
+    LazyLock::force(&STATEMENTS);
     for seconds in [&SIMPLE, &EXTENDED, &COMMIT] {
         LazyLock::force(seconds);
     }
@@ -58,15 +35,16 @@ pub(crate) fn register() {
 
 /// Counts a statement that completed.
 pub(crate) fn statement(kind: &StatementKind) {
+    let [query, insert, update, delete, copy, ddl, block, other] = &*STATEMENTS;
     let counter = match kind {
-        StatementKind::Query => &QUERY,
-        StatementKind::Insert => &INSERT,
-        StatementKind::Update => &UPDATE,
-        StatementKind::Delete => &DELETE,
-        StatementKind::CopyFrom(_) | StatementKind::CopyTo(_) => &COPY,
-        StatementKind::Ddl | StatementKind::DetachConcurrently => &DDL,
-        StatementKind::Begin(..) | StatementKind::Commit { .. } | StatementKind::Rollback { .. } => &BLOCK,
-        _ => &OTHER,
+        StatementKind::Query => query,
+        StatementKind::Insert => insert,
+        StatementKind::Update => update,
+        StatementKind::Delete => delete,
+        StatementKind::CopyFrom(_) | StatementKind::CopyTo(_) => copy,
+        StatementKind::Ddl | StatementKind::DetachConcurrently => ddl,
+        StatementKind::Begin(..) | StatementKind::Commit { .. } | StatementKind::Rollback { .. } => block,
+        _ => other,
     };
     counter.inc();
 }
@@ -79,33 +57,35 @@ static ERRORS: LazyLock<IntCounterVec> = LazyLock::new(|| {
 });
 
 /// The latency of a simple query, including its commit.
-pub(crate) static SIMPLE: LazyLock<Histogram> = LazyLock::new(|| {
+pub(crate) static SIMPLE: LazyLock<StripedHistogram> = LazyLock::new(|| {
     latency("sextant_sql_simple_seconds", "Latency of a simple query, from its arrival to its response")
 });
 
 /// The latency of one Execute message, excluding the commit at Sync.
-pub(crate) static EXTENDED: LazyLock<Histogram> = LazyLock::new(|| {
+pub(crate) static EXTENDED: LazyLock<StripedHistogram> = LazyLock::new(|| {
     latency("sextant_sql_execute_seconds", "Latency of one Execute message of the extended protocol")
 });
 
 /// The time that a commit waits for the VDL to reach its LSN.
-pub(crate) static COMMIT: LazyLock<Histogram> = LazyLock::new(|| {
+pub(crate) static COMMIT: LazyLock<StripedHistogram> = LazyLock::new(|| {
     latency(
         "sextant_sql_commit_seconds",
         "Time until the commit of a writing transaction is durable on a write quorum",
     )
 });
 
-pub(crate) static ROWS: LazyLock<IntCounter> =
-    LazyLock::new(|| counter("sextant_sql_rows_sent_total", "Rows sent to clients"));
+pub(crate) static ROWS: LazyLock<StripedCounter> =
+    LazyLock::new(|| StripedCounter::register("sextant_sql_rows_sent_total", "Rows sent to clients"));
 
 /// Hits in the sessions' plan caches.
-pub(crate) static PLANS_REUSED: LazyLock<IntCounter> =
-    LazyLock::new(|| counter("sextant_sql_plans_reused_total", "Statements that reused a cached plan"));
+pub(crate) static PLANS_REUSED: LazyLock<StripedCounter> = LazyLock::new(|| {
+    StripedCounter::register("sextant_sql_plans_reused_total", "Statements that reused a cached plan")
+});
 
 /// The number of statements planned.
-pub(crate) static PLANS_MADE: LazyLock<IntCounter> =
-    LazyLock::new(|| counter("sextant_sql_plans_made_total", "Statements parsed and planned"));
+pub(crate) static PLANS_MADE: LazyLock<StripedCounter> = LazyLock::new(|| {
+    StripedCounter::register("sextant_sql_plans_made_total", "Statements parsed and planned")
+});
 
 /// Counts an error sent to a client.
 pub(crate) fn error(sqlstate: &str) {
