@@ -30,6 +30,8 @@ use crate::database::statement_stats::StatementStatsTable;
 pub type DatabaseOpenHook = for<'a> fn(&'a Arc<OpenDatabase>) -> BoxFuture<'a, SqlResult<()>>;
 
 /// The state of an open database, shared by all its sessions.
+// Each statement clones the `Arc`. The alignment keeps its counts out of the cache lines of the fields.
+#[repr(align(128))]
 pub struct OpenDatabase {
     pub txns: Arc<TransactionSystem>,
     pub catalog: Catalog,

@@ -14,8 +14,9 @@ use parking_lot::Mutex;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::lock::{AcquiredLock, LockTimeouts, Mode, WaitLimits};
+use super::system::SystemHandle;
 use super::wait_reports::{LockWaitReporter, WaitReports};
-use super::{DatabaseNumber, LockKey, LockOwner, LockWait, TransactionSystem, TxnError};
+use super::{DatabaseNumber, LockKey, LockOwner, LockWait, TxnError};
 
 /// How long an advisory lock is held.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -57,7 +58,7 @@ struct Counts {
 
 /// A session's advisory locks and its identity in the lock table. Dropping it releases all the locks.
 pub struct SessionLocks {
-    system: Arc<TransactionSystem>,
+    pub(super) system: Arc<SystemHandle>,
     /// The [`LockOwner`], which changes when a prepared transaction takes it along.
     owner: AtomicU64,
     counts: Mutex<Counts>,
@@ -74,7 +75,7 @@ impl std::fmt::Debug for SessionLocks {
 }
 
 impl SessionLocks {
-    pub(super) fn new(system: Arc<TransactionSystem>, owner: LockOwner) -> SessionLocks {
+    pub(super) fn new(system: Arc<SystemHandle>, owner: LockOwner) -> SessionLocks {
         SessionLocks {
             system,
             owner: owner.0.into(),

@@ -44,7 +44,7 @@ impl Transaction {
     fn joined_to(mut self, session: LockOwner, locks: Option<Arc<SessionLocks>>) -> Transaction {
         self.system.locks.join_session(self.owner, session);
         self.membership =
-            Some(Arc::new(Membership { system: self.system.clone(), owner: self.owner, session, locks }));
+            Some(Arc::new(Membership { system: self.system().clone(), owner: self.owner, session, locks }));
         self
     }
 

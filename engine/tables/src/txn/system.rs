@@ -101,6 +101,25 @@ impl Deref for TransactionSystem {
     }
 }
 
+/// A reference to a [`TransactionSystem`] that the transactions of one session share, so that they do not write the
+/// reference count that all sessions share.
+pub(super) struct SystemHandle(Arc<TransactionSystem>);
+
+impl SystemHandle {
+    pub(super) fn of(system: &Arc<TransactionSystem>) -> Arc<SystemHandle> {
+        Arc::new(SystemHandle(Arc::clone(system)))
+    }
+}
+
+impl Deref for SystemHandle {
+    type Target = Arc<TransactionSystem>;
+
+    #[inline]
+    fn deref(&self) -> &Arc<TransactionSystem> {
+        &self.0
+    }
+}
+
 impl Drop for TransactionSystem {
     fn drop(&mut self) {
         self.common.all_stats.lock().remove(&self.number);
@@ -284,13 +303,13 @@ impl TransactionSystem {
     /// Begins a transaction. It gets no snapshot or id until it reads or writes.
     #[must_use]
     pub fn begin(self: &Arc<Self>, isolation: Isolation) -> Transaction {
-        Transaction::new(self.clone(), self.new_owner(), isolation)
+        Transaction::new(SystemHandle::of(self), self.new_owner(), isolation)
     }
 
     /// Creates a session's identity in the lock table, with which its transactions are begun.
     #[must_use]
     pub fn new_session_locks(self: &Arc<Self>) -> Arc<SessionLocks> {
-        Arc::new(SessionLocks::new(self.clone(), self.new_owner()))
+        Arc::new(SessionLocks::new(SystemHandle::of(self), self.new_owner()))
     }
 
     /// Like [`TransactionSystem::begin`], but the transaction shares the session's lock identity and advisory locks.
@@ -300,7 +319,9 @@ impl TransactionSystem {
         session: &Arc<SessionLocks>,
         isolation: Isolation,
     ) -> Transaction {
-        let mut txn = Transaction::new(self.clone(), session.owner(), isolation);
+        let is_own = Arc::ptr_eq(&session.system.0, self);
+        let system = if is_own { Arc::clone(&session.system) } else { SystemHandle::of(self) };
+        let mut txn = Transaction::new(system, session.owner(), isolation);
         txn.session = Some(session.clone());
         txn
     }

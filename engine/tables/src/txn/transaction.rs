@@ -16,6 +16,7 @@ use super::inner::Membership;
 use super::lock::{HeldLocks, Mode};
 use super::savepoint::Savepoint;
 use super::snapshot::Pin;
+use super::system::SystemHandle;
 use super::undo::UndoWriter;
 use super::{
     Isolation, KeyRange, LockKey, LockOwner, LockWait, METRICS, OwnTxIds, Receipt, SessionLocks, Snapshot,
@@ -27,7 +28,7 @@ use super::{
 /// An operation is cancelled by dropping its future. After a cancellation or any error, the caller must roll back, either
 /// completely or to a savepoint set before that operation.
 pub struct Transaction {
-    pub(super) system: Arc<TransactionSystem>,
+    pub(super) system: Arc<SystemHandle>,
     pub(super) owner: LockOwner,
     isolation: Isolation,
     pub(super) session: Option<Arc<SessionLocks>>,
@@ -89,7 +90,7 @@ pub struct SuspendedStatement {
 }
 
 impl Transaction {
-    pub(super) fn new(system: Arc<TransactionSystem>, owner: LockOwner, isolation: Isolation) -> Transaction {
+    pub(super) fn new(system: Arc<SystemHandle>, owner: LockOwner, isolation: Isolation) -> Transaction {
         let open = system.pool().store().open_transaction();
         Transaction {
             system,

@@ -12,6 +12,7 @@ use super::{Listed, PreparedInfo, PreparedState, PreparedTransaction, PreparedTr
 use crate::txn::active::ActiveTxn;
 use crate::txn::commit_table::CommitTable;
 use crate::txn::lock::{AcquiredLock, Block};
+use crate::txn::system::SystemHandle;
 use crate::txn::{Isolation, LockKey, LockOwner, Outcome, Transaction, TransactionSystem};
 
 /// A prepared transaction of an earlier writer, whose database is not open yet.
@@ -77,7 +78,7 @@ impl TransactionSystem {
     }
 
     fn claim(self: &Arc<Self>, Unclaimed { record, parts, owner, top }: Unclaimed) -> PreparedTransaction {
-        let mut txn = Transaction::new(self.clone(), owner, Isolation::ReadCommitted);
+        let mut txn = Transaction::new(SystemHandle::of(self), owner, Isolation::ReadCommitted);
         for (key, modes) in record.locks {
             let key = match key {
                 LockKey::Table(_, oid) => LockKey::table(self.number, oid),
