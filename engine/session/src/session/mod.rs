@@ -249,7 +249,8 @@ impl SessionContext {
             default_compression: Compression::default(),
             catalog_snapshot: None,
             catalog_at_snapshot: None,
-            cursors: Arc::default(),
+            // `Arc::default` would share one reference count among all sessions, and each statement clones this.
+            cursors: Vec::new().into(),
             may_end_transaction: false,
             is_in_block: false,
             applies_subscription: false,
