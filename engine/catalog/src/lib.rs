@@ -112,7 +112,7 @@ pub use objects::sequence::Sequences;
 pub use objects::slot_routines::ReplicationFunction;
 pub use objects::stored_type::from_stored_type;
 pub use objects::subscription::{SubscribedTable, Subscription};
-pub use objects::table_statistics::{ColumnStatistics, StoredStatistics, TableStatistics};
+pub use objects::table_statistics::{ColumnStatistics, ElementStatistics, StoredStatistics, TableStatistics};
 pub use objects::text_search::{TextSearchDefinition, TextSearchKind, TextSearchObject, TokenMappings};
 pub use objects::trigger::{TriggerEventSet, TriggerFiringTime, TriggerInfo};
 pub use objects::types::{TypeInfo, TypeKind};

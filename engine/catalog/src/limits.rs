@@ -20,7 +20,7 @@ pub const QUERY_DEPTH_MAX: usize = 200;
 pub const TREE_DEPTH_MAX: usize = 25_000;
 
 /// The maximum number of relations in one FROM clause, which bounds the depth of the join tree.
-pub const RELATIONS_MAX: usize = 64;
+pub const RELATIONS_MAX: usize = 1000;
 
 /// The maximum depth of an index expression. Vacuum and engine startup also evaluate these, where nothing can stop them.
 pub const INDEX_EXPRESSION_DEPTH_MAX: usize = 100;

@@ -359,6 +359,7 @@ impl Node {
             }
             Node::Choice(choice) => choice.inputs.iter_mut().for_each(|input| input.hint_row_limit(count)),
             Node::MergeAppend(merge) => merge.hint_row_limit(count),
+            Node::Window(window) => window.hint_row_limit(count),
             Node::PrunedAppend(append) => append.row_limit = Some(count),
             Node::Incremental(incremental) => incremental.hint_row_limit(count),
             Node::Instrumented(watched) => watched.node.hint_row_limit(count),

@@ -10,10 +10,8 @@ use crate::rel::SubPlan;
 use crate::suspend::{Entry, Step, wait};
 use crate::{EvalCx, Expr};
 
-/// The maximum number of distinct values that are also retained as datums, for index lookups.
-const FEW: usize = 10_000;
-/// The retained datums may use at most `1 / FEW_PART` of the list's memory budget.
-const FEW_PART: usize = 8;
+/// The distinct values are also retained as datums, for index lookups, up to `1 / FEW_PART` of the list's memory budget.
+const FEW_PART: usize = 2;
 /// The memory overhead of one retained datum, in bytes.
 const OVERHEAD: usize = size_of::<Datum>();
 
@@ -124,7 +122,7 @@ impl RetainedValues {
         let Some(values) = &mut self.values else { return };
         self.budget.charge(bytes + OVERHEAD);
         values.push(value.clone());
-        if values.len() > FEW || self.budget.is_full() {
+        if self.budget.is_full() {
             self.forget();
         }
     }

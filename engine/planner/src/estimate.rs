@@ -6,6 +6,7 @@ use sextant_expr::immutable::index_expr_tree;
 use sextant_expr::rel::{JoinKind, SetOperation};
 use sextant_expr::{Expr, SpilledRows, immutable};
 
+use super::access::range_share;
 use super::cte::estimate_cte;
 use super::selectivity::TableColumn;
 use super::{AccessPath, Aggregation, IndexAccess, Join, LookupTarget, Plan, Scan, correlated, selectivity};
@@ -38,6 +39,10 @@ const SYSTEM_SCAN: f64 = 10.0 * ROW;
 const SYSTEM_ROW: f64 = 5.0 * ROW;
 /// The assumed number of elements in an array of a system relation.
 const KEY_COLUMNS: f64 = 2.0;
+/// The rows of a table that are charged at the cost of [`ROW`] in a comparison with lookups. Parallel workers share the others.
+pub(super) const SERIAL_SCAN_ROWS: f64 = 160_000.0;
+/// The factor by which parallel workers are assumed to speed up a scan.
+const PARALLEL_GAIN: f64 = 2.0;
 /// The default row count when nothing is known.
 const UNKNOWN: f64 = 1000.0;
 /// The assumed width of a computed column, in bytes.
@@ -261,6 +266,7 @@ fn of_scan(scan: &Scan) -> Estimate {
     let rows = matching_rows(table, &filters);
     match &scan.access {
         AccessPath::Table => Estimate::new(rows, 0.0, total),
+        AccessPath::RowIdRange(range) => Estimate::new(rows * range_share(table, range), LOOKUP, total),
         AccessPath::RowIds(_) => Estimate::new(rows.min(total / LOOKUP), LOOKUP, total),
         AccessPath::Method(access) => Estimate::new(
             rows,
@@ -283,7 +289,7 @@ pub(super) fn access_cost(table: &TableInfo, filters: &[Expr], path: &AccessPath
         AccessPath::Method(access) => {
             let answered: Vec<Expr> =
                 access.conditions.iter().map(|(condition, _)| condition.clone()).collect();
-            let found = matching_rows(table, if access.order.is_some() { &answered } else { filters });
+            let found = matching_rows(table, &answered);
             access
                 .index
                 .store
@@ -293,6 +299,7 @@ pub(super) fn access_cost(table: &TableInfo, filters: &[Expr], path: &AccessPath
         AccessPath::Index(access) => index_scan_cost(table, filters, access),
         AccessPath::Adaptive(access, _) => index_scan_cost(table, filters, access).min(sequential),
         AccessPath::Union { cost, .. } => *cost,
+        AccessPath::RowIdRange(range) => sequential * range_share(table, range),
         AccessPath::RowIds(ids) => {
             LOOKUP * ids.count().map_or(selectivity::LISTED_VALUES, |count| count as f64)
         }
@@ -369,8 +376,8 @@ fn of_join(left: &Plan, right: &Plan, join: &Join) -> Estimate {
     };
     let looked_up = join.index_lookup.as_ref().and_then(|lookup| {
         let most = match &lookup.target {
-            LookupTarget::Table(table) => max_lookup_rows(rows_of(table)),
-            LookupTarget::Query | LookupTarget::Catalog { .. } => lookup.break_even_rows as f64,
+            LookupTarget::Table(table) => max_lookup_rows(rows_of(table), lookup.matches),
+            LookupTarget::Query | LookupTarget::Catalog { .. } => max_query_lookups(lookup.break_even_rows),
         };
         let is_used = lookup.always_uses_lookup || first.rows <= most;
         is_used.then(|| first.total + first.rows * estimate(&lookup.right_plan).total)
@@ -384,10 +391,16 @@ fn of_join(left: &Plan, right: &Plan, join: &Join) -> Estimate {
     }
 }
 
-/// Returns the maximum number of left rows for which an adaptive join uses index lookups into a table of `rows` rows. See the
-/// executor's `join` module.
-pub(super) fn max_lookup_rows(rows: f64) -> f64 {
-    (rows * ROW / LOOKUP).min(10_000.0)
+/// Returns the number of lookups that cost as much as scanning a table of `rows` rows, if each finds `matches` rows. An adaptive
+/// join hashes the table after that many.
+pub(super) fn max_lookup_rows(rows: f64, matches: f64) -> f64 {
+    let vectorized = (rows - SERIAL_SCAN_ROWS).max(0.0);
+    (rows - vectorized + vectorized / (PARALLEL_GAIN * matches.max(1.0))) * ROW / LOOKUP
+}
+
+/// Like [`max_lookup_rows`], for a query that costs as much as `lookups` lookups if it runs serially.
+pub(super) fn max_query_lookups(lookups: usize) -> f64 {
+    max_lookup_rows(lookups as f64 * LOOKUP / ROW, PARALLEL_GAIN).round()
 }
 
 fn groups(input: &Plan, of: &Aggregation, rows: f64) -> f64 {

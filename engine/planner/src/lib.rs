@@ -16,6 +16,7 @@ mod decorrelate_aggregate;
 mod deferral;
 mod deprecated;
 mod effects;
+mod element_selectivity;
 mod estimate;
 pub mod explain;
 mod fallibility;

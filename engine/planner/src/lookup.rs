@@ -14,7 +14,9 @@ use sextant_session::session::planner_switches::Method;
 
 use super::access::{AccessPath, IndexAccess, KeyValues};
 use super::apply::parameterize_condition;
-use super::estimate::{BUILD, COMPARE, Estimate, estimate};
+use super::estimate::{
+    BUILD, COMPARE, Estimate, SERIAL_SCAN_ROWS, estimate, max_lookup_rows, max_query_lookups, rows_of,
+};
 use super::fallibility::may_fail;
 use super::join::{Side, hash_key, side};
 use super::order::table_of;
@@ -36,9 +38,25 @@ pub struct IndexLookupJoin {
     pub always_uses_lookup: bool,
     /// The estimated number of lookups that cost as much as hashing the right side.
     pub break_even_rows: usize,
+    /// The estimated number of rows that one lookup finds.
+    pub(crate) matches: f64,
 }
 
 impl IndexLookupJoin {
+    /// Returns the most left rows for which lookups are cheaper than a hash join. For a table, `row_ids` is the number of row IDs
+    /// that it has now.
+    pub fn max_left_rows(&self, row_ids: u64) -> usize {
+        match &self.target {
+            LookupTarget::Table(table) => {
+                // Most IDs of a queue belong to rows that were deleted long ago.
+                let rows = (row_ids as f64).min(table.estimated_row_count().max(SERIAL_SCAN_ROWS));
+                max_lookup_rows(rows, self.matches) as usize
+            }
+            LookupTarget::Query => max_query_lookups(self.break_even_rows) as usize,
+            LookupTarget::Catalog { max_rows, .. } => *max_rows,
+        }
+    }
+
     /// Applies the session's switches, and makes all left rows use lookups if they must stay in order.
     pub(super) fn adapted(mut self, keeps_order: bool) -> Option<IndexLookupJoin> {
         if !Method::NestedLoop.is_enabled() && Method::HashJoin.is_enabled() && !self.always_uses_lookup {
@@ -80,21 +98,30 @@ pub(super) fn of_table(
     let (mut args, mut filters) = (right.outer_arguments(), conditions.to_vec());
     filters.iter_mut().for_each(|filter| parameterize_condition(filter, left_width, &mut args));
     let has_keys = has_hash_key(conditions, left_width);
-    let plan = super::build(right.clone(), Request::new(filters, needed));
+    let plan = super::build(right.clone(), Request::new(filters.clone(), needed));
     let is_keyed = |expr: &Expr| {
         expr.any_subexpr(&mut |part| matches!(part, Expr::Outer(n) if matches!(args[*n], Expr::Column(_))))
     };
-    match key_use(scan_access(&plan)?, &is_keyed) {
+    let access = scan_access(&plan)?;
+    match key_use(access, &is_keyed) {
         KeyUse::Equality => {}
         KeyUse::ClosedRange if !has_keys => {}
         _ => return None,
     }
+    filters.retain(is_keyed);
+    let matches = match access.is_point() {
+        true => 1.0,
+        false => {
+            rows_of(table) * combined_selectivity(&filters, &|column| Some(TableColumn { table, column }))
+        }
+    };
     let (plan, right_width) = match remapped::narrowed_columns(needed) {
         Some(kept) => (remapped::with_columns(plan, &kept), kept.len()),
         None => (plan, right.width()),
     };
     Some(IndexLookupJoin {
         break_even_rows: break_even_rows(estimate(&plan), estimate(whole)),
+        matches,
         right_plan: Arc::new(plan),
         apply: Arc::new(Apply { kind, outer_refs: args, locks_rows: false, left_width, right_width }),
         target: LookupTarget::Table(table.clone()),
@@ -160,6 +187,7 @@ pub(super) fn of_query(
             false => LookupTarget::Query,
         },
         break_even_rows: break_even_rows(each, whole),
+        matches: each.rows,
         always_uses_lookup: !has_keys && each.total < whole.rows * COMPARE,
     })
 }

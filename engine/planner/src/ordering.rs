@@ -10,7 +10,7 @@ use sextant_values::SqlType;
 
 use super::estimate::estimate;
 use super::replanning::can_plan_sort_input_again;
-use super::{PartitionPruning, Plan, Request, build, index_method, skew, system_join};
+use super::{PartitionPruning, Plan, Request, build, index_method, skew, system_join, window};
 use crate::switches::Switch;
 
 /// The assumed value of a LIMIT that is unknown at plan time.
@@ -97,6 +97,24 @@ pub(super) fn substituted(key: &Expr, exprs: &[Expr]) -> Option<Expr> {
     })
 }
 
+/// Rewrites sort keys over the output of a projection into keys over its input, if that is possible for all of them.
+pub(super) fn keys_below(keys: &[SortKey], exprs: &[Expr]) -> Option<Vec<SortKey>> {
+    keys.iter()
+        .map(|key| Some(SortKey { expr: substituted(&key.expr, exprs)?, ty: key.ty, order: key.order }))
+        .collect()
+}
+
+/// Returns the number of leading keys that are the same in two orders of `rel`. A key may repeat the expression of a column.
+pub(super) fn shared_prefix(rel: &Rel, sorted: &[SortKey], wanted: &[SortKey]) -> usize {
+    let below = |keys: &[SortKey]| match rel {
+        Rel::Project(_, exprs) => translated(keys, |key| substituted(&key.expr, exprs)),
+        _ => Vec::new(),
+    };
+    let width = rel.width();
+    let wanted = translated(wanted, |key| within(&key.expr, width));
+    common_prefix(&wanted, sorted).max(common_prefix(&below(&wanted), &below(sorted)))
+}
+
 /// Returns a sort key if it reads only the first `width` columns.
 fn within(key: &Expr, width: usize) -> Option<Expr> {
     (!key.any_subexpr(&mut |part| matches!(part, Expr::Column(n) if *n >= width))).then(|| key.clone())
@@ -120,12 +138,24 @@ pub(super) fn row_goal(limit: Option<&Expr>, offset: Option<&Expr>) -> Option<f6
 
 /// Plans a sort. Below a LIMIT, it also plans to read the rows in order, and returns the plan that reaches the limit sooner.
 pub(super) fn sort(input: Rel, keys: Vec<SortKey>, mut request: Request) -> Plan {
+    if window::provides_order(&input, &keys) {
+        return build(input, Request { order: WantedOrder::default(), ..request });
+    }
     let width = input.width();
     keys.iter().for_each(|key| request.mark(width, &key.expr));
     let order = |is_required| {
         let all = WantedOrder { keys: keys.clone(), is_required };
         all.translated(|key| is_indexable(&key.expr).then(|| key.expr.clone()))
     };
+    // A sort above compares this plan with the one that sorts, as when its keys extend those of a window.
+    if request.order.is_required
+        && request.row_goal.is_none()
+        && shared_prefix(&input, &keys, &request.order.keys) > 0
+        && !input.is_volatile()
+    {
+        let plan = build(input, Request { order: order(true), ..request });
+        return sorted_by(plan, &Arc::new(keys));
+    }
     // Users turn sequential scans off to see a vector index at work. Its distances are doubles.
     let wants_nearest = request.row_goal.is_some()
         && !Method::SeqScan.is_enabled()

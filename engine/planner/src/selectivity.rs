@@ -7,6 +7,7 @@ use sextant_expr::{Expr, immutable};
 use sextant_values::{Comparison, Datum, SqlType, compare};
 
 use super::access::Bound;
+use super::element_selectivity::{self, default_selectivity};
 use super::term::{TermKind, term};
 
 /// The default selectivity of an equality.
@@ -217,7 +218,10 @@ fn of(filter: &Expr, columns: Columns<'_, '_>) -> f64 {
         Expr::Quantified(_) => LISTED_VALUES * EQUAL,
         Expr::SubPlan(_) => 0.5,
         _ => {
-            let sampled = sampled_selectivity(filter, columns).unwrap_or(OTHER);
+            let sampled = element_selectivity::selectivity(filter, columns)
+                .or_else(|| sampled_selectivity(filter, columns))
+                .or_else(|| default_selectivity(filter))
+                .unwrap_or(OTHER);
             prefix_selectivity(filter, columns).map_or(sampled, |of_prefix| of_prefix.min(sampled))
         }
     };
@@ -392,7 +396,8 @@ fn sampled_selectivity(filter: &Expr, columns: Columns<'_, '_>) -> Option<f64> {
             passing += f64::from(u8::from(passes(value)?));
         }
         // No match in such a small sample does not rule out rare matches, so apply a floor.
-        share += rest.max(0.0) * (passing / others).max(0.25 / others);
+        let floor = default_selectivity(filter).unwrap_or(1.0).min(0.25 / others);
+        share += rest.max(0.0) * (passing / others).max(floor);
     }
     Some(share)
 }

@@ -26,6 +26,7 @@ impl AccessPath {
             }
             AccessPath::Union { scans, .. } => scans.iter().for_each(|access| access.add_keys(keys)),
             AccessPath::RowIds(values) => values.add_keys(keys),
+            AccessPath::RowIdRange(range) => range.add_keys(keys),
         }
     }
 }

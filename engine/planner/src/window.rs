@@ -2,10 +2,12 @@
 
 use std::sync::Arc;
 
-use sextant_expr::Expr;
-use sextant_expr::rel::{Rel, WindowCall, WindowGroup};
+use sextant_expr::aggregates::WindowFunction;
+use sextant_expr::rel::{FrameEdge, Rel, WindowCall, WindowGroup};
+use sextant_expr::{Expr, SortKey};
 use sextant_values::Datum;
 
+use super::ordering::{keys_below, shared_prefix};
 use super::pushdown::keeps_groups_whole;
 use super::{Plan, Request, filtered};
 
@@ -43,7 +45,13 @@ pub(super) fn build(input: Rel, mut windowing: WindowGroup, request: Request) ->
     let is_of_partitions = |filter: &Expr| keeps_groups_whole(filter, &key_type);
     let needed = request.needed_flags(width);
     let (below, above): (Vec<Expr>, Vec<Expr>) = request.filters.into_iter().partition(is_of_partitions);
-    let mut inner = Request { order: request.order.of_first_columns(width), ..Request::new(below, &needed) };
+    let mut inner = Request::new(below, &needed);
+    if is_streaming(&windowing) {
+        inner.order = request.order.of_first_columns(width);
+        inner.row_goal = request.row_goal.filter(|_| above.is_empty());
+    } else if !request.order.is_required {
+        inner.order = request.order.of_first_columns(width);
+    }
     let keys =
         windowing.partition_by.iter().map(|(n, _)| *n).chain(windowing.order_by.iter().map(|(n, _)| *n));
     keys.for_each(|n| inner.mark(width, &Expr::Column(n)));
@@ -54,6 +62,51 @@ pub(super) fn build(input: Rel, mut windowing: WindowGroup, request: Request) ->
         columns.into_iter().filter(|n| *n < width).for_each(|n| inner.mark(width, &Expr::Column(n)));
     }
     filtered(Plan::Window(Box::new(super::build(input, inner)), Arc::new(windowing)), above)
+}
+
+/// Whether the first rows can be returned before the end of their partition has been read.
+fn is_streaming(windowing: &WindowGroup) -> bool {
+    windowing.calls.iter().all(|(call, frame)| {
+        let frame = &windowing.frames[*frame];
+        match call {
+            _ if call.uses_frame() => {
+                // Without ORDER BY, all rows are peers.
+                frame.end != FrameEdge::Unbounded && (!windowing.order_by.is_empty() || frame.counts_rows())
+            }
+            WindowCall::Function(function, _) => !matches!(
+                function,
+                WindowFunction::PercentRank | WindowFunction::CumeDist | WindowFunction::Ntile
+            ),
+            WindowCall::Aggregate(_) => false,
+        }
+    })
+}
+
+/// Whether `rel` is a window whose rows are sorted by `keys`, because its input is or because they are a rank.
+pub(super) fn provides_order(rel: &Rel, keys: &[SortKey]) -> bool {
+    match rel {
+        Rel::Project(input, exprs) => {
+            keys_below(keys, exprs).is_some_and(|keys| provides_order(input, &keys))
+        }
+        Rel::Filter(input, _) => provides_order(input, keys),
+        Rel::Window { input, windowing } => match keys {
+            [SortKey { expr: Expr::Column(n), order, .. }] if *n >= input.width() => {
+                let is_rank = matches!(
+                    windowing.calls[n - input.width()].0,
+                    WindowCall::Function(
+                        WindowFunction::RowNumber | WindowFunction::Rank | WindowFunction::DenseRank,
+                        _
+                    )
+                );
+                is_rank && !order.descending && windowing.partition_by.is_empty()
+            }
+            _ => match &**input {
+                Rel::Sort(rows, sorted) => shared_prefix(rows, sorted, keys) == keys.len(),
+                _ => false,
+            },
+        },
+        _ => false,
+    }
 }
 
 /// Whether nothing reads the results of the window functions, whose columns follow the first `width`. They are then not computed, so that

@@ -212,8 +212,7 @@ fn classes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
                 put(relation, row, "reltype", Datum::Oid(oid + ROW_TYPE_OID_OFFSET));
                 if let Some(known) = table.table_statistics() {
                     put(relation, row, "reltuples", Datum::Float4(known.rows as f32));
-                    let pages =
-                        if table.partitioning.is_some() { -1 } else { known.estimated_page_count() as i32 };
+                    let pages = if table.partitioning.is_some() { -1 } else { known.block_count() };
                     put(relation, row, "relpages", Datum::Int4(pages));
                 }
                 put(relation, row, "relhasindex", Datum::Bool(!table.indexes.is_empty()));

@@ -6,7 +6,7 @@
 //! | `datum`, `string`, [`types`] | values and their types |
 //! | `descriptor` | the interface of a data type |
 //! | [`extensions`] | the types, functions and operator classes of extensions |
-//! | `numeric`, `datetime`, `enumeration`, `array`, `record`, `uuid`, `bits`, `money`, `tid`, [`xid`] | individual data types |
+//! | `numeric`, `datetime`, `enumeration`, `array`, `record`, `uuid`, `bits`, `money`, [`tid`], [`xid`] | individual data types |
 //! | `range`, `network` | ranges, and network and MAC addresses |
 //! | [`json`], `jsonpath` | json, jsonb and jsonpath |
 //! | [`xml`] | xml and XPath |
@@ -73,7 +73,7 @@ pub mod sqlstate;
 mod string;
 mod text;
 pub mod textsearch;
-mod tid;
+pub mod tid;
 pub mod trigrams;
 pub mod types;
 mod uuid;

@@ -20,6 +20,20 @@ pub(crate) fn compare(a: i64, b: i64) -> Ordering {
     to_block_and_offset(a).cmp(&to_block_and_offset(b))
 }
 
+/// Returns the number of blocks that hold the rows with numbers up to `last_row`.
+#[must_use]
+pub fn block_count(last_row: u64) -> u64 {
+    last_row / ROWS_PER_BLOCK.unsigned_abs() + 1
+}
+
+/// Returns the first row number whose `tid` is greater than `bound`, or equal to it if `is_included`.
+#[must_use]
+pub fn first_row_from(bound: i64, is_included: bool) -> u64 {
+    let (block, offset) = to_block_and_offset(bound);
+    let rows_before = (i64::from(offset) - i64::from(is_included)).clamp(0, ROWS_PER_BLOCK);
+    (i64::from(block) * ROWS_PER_BLOCK + rows_before).unsigned_abs()
+}
+
 /// Converts a block number and an offset to a row number, or to a negative number if the offset is out of range.
 pub(crate) fn from_block_and_offset(block: u32, offset: u16) -> i64 {
     match i64::from(offset) {

@@ -51,9 +51,57 @@ pub struct ColumnStatistics {
     pub common: Vec<(Datum, f64)>,
     /// The sorted bounds of an equal-frequency histogram, which excludes the most common values.
     pub histogram: Vec<Datum>,
+    /// For arrays, `jsonb` and `tsvector`, the distribution of the values' parts.
+    pub elements: Option<ElementStatistics>,
+}
+
+/// The frequencies of the elements, members or lexemes in a column, each identified by its GIN key. A frequency is the fraction of
+/// all rows that have the key.
+#[derive(Debug, Clone, PartialEq)]
+pub struct ElementStatistics {
+    /// The most common keys and their frequencies, sorted by key.
+    pub common: Vec<(u64, f64)>,
+    /// The average frequency of the other keys.
+    pub rare: f64,
+    /// The average frequency of all keys.
+    pub average: f64,
+}
+
+impl ElementStatistics {
+    #[must_use]
+    pub fn frequency(&self, key: u64) -> f64 {
+        self.common.binary_search_by_key(&key, |(own, _)| *own).map_or(self.rare, |n| self.common[n].1)
+    }
+
+    fn to_stored(&self, of: &ColumnStatistics) -> StoredColumnStatistics {
+        let (keys, shares) =
+            self.common.iter().map(|(key, share)| (format!("{key:x}"), *share as f32)).unzip();
+        let (average, position) = (self.average as f32, ELEMENTS_POSITION + of.column);
+        (position, of.ty.oid, 0.0, average, self.rare, 0.0, keys, shares, Vec::new())
+    }
+
+    fn from_stored(of: &StoredColumnStatistics) -> Option<ElementStatistics> {
+        let (_, _, _, average, rare, _, keys, shares, _) = of;
+        let common = keys
+            .iter()
+            .zip(shares)
+            .map(|(key, share)| Some((u64::from_str_radix(key, 16).ok()?, f64::from(*share))));
+        Some(ElementStatistics {
+            common: common.collect::<Option<_>>()?,
+            rare: *rare,
+            average: f64::from(*average),
+        })
+    }
 }
 
 impl TableStatistics {
+    /// Returns the number of blocks over which the rows' values of `ctid` are spread, which is `pg_class.relpages`.
+    #[must_use]
+    pub fn block_count(&self) -> i32 {
+        let blocks = if self.rows > 0.0 { sextant_values::tid::block_count(self.ids) } else { 0 };
+        i32::try_from(blocks).unwrap_or(i32::MAX)
+    }
+
     /// Estimates how many PostgreSQL-sized pages the rows would fill.
     #[must_use]
     pub fn estimated_page_count(&self) -> f64 {
@@ -86,6 +134,8 @@ type ParsedStatistics = (TableStatistics, Vec<JointStatistics>);
 /// The column position under which joint statistics are stored, as that column's only common value. Builds without joint
 /// statistics skip it, because no table has such a column.
 const JOINT_POSITION: usize = 1 << 20;
+/// The element statistics of a column are stored under its position plus this number, which older builds skip likewise.
+const ELEMENTS_POSITION: usize = 1 << 21;
 
 /// The full texts of a temporary table's statistics, by the text that the catalog stores in their place.
 pub(super) type LocalStatistics = Mutex<BTreeMap<String, String>>;
@@ -142,7 +192,8 @@ impl TableStatistics {
         let joint = joint
             .iter()
             .map(|of| (JOINT_POSITION, 0, 0.0, 0.0, 0.0, 0.0, vec![of.to_json()], Vec::new(), Vec::new()));
-        let columns = self.columns.iter().map(column).chain(joint).collect();
+        let elements = self.columns.iter().filter_map(|of| Some(of.elements.as_ref()?.to_stored(of)));
+        let columns = self.columns.iter().map(column).chain(joint).chain(elements).collect();
         let kept: StoredTableStatistics = (self.rows, self.ids, self.at, self.by_itself, columns);
         // Serializing numbers and strings cannot fail.
         serde_json::to_string(&kept).unwrap_or_default()
@@ -151,6 +202,8 @@ impl TableStatistics {
     /// Parses stored statistics, skipping columns whose type has changed since.
     fn read(text: &str, table: &TableInfo) -> Option<ParsedStatistics> {
         let (rows, ids, at, by_itself, columns): StoredTableStatistics = serde_json::from_str(text).ok()?;
+        let (elements, columns): (Vec<_>, Vec<_>) =
+            columns.into_iter().partition(|of| of.0 >= ELEMENTS_POSITION);
         let column = |of: StoredColumnStatistics| {
             let (column, ty, nulls, width, distinct, correlation, values, shares, histogram) = of;
             let ty = table.columns.get(column).map(|column| column.ty).filter(|now| now.oid == ty)?;
@@ -166,6 +219,10 @@ impl TableStatistics {
                 correlation: correlation.into(),
                 common: values?.into_iter().zip(shares).collect(),
                 histogram: histogram.iter().map(value).collect::<Option<_>>()?,
+                elements: elements
+                    .iter()
+                    .find(|of| of.0 == ELEMENTS_POSITION + column)
+                    .and_then(ElementStatistics::from_stored),
             })
         };
         let joint = columns.iter().filter(|of| of.0 == JOINT_POSITION);

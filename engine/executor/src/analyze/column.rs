@@ -46,6 +46,7 @@ pub(super) fn summarize(sample: &Sample<'_>) -> ColumnStatistics {
         correlation: 0.0,
         common: Vec::new(),
         histogram: Vec::new(),
+        elements: super::elements::summarize(sample),
     };
     // Most common values and histograms are stored as text, and are not collected for enums, composite types
     // or arrays.

@@ -5,6 +5,7 @@
 //! | --- | --- |
 //! | `sample` | random sampling of rows |
 //! | `column` | column statistics from a sample |
+//! | `elements` | statistics of array elements, `jsonb` members and lexemes |
 //! | `joint` | statistics about several columns, for CREATE STATISTICS |
 //! | `row_count` | row counts without column statistics, from VACUUM and for partitioned tables |
 //! | `visibility_maps` | automatic builds of the visibility maps that index-only scans need |
@@ -12,6 +13,7 @@
 
 mod background;
 mod column;
+mod elements;
 mod joint;
 mod row_count;
 mod sample;

@@ -49,13 +49,13 @@ use self::table::Table;
 use super::ExecCx;
 use super::apply::ApplyNode;
 use super::node::Node;
-use super::scan::{FIRST_ROWS, ROWS_PER_LOOKUP};
+use super::scan::FIRST_ROWS;
 use super::spill::{LEVELS, Source, SpilledRun, budget, hash_budget_at};
 use crate::rescan::RepeatedTree;
 use crate::vectorized::{run_ahead, tree};
 
-/// The maximum number of left rows that an adaptive join buffers while it chooses between index lookups and a hash join.
-const LOOKUP_ROWS_MAX: usize = 10_000;
+/// The left rows that an adaptive join may always buffer while it chooses between index lookups and a hash join.
+const ALWAYS_BUFFERED: usize = 10_000;
 
 /// The executor node for a join.
 pub struct JoinNode {
@@ -167,7 +167,8 @@ impl JoinNode {
         }
     }
 
-    /// Chooses between index lookups and a hash join by buffering left rows until they end or exceed the threshold.
+    /// Chooses between index lookups and a hash join by buffering left rows until they end or exceed the threshold. If memory is
+    /// full before that, the rows do lookups until they reach the threshold.
     async fn decide(&mut self, lookup: &IndexLookupJoin, cx: &mut ExecCx<'_>) -> SqlResult<()> {
         self.is_decided = true;
         let Some(Pair { left: Side::Node(left), .. }) = self.later.first_mut() else { return Ok(()) };
@@ -182,14 +183,21 @@ impl JoinNode {
             self.first_lookups = few.min(lookup.break_even_rows) + 1;
             return Ok(());
         }
-        let (mut first, mut count) = (VecDeque::new(), 0);
+        let (mut first, mut count, mut bytes) = (VecDeque::new(), 0, 0);
         while count <= few {
+            if bytes > 0 && bytes >= hash_budget_at(cx, 0).limit() {
+                self.first_lookups = few.saturating_add(1);
+                break;
+            }
             let Some(batch) = left.next_boxed(cx).await? else {
                 self.lookups = Some(self.lookups_for(Node::ReadAhead(first, None), lookup));
                 self.retire_inputs();
                 return Ok(());
             };
             count += batch.len();
+            if count > ALWAYS_BUFFERED {
+                bytes += batch.rows().map(super::spill::row_size).sum::<usize>();
+            }
             first.push_back(batch);
         }
         let rest = std::mem::replace(&mut **left, Node::One(true));
@@ -332,12 +340,11 @@ fn first_level(join: &Join) -> u32 {
 
 /// Returns the largest number of left rows for which index lookups are preferred to a hash join.
 pub(super) async fn lookup_threshold(lookup: &IndexLookupJoin) -> SqlResult<usize> {
-    let rows = match &lookup.target {
+    let row_ids = match &lookup.target {
         LookupTarget::Table(table) => table.store.row_count_upper_bound().await?,
-        LookupTarget::Query => return Ok(LOOKUP_ROWS_MAX.min(lookup.break_even_rows)),
-        LookupTarget::Catalog { max_rows, .. } => return Ok(LOOKUP_ROWS_MAX.min(*max_rows)),
+        LookupTarget::Query | LookupTarget::Catalog { .. } => 0,
     };
-    Ok(usize::try_from(rows / ROWS_PER_LOOKUP).map_or(LOOKUP_ROWS_MAX, |few| few.min(LOOKUP_ROWS_MAX)))
+    Ok(lookup.max_left_rows(row_ids))
 }
 
 impl Side {

@@ -346,6 +346,12 @@ async fn start(
     {
         return Ok(State::Method(Box::new(finder)));
     }
+    if let AccessPath::RowIdRange(range) = &scan.access
+        && let Some(ids) = range.row_ids(&|bound| keys.value(bound).ok().map(std::borrow::Cow::into_owned))
+    {
+        let rows = || TableScan::for_range(cx.snapshot.clone(), RowId(ids.start), RowId(ids.end));
+        return Ok(if ids.is_empty() { State::Done } else { State::Table(Box::new(Reading::new(rows()))) });
+    }
     if matches!(scan.access, AccessPath::Union { .. } | AccessPath::RowIds(_))
         && let Some(listed) = Box::pin(RowIdScan::start(scan, &keys, cx)).await?
     {

@@ -80,6 +80,11 @@ impl WindowNode {
         self.rows.hint_early_stop();
     }
 
+    /// See [`Node::hint_row_limit`].
+    pub(super) fn hint_row_limit(&mut self, count: usize) {
+        self.rows.hint_row_limit(count);
+    }
+
     pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         if self.offsets.is_none() {
             let mut offsets = Vec::new();

@@ -95,6 +95,10 @@ impl Partition {
         self.input.hint_early_stop(false);
     }
 
+    pub(super) fn hint_row_limit(&mut self, count: usize) {
+        self.input.hint_row_limit(count);
+    }
+
     /// Whether reading another row would run the input.
     pub(super) fn needs_input(&self) -> bool {
         // The first row of the next partition has been read, although it is still in the batch.

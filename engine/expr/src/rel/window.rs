@@ -136,6 +136,11 @@ pub struct RangeOffsetExprs {
 }
 
 impl Frame {
+    /// Whether the bounds are in ROWS mode, and so do not include the peers of a row.
+    pub fn counts_rows(&self) -> bool {
+        self.units == FrameUnits::Rows
+    }
+
     /// Returns the offset expressions of the frame's bounds.
     pub fn offsets(&self) -> impl Iterator<Item = &Expr> {
         [&self.start, &self.end].into_iter().filter_map(|edge| match edge {

@@ -5,11 +5,13 @@
 //! | `index` | the description of a B-tree scan and its properties |
 //! | `fit` | derives the key conditions of one index from a table's conditions |
 //! | `index_only` | the conditions and columns that an index provides by itself |
+//! | `row_id_range` | ranges of `ctid` |
 //! | `union` | scans of several indexes for the branches of an OR |
 
 mod fit;
 mod index;
 mod index_only;
+mod row_id_range;
 mod union;
 
 use sextant_catalog::TableInfo;
@@ -21,6 +23,7 @@ use sextant_values::functions::Volatility;
 pub(crate) use self::index::Bound;
 use self::index::VALUES_FEW;
 pub use self::index::{Bounds, IndexAccess, KeyValues};
+pub(crate) use self::row_id_range::range_share;
 use super::index_method::MethodAccess;
 use super::ordering::WantedOrder;
 use super::term::{Term, TermKind, has_all_rows, terms};
@@ -43,6 +46,8 @@ pub enum AccessPath {
     Union { scans: Vec<IndexAccess>, cost: f64 },
     /// The rows with these values of `ctid`.
     RowIds(KeyValues),
+    /// The rows in a range of `ctid`.
+    RowIdRange(Bounds),
 }
 
 impl AccessPath {
@@ -134,15 +139,22 @@ pub(super) fn choose(table: &TableInfo, filters: &[Expr], output: Output<'_>) ->
         }
         path => path,
     };
-    // Prefer a B-tree scan with an equality, which is assumed to be more selective than the condition of an index method. Otherwise
-    // prefer the method, because a range or ordered scan may return every row.
-    if !path.index().is_some_and(IndexAccess::has_equality)
-        && (Method::BitmapScan.is_enabled()
-            || !Method::SeqScan.is_enabled() && matches!(path, AccessPath::Table))
+    let path = match row_id_range::of_terms(table, &all_terms).filter(|_| Method::TidScan.is_enabled()) {
+        Some(range) => {
+            let (range, cost) =
+                (AccessPath::RowIdRange(range), |of: &_| estimate::access_cost(table, filters, of));
+            if cost(&range) <= cost(&path) { range } else { path }
+        }
+        None => path,
+    };
+    if (Method::BitmapScan.is_enabled() || !Method::SeqScan.is_enabled() && matches!(path, AccessPath::Table))
         && let Some(access) = index_method::choose(table, filters)
         && (path.index().is_none() || !access.has_only_comparisons())
     {
-        return AccessPath::Method(Box::new(access));
+        let method = AccessPath::Method(Box::new(access));
+        if prefers_method(table, filters, &method, &path) {
+            return method;
+        }
     }
     let indexes = usable_indexes(table, filters).filter(|_| Method::IndexScan.is_enabled());
     let skip_scans = indexes.filter_map(|index| fit::skip_scan(table, index, &all_terms));
@@ -156,6 +168,18 @@ pub(super) fn choose(table: &TableInfo, filters: &[Expr], output: Output<'_>) ->
         _ => estimate::access_cost(table, filters, path),
     };
     others.fold(path, |best, other| if cost(&other) < cost(&best) { other } else { best })
+}
+
+/// Whether a scan through an index method is better than the `other` path. Unless the statistics show a clear difference, an
+/// equality is assumed to be more selective than the method's condition, and a range to be less so.
+fn prefers_method(table: &TableInfo, filters: &[Expr], method: &AccessPath, other: &AccessPath) -> bool {
+    let cost = |path| estimate::access_cost(table, filters, path);
+    let is_clearly_cheaper = |a, b| table.table_statistics().is_some() && cost(a) < CLEAR_GAIN * cost(b);
+    match other.index() {
+        Some(access) if access.has_equality() => is_clearly_cheaper(method, other),
+        Some(access) if access.constrained_columns() > 0 => !is_clearly_cheaper(other, method),
+        _ => !matches!(other, AccessPath::RowIdRange(_)) || cost(method) < cost(other),
+    }
 }
 
 /// Whether each column of a condition is read by the keys or the predicate of an index.
@@ -261,6 +285,8 @@ fn best(table: &TableInfo, filters: &[Expr], output: Output<'_>, terms: &[Term<'
 
 /// The factor by which a sort raises the cost of an index scan.
 const SORT_FACTOR: f64 = 1.2;
+/// A path is clearly cheaper than another if it costs less than this fraction.
+const CLEAR_GAIN: f64 = 0.5;
 /// The score of a unique key lookup.
 const POINT: u32 = 10_000;
 

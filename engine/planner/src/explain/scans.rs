@@ -3,6 +3,7 @@
 use sextant_catalog::KeySource;
 use sextant_expr::Expr;
 use sextant_expr::immutable::index_expr_tree;
+use sextant_values::{FormatContext, SqlType, to_text};
 
 use super::{ExplainOutput, Name, Value};
 use crate::{AccessPath, Bounds, IndexAccess, KeyValues, MethodAccess, NodeCounter, Scan};
@@ -99,6 +100,8 @@ pub(super) fn explain_scan(scan: &Scan, place: usize, depth: usize, shown: &mut 
     if let AccessPath::RowIds(ids) = path {
         let condition = key_values_text("ctid", ids, &names).unwrap_or_default();
         shown.detail("TID Cond", Value::Text(format!("({condition})")));
+    } else if let AccessPath::RowIdRange(range) = &scan.access {
+        shown.detail("TID Cond", Value::Text(format!("({})", range_text("ctid", range, &tid_text))));
     }
     if let AccessPath::Adaptive(_, otherwise) = path {
         shown.detail("Fallback", Value::Text(way(otherwise)));
@@ -137,6 +140,7 @@ fn way(access: &AccessPath) -> String {
         AccessPath::Table => "Seq Scan".to_owned(),
         AccessPath::Method(_) | AccessPath::Union { .. } => "Bitmap Heap Scan".to_owned(),
         AccessPath::RowIds(_) => "Tid Scan".to_owned(),
+        AccessPath::RowIdRange(_) => "Tid Range Scan".to_owned(),
         AccessPath::Index(access) | AccessPath::Adaptive(access, _) => {
             let direction = if access.is_backward { " Backward" } else { "" };
             format!("{}{direction} using {}", index_scan_kind(access), access.index.name)
@@ -171,6 +175,28 @@ fn key_values_text(column: &str, values: &KeyValues, names: &dyn Fn(usize) -> St
     })
 }
 
+fn tid_text(value: &Expr) -> String {
+    match value {
+        Expr::Const(tid) if !tid.is_null() => {
+            format!("'{}'", to_text(tid, SqlType::TID, &FormatContext::default()))
+        }
+        other => other.to_text(&|_| String::new()),
+    }
+}
+
+fn range_text(column: &str, bounds: &Bounds, text: &dyn Fn(&Expr) -> String) -> String {
+    if bounds.ends() == 0 {
+        return format!("{column} IS NOT NULL");
+    }
+    let ends = [(&bounds.lower, ">"), (&bounds.upper, "<")].into_iter();
+    let shown = ends.filter_map(|(end, symbol)| {
+        let (value, included) = end.as_ref()?;
+        let equal = if *included { "=" } else { "" };
+        Some(format!("{column} {symbol}{equal} {}", text(value)))
+    });
+    shown.collect::<Vec<_>>().join(" AND ")
+}
+
 fn condition(access: &IndexAccess, names: &dyn Fn(usize) -> String) -> String {
     if !access.alternatives.is_empty() {
         let ways = access.alternatives.iter().map(|way| format!("({})", condition(way, names)));
@@ -181,16 +207,7 @@ fn condition(access: &IndexAccess, names: &dyn Fn(usize) -> String) -> String {
     let mut parts: Vec<String> =
         fixed.filter_map(|(n, values)| key_values_text(&column(n), values, names)).collect();
     let behind = |bounds: &Bounds| {
-        if bounds.ends() == 0 {
-            return format!("{} IS NOT NULL", column(access.equality_prefix.len()));
-        }
-        let ends = [(&bounds.lower, ">"), (&bounds.upper, "<")].into_iter();
-        let shown = ends.filter_map(|(end, symbol)| {
-            let (value, included) = end.as_ref()?;
-            let equal = if *included { "=" } else { "" };
-            Some(format!("{} {symbol}{equal} {}", column(access.equality_prefix.len()), value.to_text(names)))
-        });
-        shown.collect::<Vec<_>>().join(" AND ")
+        range_text(&column(access.equality_prefix.len()), bounds, &|value| value.to_text(names))
     };
     match &access.next_column_ranges[..] {
         [] => {}

@@ -3,10 +3,6 @@
 use sextant_expr::Expr;
 use sextant_expr::rel::{JoinKind, Rel};
 
-use super::Set;
-
-/// The maximum number of relations in a join group, because each takes one bit of a `Set`.
-const RELATIONS_MAX: usize = Set::BITS as usize;
 /// The maximum number of nested projections whose expressions are inlined. Each level may double their size.
 const COMPUTED_MAX: usize = 2;
 /// The maximum depth of an inlined expression.
@@ -26,10 +22,8 @@ impl JoinGroup {
     /// Flattens an inner join. Also returns the join's output columns as expressions over the group's columns.
     pub(super) fn of(left: Rel, right: Rel, on: Option<Expr>) -> (JoinGroup, Vec<Expr>) {
         let mut group = JoinGroup::default();
-        let has_room = count(&left) + count(&right) <= RELATIONS_MAX;
-        let mut side = |rel| if has_room { group.collect(rel, 0) } else { group.leaf(rel) };
-        let mut columns = side(left);
-        columns.extend(side(right));
+        let mut columns = group.collect(left, 0);
+        columns.extend(group.collect(right, 0));
         group.add_condition(on, &columns);
         (group, columns)
     }
@@ -83,15 +77,6 @@ impl JoinGroup {
             condition.substitute_columns(columns);
             condition.collect_conjuncts(&mut self.conditions);
         }
-    }
-}
-
-/// Returns the number of relations that `rel` would be flattened into.
-fn count(rel: &Rel) -> usize {
-    match rel {
-        Rel::Join { kind: JoinKind::Inner, left, right, .. } => count(left) + count(right),
-        Rel::Filter(input, _) | Rel::Project(input, _) => count(input),
-        _ => 1,
     }
 }
 

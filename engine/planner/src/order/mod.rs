@@ -4,6 +4,7 @@
 //! | module | job |
 //! | --- | --- |
 //! | `group` | flattens nested joins into relations and conditions |
+//! | `nesting` | splits a group that is too large for one search |
 //! | `equivalence` | equivalence classes of columns |
 //! | `graph` | row count estimates for joins |
 //! | `search` | finds the cheapest order |
@@ -13,6 +14,7 @@ mod catalog;
 mod equivalence;
 mod graph;
 mod group;
+mod nesting;
 mod search;
 
 use std::sync::Arc;
@@ -57,16 +59,16 @@ struct Part {
 }
 
 pub(super) fn build(left: Rel, right: Rel, on: Option<Expr>, mut request: Request) -> RemappedPlan {
-    let (group, outputs) = JoinGroup::of(left, right, on);
-    let mut conditions = group.conditions;
+    let (mut group, mut outputs) = JoinGroup::of(left, right, on);
     for mut filter in std::mem::take(&mut request.filters) {
         filter.substitute_columns(&outputs);
-        filter.collect_conjuncts(&mut conditions);
+        filter.collect_conjuncts(&mut group.conditions);
     }
-    let shared: Vec<Expr> = conditions.iter().flat_map(shared).collect();
-    conditions.extend(shared);
+    let shared: Vec<Expr> = group.conditions.iter().flat_map(shared).collect();
+    group.conditions.extend(shared);
+    group.nest_excess(&mut outputs);
     let (above, conditions): (Vec<Expr>, Vec<Expr>) =
-        conditions.into_iter().partition(crate::placement::runs_last);
+        group.conditions.into_iter().partition(crate::placement::runs_last);
     let order = request.order.if_required().below_projection(&outputs);
     let outputs: Vec<Option<Expr>> =
         outputs.into_iter().enumerate().map(|(n, expr)| request.needs(n).then_some(expr)).collect();

@@ -11,7 +11,7 @@ use crate::Plan;
 use crate::apply::parameterize_condition;
 use crate::estimate::estimate;
 use crate::order::JoinGroup;
-use crate::ordering::substituted;
+use crate::ordering::keys_below;
 use crate::replanning::{can_plan_join_input_again, can_plan_sort_input_again};
 use crate::switches::Switch;
 
@@ -105,13 +105,6 @@ fn below_sort(rel: &Rel, keys: &[SortKey], rows: i64) -> Option<Rel> {
     let right = Box::new(Rel::Limit { input, limit: Some(Expr::Const(Datum::Int8(rows))), offset: None });
     let join = Rel::Apply { kind: JoinKind::Inner, left: Box::new(left), right, args, on: None };
     Some(Rel::Project(Box::new(join), outputs))
-}
-
-/// Rewrites sort keys over the output of a projection into keys over its input, if that is possible for all of them.
-fn keys_below(keys: &[SortKey], exprs: &[Expr]) -> Option<Vec<SortKey>> {
-    keys.iter()
-        .map(|key| Some(SortKey { expr: substituted(&key.expr, exprs)?, ty: key.ty, order: key.order }))
-        .collect()
 }
 
 /// Whether `rel` is a table with an index in which `column` follows other columns.

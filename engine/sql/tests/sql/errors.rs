@@ -207,7 +207,7 @@ async fn long_and_deep_statements() {
         (format!("select count(*) from ({}) x", chain(2000, " union all ", "select 1")), Some("2000")),
         (format!("select count(*) from ({}) x", chain(2000, " except ", "select 1")), Some("0")),
         (chain(100_000, " union all ", "select 1"), None),
-        (format!("select 1 from {}", chain(100, ", ", "pg_class")), None),
+        (format!("select 1 from {}", chain(2000, ", ", "pg_class")), None),
     ] {
         let result = c.try_sql(&sql).await.map_err(|e| e.sqlstate);
         let shown: String = sql.chars().take(60).collect();

@@ -43,6 +43,7 @@ mod old_definitions;
 mod online_rewrite;
 mod partitions;
 mod paths;
+mod plan_costs;
 mod plan_files;
 mod plans;
 mod prepared;

@@ -81,8 +81,7 @@ impl TableScan {
         }
     }
 
-    /// Starts a scan of the row ids in `from..end`, for one of several workers that share a table. The snapshot must not be
-    /// serializable.
+    /// Starts a scan of the row ids in `from..end`. For a serializable snapshot, it counts as a read of the whole table.
     #[must_use]
     pub fn for_range(snapshot: Snapshot, from: RowId, end: RowId) -> TableScan {
         let mut scan = TableScan::new(snapshot);
@@ -156,7 +155,9 @@ impl TableScan {
         if self.from.is_none() {
             return Ok(false);
         }
-        if let (Some(tracked), Some(Bound::Unbounded)) = (&self.snapshot.tracked, &self.from) {
+        if let (Some(tracked), Some(Bound::Unbounded | Bound::Included(_))) =
+            (&self.snapshot.tracked, &self.from)
+        {
             tracked.reads(table.oid, &KeyRange::all())?;
         }
         if table.tree.is_local() {
