@@ -10,9 +10,10 @@ use sextant_values::{Comparison, Datum};
 use super::fallibility::may_fail;
 use super::join::{Side, side};
 use super::partitions::fixed_keys::restrict_lateral;
+use super::physical::build_rewritten;
 use super::subplan::{LOOKED_UP_COST_MIN, without_outer};
-use super::switches::Switch;
-use super::{Apply, Plan, Request, Rewrite, estimate, filtered, whole};
+use super::{Apply, Plan, Request, Rewrite, build_restricted, estimate, filtered};
+use crate::PlannerContext;
 
 /// A LATERAL join: its inputs, the outer references of the right side (`args`) and the join condition.
 pub(super) struct Lateral {
@@ -27,12 +28,12 @@ impl Lateral {
     /// Returns an ordinary join if the right side only finds the rows with equal keys in a large table. The join
     /// chooses between index lookups and hashing.
     #[inline(never)]
-    fn as_join(&self) -> Option<Rel> {
+    fn as_join(&self, cx: &PlannerContext) -> Option<Rel> {
         let Rel::Project(rows, outputs) = &self.right else { return None };
         let Rel::Filter(table, _) = &**rows else { return None };
         if !matches!(**table, Rel::Table { with_id: false, .. })
             || !matches!(self.kind, JoinKind::Inner | JoinKind::Left)
-            || !Rewrite::JoinSubquery.is_enabled()
+            || !cx.allows_rewrite(Rewrite::JoinSubquery)
             || !outputs.iter().all(|output| matches!(output, Expr::Column(_)))
             || !self.args.iter().all(|arg| matches!(arg, Expr::Column(_)))
             || self.on.as_ref().is_some_and(|on| *on != Expr::Const(Datum::Bool(true)))
@@ -46,7 +47,7 @@ impl Lateral {
         };
         if !conditions.iter().any(is_key)
             || !conditions.iter().all(|one| is_key(one) || is_local(one))
-            || estimate(&whole(table.clone())).total <= LOOKED_UP_COST_MIN
+            || estimate(&super::build(cx, table.clone(), Request::default())).total <= LOOKED_UP_COST_MIN
         {
             return None;
         }
@@ -70,9 +71,9 @@ fn is_key(condition: &Expr) -> bool {
     matches!(**pair, (Expr::Column(_), Expr::Outer(_)) | (Expr::Outer(_), Expr::Column(_)))
 }
 
-pub(super) fn build(lateral: Lateral, request: Request) -> Plan {
-    if let Some(join) = lateral.as_join() {
-        return super::build(join, request);
+pub(super) fn build(cx: &PlannerContext, lateral: Lateral, request: Request) -> Plan {
+    if let Some(join) = lateral.as_join(cx) {
+        return build_rewritten(cx, join, request).restored();
     }
     let Lateral { kind, left, mut right, mut args, on } = lateral;
     let (left_width, right_width) = (left.width(), right.width());
@@ -104,9 +105,10 @@ pub(super) fn build(lateral: Lateral, request: Request) -> Plan {
     }
     let needed = needed.needed.unwrap_or_default();
     let order = request.order.if_required().of_first_columns(left_width);
-    let left = super::build(left, Request { order, ..Request::new(to_left, &needed[..left_width]) });
+    let left = build_restricted(cx, left, Request { order, ..Request::new(to_left, &needed[..left_width]) })
+        .restored();
     let locks_rows = right.locks_rows();
-    let right = super::build(right, Request::new(to_right, &needed[left_width..]));
+    let right = build_restricted(cx, right, Request::new(to_right, &needed[left_width..])).restored();
     let apply = Apply { kind, outer_refs: args, locks_rows, left_width, right_width };
     filtered(Plan::Apply(Box::new(left), Arc::new(right), Arc::new(apply)), above)
 }

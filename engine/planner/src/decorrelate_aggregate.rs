@@ -16,7 +16,7 @@ const COUNT: &str = "count";
 
 /// A join with a grouped subquery that replaces a correlated condition.
 pub(super) struct GroupedJoin {
-    right: Rel,
+    pub(super) right: Rel,
     on: Expr,
     condition: Expr,
     kind: JoinKind,

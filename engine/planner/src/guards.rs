@@ -1,8 +1,8 @@
 //! Evaluates conditions before the work that they guard, as PostgreSQL does. A function in FROM then neither fails nor has side
 //! effects for a row that the query removes.
 
-use sextant_expr::Expr;
 use sextant_expr::rel::{JoinKind, Rel};
+use sextant_expr::{Expr, immutable};
 
 use super::fallibility::rel_may_fail;
 use super::join::{Side, side};
@@ -32,4 +32,16 @@ pub(super) fn move_left_of_lateral(input: Rel, conditions: &mut Vec<Expr>) -> Re
         left = Box::new(Rel::Filter(left, condition));
     }
     Rel::Apply { kind, left, right, args, on }
+}
+
+/// Whether a condition is constantly false or NULL. Client tools use `WHERE 1 = 0` to get a query's columns and expect it not to
+/// run.
+pub(super) fn is_never_true(condition: &Expr) -> bool {
+    match condition {
+        Expr::And(parts) => parts.iter().any(is_never_true),
+        _ => {
+            condition.is_runtime_constant()
+                && immutable::constant(condition).is_some_and(|value| !value.is_true())
+        }
+    }
 }

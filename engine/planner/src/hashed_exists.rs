@@ -10,8 +10,8 @@ use sextant_values::{Comparison, SqlType};
 use super::estimate::{BUILD, LOOKUP, estimate};
 use super::fallibility::{may_fail, rel_may_fail};
 use super::subplan::{is_outer, stripped, without_outer};
-use super::{Plan, system_join, whole};
-use crate::switches::Switch;
+use super::{Plan, Request, build_query, system_join};
+use crate::PlannerContext;
 
 /// The cost of starting a subquery for one outer row.
 const START: f64 = 4.0 * LOOKUP;
@@ -28,10 +28,10 @@ pub struct HashedExists {
 }
 
 /// Plans the hashed form of a subquery whose only outer references are in equalities. `separate` is its plan for one outer row.
-pub(super) fn build(subquery: Rel, separate: &Plan) -> Option<HashedExists> {
+pub(super) fn build(cx: &PlannerContext, subquery: Rel, separate: &Plan) -> Option<HashedExists> {
     let (rows, conditions) = without_outer(stripped(subquery, false)?.0)?;
     // The hashed form evaluates the conditions for rows that no outer row asks for.
-    if !Rewrite::HashExists.is_enabled()
+    if !cx.allows_rewrite(Rewrite::HashExists)
         || system_join::is_catalog(&rows)
         || rel_may_fail(&rows)
         || conditions.iter().any(may_fail)
@@ -57,7 +57,7 @@ pub(super) fn build(subquery: Rel, separate: &Plan) -> Option<HashedExists> {
         Some(condition) => Rel::Filter(Box::new(rows), condition),
         None => rows,
     };
-    let plan = whole(Rel::Project(Box::new(rows), inner_keys));
+    let plan = build_query(cx, Rel::Project(Box::new(rows), inner_keys), Request::default());
     let (all, each) = (estimate(&plan), estimate(separate));
     let until_first_row = START + each.startup + (each.total - each.startup) / each.rows;
     let break_even_runs = ((all.total + all.rows * BUILD) / until_first_row) as usize;

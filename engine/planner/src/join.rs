@@ -14,7 +14,10 @@ use super::placement::runs_last;
 use super::pushdown::{implied, implied_by_coalesce, implied_by_constant};
 use super::remapped::RemappedPlan;
 use super::system_scan::tested_column;
-use super::{Join, Plan, Request, apply, filtered, lookup, nullable_side, order, system_join};
+use super::{
+    Join, Plan, PlannerContext, Request, apply, build_remapped, build_restricted, filtered, lookup, order,
+    system_join,
+};
 
 /// The join inputs that an expression refers to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -46,42 +49,31 @@ fn resized(needed: Option<Vec<bool>>, given: usize, width: usize) -> Vec<bool> {
 }
 
 pub(super) fn build(
+    cx: &PlannerContext,
     kind: JoinKind,
     left: Rel,
     right: Rel,
     on: Option<Expr>,
     request: Request,
 ) -> RemappedPlan {
-    if let Some(plan) = super::method_join::build(kind, (&left, &right), on.as_ref(), &request) {
+    if let Some(plan) = super::method_join::build(cx, kind, (&left, &right), on.as_ref(), &request) {
         return plan;
     }
     if kind == JoinKind::Inner {
-        return order::build(left, right, on, request);
+        return order::build(cx, left, right, on, request);
     }
-    let is_movable = kind == JoinKind::Left
-        && !system_join::is_catalog(&right)
-        && nullable_side::has_movable_column(&right);
-    let right = match right {
-        Rel::Project(input, exprs) if is_movable => {
-            return super::build_remapped(
-                nullable_side::join_below_projection(left, *input, exprs, on),
-                request,
-            );
-        }
-        right => right,
-    };
     let (left_width, right_width) = (left.width(), right.width());
     let width = left_width + right_width;
     // A WHERE condition that tests a column of the right side rejects the NULLs of unmatched rows. A left join with system
     // relations can then be planned as an inner join, which may start with a key lookup on that column.
     let tests_right = |filter: &Expr| tested_column(filter).is_some_and(|column| column >= left_width);
     if kind == JoinKind::Left && system_join::is_catalog(&right) && request.filters.iter().any(tests_right) {
-        return order::build(left, right, on, request);
+        return order::build(cx, left, right, on, request);
     }
     if kind != JoinKind::Full && on.as_ref().is_some_and(runs_last) {
         // In the right side of a nested loop, the other conditions can use indexes and a subquery can become a join.
         let args = right.outer_arguments();
-        let plan = apply::build(Lateral { kind, left, right, args, on }, request);
+        let plan = apply::build(cx, Lateral { kind, left, right, args, on }, request);
         return RemappedPlan::whole(plan, if kind.outputs_left_only() { left_width } else { width });
     }
     let order = match kind {
@@ -145,7 +137,7 @@ pub(super) fn build(
     }
     let needed = needed.needed.unwrap_or_default();
     let of_left = Request { order, ..Request::new(to_left, &needed[..left_width]) };
-    let left = super::build_remapped(left, of_left).narrowed(&needed[..left_width]);
+    let left = build_input(cx, left, of_left).narrowed(&needed[..left_width]);
     let left = if kind == JoinKind::Full { left.materialized() } else { left };
     // A lookup's conditions refer to the planned left row followed by the full right row.
     let mut columns = left.columns(0);
@@ -158,22 +150,22 @@ pub(super) fn build(
     let needed = &needed[left_width..];
     let of_right = Request::new(to_right, needed);
     let (right, lookup) = match kind {
-        JoinKind::Full => (super::build_remapped(right, of_right).narrowed(needed), None),
+        JoinKind::Full => (build_input(cx, right, of_right).narrowed(needed), None),
         _ if lookup::is_query(&right) => {
-            let whole = super::build_remapped(right.clone(), of_right).only(needed);
-            let lookup = lookup::of_query(kind, (&right, &whole.plan), conditions, (left.width, needed));
+            let whole = build_input(cx, right.clone(), of_right).only(needed);
+            let lookup = lookup::of_query(cx, kind, (&right, &whole.plan), conditions, (left.width, needed));
             (whole, lookup)
         }
         _ => {
             let table = order::table_of(&right).map(|_| right.clone());
-            let whole = super::build_remapped(right, of_right).narrowed(needed);
+            let whole = build_input(cx, right, of_right).narrowed(needed);
             let lookup = table.and_then(|table| {
-                lookup::of_table(kind, (&table, &whole.plan), &conditions, (left.width, needed))
+                lookup::of_table(cx, kind, (&table, &whole.plan), &conditions, (left.width, needed))
             });
             (whole, lookup)
         }
     };
-    let lookup = lookup.and_then(|lookup| lookup.adapted(keeps_order));
+    let lookup = lookup.and_then(|lookup| lookup.adapted(cx, keeps_order));
     let right = if kind.outputs_left_only() { right } else { right.materialized() };
     let mut columns = left.columns(0);
     columns.extend(right.columns(left.width));
@@ -194,6 +186,15 @@ pub(super) fn build(
         plan: filtered(Plan::Join(Box::new(left.plan), Box::new(right.plan), Arc::new(join)), above),
         width: left_width + if kind.outputs_left_only() { 0 } else { right_width },
         columns: (!is_whole).then_some(columns),
+    }
+}
+
+/// Plans an input of an outer, semi or anti join.
+fn build_input(cx: &PlannerContext, input: Rel, request: Request) -> RemappedPlan {
+    // The passes have seen the conditions together with the whole tree of joins, but a key with a subquery counts only at its top.
+    match matches!(input, Rel::Join { .. }) && !request.filters.iter().any(Expr::has_subquery) {
+        true => build_remapped(cx, input, request),
+        false => build_restricted(cx, input, request),
     }
 }
 

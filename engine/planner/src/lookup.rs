@@ -22,8 +22,8 @@ use super::join::{Side, hash_key, side};
 use super::order::table_of;
 use super::replanning::can_plan_join_input_again;
 use super::selectivity::{TableColumn, combined_selectivity};
-use super::{Apply, Plan, Request, access, build_remapped, filtered, partitions, remapped, system_join};
-use crate::switches::Switch;
+use super::{Apply, Plan, Request, access, build_restricted, filtered, partitions, remapped, system_join};
+use crate::PlannerContext;
 
 /// The most nodes in a condition that is traced through a projection.
 const TRACED_NODES_MAX: usize = 100;
@@ -58,11 +58,11 @@ impl IndexLookupJoin {
     }
 
     /// Applies the session's switches, and makes all left rows use lookups if they must stay in order.
-    pub(super) fn adapted(mut self, keeps_order: bool) -> Option<IndexLookupJoin> {
-        if !Method::NestedLoop.is_enabled() && Method::HashJoin.is_enabled() && !self.always_uses_lookup {
+    pub(super) fn adapted(mut self, cx: &PlannerContext, keeps_order: bool) -> Option<IndexLookupJoin> {
+        if !cx.allows(Method::NestedLoop) && cx.allows(Method::HashJoin) && !self.always_uses_lookup {
             return None;
         }
-        self.always_uses_lookup |= keeps_order || !Method::HashJoin.is_enabled();
+        self.always_uses_lookup |= keeps_order || !cx.allows(Method::HashJoin);
         Some(self)
     }
 }
@@ -89,6 +89,7 @@ pub enum LookupTarget {
 /// Plans the index lookup for a join whose right side is a table, if an index fits. `conditions` refer to the columns of both sides.
 /// The plan returns the same columns as the hash strategy ([`remapped::narrowed_columns`]).
 pub(super) fn of_table(
+    cx: &PlannerContext,
     kind: JoinKind,
     (right, whole): (&Rel, &Plan),
     conditions: &[Expr],
@@ -98,7 +99,7 @@ pub(super) fn of_table(
     let (mut args, mut filters) = (right.outer_arguments(), conditions.to_vec());
     filters.iter_mut().for_each(|filter| parameterize_condition(filter, left_width, &mut args));
     let has_keys = has_hash_key(conditions, left_width);
-    let plan = super::build(right.clone(), Request::new(filters.clone(), needed));
+    let plan = build_restricted(cx, right.clone(), Request::new(filters.clone(), needed)).restored();
     let is_keyed = |expr: &Expr| {
         expr.any_subexpr(&mut |part| matches!(part, Expr::Outer(n) if matches!(args[*n], Expr::Column(_))))
     };
@@ -140,6 +141,7 @@ pub(super) fn is_query(rel: &Rel) -> bool {
 /// Plans the lookup into a query, if it is cheaper than `whole`, the plan that computes the query once. `conditions` refer to the
 /// columns of both sides. The plan returns exactly the `needed` columns.
 pub(super) fn of_query(
+    cx: &PlannerContext,
     kind: JoinKind,
     (right, whole): (&Rel, &Plan),
     conditions: Vec<Expr>,
@@ -172,9 +174,9 @@ pub(super) fn of_query(
     }
     filters.extend(tests);
     if !is_catalog {
-        indexed_share(right, &filters)?;
+        indexed_share(cx, right, &filters)?;
     }
-    let rows = build_remapped(right.clone(), Request::new(filters, needed)).only(needed);
+    let rows = build_restricted(cx, right.clone(), Request::new(filters, needed)).only(needed);
     above.iter_mut().for_each(|condition| rows.remap(condition));
     let apply = Apply { kind, outer_refs: args, locks_rows: false, left_width, right_width: rows.width };
     let (each, whole) = (estimate(&rows.plan), estimate(whole));
@@ -208,7 +210,7 @@ fn reads_only_tables(rel: &Rel) -> bool {
 }
 
 /// Estimates the fraction of a relation's rows that satisfy `conditions`, if indexes find them by the values of outer references.
-pub(super) fn indexed_share(rel: &Rel, conditions: &[Expr]) -> Option<f64> {
+pub(super) fn indexed_share(cx: &PlannerContext, rel: &Rel, conditions: &[Expr]) -> Option<f64> {
     let is_outer = |expr: &Expr| expr.any_subexpr(&mut |part| matches!(part, Expr::Outer(_)));
     if !conditions.iter().any(is_outer) {
         return None;
@@ -222,7 +224,7 @@ pub(super) fn indexed_share(rel: &Rel, conditions: &[Expr]) -> Option<f64> {
     };
     match rel {
         Rel::Table { table, locking: None, .. } => {
-            let path = access::choose(table, conditions, access::Output::default());
+            let path = access::choose(cx, table, conditions, access::Output::default());
             let keyed: Vec<Expr> =
                 conditions.iter().filter(|condition| is_outer(condition)).cloned().collect();
             (key_use(&path, &is_outer) != KeyUse::None)
@@ -231,29 +233,29 @@ pub(super) fn indexed_share(rel: &Rel, conditions: &[Expr]) -> Option<f64> {
         Rel::Filter(input, condition) | Rel::SecurityBarrier(input, condition) => {
             let mut conditions = conditions.to_vec();
             condition.clone().collect_conjuncts(&mut conditions);
-            indexed_share(input, &conditions)
+            indexed_share(cx, input, &conditions)
         }
-        Rel::Sort(input, _) | Rel::Distinct(input, _) => indexed_share(input, conditions),
-        Rel::Project(input, exprs) => indexed_share(input, &below_projection(conditions, exprs)),
+        Rel::Sort(input, _) | Rel::Distinct(input, _) => indexed_share(cx, input, conditions),
+        Rel::Project(input, exprs) => indexed_share(cx, input, &below_projection(conditions, exprs)),
         Rel::Aggregate { input, keys, always, .. } if always.is_empty() => {
             let keys: Vec<Expr> = keys.iter().map(|(key, _)| key.clone()).collect();
-            indexed_share(input, &below_projection(conditions, &keys))
+            indexed_share(cx, input, &below_projection(conditions, &keys))
         }
         Rel::Join { kind, left, right, .. } if *kind != JoinKind::Full => {
             let width = left.width();
-            indexed_share(left, &of_side(Side::Left, width)).or_else(|| {
+            indexed_share(cx, left, &of_side(Side::Left, width)).or_else(|| {
                 let mut of_right = of_side(Side::Right, width);
                 of_right.iter_mut().for_each(|condition| condition.shift_columns(&|n| n - width));
-                indexed_share(right, &of_right)
+                indexed_share(cx, right, &of_right)
             })
         }
         Rel::Partitions { of, inputs, .. } if partitions::is_template(inputs) => {
-            indexed_share(&Rel::Append(partitions::sample_scans(of, &inputs[0])), conditions)
+            indexed_share(cx, &Rel::Append(partitions::sample_scans(of, &inputs[0])), conditions)
         }
         Rel::Append(inputs) | Rel::Partitions { inputs, .. } => {
-            inputs.iter().filter_map(|input| indexed_share(input, conditions)).reduce(f64::min)
+            inputs.iter().filter_map(|input| indexed_share(cx, input, conditions)).reduce(f64::min)
         }
-        Rel::CteScan(query, args) if args.is_empty() => indexed_share(query.inlined()?, conditions),
+        Rel::CteScan(query, args) if args.is_empty() => indexed_share(cx, query.inlined()?, conditions),
         _ => None,
     }
 }

@@ -8,9 +8,10 @@ use sextant_values::Comparison;
 
 use super::apply::parameterize_condition;
 use super::join::{Side, side};
+use super::physical::build_replacement;
 use super::remapped::RemappedPlan;
-use super::{Request, build_replacement, index_method, order};
-use crate::switches::Switch;
+use super::{Request, index_method, order};
+use crate::PlannerContext;
 
 /// Whether an index of the table `inner` answers one of the join's conditions, in which the columns of `inner` come last.
 fn has_index(inner: &Rel, conditions: &[Expr], outer_width: usize) -> bool {
@@ -24,6 +25,7 @@ fn has_index(inner: &Rel, conditions: &[Expr], outer_width: usize) -> bool {
 
 /// Returns the plan, or `None` if no such index exists or the join can be hashed.
 pub(super) fn build(
+    cx: &PlannerContext,
     kind: JoinKind,
     (left, right): (&Rel, &Rel),
     on: Option<&Expr>,
@@ -32,8 +34,7 @@ pub(super) fn build(
     let has_method = |rel: &Rel| {
         order::table_of(rel).is_some_and(|table| table.indexes.iter().any(|index| index.entries.has_method()))
     };
-    if kind == JoinKind::Full || !(has_method(left) || has_method(right)) || !Method::BitmapScan.is_enabled()
-    {
+    if kind == JoinKind::Full || !(has_method(left) || has_method(right)) || !cx.allows(Method::BitmapScan) {
         return None;
     }
     let (left_width, right_width) = (left.width(), right.width());
@@ -46,6 +47,7 @@ pub(super) fn build(
     let nested_loop = |outer: &Rel, inner: &Rel, columns: Vec<Expr>, on| {
         let (left, right) = (Box::new(outer.clone()), Box::new(inner.clone()));
         build_replacement(
+            cx,
             Rel::Apply { kind, left, args: right.outer_arguments(), right, on },
             columns,
             request.clone(),

@@ -10,16 +10,17 @@ use sextant_values::Datum;
 use sextant_values::key::KeyOrder;
 
 use super::estimate::estimate;
+use super::operators::has_only_columns;
 use super::ordering::{WantedOrder, cost_of_first_rows, sorted_prefix};
-use super::{Aggregation, Join, Plan, Request, build, skew};
-use crate::switches::Switch;
+use super::{Aggregation, Join, Plan, Request, build, build_restricted, skew};
+use crate::PlannerContext;
 
 /// The maximum number of aggregate calls that each get their own index scan.
 const CALLS_MAX: usize = 8;
 
 /// Plans the aggregation as index scans, if it consists only of `min` and `max` calls that indexes can answer.
-pub(super) fn plan_min_max(input: &Rel, of: &Aggregation) -> Option<Plan> {
-    if !Rewrite::MinMax.is_enabled()
+pub(super) fn plan_min_max(cx: &PlannerContext, input: &Rel, of: &Aggregation) -> Option<Plan> {
+    if !cx.allows_rewrite(Rewrite::MinMax)
         || !of.group_keys.is_empty()
         || of.calls.is_empty()
         || of.calls.len() > CALLS_MAX
@@ -27,7 +28,7 @@ pub(super) fn plan_min_max(input: &Rel, of: &Aggregation) -> Option<Plan> {
     {
         return None;
     }
-    let mut plans = of.calls.iter().map(|call| first_entry(input, call));
+    let mut plans = of.calls.iter().map(|call| first_entry(cx, input, call));
     let mut all = plans.next()??;
     for (n, plan) in plans.enumerate() {
         // Each plan returns exactly one row, so a cross join combines them.
@@ -50,9 +51,9 @@ fn is_of_table(rel: &Rel) -> bool {
     match rel {
         Rel::Table { locking, .. } => locking.is_none(),
         Rel::Filter(input, condition) | Rel::SecurityBarrier(input, condition) => {
-            super::has_only_columns(condition) && is_of_table(input)
+            has_only_columns(condition) && is_of_table(input)
         }
-        Rel::Project(input, exprs) => exprs.iter().all(super::has_only_columns) && is_of_table(input),
+        Rel::Project(input, exprs) => exprs.iter().all(has_only_columns) && is_of_table(input),
         Rel::Partitions { inputs, .. } => inputs.iter().all(is_of_table),
         _ => false,
     }
@@ -67,7 +68,7 @@ fn is_decided_by_index(plan: &Plan) -> bool {
     columns.iter().all(|n| access.index.inputs.contains(n))
 }
 
-fn first_entry(input: &Rel, call: &AggregateCall) -> Option<Plan> {
+fn first_entry(cx: &PlannerContext, input: &Rel, call: &AggregateCall) -> Option<Plan> {
     let greatest = is_greatest(call.aggregate)?;
     let (None, [Expr::Column(n)]) = (&call.filter, &call.args[..]) else { return None };
     // NULLs are filtered out, so an index with either NULL ordering will do.
@@ -81,7 +82,7 @@ fn first_entry(input: &Rel, call: &AggregateCall) -> Option<Plan> {
         let is_there = Expr::IsNull(true, Box::new(Expr::Column(*n)));
         request.mark(input.width(), &is_there);
         request.filters.push(is_there);
-        let plan = build(input.clone(), request.clone());
+        let plan = build_restricted(cx, input.clone(), request.clone()).restored();
         if sorted_prefix(&plan, &keys) == 0 {
             return None;
         }
@@ -98,8 +99,11 @@ fn first_entry(input: &Rel, call: &AggregateCall) -> Option<Plan> {
         if !is_required && is_decided_by_index(&plan) {
             return Some(of_first(plan));
         }
-        let all_rows =
-            build(input.clone(), Request { filters: Vec::new(), order: WantedOrder::default(), ..request });
+        let all_rows = build(
+            cx,
+            input.clone(),
+            Request { filters: Vec::new(), order: WantedOrder::default(), ..request },
+        );
         let whole = estimate(&all_rows);
         if cost_of_first_rows(&plan, 1.0, whole.rows) < whole.total {
             return Some(of_first(plan));

@@ -11,7 +11,7 @@ use sextant_values::SqlType;
 use super::estimate::estimate;
 use super::replanning::can_plan_sort_input_again;
 use super::{PartitionPruning, Plan, Request, build, index_method, skew, system_join, window};
-use crate::switches::Switch;
+use crate::PlannerContext;
 
 /// The assumed value of a LIMIT that is unknown at plan time.
 const UNKNOWN_LIMIT: f64 = 100.0;
@@ -137,9 +137,9 @@ pub(super) fn row_goal(limit: Option<&Expr>, offset: Option<&Expr>) -> Option<f6
 }
 
 /// Plans a sort. Below a LIMIT, it also plans to read the rows in order, and returns the plan that reaches the limit sooner.
-pub(super) fn sort(input: Rel, keys: Vec<SortKey>, mut request: Request) -> Plan {
+pub(super) fn sort(cx: &PlannerContext, input: Rel, keys: Vec<SortKey>, mut request: Request) -> Plan {
     if window::provides_order(&input, &keys) {
-        return build(input, Request { order: WantedOrder::default(), ..request });
+        return build(cx, input, Request { order: WantedOrder::default(), ..request });
     }
     let width = input.width();
     keys.iter().for_each(|key| request.mark(width, &key.expr));
@@ -153,21 +153,21 @@ pub(super) fn sort(input: Rel, keys: Vec<SortKey>, mut request: Request) -> Plan
         && shared_prefix(&input, &keys, &request.order.keys) > 0
         && !input.is_volatile()
     {
-        let plan = build(input, Request { order: order(true), ..request });
+        let plan = build(cx, input, Request { order: order(true), ..request });
         return sorted_by(plan, &Arc::new(keys));
     }
     // Users turn sequential scans off to see a vector index at work. Its distances are doubles.
     let wants_nearest = request.row_goal.is_some()
-        && !Method::SeqScan.is_enabled()
+        && !cx.allows(Method::SeqScan)
         && keys.first().is_some_and(|key| key.ty.oid == SqlType::FLOAT8.oid);
-    let avoids_sort = !Method::Sort.is_enabled() || wants_nearest;
+    let avoids_sort = !cx.allows(Method::Sort) || wants_nearest;
     let goal = request
         .row_goal
         .take()
         .or(avoids_sort.then_some(0.0))
-        .filter(|_| can_plan_sort_input_again(&input) && !system_join::is_catalog(&input));
+        .filter(|_| can_plan_sort_input_again(cx, &input) && !system_join::is_catalog(&input));
     let second = goal.map(|goal| (goal, input.clone(), Request { order: order(true), ..request.clone() }));
-    let plan = build(input, Request { order: order(false), ..request });
+    let plan = build(cx, input, Request { order: order(false), ..request });
     let keys = Arc::new(keys);
     if sorted_prefix(&plan, &keys) == keys.len() {
         return plan;
@@ -178,11 +178,11 @@ pub(super) fn sort(input: Rel, keys: Vec<SortKey>, mut request: Request) -> Plan
     if goal + EXTRA_ROWS >= whole.rows && !avoids_sort && !skew::may_have_many_more_rows(&sorted) {
         return sorted;
     }
-    let plan = build(input, request);
+    let plan = build(cx, input, request);
     let streaming = match sorted_prefix(&plan, &keys) {
         0 => return sorted,
         count if count == keys.len() => plan,
-        _ if !Method::IncrementalSort.is_enabled() => return sorted,
+        _ if !cx.allows(Method::IncrementalSort) => return sorted,
         count => {
             let presorted = Arc::new(keys[..count].to_vec());
             Plan::Incremental(Box::new(Plan::Sort(Box::new(plan), keys)), presorted)

@@ -4,7 +4,8 @@ use sextant_expr::Expr;
 use sextant_expr::rel::Rel;
 use sextant_session::session::planner_switches::Method;
 
-use crate::switches::Switch;
+use crate::PlannerContext;
+use crate::passes::tree::is_fence;
 
 /// The most joins and subqueries in a relation that a join plans again.
 const JOINS_MAX: usize = 5;
@@ -22,14 +23,14 @@ pub(super) fn can_plan_join_input_again(rel: &Rel) -> bool {
 }
 
 /// Whether a sort may plan its input a second time, and read only the first rows.
-pub(super) fn can_plan_sort_input_again(rel: &Rel) -> bool {
-    fn exceeds(rel: &Rel, depth: usize) -> bool {
-        let is_planned_twice = matches!(rel, Rel::Limit { .. } | Rel::LimitWithTies { .. })
-            || matches!(rel, Rel::Sort(..)) && !Method::Sort.is_enabled();
+pub(super) fn can_plan_sort_input_again(cx: &PlannerContext, rel: &Rel) -> bool {
+    fn exceeds(cx: &PlannerContext, rel: &Rel, depth: usize) -> bool {
+        let is_planned_twice = matches!(rel, Rel::Limit { .. } | Rel::LimitWithTies { .. }) && !is_fence(rel)
+            || matches!(rel, Rel::Sort(..)) && !cx.allows(Method::Sort);
         let depth = depth + usize::from(is_planned_twice);
-        depth > NESTED_LIMITS_MAX || any_part(rel, &mut |part| exceeds(part, depth))
+        depth > NESTED_LIMITS_MAX || any_part(rel, &mut |part| exceeds(cx, part, depth))
     }
-    !exceeds(rel, 0) && !rel.is_volatile()
+    !exceeds(cx, rel, 0) && !rel.is_volatile()
 }
 
 /// Whether `test` holds for a relation that may be planned as a part of `rel`: an input, an inlined CTE or a correlated subquery.

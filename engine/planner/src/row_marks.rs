@@ -43,7 +43,7 @@ impl RowMarks {
 
     /// Returns the plan that recomputes an input row. It has no rewrites, so every scan in it belongs to a mark.
     pub fn recheck_plan(&self) -> &Plan {
-        self.recheck_plan.get_or_init(|| unoptimized::build(self.recheck.clone()))
+        self.recheck_plan.get_or_init(|| unoptimized::plan(self.recheck.clone()))
     }
 }
 

@@ -3,12 +3,13 @@
 
 use sextant_expr::Expr;
 use sextant_expr::rel::{JoinKind, Rel, SubPlan, SubqueryKind};
+use sextant_session::session::debug_switches::RewriteMode;
 use sextant_values::{Comparison, Datum, SqlType};
 
 use super::estimate::{ROW, estimate};
 use super::fallibility::{may_fail, rel_may_fail};
 use super::system_join::{column_share, is_catalog};
-use super::{lookup, whole};
+use super::{PlannerContext, Request, build_query, lookup};
 
 /// An uncorrelated IN subquery is simply run if it costs less than this.
 pub(super) const LOOKED_UP_COST_MIN: f64 = 2000.0 * ROW;
@@ -66,14 +67,15 @@ pub(super) fn as_join(condition: &Expr, width: usize) -> Option<AsJoin> {
 
 /// Whether `value IN (rel)` should be a semi join although `rel` is uncorrelated: it has many rows, and indexes find those with a
 /// given value.
-pub fn is_worth_looking_up(rel: &Rel, ty: SqlType) -> bool {
+pub fn is_worth_looking_up(rel: &Rel, ty: SqlType, rewrites: RewriteMode) -> bool {
+    let Some(cx) = &PlannerContext::of(rewrites) else { return false };
     let key = Expr::Compare(Comparison::Eq, ty, Box::new((Expr::Column(0), Expr::Outer(0))));
     matches!(rel, Rel::Project(..))
         && !is_catalog(rel)
         && lookup::is_query(rel)
         && !rel_may_fail(rel)
-        && lookup::indexed_share(rel, &[key]).is_some()
-        && estimate(&whole(rel.clone())).total > LOOKED_UP_COST_MIN
+        && lookup::indexed_share(cx, rel, &[key]).is_some()
+        && estimate(&build_query(cx, rel.clone(), Request::default())).total > LOOKED_UP_COST_MIN
 }
 
 /// Strips the nodes that do not affect whether the query returns rows. Also returns the expression of its first output column,

@@ -9,7 +9,7 @@ use sextant_expr::rel::{CorrelatedSubquery, Subquery, SubqueryKind};
 use sextant_session::session::debug_switches::RewriteMode;
 use sextant_values::SqlType;
 
-use crate::{ExplainOutput, HashedExists, Plan};
+use crate::{ExplainOutput, HashedExists, Plan, PlannerContext, hashed_exists};
 
 /// A subquery with its plan.
 #[derive(Debug)]
@@ -85,7 +85,8 @@ pub(crate) fn plan_hashed(query: &CorrelatedSubquery) -> Option<&HashedExists> {
     if *kind != SubqueryKind::Exists || !is_repeatable {
         return None;
     }
-    let build = || crate::plan_hashed_exists(rel.clone(), &query.planned().plan, query.rewrites);
+    let build =
+        || hashed_exists::build(&PlannerContext::of(query.rewrites)?, rel.clone(), &query.planned().plan);
     query.plans.get::<Cached>().hashed.get_or_init(build).as_ref()
 }
 

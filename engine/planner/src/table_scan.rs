@@ -8,9 +8,10 @@ use sextant_expr::rel::RowLocking;
 
 use super::access::{self, Output};
 use super::placement::runs_last;
-use super::{Plan, Request, Scan, filtered};
+use super::{Plan, PlannerContext, Request, Scan, filtered};
 
 pub(super) fn build(
+    cx: &PlannerContext,
     table: Arc<TableInfo>,
     alias: String,
     (locking, with_id): (Option<RowLocking>, bool),
@@ -34,10 +35,15 @@ pub(super) fn build(
     let of_id: Vec<Expr> = above.iter().filter(|filter| names_id(filter)).cloned().collect();
     let order = Some(&request.order);
     let access = match of_id.is_empty() {
-        true => {
-            access::choose(&table, &filters, Output { order, columns: locking.is_none().then_some(&needed) })
+        true => access::choose(
+            cx,
+            &table,
+            &filters,
+            Output { order, columns: locking.is_none().then_some(&needed) },
+        ),
+        false => {
+            access::choose(cx, &table, &[of_id, filters.clone()].concat(), Output { order, columns: None })
         }
-        false => access::choose(&table, &[of_id, filters.clone()].concat(), Output { order, columns: None }),
     };
     let covering = access.index().filter(|access| access.is_index_only);
     let remaining_filter = access.remaining_filter(&filters);

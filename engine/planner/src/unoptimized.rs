@@ -6,17 +6,24 @@ use std::sync::Arc;
 use sextant_expr::Expr;
 use sextant_expr::rel::{JoinKind, Rel, WindowGroup};
 
+use super::guards::is_never_true;
+use super::operators::precompute_in_projection;
+use super::passes::postpone;
 use super::{
-    Aggregation, Apply, Join, Plan, RecursiveUnion, Request, WithTiesParams, apply, filtered, is_never_true,
-    join, postpone, precompute_in_projection,
+    Aggregation, Apply, Join, Plan, PlannerContext, RecursiveUnion, Request, WithTiesParams, apply,
+    build_query, filtered, join,
 };
 
-pub(super) fn build(rel: Rel) -> Plan {
+pub(super) fn plan(rel: Rel) -> Plan {
+    build(postpone::apply(rel))
+}
+
+fn build(rel: Rel) -> Plan {
     let boxed = |rel: Box<Rel>| Box::new(build(*rel));
     match rel {
         // A locking scan locks the rows that pass its conditions, so the conditions must be pushed down to it.
         Rel::Filter(..) | Rel::SecurityBarrier(..) if rel.locks_rows() => {
-            super::build(rel, Request::default())
+            build_query(&PlannerContext::ALL_ENABLED, rel, Request::default())
         }
         Rel::SingleRow
         | Rel::Table { .. }
@@ -24,18 +31,15 @@ pub(super) fn build(rel: Rel) -> Plan {
         | Rel::Values { .. }
         | Rel::Functions(..)
         | Rel::System(..)
-        | Rel::WorkTableScan(_) => super::build(rel, Request::default()),
+        | Rel::WorkTableScan(_) => build_query(&PlannerContext::ALL_ENABLED, rel, Request::default()),
         Rel::Filter(input, condition) if is_never_true(&condition) => Plan::nothing(input.width()),
         Rel::Filter(input, condition) | Rel::SecurityBarrier(input, condition) => {
             Plan::Filter(boxed(input), Arc::new(condition))
         }
-        Rel::Lock(input) => super::row_marks::build(*input, Default::default(), |rel, _| build(rel)),
+        Rel::Lock(input) => super::row_marks::build(*input, Default::default(), |rel, _| plan(rel)),
         Rel::RowCopy(input, alias) => Plan::Copied(boxed(input), alias),
         Rel::ProjectSet(input, sets) => Plan::ProjectSet(boxed(input), Arc::new(sets)),
-        Rel::Project(mut input, mut exprs) => {
-            postpone::into_conditionals(&mut input, &mut exprs);
-            Plan::Project(boxed(input), Arc::new(exprs))
-        }
+        Rel::Project(input, exprs) => Plan::Project(boxed(input), Arc::new(exprs)),
         Rel::Join { kind, left, right, on } => joined(kind, *left, *right, on),
         Rel::Apply { kind, left, right, args, on } => lateral(kind, *left, *right, args, on),
         Rel::CteScan(query, args) => Plan::CteScan(query, Arc::new(args)),
@@ -52,26 +56,16 @@ pub(super) fn build(rel: Rel) -> Plan {
             )
         }
         Rel::Window { input, windowing } => window(*input, windowing),
-        // SQL defines when volatile and costly columns are computed, so the rewrites in `postpone` are not optional.
-        Rel::Sort(input, keys) => match postpone::above_sort(*input, keys) {
-            Rel::Sort(input, keys) => Plan::Sort(boxed(input), Arc::new(keys)),
-            rel => build(rel),
-        },
-        Rel::Limit { input, limit, offset } => match postpone::above_limit(*input, limit, offset) {
-            Rel::Limit { input, limit, offset } => {
-                Plan::Limit(boxed(input), limit.map(Arc::new), offset.map(Arc::new))
-            }
-            rel => build(rel),
-        },
-        Rel::LimitWithTies { input, keys, limit, offset } => Plan::Ties(
-            Box::new(build(postpone::below_ties(*input))),
-            Arc::new(WithTiesParams { keys, limit, offset }),
-        ),
+        Rel::Sort(input, keys) => Plan::Sort(boxed(input), Arc::new(keys)),
+        Rel::Limit { input, limit: None, offset: None } => build(*input),
+        Rel::Limit { input, limit, offset } => {
+            Plan::Limit(boxed(input), limit.map(Arc::new), offset.map(Arc::new))
+        }
+        Rel::LimitWithTies { input, keys, limit, offset } => {
+            Plan::Ties(boxed(input), Arc::new(WithTiesParams { keys, limit, offset }))
+        }
         Rel::Distinct(input, types) => Plan::Distinct(boxed(input), Arc::new(types)),
-        Rel::DistinctOn(input, keys) => match postpone::above_distinct_on(*input, keys) {
-            Rel::DistinctOn(input, keys) => Plan::DistinctOn(boxed(input), Arc::new(keys)),
-            rel => build(rel),
-        },
+        Rel::DistinctOn(input, keys) => Plan::DistinctOn(boxed(input), Arc::new(keys)),
         Rel::Append(inputs) => Plan::Append(inputs.into_iter().map(build).collect(), None),
         Rel::SetOp { operation, all, left, right, types } => {
             Plan::SetOp(boxed(left), boxed(right), operation, all, Arc::new(types))

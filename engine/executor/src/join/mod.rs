@@ -50,7 +50,7 @@ use super::ExecCx;
 use super::apply::ApplyNode;
 use super::node::Node;
 use super::scan::FIRST_ROWS;
-use super::spill::{LEVELS, Source, SpilledRun, budget, hash_budget_at};
+use super::spill::{LEVELS, Source, SpilledRun, budget, hash_budget_at, row_size};
 use crate::rescan::RepeatedTree;
 use crate::vectorized::{run_ahead, tree};
 
@@ -196,7 +196,7 @@ impl JoinNode {
             };
             count += batch.len();
             if count > ALWAYS_BUFFERED {
-                bytes += batch.rows().map(super::spill::row_size).sum::<usize>();
+                bytes += batch.rows().map(row_size).sum::<usize>();
             }
             first.push_back(batch);
         }

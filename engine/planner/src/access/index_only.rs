@@ -3,10 +3,8 @@
 use sextant_catalog::{EntryDecoder, TableInfo};
 use sextant_expr::immutable::index_expr_tree;
 use sextant_expr::{Expr, implies, means_the_same};
-use sextant_session::session::planner_switches::Method;
 
 use super::IndexAccess;
-use crate::switches::Switch;
 
 impl IndexAccess {
     /// Returns the conditions that follow neither from the key ranges nor from the index's predicate.
@@ -24,8 +22,7 @@ impl IndexAccess {
     /// Whether the index covers the `needed` columns and those of the conditions that it does not enforce.
     pub(super) fn covers(&self, filters: &[Expr], needed: &[bool]) -> bool {
         let is_uncovered = &mut |part: &Expr| matches!(part, Expr::Column(n) if !self.index.covers(*n));
-        Method::IndexOnlyScan.is_enabled()
-            && needed.iter().enumerate().all(|(n, is_needed)| !is_needed || self.index.covers(n))
+        needed.iter().enumerate().all(|(n, is_needed)| !is_needed || self.index.covers(n))
             && !self.remaining_filters(filters).any(|filter| filter.any_subexpr(is_uncovered))
     }
 

@@ -28,7 +28,7 @@ use super::index_method::MethodAccess;
 use super::ordering::WantedOrder;
 use super::term::{Term, TermKind, has_all_rows, terms};
 use super::{estimate, index_method, skew};
-use crate::switches::Switch;
+use crate::PlannerContext;
 
 /// An access path.
 #[derive(Debug)]
@@ -105,41 +105,52 @@ impl Output<'_> {
         self.order.unwrap_or(&NONE)
     }
 
-    fn mark_if_index_only(&self, mut access: IndexAccess, filters: &[Expr]) -> IndexAccess {
-        access.is_index_only = self.columns.is_some_and(|needed| access.covers(filters, needed));
+    fn mark_if_index_only(
+        &self,
+        cx: &PlannerContext,
+        mut access: IndexAccess,
+        filters: &[Expr],
+    ) -> IndexAccess {
+        access.is_index_only = cx.allows(Method::IndexOnlyScan)
+            && self.columns.is_some_and(|needed| access.covers(filters, needed));
         access
     }
 }
 
 /// Chooses the access path for `filters`, in which the column after the table's last is `ctid`.
-pub(super) fn choose(table: &TableInfo, filters: &[Expr], output: Output<'_>) -> AccessPath {
+pub(super) fn choose(
+    cx: &PlannerContext,
+    table: &TableInfo,
+    filters: &[Expr],
+    output: Output<'_>,
+) -> AccessPath {
     let order = output.order();
     let all_terms: Vec<Term<'_>> = filters.iter().flat_map(terms).collect();
-    if let Some(ids) = row_ids(table, &all_terms).filter(|_| Method::TidScan.is_enabled()) {
+    if let Some(ids) = row_ids(table, &all_terms).filter(|_| cx.allows(Method::TidScan)) {
         return AccessPath::RowIds(ids);
     }
-    let path = match Method::IndexScan.is_enabled() {
-        true => choose_btree(table, filters, output, &all_terms),
-        false => union::of_one_scan(table, filters).unwrap_or(AccessPath::Table),
+    let path = match cx.allows(Method::IndexScan) {
+        true => choose_btree(cx, table, filters, output, &all_terms),
+        false => union::of_one_scan(cx, table, filters).unwrap_or(AccessPath::Table),
     };
     let is_ordered = order.is_served_by(path.sorted_prefix(&order.keys));
     if path.is_point() || is_ordered && order.is_required {
         return path;
     }
     if order.is_required
-        && Method::IndexScan.is_enabled()
+        && cx.allows(Method::IndexScan)
         && let Some(access) =
             order.keys.first().and_then(|key| index_method::choose_ordered(table, filters, key))
     {
         return AccessPath::Method(Box::new(access));
     }
     let path = match path {
-        AccessPath::Index(access) if !is_ordered && is_unselective(table, filters, &access) => {
+        AccessPath::Index(access) if !is_ordered && is_unselective(cx, table, filters, &access) => {
             AccessPath::Table
         }
         path => path,
     };
-    let path = match row_id_range::of_terms(table, &all_terms).filter(|_| Method::TidScan.is_enabled()) {
+    let path = match row_id_range::of_terms(table, &all_terms).filter(|_| cx.allows(Method::TidScan)) {
         Some(range) => {
             let (range, cost) =
                 (AccessPath::RowIdRange(range), |of: &_| estimate::access_cost(table, filters, of));
@@ -147,7 +158,7 @@ pub(super) fn choose(table: &TableInfo, filters: &[Expr], output: Output<'_>) ->
         }
         None => path,
     };
-    if (Method::BitmapScan.is_enabled() || !Method::SeqScan.is_enabled() && matches!(path, AccessPath::Table))
+    if (cx.allows(Method::BitmapScan) || !cx.allows(Method::SeqScan) && matches!(path, AccessPath::Table))
         && let Some(access) = index_method::choose(table, filters)
         && (path.index().is_none() || !access.has_only_comparisons())
     {
@@ -156,15 +167,15 @@ pub(super) fn choose(table: &TableInfo, filters: &[Expr], output: Output<'_>) ->
             return method;
         }
     }
-    let indexes = usable_indexes(table, filters).filter(|_| Method::IndexScan.is_enabled());
+    let indexes = usable_indexes(table, filters).filter(|_| cx.allows(Method::IndexScan));
     let skip_scans = indexes.filter_map(|index| fit::skip_scan(table, index, &all_terms));
     // A scan of a single index reads the branches of an OR by itself, and can stop early.
     let current =
         path.index().filter(|access| access.constrained_columns() > 0).map(|access| access.index.oid);
-    let skip_scans = skip_scans.map(|access| output.mark_if_index_only(access, filters));
-    let others = skip_scans.map(AccessPath::Index).chain(union::choose(table, filters, current));
+    let skip_scans = skip_scans.map(|access| output.mark_if_index_only(cx, access, filters));
+    let others = skip_scans.map(AccessPath::Index).chain(union::choose(cx, table, filters, current));
     let cost = |path: &AccessPath| match path {
-        AccessPath::Table if !Method::SeqScan.is_enabled() => f64::INFINITY,
+        AccessPath::Table if !cx.allows(Method::SeqScan) => f64::INFINITY,
         _ => estimate::access_cost(table, filters, path),
     };
     others.fold(path, |best, other| if cost(&other) < cost(&best) { other } else { best })
@@ -211,9 +222,8 @@ fn row_ids(table: &TableInfo, terms: &[Term<'_>]) -> Option<KeyValues> {
 
 /// Whether the index ranges cover so many rows that a sequential scan is cheaper. This applies only to constants, because a
 /// parameter's value may be selective.
-fn is_unselective(table: &TableInfo, filters: &[Expr], access: &IndexAccess) -> bool {
-    if !Method::SeqScan.is_enabled() || access.index.predicate.is_some() || table.table_statistics().is_none()
-    {
+fn is_unselective(cx: &PlannerContext, table: &TableInfo, filters: &[Expr], access: &IndexAccess) -> bool {
+    if !cx.allows(Method::SeqScan) || access.index.predicate.is_some() || table.table_statistics().is_none() {
         return false;
     }
     let is_open = |part: &Expr| match part {
@@ -229,8 +239,14 @@ fn is_unselective(table: &TableInfo, filters: &[Expr], access: &IndexAccess) -> 
 }
 
 /// Chooses the best scan of a single B-tree, with a fallback if it may have to look up many values.
-fn choose_btree(table: &TableInfo, filters: &[Expr], output: Output<'_>, terms: &[Term<'_>]) -> AccessPath {
-    let Some(found) = best(table, filters, output, terms) else { return AccessPath::Table };
+fn choose_btree(
+    cx: &PlannerContext,
+    table: &TableInfo,
+    filters: &[Expr],
+    output: Output<'_>,
+    terms: &[Term<'_>],
+) -> AccessPath {
+    let Some(found) = best(cx, table, filters, output, terms) else { return AccessPath::Table };
     if found.many_values().is_none() {
         return AccessPath::Index(found);
     }
@@ -241,7 +257,7 @@ fn choose_btree(table: &TableInfo, filters: &[Expr], output: Output<'_>, terms: 
     };
     let few: Vec<Term<'_>> = terms.iter().filter(is_few).cloned().collect();
     let output = Output { columns: None, ..output };
-    let otherwise = best(table, filters, output, &few).map_or(AccessPath::Table, AccessPath::Index);
+    let otherwise = best(cx, table, filters, output, &few).map_or(AccessPath::Table, AccessPath::Index);
     AccessPath::Adaptive(found, Box::new(otherwise))
 }
 
@@ -253,7 +269,13 @@ struct Candidate {
     score: u32,
 }
 
-fn best(table: &TableInfo, filters: &[Expr], output: Output<'_>, terms: &[Term<'_>]) -> Option<IndexAccess> {
+fn best(
+    cx: &PlannerContext,
+    table: &TableInfo,
+    filters: &[Expr],
+    output: Output<'_>,
+    terms: &[Term<'_>],
+) -> Option<IndexAccess> {
     let order = output.order();
     let candidates = usable_indexes(table, filters).filter_map(|index| {
         let mut access = fit::with_alternatives(index, filters, terms);
@@ -261,7 +283,7 @@ fn best(table: &TableInfo, filters: &[Expr], output: Output<'_>, terms: &[Term<'
         // A partial index gets a bonus, because it covers fewer rows than the table has.
         let score = score(&access) + 10 * u32::from(index.predicate.is_some()) + u32::from(sorted > 0);
         (score > 0).then(|| {
-            let access = output.mark_if_index_only(access, filters);
+            let access = output.mark_if_index_only(cx, access, filters);
             Candidate { score: score + u32::from(access.is_index_only), access, sorted }
         })
     });

@@ -5,8 +5,8 @@ use sextant_expr::Expr;
 use sextant_session::session::planner_switches::Method;
 
 use super::{AccessPath, IndexAccess, Output, best};
+use crate::PlannerContext;
 use crate::estimate::index_scan_cost;
-use crate::switches::Switch;
 use crate::term::{Term, TermKind, branches, terms};
 
 /// The most index scans in a union.
@@ -16,6 +16,7 @@ const CONDITIONS_MAX: usize = 16;
 
 /// Returns a union for each OR among `filters` whose branches all have an index, unless that is the index `current` for all of them.
 pub(super) fn choose<'t>(
+    cx: &'t PlannerContext,
     table: &'t TableInfo,
     filters: &'t [Expr],
     current: Option<u32>,
@@ -23,12 +24,12 @@ pub(super) fn choose<'t>(
     let is_or = |filter: &&Expr| matches!(filter, Expr::Or(_));
     filters.iter().filter(is_or).take(CONDITIONS_MAX).filter_map(move |filter| {
         let branches =
-            branches(filter).filter(|all| all.len() <= SCANS_MAX && Method::BitmapScan.is_enabled())?;
+            branches(filter).filter(|all| all.len() <= SCANS_MAX && cx.allows(Method::BitmapScan))?;
         let (mut scans, mut cost) = (Vec::new(), 0.0);
         for own in branches {
             let shared = filters.iter().filter(|other| !is_or(other)).take(CONDITIONS_MAX);
             let conditions: Vec<Expr> = own.into_iter().chain(shared).cloned().collect();
-            let scan = scan_for(table, &conditions)?;
+            let scan = scan_for(cx, table, &conditions)?;
             cost += index_scan_cost(table, &conditions, &scan);
             scans.push(scan);
         }
@@ -37,14 +38,14 @@ pub(super) fn choose<'t>(
 }
 
 /// Returns a union of a single scan, which stands in for an index scan while those are disabled.
-pub(super) fn of_one_scan(table: &TableInfo, filters: &[Expr]) -> Option<AccessPath> {
-    let scan = scan_for(table, filters).filter(|_| Method::BitmapScan.is_enabled())?;
+pub(super) fn of_one_scan(cx: &PlannerContext, table: &TableInfo, filters: &[Expr]) -> Option<AccessPath> {
+    let scan = scan_for(cx, table, filters).filter(|_| cx.allows(Method::BitmapScan))?;
     Some(AccessPath::Union { cost: index_scan_cost(table, filters, &scan), scans: vec![scan] })
 }
 
-fn scan_for(table: &TableInfo, conditions: &[Expr]) -> Option<IndexAccess> {
+fn scan_for(cx: &PlannerContext, table: &TableInfo, conditions: &[Expr]) -> Option<IndexAccess> {
     let mut usable: Vec<Term<'_>> = conditions.iter().flat_map(terms).collect();
     // A subquery keeps its values only while they are few.
     usable.retain(|term| !matches!(term.kind, TermKind::InSubquery(_)));
-    best(table, conditions, Output::default(), &usable)
+    best(cx, table, conditions, Output::default(), &usable)
 }

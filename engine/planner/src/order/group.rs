@@ -81,7 +81,7 @@ impl JoinGroup {
 }
 
 /// Whether `rel` can be flattened into the group.
-fn can_flatten(rel: &Rel) -> bool {
+pub(crate) fn can_flatten(rel: &Rel) -> bool {
     match rel {
         Rel::Table { locking, .. } => locking.is_none(),
         Rel::Join { kind, .. } => *kind == JoinKind::Inner,

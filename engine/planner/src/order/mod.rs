@@ -25,12 +25,14 @@ use sextant_values::{Comparison, Datum};
 
 use self::equivalence::{Column, EquivalenceClasses};
 use self::graph::{Edge, Graph, Leaf, Lookup, Set};
-pub(super) use self::group::JoinGroup;
+pub(super) use self::group::{JoinGroup, can_flatten};
 use self::search::{Tree, search, starting_with};
 use super::apply::parameterize_condition;
 use super::remapped::{RemappedPlan, narrowed_columns, with_columns};
 use super::selectivity::TableColumn;
-use super::{Join, Plan, Request, estimate, filtered, join, lookup, selectivity, system_join};
+use super::{
+    Join, Plan, PlannerContext, Request, estimate, filtered, join, lookup, selectivity, system_join,
+};
 
 /// A relation of the join group with its plan.
 struct Planned {
@@ -58,7 +60,13 @@ struct Part {
     leaf: Option<usize>,
 }
 
-pub(super) fn build(left: Rel, right: Rel, on: Option<Expr>, mut request: Request) -> RemappedPlan {
+pub(super) fn build(
+    cx: &PlannerContext,
+    left: Rel,
+    right: Rel,
+    on: Option<Expr>,
+    mut request: Request,
+) -> RemappedPlan {
     let (mut group, mut outputs) = JoinGroup::of(left, right, on);
     for mut filter in std::mem::take(&mut request.filters) {
         filter.substitute_columns(&outputs);
@@ -122,7 +130,7 @@ pub(super) fn build(left: Rel, right: Rel, on: Option<Expr>, mut request: Reques
                 request.order = order.clone();
                 request.order.keys.iter_mut().for_each(|key| key.expr.shift_columns(&|n| n - first));
             }
-            let RemappedPlan { plan, width, columns } = super::build_remapped(rel.clone(), request);
+            let RemappedPlan { plan, width, columns } = super::build_restricted(cx, rel.clone(), request);
             // A key lookup returns exactly the needed columns. Give such a relation a column mapping, so that
             // its full scan returns the same columns.
             let is_query = lookup::is_query(&rel);
@@ -130,7 +138,7 @@ pub(super) fn build(left: Rel, right: Rel, on: Option<Expr>, mut request: Reques
             Planned { rel, first, filters, needed, plan, width, columns, is_query }
         });
     let leaves: Vec<Planned> = leaves.collect();
-    let graph = graph(&leaves, &classes, &several);
+    let graph = graph(cx, &leaves, &classes, &several);
     let is_of_catalog = leaves.iter().any(|leaf| system_join::is_catalog(&leaf.rel));
     let endless =
         leaves.iter().position(|leaf| matches!(&leaf.rel, Rel::CteScan(cte, _) if cte.may_be_endless()));
@@ -142,7 +150,7 @@ pub(super) fn build(left: Rel, right: Rel, on: Option<Expr>, mut request: Reques
     let width = needed.len();
     let leaves = leaves.into_iter().map(Some).collect();
     let keeps_order = sorted_leaf.is_some();
-    let mut assembly = Assembly { leaves, classes, several, places: vec![0; width], keeps_order };
+    let mut assembly = Assembly { cx: *cx, leaves, classes, several, places: vec![0; width], keeps_order };
     let part = assembly.part(&tree);
     assembly.place(&part.columns, 0);
     let places = assembly.places;
@@ -195,7 +203,12 @@ fn alternatives(condition: &Expr, set_of: &dyn Fn(&Expr) -> Set) -> Vec<Expr> {
 }
 
 /// Builds the join graph with its row count and selectivity estimates.
-fn graph(leaves: &[Planned], classes: &EquivalenceClasses, several: &[(Set, Expr)]) -> Graph {
+fn graph(
+    cx: &PlannerContext,
+    leaves: &[Planned],
+    classes: &EquivalenceClasses,
+    several: &[(Set, Expr)],
+) -> Graph {
     let known = |column: usize| {
         let leaf = &leaves[leaves.partition_point(|leaf| leaf.first <= column) - 1];
         let own = column - leaf.first;
@@ -237,7 +250,7 @@ fn graph(leaves: &[Planned], classes: &EquivalenceClasses, several: &[(Set, Expr
         if planned.is_query && system_join::is_catalog(&planned.rel) {
             lookups = catalog_lookups(n, planned, classes, several);
         } else if planned.is_query || table_rows.is_some() {
-            lookups.extend(traced_lookups(n, planned, classes, several));
+            lookups.extend(traced_lookups(cx, n, planned, classes, several));
             table_rows.get_or_insert(known.rows);
         }
         Leaf { rows: known.rows, cost: known.total, table_rows, unique, lookups }
@@ -312,6 +325,7 @@ fn keys_and_lookups(
 /// Returns the index lookups that [`keys_and_lookups`] does not find: those into a query, and those by other conditions than equal
 /// columns.
 fn traced_lookups(
+    cx: &PlannerContext,
     leaf: usize,
     planned: &Planned,
     classes: &EquivalenceClasses,
@@ -333,7 +347,7 @@ fn traced_lookups(
         conditions.extend(edges().filter(|(on, _)| on & !(from | own) == 0).map(|(_, on)| on.clone()));
         conditions.iter_mut().for_each(|condition| parameterize_others(condition, &columns));
         conditions.extend(planned.filters.iter().cloned());
-        Some(Lookup { from, share: lookup::indexed_share(&planned.rel, &conditions)? })
+        Some(Lookup { from, share: lookup::indexed_share(cx, &planned.rel, &conditions)? })
     };
     sources.into_iter().filter_map(lookup).collect()
 }
@@ -382,6 +396,7 @@ fn catalog_lookups(
 
 /// The state for building the plan of a chosen join tree.
 struct Assembly {
+    cx: PlannerContext,
     leaves: Vec<Option<Planned>>,
     classes: EquivalenceClasses,
     several: Vec<(Set, Expr)>,
@@ -413,7 +428,7 @@ impl Assembly {
         let left_width = left.columns.len();
         self.place(&left.columns, 0);
         let lookup = right.leaf.and_then(|leaf| self.lookup((leaf, &right.plan), &here, left_width));
-        let lookup = lookup.and_then(|lookup| lookup.adapted(self.keeps_order));
+        let lookup = lookup.and_then(|lookup| lookup.adapted(&self.cx, self.keeps_order));
         self.place(&right.columns, left_width);
         here.iter_mut().for_each(|condition| condition.shift_columns(&|n| self.places[n]));
         let (keys, rest) = join::keys(here, left_width);
@@ -446,9 +461,15 @@ impl Assembly {
             filter
         }));
         if is_query {
-            return lookup::of_query(JoinKind::Inner, (&rel, whole), conditions, (left_width, &needed));
+            return lookup::of_query(
+                &self.cx,
+                JoinKind::Inner,
+                (&rel, whole),
+                conditions,
+                (left_width, &needed),
+            );
         }
-        lookup::of_table(JoinKind::Inner, (&rel, whole), &conditions, (left_width, &needed))
+        lookup::of_table(&self.cx, JoinKind::Inner, (&rel, whole), &conditions, (left_width, &needed))
     }
 
     /// Returns the plan of one relation, reduced to its needed columns.

@@ -28,13 +28,12 @@ pub use reachable::ReachableScans;
 use sextant_catalog::{PartitionEntry, Partitions, TableInfo};
 use sextant_expr::rel::Rel;
 use sextant_expr::{Expr, KeyCx, SortKey, WaitingKeys, immutable};
-use sextant_session::session::planner_switches::{Method, PlannerSwitches};
+use sextant_session::session::planner_switches::Method;
 use sextant_values::{Datum, SqlResult};
 pub(crate) use template::{is_template, sample_scans};
 
 use crate::deferral::{self, Uses};
-use crate::switches::{current_switches, with_switches};
-use crate::{Plan, Request, ordering};
+use crate::{Plan, PlannerContext, Request, build_restricted, ordering};
 
 /// The most partitions of one level that are planned only for estimates.
 const SAMPLE_MAX: usize = 16;
@@ -45,13 +44,13 @@ struct PartitionedScan {
     root: Arc<TableInfo>,
     template: Rel,
     request: Request,
-    switches: PlannerSwitches,
+    cx: PlannerContext,
 }
 
 impl PartitionedScan {
     /// Returns the conditions to prune by.
     fn filters(&self) -> &[Expr] {
-        if self.switches.allows_method(Method::PartitionPruning) { &self.request.filters } else { &[] }
+        if self.cx.allows(Method::PartitionPruning) { &self.request.filters } else { &[] }
     }
 }
 
@@ -74,13 +73,18 @@ pub struct PartitionPruning {
 }
 
 /// Plans [`Rel::Partitions`].
-pub(crate) fn build(of: &Arc<Partitions>, mut inputs: Vec<Rel>, mut request: Request) -> Plan {
+pub(crate) fn build(
+    cx: &PlannerContext,
+    of: &Arc<Partitions>,
+    mut inputs: Vec<Rel>,
+    mut request: Request,
+) -> Plan {
     if !is_template(&inputs) {
-        return crate::build(Rel::Append(inputs), request);
+        return build_restricted(cx, Rel::Append(inputs), request).restored();
     }
     request.order = ordering::below_append(&request.order);
     let (root, template) = (of.parent_table.clone(), inputs.remove(0));
-    let scan = Arc::new(PartitionedScan { root, template, request, switches: current_switches() });
+    let scan = Arc::new(PartitionedScan { root, template, request, cx: *cx });
     PartitionPruning::new(&scan, of, scan.filters()).plan_level()
 }
 
@@ -136,7 +140,7 @@ impl PartitionPruning {
             Some(below) => self.level_below(below).plan_level(),
             None => {
                 let scan = template::instantiate(&self.scan.template, &self.of.children[n].table);
-                crate::build(scan, self.scan.request.clone())
+                build_restricted(&self.scan.cx, scan, self.scan.request.clone()).restored()
             }
         }
     }
@@ -165,7 +169,7 @@ impl PartitionPruning {
         if let Some(plan) = self.plans.lock().get(&n) {
             return plan.clone();
         }
-        let mut plan = with_switches(self.scan.switches, || self.plan_partition(n));
+        let mut plan = self.plan_partition(n);
         if let Some(keys) = self.merge_keys.get() {
             plan = ordering::sorted_by(plan, keys);
         }

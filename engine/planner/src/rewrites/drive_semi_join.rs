@@ -3,31 +3,35 @@
 
 use sextant_expr::Expr;
 use sextant_expr::rel::{JoinKind, Rel};
+use sextant_session::session::planner_switches::Rewrite;
 use sextant_values::Comparison;
 
-use super::Rewritten;
 use crate::estimate::estimate;
 use crate::join::{Side, keys, side};
+use crate::physical::build_rewritten;
 use crate::replanning::can_plan_join_input_again;
-use crate::{Request, build, lookup, whole};
+use crate::system_join::is_catalog;
+use crate::{PlannerContext, Request, build_restricted, lookup};
 
 /// The subquery drives the join only if that costs less than this fraction of reading the outer rows.
 const GAIN: f64 = 0.5;
 
-pub(super) fn rewrite(join: Rel, request: &Request) -> Rewritten {
-    let driven = match &join {
-        Rel::Join { left, right, on: Some(on), .. } if !request.order.is_required => {
-            as_inner_join(left, right, on, &request.filters)
-        }
-        _ => None,
-    };
-    match driven {
-        Some(inner) => Rewritten::Replaced(inner, (0..join.width()).map(Expr::Column).collect()),
-        None => Rewritten::Join(join),
+/// Returns the inner join that replaces `rel`, if that is a semi join which its subquery should drive.
+pub(crate) fn as_driven_join(cx: &PlannerContext, rel: &Rel, request: &Request) -> Option<Rel> {
+    let Rel::Join { kind: JoinKind::Semi, left, right, on: Some(on) } = rel else { return None };
+    if request.order.is_required || !cx.allows_rewrite(Rewrite::DriveSemiJoin) || is_catalog(rel) {
+        return None;
     }
+    let inner = as_inner_join(cx, (&**left, &**right), on, &request.filters)?;
+    Some(Rel::Project(Box::new(inner), (0..left.width()).map(Expr::Column).collect()))
 }
 
-fn as_inner_join(left: &Rel, right: &Rel, on: &Expr, filters: &[Expr]) -> Option<Rel> {
+fn as_inner_join(
+    cx: &PlannerContext,
+    (left, right): (&Rel, &Rel),
+    on: &Expr,
+    filters: &[Expr],
+) -> Option<Rel> {
     if on.is_volatile()
         || on.has_subquery()
         || !can_plan_join_input_again(left)
@@ -51,7 +55,7 @@ fn as_inner_join(left: &Rel, right: &Rel, on: &Expr, filters: &[Expr]) -> Option
     };
     let own = [filters, &of_left].concat();
     let keyed = [own.clone(), equalities(&Expr::Outer)].concat();
-    lookup::indexed_share(left, &keyed)?;
+    lookup::indexed_share(cx, left, &keyed)?;
 
     of_right.iter_mut().for_each(|condition| condition.shift_columns(&|n| n - width));
     let rows = match Expr::from_conjuncts(of_right) {
@@ -61,8 +65,10 @@ fn as_inner_join(left: &Rel, right: &Rel, on: &Expr, filters: &[Expr]) -> Option
     let (values, types) =
         keys.iter().map(|(_, value, ty)| (value.clone(), ty.for_equality_comparison())).unzip();
     let distinct = Rel::Distinct(Box::new(Rel::Project(Box::new(rows), values)), types);
-    let cost = |filters| estimate(&build(left.clone(), Request::new(filters, &[]))).total;
-    let (driver, budget) = (estimate(&whole(distinct.clone())), GAIN * cost(own));
+    let cost =
+        |filters| estimate(&build_restricted(cx, left.clone(), Request::new(filters, &[])).restored()).total;
+    let (driver, budget) =
+        (estimate(&build_rewritten(cx, distinct.clone(), Request::default()).plan), GAIN * cost(own));
     if driver.total >= budget || driver.total + driver.rows * cost(keyed) >= budget {
         return None;
     }

@@ -7,30 +7,30 @@ use sextant_expr::{Expr, SortKey, immutable};
 use sextant_session::session::planner_switches::Rewrite;
 use sextant_values::Datum;
 
-use crate::Plan;
 use crate::apply::parameterize_condition;
 use crate::estimate::estimate;
 use crate::order::JoinGroup;
 use crate::ordering::keys_below;
 use crate::replanning::{can_plan_join_input_again, can_plan_sort_input_again};
-use crate::switches::Switch;
+use crate::{Plan, PlannerContext, passes};
 
 /// The lookups are limited only if that costs less than this fraction of the other plan.
 const GAIN: f64 = 0.5;
 
 /// Plans the input of a LIMIT with `plan`, as it is or with limited lookups.
 pub(crate) fn with_limited_lookups(
+    cx: &PlannerContext,
     input: Rel,
     (limit, offset): (Option<&Expr>, Option<&Expr>),
     plan: impl Fn(Rel) -> Plan,
 ) -> Plan {
     let count = |expr: &Expr| immutable::constant(expr)?.as_i64().filter(|count| *count >= 0);
     let rows = || count(limit?)?.checked_add(offset.map_or(Some(0), count)?);
-    let is_possible = Rewrite::LimitLookups.is_enabled() && has_sorted_join(&input, false);
-    let Some(limited) = is_possible.then(rows).flatten().and_then(|rows| above_sort(&input, rows)) else {
+    let is_possible = cx.allows_rewrite(Rewrite::LimitLookups) && has_sorted_join(&input, false);
+    let Some(limited) = is_possible.then(rows).flatten().and_then(|rows| above_sort(cx, &input, rows)) else {
         return plan(input);
     };
-    let (limited, plain) = (plan(limited), plan(input));
+    let (limited, plain) = (plan(passes::run_again(cx, limited, None)), plan(input));
     if estimate(&limited).total < GAIN * estimate(&plain).total { limited } else { plain }
 }
 
@@ -42,10 +42,14 @@ fn has_sorted_join(rel: &Rel, is_sorted: bool) -> bool {
     }
 }
 
-fn above_sort(rel: &Rel, rows: i64) -> Option<Rel> {
+fn above_sort(cx: &PlannerContext, rel: &Rel, rows: i64) -> Option<Rel> {
     match rel {
-        Rel::Project(input, exprs) => Some(Rel::Project(Box::new(above_sort(input, rows)?), exprs.clone())),
-        Rel::Sort(input, keys) if can_plan_join_input_again(input) && can_plan_sort_input_again(input) => {
+        Rel::Project(input, exprs) => {
+            Some(Rel::Project(Box::new(above_sort(cx, input, rows)?), exprs.clone()))
+        }
+        Rel::Sort(input, keys)
+            if can_plan_join_input_again(input) && can_plan_sort_input_again(cx, input) =>
+        {
             Some(Rel::Sort(Box::new(below_sort(input, keys, rows)?), keys.clone()))
         }
         _ => None,

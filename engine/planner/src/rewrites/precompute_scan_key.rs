@@ -5,15 +5,15 @@ use sextant_expr::Expr;
 use sextant_expr::rel::{JoinKind, Rel};
 use sextant_session::session::planner_switches::Rewrite;
 
+use crate::PlannerContext;
 use crate::subplan::has_indexed_correlation;
-use crate::switches::Switch;
 
 /// Returns `table` with its `filters` as a LATERAL join to one row that holds the key, or `None` if the rewrite does not apply.
-pub(crate) fn with_precomputed_key(table: &Rel, filters: &[Expr]) -> Option<Rel> {
+pub(crate) fn with_precomputed_key(cx: &PlannerContext, table: &Rel, filters: &[Expr]) -> Option<Rel> {
     let is_key = |filter: &Expr| has_indexed_correlation(table, std::slice::from_ref(filter));
     let position = filters.iter().position(is_key)?;
     if filters.iter().any(|filter| is_key(filter) && !filter.has_subquery() || filter.is_volatile())
-        || !Rewrite::JoinSubquery.is_enabled()
+        || !cx.allows_rewrite(Rewrite::JoinSubquery)
     {
         return None;
     }

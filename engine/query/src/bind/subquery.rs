@@ -170,7 +170,7 @@ impl Binder<'_> {
             {
                 rel = (**input).clone();
             }
-            if !is_worth_looking_up(&rel, *ty) {
+            if !is_worth_looking_up(&rel, *ty, rewrites) {
                 continue;
             }
             // Later subqueries keep their numbers, so an empty one takes this one's place.

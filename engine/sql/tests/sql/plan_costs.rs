@@ -18,6 +18,7 @@ async fn plan_of(c: &mut Client, query: &str) -> String {
 }
 
 #[tokio::test]
+#[ignore = "ci tier"]
 async fn lookups_continue_until_they_cost_as_much_as_a_scan() {
     let mut c = fresh().await;
     c.run(&[
@@ -185,7 +186,7 @@ async fn ranges_of_ctid_up_to_relpages_divide_a_table_evenly() {
             let by_range = c.sql(&query).await;
             c.sql("set enable_tidscan = off").await;
             assert_eq!(by_range, c.sql(&query).await, "{query}");
-            c.sql("reset enable_tidscan").await;
+            c.sql("set enable_tidscan = on").await;
         }
     }
     let plan = plan_of(&mut c, "delete from narrow where ctid >= '(1,0)' and ctid < '(2,0)'").await;

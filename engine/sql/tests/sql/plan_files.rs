@@ -79,6 +79,11 @@ async fn join_rewrites() {
 }
 
 #[tokio::test]
+async fn passes() {
+    check_file("passes").await;
+}
+
+#[tokio::test]
 async fn skewed_values() {
     check_file("skewed_values").await;
 }

@@ -5,20 +5,31 @@ use sextant_expr::Expr;
 use sextant_expr::rel::{JoinKind, Rel};
 use sextant_values::Datum;
 
+use super::PassContext;
+use super::tree::{conjuncts, map_inputs, with_filter};
 use crate::join::{Side, hash_key, side};
+use crate::system_join::is_catalog;
 
-/// Rewrites a join, and the inner joins that are planned with it. Each rewritten join gets a projection to its original columns.
-/// An inner join that is rewritten takes over the `filters`.
-pub(super) fn rewrite(join: &mut Rel, filters: &mut Vec<Expr>) {
+pub(super) fn apply(rel: Rel, _: &PassContext<'_>) -> Rel {
+    precompute(rel)
+}
+
+fn precompute(rel: Rel) -> Rel {
+    let (mut rel, mut filters) = match rel {
+        Rel::Filter(input, condition) if matches!(*input, Rel::Join { .. }) => (*input, conjuncts(condition)),
+        other => (other, Vec::new()),
+    };
+    if matches!(rel, Rel::Join { .. }) && !is_catalog(&rel) {
+        rewrite(&mut rel, &mut filters);
+    }
+    with_filter(map_inputs(rel, &mut precompute), filters)
+}
+
+/// Rewrites a join, which gets a projection to its original columns. An inner join that is rewritten takes over the `filters`.
+fn rewrite(join: &mut Rel, filters: &mut Vec<Expr>) {
     let Rel::Join { kind, left, right, on } = join else { return };
     let (kind, mut no_filters) = (*kind, Vec::new());
-    let filters = if kind == JoinKind::Inner {
-        rewrite(left, &mut no_filters);
-        rewrite(right, &mut no_filters);
-        filters
-    } else {
-        &mut no_filters
-    };
+    let filters = if kind == JoinKind::Inner { filters } else { &mut no_filters };
     let all = || on.iter().chain(filters.iter());
     if kind == JoinKind::Full
         || !all().any(Expr::has_subquery)

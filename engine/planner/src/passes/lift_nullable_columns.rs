@@ -5,28 +5,42 @@ use sextant_expr::Expr;
 use sextant_expr::rel::{JoinKind, Rel};
 use sextant_values::Datum;
 
-use super::fallibility::may_fail;
+use super::PassContext;
+use super::tree::{is_column_or_null, map_inputs};
+use crate::fallibility::may_fail;
+use crate::system_join::is_catalog;
+
+pub(super) fn apply(rel: Rel, _: &PassContext<'_>) -> Rel {
+    lift(rel)
+}
+
+fn lift(rel: Rel) -> Rel {
+    let rel = match rel {
+        Rel::Join { kind: kind @ JoinKind::Left, left, right, on } => match *right {
+            Rel::Project(input, exprs) if is_movable_projection(&input, &exprs) && !is_catalog(&input) => {
+                join_below_projection(*left, *input, exprs, on)
+            }
+            other => Rel::Join { kind, left, right: Box::new(other), on },
+        },
+        other => other,
+    };
+    map_inputs(rel, &mut lift)
+}
 
 /// Whether `right` is a projection with a column that [`join_below_projection`] would move.
 pub(super) fn has_movable_column(right: &Rel) -> bool {
-    match right {
-        Rel::Project(input, exprs) if !exprs.iter().any(Expr::is_volatile) => {
-            exprs.iter().any(is_movable)
-                || exprs.iter().all(|expr| matches!(expr, Expr::Column(_))) && has_movable_column(input)
-        }
-        _ => false,
-    }
+    matches!(right, Rel::Project(input, exprs) if is_movable_projection(input, exprs))
+}
+
+fn is_movable_projection(input: &Rel, exprs: &[Expr]) -> bool {
+    !exprs.iter().any(Expr::is_volatile)
+        && (exprs.iter().any(is_movable) || exprs.iter().all(is_column_or_null) && has_movable_column(input))
 }
 
 /// Returns a left join of `left` with the projection of `exprs` over `input`, in which the movable columns are computed last.
-pub(super) fn join_below_projection(
-    left: Rel,
-    input: Rel,
-    mut exprs: Vec<Expr>,
-    mut on: Option<Expr>,
-) -> Rel {
+fn join_below_projection(left: Rel, input: Rel, mut exprs: Vec<Expr>, mut on: Option<Expr>) -> Rel {
     let left_width = left.width();
-    let is_plain = exprs.iter().all(|expr| is_movable(expr) || matches!(expr, Expr::Column(_)));
+    let is_plain = exprs.iter().all(|expr| is_movable(expr) || is_column_or_null(expr));
     // If some columns must stay below the join, the input's columns are appended to them.
     let input_start = left_width + if is_plain { 0 } else { exprs.len() };
     let mut columns: Vec<Expr> = (0..left_width + exprs.len()).map(Expr::Column).collect();

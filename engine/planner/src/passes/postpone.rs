@@ -6,6 +6,8 @@ use sextant_expr::rel::{JoinKind, Rel};
 use sextant_expr::{Expr, SortKey};
 use sextant_values::{Datum, SqlType};
 
+use super::tree::{fenced, is_fence, map_inputs};
+
 /// PostgreSQL postpones a column that costs more than this many operators.
 const CHEAP_COST_MAX: f32 = 10.0;
 /// The cost of a subquery, and of the built-in functions that PostgreSQL declares as expensive.
@@ -20,6 +22,35 @@ const EXPENSIVE_FUNCTIONS: [&str; 8] = [
     "websearch_to_tsquery",
     "ts_headline",
 ];
+
+/// SQL defines when volatile and costly columns are computed, so an unoptimized plan has this pass too.
+pub(crate) fn apply(rel: Rel) -> Rel {
+    let rel = match rel {
+        rel if is_fence(&rel) => rel,
+        Rel::Project(mut input, mut exprs) => {
+            into_conditionals(&mut input, &mut exprs);
+            Rel::Project(input, exprs)
+        }
+        Rel::Sort(input, keys) => match above_sort(*input, keys) {
+            sort @ Rel::Sort(..) => sort,
+            moved => return apply(moved),
+        },
+        Rel::DistinctOn(input, keys) => match above_distinct_on(*input, keys) {
+            distinct @ Rel::DistinctOn(..) => distinct,
+            moved => return apply(moved),
+        },
+        Rel::Limit { input, limit, offset } => match above_limit(*input, limit, offset) {
+            limit @ Rel::Limit { .. } => limit,
+            // The projection that was moved above the limit still runs for every row that the limit returns.
+            moved => fenced(moved),
+        },
+        Rel::LimitWithTies { input, keys, limit, offset } => {
+            Rel::LimitWithTies { input: Box::new(below_ties(*input)), keys, limit, offset }
+        }
+        other => other,
+    };
+    map_inputs(rel, &mut apply)
+}
 
 /// Estimates the cost of one evaluation, in operators. A routine counts with its COST.
 fn cost(expr: &Expr) -> f32 {
@@ -39,7 +70,7 @@ fn is_late_under_limit(expr: &Expr) -> bool {
 }
 
 /// Builds a sort, moving the input's volatile columns above it unless they are sort keys.
-pub(super) fn above_sort(input: Rel, keys: Vec<SortKey>) -> Rel {
+fn above_sort(input: Rel, keys: Vec<SortKey>) -> Rel {
     sorted(input, keys, Expr::is_volatile)
 }
 
@@ -91,7 +122,7 @@ fn merge_subqueries(
 
 /// Moves the costly columns of subqueries into the conditional expressions of a projection that read them, so
 /// that they run only for the rows that need them.
-pub(super) fn into_conditionals(input: &mut Rel, exprs: &mut [Expr]) {
+fn into_conditionals(input: &mut Rel, exprs: &mut [Expr]) {
     let is_conditional = |expr: &Expr| {
         expr.any_subexpr(&mut |part| {
             matches!(part, Expr::Case(..) | Expr::Switch(_) | Expr::Coalesce(_) | Expr::And(_) | Expr::Or(_))
@@ -103,7 +134,7 @@ pub(super) fn into_conditionals(input: &mut Rel, exprs: &mut [Expr]) {
 }
 
 /// Builds DISTINCT ON below the volatile columns of its sorted input.
-pub(super) fn above_distinct_on(input: Rel, on: Vec<(Expr, SqlType)>) -> Rel {
+fn above_distinct_on(input: Rel, on: Vec<(Expr, SqlType)>) -> Rel {
     let input = match input {
         Rel::Sort(inner, keys) => above_sort(*inner, keys),
         other => return Rel::DistinctOn(Box::new(other), on),
@@ -166,7 +197,7 @@ fn take_late_of_subquery(
             *rel = query;
             Some(columns)
         }
-        Rel::Join { kind, left, right, on } if matches!(kind, JoinKind::Inner | JoinKind::Left) => {
+        Rel::Join { kind, left, right, on } if *kind != JoinKind::Full => {
             on.iter().for_each(|on| on.collect_columns(&mut early));
             let (left_width, right_width) = (left.width(), right.width());
             let early_right: Vec<usize> = early.iter().filter_map(|n| n.checked_sub(left_width)).collect();
@@ -187,6 +218,9 @@ fn take_late_of_subquery(
                 columns.push(column);
             }
             on.iter_mut().for_each(|on| on.substitute_columns(&columns));
+            if kind.outputs_left_only() {
+                columns.truncate(left_width);
+            }
             Some(columns)
         }
         _ => None,
@@ -221,7 +255,7 @@ fn above_lock(input: Rel) -> Rel {
 }
 
 /// Returns the input of FETCH ... WITH TIES, with its volatile and expensive columns above the sort.
-pub(super) fn below_ties(input: Rel) -> Rel {
+fn below_ties(input: Rel) -> Rel {
     match input {
         Rel::Sort(inner, keys) => sorted(*inner, keys, is_late_under_limit),
         other => other,
@@ -229,7 +263,7 @@ pub(super) fn below_ties(input: Rel) -> Rel {
 }
 
 /// Builds a LIMIT below a projection with volatile or expensive expressions.
-pub(super) fn above_limit(input: Rel, limit: Option<Expr>, offset: Option<Expr>) -> Rel {
+fn above_limit(input: Rel, limit: Option<Expr>, offset: Option<Expr>) -> Rel {
     let is_sorted_and_limited = limit.is_some() && matches!(input, Rel::Sort(..) | Rel::Lock(_));
     let is_late: fn(&Expr) -> bool =
         if is_sorted_and_limited { is_late_under_limit } else { Expr::is_volatile };

@@ -4,7 +4,10 @@
 use sextant_expr::Expr;
 use sextant_expr::rel::{JoinKind, Rel};
 
-use super::Rewritten;
+use super::PassContext;
+use super::tree::map_inputs;
+use crate::order::can_flatten;
+use crate::system_join::is_catalog;
 
 /// One join of a left-deep tree.
 struct Step {
@@ -13,9 +16,23 @@ struct Step {
     on: Option<Expr>,
 }
 
-pub(super) fn rewrite(join: Rel) -> Rewritten {
-    if !has_left_join(&join) || join.is_volatile() || join.locks_rows() {
-        return Rewritten::Join(join);
+pub(super) fn apply(rel: Rel, _: &PassContext<'_>) -> Rel {
+    hoist(rel, false)
+}
+
+/// Rewrites the top of each group of inner joins. `is_below_group` says that the parent of `rel` belongs to one.
+fn hoist(rel: Rel, is_below_group: bool) -> Rel {
+    let is_inner = |rel: &Rel| matches!(rel, Rel::Join { kind: JoinKind::Inner, .. });
+    let is_in_group = is_below_group && can_flatten(&rel);
+    let rel = if is_inner(&rel) && !is_in_group { rewrite(rel) } else { rel };
+    let is_in_group = is_in_group || is_inner(&rel);
+    map_inputs(rel, &mut |input| hoist(input, is_in_group))
+}
+
+fn rewrite(join: Rel) -> Rel {
+    // Clients rely on the row order of catalog queries, which have their own join order.
+    if !has_left_join(&join) || join.is_volatile() || join.locks_rows() || is_catalog(&join) {
+        return join;
     }
     let (mut base, mut steps) = (join, Vec::new());
     while let Rel::Join { kind: kind @ (JoinKind::Inner | JoinKind::Left), left, right, on } = base {
@@ -40,8 +57,8 @@ pub(super) fn rewrite(join: Rel) -> Rewritten {
         Rel::Join { kind, left: Box::new(left), right, on }
     });
     match places.is_sorted() {
-        true => Rewritten::Join(rel),
-        false => Rewritten::Replaced(rel, places.into_iter().map(Expr::Column).collect()),
+        true => rel,
+        false => Rel::Project(Box::new(rel), places.into_iter().map(Expr::Column).collect()),
     }
 }
 

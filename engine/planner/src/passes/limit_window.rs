@@ -4,13 +4,27 @@
 use sextant_expr::aggregates::WindowFunction;
 use sextant_expr::rel::{Rel, WindowCall, WindowGroup};
 use sextant_expr::{Expr, SortKey, immutable};
-use sextant_session::session::planner_switches::Rewrite;
 use sextant_values::{Comparison, Datum};
 
-use crate::switches::Switch;
+use super::tree::{conjuncts, is_fence, map_inputs};
+use super::{PassContext, postpone};
+
+pub(super) fn apply(rel: Rel, _: &PassContext<'_>) -> Rel {
+    limit_windows(rel)
+}
+
+fn limit_windows(mut rel: Rel) -> Rel {
+    if let Rel::Filter(window, condition) = &mut rel
+        && let Rel::Window { input, windowing } = &mut **window
+    {
+        let rows = std::mem::replace(&mut **input, Rel::SingleRow);
+        **input = limit_window_input(rows, windowing, &conjuncts(condition.clone()));
+    }
+    map_inputs(rel, &mut limit_windows)
+}
 
 /// Returns the input of a window whose output must satisfy `filters`.
-pub(crate) fn limit_window_input(input: Rel, windowing: &WindowGroup, filters: &[Expr]) -> Rel {
+fn limit_window_input(input: Rel, windowing: &WindowGroup, filters: &[Expr]) -> Rel {
     let function = |(call, _): &(WindowCall, usize)| match call {
         WindowCall::Function(
             function @ (WindowFunction::RowNumber | WindowFunction::Rank | WindowFunction::DenseRank),
@@ -20,7 +34,7 @@ pub(crate) fn limit_window_input(input: Rel, windowing: &WindowGroup, filters: &
     };
     // Every other window function may depend on later rows.
     let functions: Option<Vec<_>> = windowing.calls.iter().map(function).collect();
-    let is_possible = windowing.partition_by.is_empty() && Rewrite::LimitWindow.is_enabled();
+    let is_possible = windowing.partition_by.is_empty() && !is_fence(&input);
     let Some(functions) = functions.filter(|_| is_possible && !input.is_volatile() && !input.locks_rows())
     else {
         return input;
@@ -30,10 +44,13 @@ pub(crate) fn limit_window_input(input: Rel, windowing: &WindowGroup, filters: &
         let bounds = filters.iter().filter_map(upper_bound);
         let own = bounds
             .filter(|(column, _)| column.checked_sub(width).and_then(|n| functions.get(n)) == Some(&wanted));
-        own.map(|(_, bound)| bound).min().map(|bound| Expr::Const(Datum::Int8(bound.max(0))))
+        let least = own.map(|(_, bound)| bound.max(0)).min().filter(|bound| !is_limited_to(&input, *bound));
+        least.map(|bound| Expr::Const(Datum::Int8(bound)))
     };
     match (bound(WindowFunction::RowNumber), bound(WindowFunction::Rank)) {
-        (Some(limit), _) => Rel::Limit { input: Box::new(input), limit: Some(limit), offset: None },
+        (Some(limit), _) => {
+            postpone::apply(Rel::Limit { input: Box::new(input), limit: Some(limit), offset: None })
+        }
         (None, Some(limit)) if !windowing.order_by.is_empty() => {
             let key = |(n, key): &(usize, SortKey)| SortKey {
                 expr: Expr::Column(*n),
@@ -41,9 +58,18 @@ pub(crate) fn limit_window_input(input: Rel, windowing: &WindowGroup, filters: &
                 order: key.order,
             };
             let keys = windowing.order_by.iter().map(key).collect();
-            Rel::LimitWithTies { input: Box::new(input), keys, limit, offset: None }
+            postpone::apply(Rel::LimitWithTies { input: Box::new(input), keys, limit, offset: None })
         }
         _ => input,
+    }
+}
+
+/// Whether `rel` has a limit of at most `bound` rows, as it does after an earlier run of this pass.
+fn is_limited_to(rel: &Rel, bound: i64) -> bool {
+    match rel {
+        Rel::Limit { limit: Some(Expr::Const(Datum::Int8(count))), .. }
+        | Rel::LimitWithTies { limit: Expr::Const(Datum::Int8(count)), .. } => *count <= bound,
+        _ => false,
     }
 }
 

@@ -4,11 +4,50 @@ use std::ops::Range;
 
 use sextant_expr::Expr;
 use sextant_expr::rel::{JoinKind, Rel};
+use sextant_values::Datum;
 
-use super::Rewritten;
+use super::PassContext;
+use super::lift_nullable_columns::has_movable_column;
+use super::tree::{conjuncts, map_inputs, with_filter};
 use crate::fallibility::may_fail;
 use crate::join::{Side, side};
-use crate::nullable_side::has_movable_column;
+use crate::system_join::is_catalog;
+
+pub(super) fn apply(rel: Rel, _: &PassContext<'_>) -> Rel {
+    reduce_trees(rel)
+}
+
+/// Reduces each tree of joins by the conditions above it and by its own.
+fn reduce_trees(rel: Rel) -> Rel {
+    // Clients rely on the row order of catalog queries, which have their own join order.
+    let is_reducible = |rel: &Rel| has_outer_join(rel) && !is_catalog(rel);
+    let (mut join, mut filters) = match rel {
+        Rel::Filter(input, condition) if is_reducible(&input) => (*input, conjuncts(condition)),
+        join if is_reducible(&join) => (join, Vec::new()),
+        other => return map_inputs(other, &mut reduce_trees),
+    };
+    let above = rewrite(&mut join, &mut filters);
+    let rel = with_filter(reduce_below_tree(join), filters);
+    match above.is_empty() {
+        true => rel,
+        // Only conditions that cannot fail pass a barrier.
+        false => with_filter(Rel::SecurityBarrier(Box::new(rel), Expr::Const(Datum::Bool(true))), above),
+    }
+}
+
+/// Continues with the inputs that [`reduce`] has not reached.
+fn reduce_below_tree(rel: Rel) -> Rel {
+    match rel {
+        Rel::Join { kind: JoinKind::Full, .. } => map_inputs(rel, &mut reduce_trees),
+        Rel::Join { .. } => map_inputs(rel, &mut reduce_below_tree),
+        other => reduce_trees(other),
+    }
+}
+
+fn has_outer_join(rel: &Rel) -> bool {
+    let Rel::Join { kind, left, right, .. } = rel else { return false };
+    matches!(kind, JoinKind::Left | JoinKind::Full) || has_outer_join(left) || has_outer_join(right)
+}
 
 /// What the conditions above a relation do with some of its columns.
 #[derive(Clone, Copy, Default)]
@@ -47,7 +86,7 @@ impl Use {
 
 /// Reduces the outer joins in a join tree whose rows must satisfy `filters`. Where filters that cannot fail suffice for that, the
 /// others on the same side are removed and returned. They must be evaluated above the join, which spares them rows without a match.
-pub(super) fn rewrite(rel: &mut Rel, filters: &mut Vec<Expr>) -> Vec<Expr> {
+fn rewrite(rel: &mut Rel, filters: &mut Vec<Expr>) -> Vec<Expr> {
     reduce(rel, &|columns| Use::by(filters, &columns));
     let before = if filters.iter().any(may_fail) { padding_joins(rel) } else { Vec::new() };
     if before.iter().all(|joins| *joins == 0) {
@@ -76,19 +115,19 @@ fn padding_joins(rel: &Rel) -> Vec<usize> {
 }
 
 /// Turns a full join whose rows must have a right side into a left join with its sides exchanged.
-pub(super) fn rewrite_full_join(join: Rel, filters: &[Expr]) -> Rewritten {
-    let Rel::Join { kind: JoinKind::Full, left, right, mut on } = join else { return Rewritten::Join(join) };
+fn exchange_sides(rel: &mut Rel, above: &dyn Fn(Range<usize>) -> Use) {
+    let Rel::Join { kind, left, right, on } = rel else { return };
     let (left_width, right_width) = (left.width(), right.width());
-    let mut conditions = Vec::new();
-    on.iter().for_each(|on| on.clone().collect_conjuncts(&mut conditions));
-    let may_fail_on_left = conditions.iter().any(|one| side(one, left_width) == Side::Left && may_fail(one));
-    if may_fail_on_left || !Use::by(filters, &(left_width..left_width + right_width)).allows_reduction() {
-        return Rewritten::Join(Rel::Join { kind: JoinKind::Full, left, right, on });
-    }
     let exchanged = |n: usize| n.checked_sub(left_width).unwrap_or(right_width + n);
     on.iter_mut().for_each(|on| on.shift_columns(&exchanged));
+    std::mem::swap(left, right);
+    *kind = JoinKind::Left;
+    reduce(rel, &|columns| {
+        let first = columns.start.checked_sub(right_width).unwrap_or(left_width + columns.start);
+        above(first..first + columns.len())
+    });
     let columns = (0..left_width + right_width).map(exchanged).map(Expr::Column).collect();
-    Rewritten::Replaced(Rel::Join { kind: JoinKind::Left, left: right, right: left, on }, columns)
+    *rel = Rel::Project(Box::new(std::mem::replace(rel, Rel::SingleRow)), columns);
 }
 
 fn reduce(rel: &mut Rel, above: &dyn Fn(Range<usize>) -> Use) {
@@ -100,6 +139,12 @@ fn reduce(rel: &mut Rel, above: &dyn Fn(Range<usize>) -> Use) {
         |wanted: Side| conditions.iter().any(|one| side(one, left_width) == wanted && may_fail(one));
     if *kind == JoinKind::Full && !may_fail_on(Side::Right) && above(0..left_width).allows_reduction() {
         *kind = JoinKind::Left;
+    }
+    if *kind == JoinKind::Full
+        && !may_fail_on(Side::Left)
+        && above(left_width..left_width + right.width()).allows_reduction()
+    {
+        return exchange_sides(rel, above);
     }
     // Computed columns that can fail are first moved above the join, which is then reduced.
     if *kind == JoinKind::Left

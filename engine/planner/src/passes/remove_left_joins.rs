@@ -1,34 +1,45 @@
 //! Removes a left join whose right side is not used and matches at most one row.
 
 use sextant_expr::Expr;
-use sextant_expr::rel::Rel;
-use sextant_values::{Comparison, Datum};
+use sextant_expr::rel::{JoinKind, Rel};
+use sextant_values::Comparison;
 
-use super::Rewritten;
+use super::PassContext;
+use super::tree::padded;
+use super::used_columns::rewrite_by_use;
+use crate::access;
 use crate::apply::parameterize_condition;
-use crate::join::{Side, side};
 use crate::lookup::below_projection;
-use crate::{Request, access};
+use crate::system_join::is_catalog;
 
-pub(super) fn rewrite(join: Rel, request: &Request) -> Rewritten {
-    match join {
-        Rel::Join { left, right, on: Some(on), .. } if is_removable(&left, &right, &on, request) => {
-            let nulls = std::iter::repeat_n(Expr::Const(Datum::Null), right.width());
-            let columns = (0..left.width()).map(Expr::Column).chain(nulls).collect();
-            Rewritten::Replaced(*left, columns)
+pub(super) fn apply(rel: Rel, cx: &PassContext<'_>) -> Rel {
+    if has_left_join(&rel) { rewrite_by_use(rel, cx, remove) } else { rel }
+}
+
+fn has_left_join(rel: &Rel) -> bool {
+    let mut is_found = matches!(rel, Rel::Join { kind: JoinKind::Left, .. });
+    rel.each_input(&mut |input| is_found = is_found || has_left_join(input));
+    is_found
+}
+
+fn remove(mut rel: Rel, used: &[bool]) -> Rel {
+    let mut is_changed = false;
+    loop {
+        match rel {
+            Rel::Join { kind: JoinKind::Left, left, right, on: Some(on) }
+                if is_removable(&left, &right, &on, used) =>
+            {
+                (rel, is_changed) = (*left, true);
+            }
+            rest if is_changed => return padded(rest, used.len()),
+            rest => return rest,
         }
-        join => Rewritten::Join(join),
     }
 }
 
-fn is_removable(left: &Rel, right: &Rel, on: &Expr, request: &Request) -> bool {
+fn is_removable(left: &Rel, right: &Rel, on: &Expr, used: &[bool]) -> bool {
     let left_width = left.width();
-    let reads_right = |filter: &Expr| matches!(side(filter, left_width), Side::Right | Side::Both);
-    if (0..right.width()).any(|n| request.needs(left_width + n))
-        || request.filters.iter().any(reads_right)
-        || on.is_volatile()
-        || right.is_volatile()
-    {
+    if used[left_width..].contains(&true) || on.is_volatile() || right.is_volatile() || is_catalog(right) {
         return false;
     }
     let mut conditions = Vec::new();
