@@ -6,6 +6,9 @@ use super::calendar::civil_from_days;
 use super::{EPOCH_DAYS, TimeTz, TimeZone, USECS_PER_DAY};
 use crate::{DateOrder, DateStyle, FormatSettings};
 
+/// 0001-01-01 in days since 2000-01-01.
+const FIRST_DAY_AD: i64 = -730_119;
+
 /// Names of the days of the week, from Sunday.
 pub(crate) const DAYS: [&str; 7] =
     ["Sunday", "Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday"];
@@ -64,7 +67,13 @@ fn write_fields(fields: [(i64, usize); 3], separator: char, out: &mut String) {
 }
 
 /// Writes a number like `{n:0width$}`, in a fraction of the time.
+#[inline]
 pub(crate) fn write_padded(n: i64, width: usize, out: &mut String) {
+    if width == 2 && (0..100).contains(&n) {
+        out.push(char::from(b'0' + n as u8 / 10));
+        out.push(char::from(b'0' + n as u8 % 10));
+        return;
+    }
     let mut buffer = itoa::Buffer::new();
     let digits = buffer.format(n.unsigned_abs());
     if n < 0 {
@@ -77,7 +86,7 @@ pub(crate) fn write_padded(n: i64, width: usize, out: &mut String) {
 }
 
 fn write_era(date: i64, out: &mut String) {
-    if civil_from_days(date + EPOCH_DAYS).0 <= 0 {
+    if date < FIRST_DAY_AD {
         out.push_str(" BC");
     }
 }
@@ -109,7 +118,7 @@ pub(crate) fn write_timestamp(us: i64, zone: Option<&TimeZone>, styles: &FormatS
     }
     if let Some(zone) = zone {
         if styles.date_style == DateStyle::Iso {
-            write_offset(zone.offset_at(us), out);
+            write_offset(((local - us) / 1_000_000) as i32, out);
         } else {
             let _ = write!(out, " {}", zone.abbreviation_at(us));
         }

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use smallvec::SmallVec;
+
 use super::{CallContext, Function, Rows, ScalarBody, SetReturningBody, SetReturningFunction, one_column};
 use crate::json::{
     Document, Json, JsonContents, Number, append_json_with_newlines, datum_to_node, populate_record,
@@ -57,7 +59,7 @@ fn at_path(a: &[Datum]) -> SqlResult<Option<Document<'_>>> {
         Datum::Array(path) => &path.items[..],
         _ => &a[1..],
     };
-    match steps.iter().map(Datum::as_str).collect::<Option<Vec<&str>>>() {
+    match steps.iter().map(Datum::as_str).collect::<Option<SmallVec<[&str; 8]>>>() {
         Some(path) => document(a)?.at_path(&path),
         None => Ok(None),
     }

@@ -8,7 +8,7 @@ use crate::patterns::{
 };
 use crate::{Datum, SqlResult, TimeZone, function};
 
-fn of_moment(at: &BrokenDownTime, pattern: &Datum) -> SqlResult<Datum> {
+fn of_moment(at: &BrokenDownTime<'_>, pattern: &Datum) -> SqlResult<Datum> {
     match text(pattern) {
         "" => Ok(Datum::Null),
         pattern => write_date(at, pattern).map(Datum::text),

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use super::{Event, Json, Node, Scanner, quote, write};
+use super::{Event, Json, Jsonb, Node, Scanner, quote, write};
 use crate::{Datum, SqlError, SqlResult};
 
 /// A json or jsonb value, or a part of one.
@@ -37,6 +37,8 @@ impl<'a> Document<'a> {
     pub(crate) fn datum(self) -> SqlResult<Datum> {
         Ok(match self {
             Document::JsonText(text) => Datum::text(text),
+            Document::Encoded(Json::Array(items)) => Datum::Jsonb(Jsonb::from_container(items.bytes())),
+            Document::Encoded(Json::Object(members)) => Datum::Jsonb(Jsonb::from_container(members.bytes())),
             Document::Encoded(json) => Datum::Jsonb(Node::from(json).encode()?),
         })
     }
@@ -122,10 +124,10 @@ impl<'a> Document<'a> {
                 Document::Encoded(json) => matches!(json, Json::Array(_)),
                 Document::JsonText(text) => text.trim_start().starts_with('['),
             };
-            let next = match step.trim_start().parse::<i32>() {
-                Ok(n) if is_array => at.element(n.into())?,
-                _ if is_array => None,
-                _ => at.member(step)?,
+            let next = match is_array.then(|| step.trim_start().parse::<i32>()) {
+                Some(Ok(n)) => at.element(n.into())?,
+                Some(Err(_)) => None,
+                None => at.member(step)?,
             };
             let Some(next) = next else { return Ok(None) };
             at = next;

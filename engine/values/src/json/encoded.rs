@@ -45,6 +45,11 @@ impl Jsonb {
         is_sound(bytes, DEPTH_MAX).then(|| Jsonb(bytes.into()))
     }
 
+    /// Copies an object or array out of the value that contains it.
+    pub(super) fn from_container(bytes: &[u8]) -> Jsonb {
+        Jsonb(bytes.into())
+    }
+
     /// Returns the binary encoding.
     pub(crate) fn bytes(&self) -> &[u8] {
         &self.0
@@ -164,6 +169,7 @@ fn integer(bytes: &[u8]) -> Option<i64> {
 struct Table<'a>(&'a [u8]);
 
 impl<'a> Table<'a> {
+    #[inline]
     fn word(self, at: usize) -> usize {
         self.0.get(at..at + 4).and_then(|word| word.first_chunk()).map_or(0, |word| u32::from_le_bytes(*word))
             as usize
@@ -182,6 +188,7 @@ impl<'a> Table<'a> {
     }
 
     /// Returns the bytes of entry `n` in a table of `parts` entries.
+    #[inline]
     fn part(self, n: usize, parts: usize) -> &'a [u8] {
         sextant_resources::checkpoint();
         let start = if n == 0 { 0 } else { self.word(CONTAINER_HEADER_BYTES + 4 * (n - 1)) };
@@ -189,12 +196,25 @@ impl<'a> Table<'a> {
         self.0.get(data + start..data + end).unwrap_or_default()
     }
 
-    /// Whether the offset table is consistent with the data that follows it.
-    fn is_sound(self, parts: usize) -> bool {
-        let table = parts.checked_mul(4).and_then(|table| table.checked_add(CONTAINER_HEADER_BYTES));
-        let Some(data) = table.and_then(|table| self.0.len().checked_sub(table)) else { return false };
-        let mut ends = (0..parts).map(|n| self.word(CONTAINER_HEADER_BYTES + 4 * n));
-        ends.clone().is_sorted() && ends.next_back().unwrap_or(0) == data
+    /// Whether the offset table is consistent with the data that follows it, and all keys and values are valid.
+    fn is_sound(self, keys: usize, depth: usize) -> bool {
+        let Some(size) = keys.checked_add(self.len()).and_then(|parts| parts.checked_mul(4)) else {
+            return false;
+        };
+        let parts = self.0.get(CONTAINER_HEADER_BYTES..).and_then(|rest| rest.split_at_checked(size));
+        let Some((ends, data)) = parts.filter(|_| (1..=depth).contains(&self.depth())) else { return false };
+        let (mut start, below) = (0, self.depth() - 1);
+        for (n, end) in ends.as_chunks::<4>().0.iter().enumerate() {
+            let end = u32::from_le_bytes(*end) as usize;
+            match data.get(start..end) {
+                Some(key) if n < keys && is_text(key) => {}
+                Some(value) if n >= keys && is_sound(value, below) => {}
+                _ => return false,
+            }
+            start = end;
+        }
+        sextant_resources::checkpoint_after(size);
+        start == data.len()
     }
 }
 
@@ -237,7 +257,18 @@ impl<'a> Members<'a> {
 
     /// Looks up a member's value by binary search on the keys.
     pub(crate) fn get(self, key: &str) -> Option<Json<'a>> {
-        let wanted = (key.len(), key.as_bytes());
+        self.find(key.as_bytes())
+    }
+
+    /// Whether this object has each key of `other`, and `test` holds for each pair of an own value and the other's.
+    pub(super) fn covers(self, other: Members<'_>, test: impl Fn(Json<'_>, Json<'_>) -> bool) -> bool {
+        let len = other.len();
+        let value = |n: usize| Json::of(other.0.part(len + n, 2 * len));
+        len <= self.len() && (0..len).all(|n| self.find(other.key(n)).is_some_and(|own| test(own, value(n))))
+    }
+
+    fn find(self, key: &[u8]) -> Option<Json<'a>> {
+        let wanted = (key.len(), key);
         let (mut low, mut high) = (0, self.len());
         while low < high {
             let middle = low.midpoint(high);
@@ -289,35 +320,25 @@ impl fmt::Debug for Members<'_> {
     }
 }
 
+/// Whether the bytes are UTF-8. Most keys and strings are short ASCII, for which the full check costs several times as much.
+#[inline]
+fn is_text(bytes: &[u8]) -> bool {
+    bytes.is_ascii() || std::str::from_utf8(bytes).is_ok()
+}
+
 /// Whether the bytes are a valid jsonb value that nests no deeper than `depth`.
+#[inline]
 fn is_sound(bytes: &[u8], depth: usize) -> bool {
     let Some((kind, rest)) = bytes.split_first() else { return false };
-    let table = Table(bytes);
-    let fits = |parts: usize| {
-        bytes.len() >= CONTAINER_HEADER_BYTES
-            && depth > 0
-            && (1..=depth).contains(&table.depth())
-            && table.is_sound(parts)
-    };
     match *kind {
         NULL | FALSE | TRUE => rest.is_empty(),
-        INTEGER => integer(rest).is_some(),
+        INTEGER => matches!(rest.len(), 1 | 2 | 4 | 8),
         NUMERIC => {
             rest.len() >= 8 && rest.len() == 8 + 2 * usize::from(u16::from_be_bytes([rest[0], rest[1]]))
         }
-        STRING => std::str::from_utf8(rest).is_ok(),
-        ARRAY => {
-            let len = table.len();
-            fits(len) && (0..len).all(|n| is_sound(table.part(n, len), table.depth() - 1))
-        }
-        OBJECT => {
-            let len = table.len();
-            fits(2 * len)
-                && (0..len).all(|n| {
-                    std::str::from_utf8(table.part(n, 2 * len)).is_ok()
-                        && is_sound(table.part(len + n, 2 * len), table.depth() - 1)
-                })
-        }
+        STRING => is_text(rest),
+        ARRAY => Table(bytes).is_sound(0, depth),
+        OBJECT => Table(bytes).is_sound(Table(bytes).len(), depth),
         _ => false,
     }
 }

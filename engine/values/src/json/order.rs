@@ -114,20 +114,16 @@ fn scalars(items: Elements<'_>) -> impl Iterator<Item = Json<'_>> {
 fn contains_inner(whole: Json<'_>, part: Json<'_>) -> bool {
     sextant_resources::checkpoint();
     match (whole, part) {
-        (Json::Object(whole), Json::Object(part)) => {
-            part.len() <= whole.len()
-                && part
-                    .iter()
-                    .all(|(key, value)| whole.get(key).is_some_and(|own| contains_inner(own, value)))
-        }
+        (Json::String(whole), Json::String(part)) => whole == part,
+        (Json::Object(whole), Json::Object(part)) => whole.covers(part, contains_inner),
         (Json::Array(whole), Json::Array(part)) => {
             let key = |json: Json<'_>| {
                 let mut key = Vec::new();
                 encode_inner(json, TextOrder::BYTES, &mut key);
                 key
             };
-            let known: Option<BTreeSet<Vec<u8>>> =
-                (scalars(part).nth(LINEAR_SEARCH_MAX).is_some()).then(|| scalars(whole).map(key).collect());
+            let has_many = part.len() > LINEAR_SEARCH_MAX && scalars(part).nth(LINEAR_SEARCH_MAX).is_some();
+            let known: Option<BTreeSet<Vec<u8>>> = has_many.then(|| scalars(whole).map(key).collect());
             part.iter().all(|item| match &known {
                 Some(known) if !item.is_container() => known.contains(&key(item)),
                 _ => whole.iter().any(|own| contains_inner(own, item)),

@@ -1,9 +1,10 @@
 //! The template patterns for date/time formatting, such as `YYYY`, `Month` and `HH24`.
 
 use std::cell::RefCell;
+use std::convert::Infallible;
 use std::rc::Rc;
 
-use super::Node;
+use super::{Node, TemplateCache, cached};
 use crate::Text;
 
 /// The date/time field that a template pattern denotes.
@@ -242,25 +243,13 @@ fn keyword(text: &str) -> Option<(Field, usize)> {
 /// A parsed date/time template.
 pub(super) type Template = Rc<[Node<Field>]>;
 
-/// Each thread keeps this many parsed templates, of at most this length.
-const CACHED_TEMPLATES_MAX: usize = 16;
-const CACHED_TEMPLATE_BYTES_MAX: usize = 128;
-
 thread_local! {
-    static TEMPLATES: RefCell<Vec<(String, Template)>> = const { RefCell::new(Vec::new()) };
+    static TEMPLATES: TemplateCache<Template> = const { RefCell::new(Vec::new()) };
 }
 
 /// Parses a date/time template into nodes, or returns them from the thread's cache.
 pub(super) fn read(pattern: &str) -> Template {
-    TEMPLATES.with_borrow_mut(|cached| {
-        if let Some((_, nodes)) = cached.iter().find(|(known, _)| known == pattern) {
-            return nodes.clone();
-        }
-        let nodes: Template = super::read(pattern, keyword).into();
-        if pattern.len() <= CACHED_TEMPLATE_BYTES_MAX {
-            cached.truncate(CACHED_TEMPLATES_MAX - 1);
-            cached.insert(0, (pattern.to_owned(), nodes.clone()));
-        }
-        nodes
-    })
+    let parse = || Ok::<Template, Infallible>(super::read(pattern, keyword).into());
+    let Ok(template) = cached(&TEMPLATES, pattern, parse);
+    template
 }

@@ -17,6 +17,9 @@ mod tests;
 mod write_date;
 mod write_number;
 
+use std::cell::RefCell;
+use std::thread::LocalKey;
+
 pub(crate) use read_date::parse_date_with_template;
 pub(crate) use read_number::read_number;
 pub(crate) use write_date::{BrokenDownTime, write_date};
@@ -33,6 +36,31 @@ enum Node<Key> {
     Space(char),
     /// A punctuation character, which in date input matches any separator.
     Separator(char),
+}
+
+/// Each thread keeps this many parsed templates of each kind, of at most this length.
+const CACHED_TEMPLATES_MAX: usize = 16;
+const CACHED_TEMPLATE_BYTES_MAX: usize = 128;
+
+type TemplateCache<T> = RefCell<Vec<(String, T)>>;
+
+/// Returns a parsed template from the thread's cache, or parses it.
+fn cached<T: Clone, E>(
+    cache: &'static LocalKey<TemplateCache<T>>,
+    pattern: &str,
+    parse: impl FnOnce() -> Result<T, E>,
+) -> Result<T, E> {
+    cache.with_borrow_mut(|cached| {
+        if let Some((_, template)) = cached.iter().find(|(known, _)| known == pattern) {
+            return Ok(template.clone());
+        }
+        let template = parse()?;
+        if pattern.len() <= CACHED_TEMPLATE_BYTES_MAX {
+            cached.truncate(CACHED_TEMPLATES_MAX - 1);
+            cached.insert(0, (pattern.to_owned(), template.clone()));
+        }
+        Ok(template)
+    })
 }
 
 /// Splits a template into nodes. `keyword` recognizes a pattern at the start of a string and returns it with its length.

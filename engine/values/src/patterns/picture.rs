@@ -1,6 +1,9 @@
 //! Analyzes a numeric format template: its digit counts, sign position and modifiers.
 
-use super::Node;
+use std::cell::RefCell;
+use std::rc::Rc;
+
+use super::{Node, TemplateCache, cached};
 use crate::{SqlError, SqlResult, sqlstate};
 
 /// A template pattern for numeric formatting.
@@ -87,7 +90,7 @@ pub(super) enum SignPlace {
 /// A parsed numeric template with its derived properties, like PostgreSQL's `NUMDesc`.
 #[derive(Debug, Clone, Default)]
 pub(super) struct NumberTemplate {
-    pub(super) nodes: Vec<Node<Key>>,
+    pub(super) nodes: Rc<[Node<Key>]>,
     /// The number of digit positions before the decimal point.
     pub(super) whole: usize,
     /// The number of digit positions after the decimal point.
@@ -116,15 +119,24 @@ fn refuse(message: &str) -> SqlResult<()> {
     Err(SqlError::new(sqlstate::SYNTAX_ERROR, message))
 }
 
+thread_local! {
+    static TEMPLATES: TemplateCache<NumberTemplate> = const { RefCell::new(Vec::new()) };
+}
+
 impl NumberTemplate {
+    /// Parses a template, or returns it from the thread's cache.
     pub(super) fn read(pattern: &str) -> SqlResult<NumberTemplate> {
+        cached(&TEMPLATES, pattern, || NumberTemplate::parse(pattern))
+    }
+
+    fn parse(pattern: &str) -> SqlResult<NumberTemplate> {
         let (mut picture, nodes) = (NumberTemplate::default(), super::read(pattern, keyword));
         for node in &nodes {
             if let Node::Field(key) = node {
                 picture.note(*key)?;
             }
         }
-        Ok(NumberTemplate { nodes, ..picture })
+        Ok(NumberTemplate { nodes: nodes.into(), ..picture })
     }
 
     fn note(&mut self, key: Key) -> SqlResult<()> {

@@ -36,7 +36,7 @@ pub(crate) fn read_number(text: &str, pattern: &str) -> SqlResult<Numeric> {
         decimals: 0,
         has_point: false,
     };
-    for node in &picture.nodes {
+    for node in &*picture.nodes {
         if reader.rest.is_empty() {
             break;
         }

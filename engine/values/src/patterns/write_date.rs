@@ -12,7 +12,7 @@ pub(super) const ROMAN_MONTHS: [&str; 12] =
 
 /// A timestamp or an interval, broken down into fields for formatting.
 #[derive(Debug, Clone)]
-pub(crate) struct BrokenDownTime {
+pub(crate) struct BrokenDownTime<'z> {
     /// The astronomical year, where 0 is 1 BC.
     year: i64,
     month: i64,
@@ -23,23 +23,23 @@ pub(crate) struct BrokenDownTime {
     micros: i64,
     /// The date in days since 2000-01-01, or `None` for an interval.
     date: Option<i32>,
-    /// The zone offset in seconds east of UTC, and its abbreviation.
-    zone: Option<(i32, String)>,
+    /// The zone, and the instant in UTC.
+    zone: Option<(&'z TimeZone, i64)>,
 }
 
-impl BrokenDownTime {
+impl<'z> BrokenDownTime<'z> {
     /// Breaks down a timestamp, or a timestamptz in the given zone.
-    pub(crate) fn of_timestamp(us: i64, zone: Option<&TimeZone>) -> BrokenDownTime {
+    pub(crate) fn of_timestamp(us: i64, zone: Option<&'z TimeZone>) -> BrokenDownTime<'z> {
         let local = zone.map_or(us, |zone| zone.to_local(us));
         let date = local.div_euclid(USECS_PER_DAY) as i32;
         let (year, month, day) = date_parts(date);
         let of_day = BrokenDownTime::of_interval(Interval::from_micros(local.rem_euclid(USECS_PER_DAY)));
-        let zone = zone.map(|zone| (zone.offset_at(us), zone.abbreviation_at(us)));
+        let zone = zone.map(|zone| (zone, us));
         BrokenDownTime { year, month: month.into(), day: day.into(), date: Some(date), zone, ..of_day }
     }
 
     /// Breaks down an interval.
-    pub(crate) fn of_interval(interval: Interval) -> BrokenDownTime {
+    pub(crate) fn of_interval(interval: Interval) -> BrokenDownTime<'z> {
         let Interval { months, days, micros } = interval;
         BrokenDownTime {
             year: i64::from(months / 12),
@@ -109,10 +109,10 @@ fn year_of_digits(year: i64, digits: u8) -> FieldValue {
     }
 }
 
-fn shown(field: &Field, at: &BrokenDownTime) -> SqlResult<FieldValue> {
+fn shown(field: &Field, at: &BrokenDownTime<'_>) -> SqlResult<FieldValue> {
     let date = || at.date.ok_or_else(invalid_for_interval);
     // A timestamp without a zone is formatted as if it were UTC.
-    let offset = || date().map(|_| at.zone.as_ref().map_or(0, |(offset, _)| *offset));
+    let offset = || date().map(|_| at.zone.map_or(0, |(zone, us)| zone.offset_at(us)));
     Ok(match field.part {
         DateTimeField::Meridiem { dots } => FieldValue::Word(
             match (at.hour.rem_euclid(24) >= 12, dots) {
@@ -145,9 +145,9 @@ fn shown(field: &Field, at: &BrokenDownTime) -> SqlResult<FieldValue> {
         DateTimeField::Fraction { digits } => {
             FieldValue::Number(at.micros / 10i64.pow(6 - u32::from(digits)), digits.into())
         }
-        DateTimeField::Zone => FieldValue::Text(match &at.zone {
-            Some((_, name)) if field.case == Case::Lower => name.to_lowercase(),
-            Some((_, name)) => name.clone(),
+        DateTimeField::Zone => FieldValue::Text(match at.zone {
+            Some((zone, us)) if field.case == Case::Lower => zone.abbreviation_at(us).to_lowercase(),
+            Some((zone, us)) => zone.abbreviation_at(us),
             None => date().map(|_| String::new())?,
         }),
         DateTimeField::ZoneHour => {
@@ -234,7 +234,7 @@ fn shown(field: &Field, at: &BrokenDownTime) -> SqlResult<FieldValue> {
 }
 
 /// Formats a timestamp or an interval with a template.
-pub(crate) fn write_date(at: &BrokenDownTime, pattern: &str) -> SqlResult<String> {
+pub(crate) fn write_date(at: &BrokenDownTime<'_>, pattern: &str) -> SqlResult<String> {
     let mut out = String::with_capacity(pattern.len() + 8);
     for node in read(pattern).iter() {
         let field = match node {

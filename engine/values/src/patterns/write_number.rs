@@ -133,10 +133,12 @@ pub(crate) fn write_number(figure: &NumberToFormat, pattern: &str) -> SqlResult<
     }
     picture.whole += picture.shifted;
     let mut decimals = picture.decimals;
-    let text = figure.digits(picture.shifted, &mut decimals)?;
+    let mut digits = figure.digits(picture.shifted, &mut decimals)?;
     picture.decimals = decimals;
-    let negative = text.starts_with('-');
-    let mut digits = text.trim_start_matches('-').to_owned();
+    let negative = digits.starts_with('-');
+    if negative {
+        digits.remove(0);
+    }
     let whole = digits.find('.').unwrap_or(digits.len());
     let missing = picture.whole.saturating_sub(whole);
     if whole > picture.whole {
@@ -148,7 +150,7 @@ pub(crate) fn write_number(figure: &NumberToFormat, pattern: &str) -> SqlResult<
 
 fn write_roman(picture: &NumberTemplate, number: &str) -> String {
     let mut out = String::new();
-    for node in &picture.nodes {
+    for node in &*picture.nodes {
         match node {
             Node::Field(Key::Roman(upper)) => {
                 let number = if *upper { number.to_owned() } else { number.to_lowercase() };
@@ -225,12 +227,12 @@ impl<'p> Writer<'p> {
             last,
             end: end.max(0) as usize,
             in_number: false,
-            out: String::new(),
+            out: String::with_capacity(picture.nodes.len() + 2),
         }
     }
 
     fn run(mut self) -> String {
-        for node in &self.picture.nodes {
+        for node in &*self.picture.nodes {
             match node {
                 Node::Field(key) => self.field(*key),
                 Node::Text(c) | Node::Space(c) | Node::Separator(c) => self.out.push(*c),
