@@ -16,6 +16,7 @@ mod parts;
 mod tests;
 mod token;
 mod truncate;
+mod tzdb;
 mod unit;
 mod zone;
 

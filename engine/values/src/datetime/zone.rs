@@ -1,21 +1,22 @@
 //! Time zones: names of the tz database, POSIX specifications and fixed offsets.
 
-use chrono::{DateTime, Offset, TimeZone as _};
-use chrono_tz::{OffsetComponents, OffsetName, TZ_VARIANTS, Tz};
+use std::borrow::Cow;
+use std::cell::RefCell;
 
 use super::abbreviation::{self, AbbreviationDefinition};
-use super::calendar::{civil_from_days, days_from_civil};
-use super::{EPOCH_DAYS, USECS_PER_DAY, is_infinite};
+use super::is_infinite;
+use super::tzdb::Zone;
 use crate::{SqlError, SqlResult, sqlstate};
 
-/// The last year for which `chrono_tz` reliably has offset transitions. Later years are mapped to equivalent
-/// earlier years.
-const LAST_YEAR: i64 = 2089;
+thread_local! {
+    /// The last argument of AT TIME ZONE with its zone. Most statements pass the same one for every row.
+    static LAST_RESOLVED: RefCell<Option<(String, TimeZone)>> = const { RefCell::new(None) };
+}
 
 /// A session's time zone.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TimeZone {
-    name: String,
+    name: Cow<'static, str>,
     rule: Rule,
 }
 
@@ -23,20 +24,39 @@ pub struct TimeZone {
 enum Rule {
     /// A fixed offset, in seconds east of UTC.
     Fixed(i32),
-    Named(Tz),
+    Named(&'static Zone),
     /// The offset that the abbreviation in `name` denotes in this zone.
-    Abbreviated(Tz),
+    Abbreviated(&'static Zone),
 }
 
 impl Default for TimeZone {
     fn default() -> Self {
-        TimeZone::fixed("UTC", 0)
+        TimeZone { name: Cow::Borrowed("UTC"), rule: Rule::Fixed(0) }
     }
 }
 
 impl TimeZone {
     fn fixed(name: &str, offset: i32) -> TimeZone {
-        TimeZone { name: name.to_owned(), rule: Rule::Fixed(offset) }
+        TimeZone { name: Cow::Owned(name.to_owned()), rule: Rule::Fixed(offset) }
+    }
+
+    fn of_zone(zone: &'static Zone) -> TimeZone {
+        let rule =
+            if matches!(zone.name, "UTC" | "Etc/UTC" | "GMT") { Rule::Fixed(0) } else { Rule::Named(zone) };
+        TimeZone { name: Cow::Borrowed(zone.name), rule }
+    }
+
+    /// Returns the zone's data in the tz database, unless its offset is fixed by definition.
+    pub(crate) fn changeable_rules(&self) -> Option<&'static [u8]> {
+        match self.rule {
+            Rule::Fixed(_) => None,
+            Rule::Named(zone)
+                if zone.name.starts_with("Etc/") || self.has_offsets_of(&TimeZone::default()) =>
+            {
+                None
+            }
+            Rule::Named(zone) | Rule::Abbreviated(zone) => Some(zone.data()),
+        }
     }
 
     /// Whether two zones have the same offset at all times, like `UTC` and `Etc/GMT`.
@@ -46,7 +66,7 @@ impl TimeZone {
             Rule::Fixed(offset) => offset == 0,
             Rule::Named(tz) => {
                 matches!(
-                    tz.name().trim_start_matches("Etc/"),
+                    tz.name.trim_start_matches("Etc/"),
                     "UTC" | "UCT" | "Universal" | "Zulu" | "GMT" | "GMT0" | "GMT+0" | "GMT-0" | "Greenwich"
                 )
             }
@@ -78,29 +98,34 @@ impl TimeZone {
     /// Looks up a tz database zone case-insensitively, or parses a POSIX specification such as `UTC+3`, whose offsets count west
     /// of Greenwich.
     pub(super) fn find(name: &str) -> Option<TimeZone> {
-        let exact = name.parse::<Tz>().ok();
-        let known =
-            exact.or_else(|| TZ_VARIANTS.iter().find(|tz| tz.name().eq_ignore_ascii_case(name)).copied());
-        match known {
-            Some(tz) if matches!(tz.name(), "UTC" | "Etc/UTC" | "GMT") => Some(TimeZone::fixed(tz.name(), 0)),
-            Some(tz) => Some(TimeZone { name: tz.name().to_owned(), rule: Rule::Named(tz) }),
+        match Zone::find(name) {
+            Some(zone) => Some(TimeZone::of_zone(zone)),
             None => posix_offset(name).map(|offset| TimeZone::fixed(&name.to_ascii_uppercase(), offset)),
         }
     }
 
     /// Resolves the argument of `AT TIME ZONE`: an abbreviation such as `PST`, or anything that [`TimeZone::find`] accepts.
     pub fn from_name_or_abbreviation(name: &str) -> SqlResult<TimeZone> {
-        let zone = TimeZone::abbreviated(name).or_else(|| TimeZone::find(name));
-        zone.ok_or_else(|| TimeZone::unknown(name))
+        LAST_RESOLVED.with_borrow_mut(|last| {
+            if let Some((_, zone)) = last.as_ref().filter(|(own, _)| own == name) {
+                return Ok(zone.clone());
+            }
+            let zone = TimeZone::abbreviated(name).or_else(|| TimeZone::find(name));
+            let zone = zone.ok_or_else(|| TimeZone::unknown(name))?;
+            // The name of a POSIX specification has no limit.
+            *last = (name.len() <= 64).then(|| (name.to_owned(), zone.clone()));
+            Ok(zone)
+        })
     }
 
     /// Looks up a time zone abbreviation case-insensitively.
     pub(super) fn abbreviated(name: &str) -> Option<TimeZone> {
         Some(match abbreviation::lookup_abbreviation(&name.to_ascii_lowercase())? {
             AbbreviationDefinition::Offset(offset) => TimeZone::fixed(name, offset),
-            AbbreviationDefinition::Of(zone) => {
-                TimeZone { name: name.to_ascii_uppercase(), rule: Rule::Abbreviated(zone.parse().ok()?) }
-            }
+            AbbreviationDefinition::Of(zone) => TimeZone {
+                name: name.to_ascii_uppercase().into(),
+                rule: Rule::Abbreviated(Zone::find(zone)?),
+            },
         })
     }
 
@@ -122,7 +147,7 @@ impl TimeZone {
             text
         };
         let (east, west) = if offset < 0 { ('-', '+') } else { ('+', '-') };
-        TimeZone { name: format!("<{}>{}", spelled(east), spelled(west)), rule: Rule::Fixed(offset) }
+        TimeZone { name: format!("<{}>{}", spelled(east), spelled(west)).into(), rule: Rule::Fixed(offset) }
     }
 
     /// Returns the name as `SHOW timezone` displays it.
@@ -136,24 +161,14 @@ impl TimeZone {
     pub fn offset_at(&self, utc: i64) -> i32 {
         match self.rule {
             Rule::Fixed(offset) => offset,
-            Rule::Named(tz) => {
-                tz.offset_from_utc_datetime(&known_instant(utc).naive_utc()).fix().local_minus_utc()
-            }
-            // Use the offset that was most recently in effect under this abbreviation, searching back one year.
-            Rule::Abbreviated(tz) => {
-                let at = |months: i64| {
-                    let then = utc.saturating_sub(months * 30 * USECS_PER_DAY);
-                    tz.offset_from_utc_datetime(&known_instant(then).naive_utc())
-                };
-                let offset = (0..12).map(at).find(|offset| offset.abbreviation() == self.name);
-                offset.unwrap_or_else(|| at(0)).fix().local_minus_utc()
-            }
+            Rule::Named(zone) => zone.offset_at(utc),
+            Rule::Abbreviated(zone) => zone.abbreviated_offset(&self.name, utc),
         }
     }
 
     /// Iterates over all zones of the tz database.
     pub fn all() -> impl Iterator<Item = TimeZone> {
-        TZ_VARIANTS.iter().map(|tz| TimeZone { name: tz.name().to_owned(), rule: Rule::Named(*tz) })
+        Zone::all().iter().map(|zone| TimeZone { name: Cow::Borrowed(zone.name), rule: Rule::Named(zone) })
     }
 
     /// Iterates over all recognized abbreviations, each as a zone with that name.
@@ -166,9 +181,7 @@ impl TimeZone {
     pub fn is_dst_at(&self, utc: i64) -> bool {
         match self.rule {
             Rule::Fixed(_) => abbreviation::is_dst_abbreviation(&self.name),
-            Rule::Named(tz) | Rule::Abbreviated(tz) => {
-                !tz.offset_from_utc_datetime(&known_instant(utc).naive_utc()).dst_offset().is_zero()
-            }
+            Rule::Named(zone) | Rule::Abbreviated(zone) => zone.is_dst_at(utc),
         }
     }
 
@@ -180,10 +193,8 @@ impl TimeZone {
                 Some(quoted) => quoted.split('>').next().unwrap_or_default().to_owned(),
                 None => self.name.chars().take_while(char::is_ascii_alphabetic).collect(),
             },
-            Rule::Abbreviated(_) => self.name.clone(),
-            Rule::Named(tz) => {
-                tz.offset_from_utc_datetime(&known_instant(utc).naive_utc()).abbreviation().to_owned()
-            }
+            Rule::Abbreviated(_) => self.name().to_owned(),
+            Rule::Named(zone) => zone.abbreviation_at(utc),
         }
     }
 
@@ -222,35 +233,12 @@ impl TimeZone {
             return local;
         }
         let at = |offset: i32| local.saturating_sub(i64::from(offset) * 1_000_000);
-        if let Rule::Abbreviated(tz) = self.rule {
-            let zone = TimeZone { name: String::new(), rule: Rule::Named(tz) };
-            return at(self.offset_at(zone.to_utc(local)));
-        }
-        let after = self.offset_at(local.saturating_add(USECS_PER_DAY));
-        if self.offset_at(at(after)) == after {
-            return at(after);
-        }
-        at(self.offset_at(local.saturating_sub(USECS_PER_DAY)))
+        at(match self.rule {
+            Rule::Fixed(offset) => offset,
+            Rule::Named(zone) => zone.offset_of_local(local),
+            Rule::Abbreviated(zone) => self.offset_at(at(zone.offset_of_local(local))),
+        })
     }
-}
-
-/// Maps an instant to one that has the same UTC offset and lies in the years that `chrono_tz` covers.
-fn known_instant(utc: i64) -> DateTime<chrono::Utc> {
-    let unix = utc.div_euclid(1_000_000).saturating_add(EPOCH_DAYS * 86_400);
-    DateTime::from_timestamp(within_known_years(unix), 0).unwrap_or_default()
-}
-
-/// Maps an instant after `LAST_YEAR` into one of the last 28 known years. The chosen year has the same weekdays and length, so its
-/// DST transitions fall on the same dates.
-fn within_known_years(unix: i64) -> i64 {
-    let year = civil_from_days(unix.div_euclid(86_400)).0;
-    if year <= LAST_YEAR {
-        return unix;
-    }
-    let first = |year: i64| days_from_civil(year, 1, 1);
-    let shape = |year: i64| (first(year).rem_euclid(7), first(year + 1) - first(year));
-    let alike = (LAST_YEAR - 27..=LAST_YEAR).find(|y| shape(*y) == shape(year)).unwrap_or(LAST_YEAR);
-    unix - (first(year) - first(alike)) * 86_400
 }
 
 /// Parses a POSIX specification without DST (`GMT+3`, `<+02>-02`, `-5:30`) into seconds east of UTC.
