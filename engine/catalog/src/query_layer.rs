@@ -23,6 +23,11 @@ pub const FIRST_SYSTEM_VIEW_OID: u32 = 12_000;
 pub trait RowExpr: Any + Debug + Send + Sync {
     /// Evaluates the expression for one row.
     fn value(&self, row: &[Datum]) -> SqlResult<Datum>;
+
+    /// Returns the [versions of the rules](sextant_values::rule_versions) on which the value depends.
+    fn rule_versions(&self) -> Vec<String> {
+        Vec::new()
+    }
 }
 
 /// The result of binding an index expression.

@@ -6,7 +6,8 @@ use sextant_catalog::query_layer::RowExpr;
 use sextant_catalog::{CatalogSnapshot, FIRST_USER_OID, IndexExpr, IndexInfo};
 use sextant_resources::Lazy;
 use sextant_session::SessionContext;
-use sextant_values::{Datum, SqlResult, SqlType, oids};
+use sextant_values::rule_versions::{KnownCall, time_zone_version};
+use sextant_values::{Datum, NoCatalog, SqlResult, SqlType, TypeCatalog, oids};
 
 use crate::{EvalCx, Expr};
 
@@ -36,6 +37,10 @@ impl RowExpr for Expr {
     fn value(&self, row: &[Datum]) -> SqlResult<Datum> {
         Ok(self.eval(row, &EvalCx::detached(&DETACHED_SESSION))?.into_owned())
     }
+
+    fn rule_versions(&self) -> Vec<String> {
+        rule_versions(self, &NoCatalog)
+    }
 }
 
 /// An index expression with the text search objects that it may use, so that vacuum can evaluate it without a catalog.
@@ -50,6 +55,41 @@ impl RowExpr for WithTextSearch {
     fn value(&self, row: &[Datum]) -> SqlResult<Datum> {
         Ok(self.expr.eval(row, &EvalCx::detached(&DETACHED_SESSION).with_view(&self.objects))?.into_owned())
     }
+
+    fn rule_versions(&self) -> Vec<String> {
+        rule_versions(&self.expr, &EvalCx::detached(&DETACHED_SESSION).with_view(&self.objects).name_resolver)
+    }
+}
+
+/// Returns the versions of the rules that a key uses, also in the bodies of its functions.
+fn rule_versions(key: &Expr, catalog: &dyn TypeCatalog) -> Vec<String> {
+    // The catalog may still be loading, so no routine must run.
+    let is_routine = |part: &Expr| matches!(part, Expr::Routine(_));
+    let known = |arg: &Expr| if arg.any_subexpr(&mut |part| is_routine(part)) { None } else { constant(arg) };
+    let mut versions = Vec::new();
+    crate::index_meaning::any_in_key(key, &mut |part| {
+        match part {
+            Expr::Call(call) => {
+                let constants: Vec<Option<Datum>> = call.args.iter().map(known).collect();
+                let (name, types) = (call.function.name, &call.arg_types[..]);
+                versions.extend(KnownCall { name, types, constants: &constants, catalog }.rule_versions());
+            }
+            Expr::Routine(call) => {
+                let clauses = call.callee.routine.set_clauses();
+                let zones = clauses.filter(|(name, _)| name.eq_ignore_ascii_case("timezone"));
+                versions.extend(zones.filter_map(|(_, zone)| time_zone_version(Some(zone))));
+            }
+            // The text may name any zone.
+            Expr::Cast(cast) if cast.source_type.is_string() && cast.target_type.oid == oids::TIMESTAMPTZ => {
+                versions.extend(time_zone_version(None));
+            }
+            _ => {}
+        }
+        false
+    });
+    versions.sort_unstable();
+    versions.dedup();
+    versions
 }
 
 /// Whether a call in `expr` may get a user-defined text search configuration or dictionary.

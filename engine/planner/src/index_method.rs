@@ -90,6 +90,13 @@ fn condition(index: &IndexInfo, method: &dyn IndexMethod, filter: &Expr) -> Opti
         }
         // Keys are hashes of bytes, so they cannot serve a nondeterministic collation, under which different bytes may be equal.
         Expr::Call(call) if call.arg_types.iter().any(|ty| !ty.collation.order.is_deterministic()) => None,
+        // Trigrams are lowercased without regard to the language.
+        Expr::Call(call)
+            if call.function.name == "~~*"
+                && call.arg_types.iter().any(|ty| ty.collation.lowers_by_language()) =>
+        {
+            None
+        }
         Expr::Call(call) => match &call.args[..] {
             [left, right] => operation(index, call.function.name, (left, right), |column, _, operator| {
                 method.supports(column, operator)

@@ -21,7 +21,8 @@
 //! | [`operators`], `like`, `regular`, `patterns`, [`functions`] | built-in operators and functions |
 //! | [`password`], [`crypt`] | role password verifiers, and pgcrypto's password hashing |
 //! | `cipher`, `pgp` | AES and password-based OpenPGP encryption |
-//! | `trigrams` | trigram similarity |
+//! | `case`, `unaccent`, `trigrams` | letter case, the removal of accents, and trigram similarity |
+//! | [`rule_versions`] | the versions of the language and time zone rules on which stored keys depend |
 //! | `error`, [`sqlstate`] | errors reported to clients |
 //!
 //! Invariants: decoding and re-encoding a value preserves it; [`key`] order matches [`compare`] order; overflow always raises an
@@ -30,6 +31,7 @@
 mod array;
 mod binary;
 mod bits;
+mod case;
 pub mod cast;
 mod cipher;
 pub mod collation;
@@ -69,6 +71,7 @@ mod range;
 mod record;
 mod regular;
 pub mod row;
+pub mod rule_versions;
 pub mod sqlstate;
 mod string;
 mod text;
@@ -76,6 +79,7 @@ pub mod textsearch;
 pub mod tid;
 pub mod trigrams;
 pub mod types;
+mod unaccent;
 mod uuid;
 pub mod xid;
 pub mod xml;
@@ -100,7 +104,7 @@ pub use formatting::{
 pub use geometry::Shape;
 pub use json::Jsonb;
 pub use jsonpath::JsonPath;
-pub use like::like;
+pub use like::{ilike, like};
 pub use network::Inet;
 pub use numeric::Numeric;
 pub use range::{Bound, Multirange, Range};

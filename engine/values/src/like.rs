@@ -2,7 +2,8 @@
 
 use std::str::Chars;
 
-use crate::{SqlError, SqlResult, sqlstate};
+use crate::case::CaseRules;
+use crate::{Collation, SqlError, SqlResult, sqlstate};
 
 /// One element of a LIKE pattern.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -17,14 +18,63 @@ enum Part {
 /// Whether `text` matches `pattern`, where `%` matches any string, `_` matches any character, and `escape` makes the next
 /// character literal. The matcher backtracks only to the last `%`, so its time is bounded by the product of the two lengths.
 pub fn like(text: &str, pattern: &str, escape: Option<char>, ignore_case: bool) -> SqlResult<bool> {
-    if !ignore_case {
-        return matches(text, pattern, escape, |a, b| a == b);
+    if ignore_case {
+        return ilike(Collation::NONE, text, pattern, escape);
     }
-    if text.is_ascii() && pattern.is_ascii() && !escape.is_some_and(char::is_alphabetic) {
-        return matches(text, pattern, escape, |a, b| a.eq_ignore_ascii_case(&b));
+    match plain_shape(pattern, escape) {
+        Some((literal, false, false)) => Ok(text == literal),
+        Some((literal, false, true)) => Ok(text.starts_with(literal)),
+        Some((literal, true, false)) => Ok(text.ends_with(literal)),
+        Some((literal, true, true)) => Ok(text.contains(literal)),
+        None => matches(text, pattern, escape, |a, b| a == b),
+    }
+}
+
+/// Like [`like`], but ignores case by the rules of a collation.
+pub fn ilike(collation: Collation, text: &str, pattern: &str, escape: Option<char>) -> SqlResult<bool> {
+    let rules = CaseRules::of(collation);
+    if rules.is_ascii_for(text) && rules.is_ascii_for(pattern) {
+        return match plain_shape(pattern, escape) {
+            Some((literal, true, true)) => Ok(contains_ignoring_case(text.as_bytes(), literal.as_bytes())),
+            _ => matches(text, pattern, escape, |a, b| a.eq_ignore_ascii_case(&b)),
+        };
     }
     sextant_resources::reserve(2 * (text.len() + pattern.len()));
-    matches(&text.to_lowercase(), &pattern.to_lowercase(), escape, |a, b| a == b)
+    if !escape.is_some_and(char::is_alphabetic) {
+        return like(&rules.fold(text), &rules.fold(pattern), escape, false);
+    }
+    // An escape character that is a letter must not be confused with its other case.
+    let (mut rest, mut standard) = (pattern.chars(), String::with_capacity(pattern.len()));
+    while let Some(part) = next_part(&mut rest, escape) {
+        match part {
+            Part::Any => standard.push('%'),
+            Part::One => standard.push('_'),
+            Part::Char(c @ ('%' | '_' | '\\')) => standard.extend(['\\', c]),
+            Part::Char(c) => standard.push(c),
+            Part::Dangling => standard.push('\\'),
+        }
+    }
+    like(&rules.fold(text), &rules.fold(&standard), Some('\\'), false)
+}
+
+/// If a pattern is literal text with at most a `%` at each end, returns that text and whether each `%` is there.
+#[inline]
+fn plain_shape(pattern: &str, escape: Option<char>) -> Option<(&str, bool, bool)> {
+    if escape.is_some_and(|escape| escape != '\\') {
+        return None;
+    }
+    let rest = pattern.strip_prefix('%').unwrap_or(pattern);
+    let literal = rest.strip_suffix('%').unwrap_or(rest);
+    let is_plain = !literal.bytes().any(|byte| matches!(byte, b'%' | b'_' | b'\\'));
+    is_plain.then_some((literal, rest.len() < pattern.len(), literal.len() < rest.len()))
+}
+
+fn contains_ignoring_case(text: &[u8], literal: &[u8]) -> bool {
+    let Some(first) = literal.first() else { return true };
+    memchr::memchr2_iter(first.to_ascii_lowercase(), first.to_ascii_uppercase(), text).any(|at| {
+        sextant_resources::checkpoint_after(literal.len());
+        text.get(at..at + literal.len()).is_some_and(|part| part.eq_ignore_ascii_case(literal))
+    })
 }
 
 fn matches(

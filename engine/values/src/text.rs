@@ -218,7 +218,7 @@ pub(crate) fn lowercase_letters(text: &str) -> String {
     if text.is_ascii() {
         return text.to_ascii_lowercase();
     }
-    text.chars().filter_map(|letter| letter.to_lowercase().next()).collect()
+    text.chars().map(crate::case::lower_letter).collect()
 }
 
 /// Formats a float from its digits in scientific notation. As in PostgreSQL 12 and later, values from 1e-4 up to 10^`plain_digits`

@@ -342,7 +342,7 @@ impl Catalog {
             valid,
             ready: true,
             inputs: index::inputs(&new.columns, new.predicate.as_deref()),
-            version: collation::collation_version_for(&new.columns),
+            version: crate::objects::index_version::current(&new.columns, new.predicate.as_deref()),
             columns: new.columns,
             include: new.include,
             predicate: new.predicate,

@@ -213,6 +213,7 @@ fn build(loader: &Loader<'_>, pg_class: PageId, view: &mut CatalogSnapshot) -> S
         loader.apply(view, Change::ObjectRow(key, Some(row.row.into())));
     }
     let order = view.database_locale(view.database).sort_order()?;
+    view.has_icu_provider = view.database_locale(view.database).provider == 'i';
     if !order.is_byte_order() {
         view.default_collation = Collation { oid: DEFAULT_COLLATION, order };
     }

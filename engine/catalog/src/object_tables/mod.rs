@@ -147,7 +147,7 @@ pub(crate) static TABLE_STATISTICS: SystemTable = SystemTable {
     indexes: &[index(9104, "pg_table_statistic_relid_index", &["starelid"])],
 };
 
-/// The collation version with which an index was built, and the explicit collation of each of its columns as a JSON list.
+/// The versions of the rules with which an index was built, and the explicit collation of each of its columns as a JSON list.
 pub(crate) static INDEX_COLLATIONS: SystemTable = SystemTable {
     oid: 9105,
     name: "pg_index_collation",

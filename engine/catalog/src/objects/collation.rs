@@ -5,7 +5,7 @@
 
 use sextant_pages::space;
 use sextant_tables::txn::{Transaction, TxnError};
-use sextant_values::collation::{ICU_VERSION, known};
+use sextant_values::collation::known;
 use sextant_values::{Collation, Datum, SqlError, SqlResult, SqlType, TextOrder, oids, sqlstate};
 
 use super::comment::ObjectAddress;
@@ -172,6 +172,16 @@ impl CatalogSnapshot {
         self.default_collation
     }
 
+    /// Returns the collation that gives a function the case rules of `collation`. For the default collation they depend on the
+    /// database's locale and its provider.
+    pub fn case_collation(&self, collation: Collation) -> Collation {
+        match self.default_collation {
+            default if !collation.is_default() || default.order.is_byte_order() => collation,
+            default if self.has_icu_provider => Collation { oid: known::FIRST_ICU, ..default },
+            default => default,
+        }
+    }
+
     /// Applies the stored collation OID `kept` to a type. 0 means the default collation.
     pub fn apply_collation(&self, ty: SqlType, kept: u32) -> SqlResult<SqlType> {
         // The `name` type sorts by bytes in every database.
@@ -219,7 +229,7 @@ impl CatalogSnapshot {
     }
 }
 
-/// Returns the row that records an index's collations, or `None` if the index needs none.
+/// Returns the row that records an index's collations and the versions of its rules, or `None` if the index needs none.
 pub(crate) fn index_collations_row(index: &IndexInfo) -> Option<CatalogRow> {
     let own = |part: &IndexColumn| part.recollated.then_some(part.ty.collation.oid);
     let collations: Vec<Option<u32>> = index.columns.iter().map(own).collect();
@@ -234,15 +244,9 @@ pub(crate) fn index_collations_row(index: &IndexInfo) -> Option<CatalogRow> {
     Some((&INDEX_COLLATIONS, row))
 }
 
-/// Returns the collation version in a row of [`index_collations_row`], and each column's explicit collation OID.
+/// Returns the versions in a row of [`index_collations_row`], and each column's explicit collation OID.
 pub(crate) fn index_collations_from_row(row: &SystemRow<'_>) -> (Option<String>, Vec<Option<u32>>) {
     (row.optional_text("indcollversion"), serde_json::from_str(&row.text("indcollation")).unwrap_or_default())
-}
-
-/// Returns the collation version for new keys of these columns, or `None` if they all sort by bytes.
-pub(crate) fn collation_version_for(columns: &[IndexColumn]) -> Option<String> {
-    let is_by_bytes = |part: &IndexColumn| part.ty.text_order().is_byte_order();
-    (!columns.iter().all(is_by_bytes)).then(|| ICU_VERSION.to_owned())
 }
 
 /// Whether a catalog row can be understood only by builds that support ICU collations.

@@ -9,14 +9,13 @@ use sextant_pages::btree::Tree;
 use sextant_redo::PageId;
 use sextant_tables::table::method::IndexMethod;
 use sextant_tables::table::{Index, IndexKey, KeyExtractor};
-use sextant_values::collation::ICU_VERSION;
 use sextant_values::inverted::GinOperatorClass;
 use sextant_values::key::KeyOrder;
 use sextant_values::{Collation, Datum, SqlResult, SqlType, key};
 
 use super::access_method::{AccessMethod, IndexEntryKind};
 use super::exclusion::Exclusion;
-use super::{collation, index_method};
+use super::{index_method, index_version};
 use crate::model::{CatalogSnapshot, ColumnInfo, ConstraintTiming, TableInfo};
 use crate::{IndexClauses, IndexExpr, quote_if_needed};
 
@@ -83,7 +82,8 @@ pub struct IndexInfo {
     pub inputs: Vec<usize>,
     /// The storage that holds the index entries.
     pub store: Index,
-    /// The collation version that the index was built with, or `None` if its text sorts by bytes.
+    /// The versions of the collations and of the other rules that the index was built with, separated by spaces. It is `None` if the
+    /// keys depend on none.
     pub version: Option<String>,
 }
 
@@ -172,17 +172,10 @@ impl IndexInfo {
         Ok(has_null.map(|has_null| has_null && !self.nulls_equal))
     }
 
-    /// Whether queries can look up rows by key in this index. An index built with another collation version is unusable, because
-    /// its entries sort differently.
+    /// Whether queries can look up rows by key in this index.
     #[must_use]
     pub fn supports_key_lookup(&self) -> bool {
-        self.valid && self.entries == IndexEntryKind::Ordered && !self.has_collation_version_mismatch()
-    }
-
-    /// Whether the index was built with a collation version other than this build's.
-    #[must_use]
-    pub fn has_collation_version_mismatch(&self) -> bool {
-        self.version.as_deref().is_some_and(|version| version != ICU_VERSION)
+        self.valid && self.entries == IndexEntryKind::Ordered && !self.is_outdated()
     }
 
     /// Whether two versions of a row agree in all columns that the index reads.
@@ -308,11 +301,11 @@ impl IndexInfo {
         let predicate = self.predicate.as_ref();
         let kind = (self.entries, method, self.unique, self.nulls_equal);
         let store = store(self.oid, root, kind, &self.columns, predicate, columns);
-        // A new tree is built with the current collation version.
+        // A new tree is built with the current rules.
         let version = if root == self.store.tree.root {
             self.version.clone()
         } else {
-            collation::collation_version_for(&self.columns)
+            index_version::current(&self.columns, predicate.map(|expr| &**expr))
         };
         Arc::new(IndexInfo { store, version, ..self.clone() })
     }

@@ -42,6 +42,8 @@ pub struct IndexExpr {
     used_columns: Vec<UsedColumn>,
     /// The text search objects that `expr` holds, if it may use a user-defined one.
     text_search: Option<Arc<UserTextSearch>>,
+    /// See [`RowExpr::rule_versions`].
+    pub(super) rule_versions: Vec<String>,
 }
 
 impl IndexExpr {
@@ -82,6 +84,7 @@ impl IndexExpr {
             named_types,
             used_columns,
             text_search: holds_text_search.then(|| view.text_search.clone()),
+            rule_versions: expr.rule_versions(),
             text: text.to_owned(),
             expr: Ok(expr),
             ty,
@@ -111,6 +114,7 @@ impl IndexExpr {
             named_types: Vec::new(),
             used_columns: Vec::new(),
             text_search: None,
+            rule_versions: Vec::new(),
         }
     }
 

@@ -158,9 +158,7 @@ impl IndexInfo {
     /// Returns the index method, if queries can use the index through it.
     #[must_use]
     pub fn usable_method(&self) -> Option<&dyn IndexMethod> {
-        self.store
-            .method()
-            .filter(|_| self.valid && (self.is_inverted() || !self.has_collation_version_mismatch()))
+        self.store.method().filter(|_| self.valid && !self.is_outdated())
     }
 
     /// Whether an earlier build created the index without entries, which REINDEX would now add.

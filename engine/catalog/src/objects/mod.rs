@@ -24,6 +24,7 @@ pub(crate) mod index;
 pub(crate) mod index_clauses;
 pub(crate) mod index_expr;
 pub(crate) mod index_method;
+pub(crate) mod index_version;
 pub(crate) mod joint_statistics;
 pub(crate) mod large_objects;
 mod nested_fields;

@@ -97,6 +97,8 @@ pub struct CatalogSnapshot {
     pub(crate) databases: Arc<Databases>,
     /// The database's default collation, which never changes.
     pub(crate) default_collation: Collation,
+    /// Whether the database's locale provider is ICU.
+    pub(crate) has_icu_provider: bool,
     /// The definitions that could not be loaded.
     pub(crate) load_failures: Arc<LoadFailures>,
     pub(crate) dependencies: DependencyIndex,
@@ -277,6 +279,7 @@ impl CatalogSnapshot {
             object_rows: self.object_rows_of_table(&COLLATIONS).union(self.rows_of_installable_extensions()),
             text_search: self.text_search.clone(),
             default_collation: self.default_collation,
+            has_icu_provider: self.has_icu_provider,
             query_layer: self.query_layer,
             system: self.system.clone(),
             ..CatalogSnapshot::default()

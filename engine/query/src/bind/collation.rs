@@ -272,7 +272,12 @@ impl Binder<'_> {
         if SUBSTRING_SEARCH_FUNCTIONS.contains(&function) {
             reject_nondeterministic(collated.collation, "substring searches")?;
         }
-        Ok(collated.collation)
+        let maps_case = matches!(function, "upper" | "lower" | "initcap");
+        Ok(if maps_case {
+            self.catalog_snapshot.case_collation(collated.collation)
+        } else {
+            collated.collation
+        })
     }
 
     /// Rejects pattern matching with a nondeterministic collation and, except for LIKE, with an indeterminate one. Returns the
@@ -292,6 +297,9 @@ impl Binder<'_> {
             };
         }
         reject_nondeterministic(collation, what)?;
+        if operator == "~~*" {
+            return Ok(self.catalog_snapshot.case_collation(collation));
+        }
         let has_classes = !operator.starts_with("~~") && collation.has_ascii_classes();
         Ok(if has_classes { collation } else { Collation::NONE })
     }

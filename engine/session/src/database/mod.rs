@@ -165,7 +165,7 @@ impl OpenDatabase {
     async fn clean_up(self: &Arc<OpenDatabase>) -> SqlResult<()> {
         self.recover_prepared()?;
         (self.on_open)(self).await?;
-        self.warn_about_stale_collations();
+        self.warn_about_outdated_indexes();
         self.log_broken_definitions();
         for subscription in self.subscriptions(&self.catalog.view(None)).filter(|one| one.is_enabled) {
             self.changes.log.workers.request(self.subscription_key(subscription.oid));
@@ -208,20 +208,22 @@ impl OpenDatabase {
         }
     }
 
-    /// Logs a warning for each index that is unusable because it was built with another collation version.
-    fn warn_about_stale_collations(&self) {
+    /// Logs a warning for each index that is unusable because it was built with other rules.
+    fn warn_about_outdated_indexes(&self) {
         let view = self.catalog.view(None);
         let database = self.name().unwrap_or_default();
         for relation in view.relations() {
             if let Relation::Index(index) = relation
-                && index.has_collation_version_mismatch()
+                && index.is_outdated()
             {
                 let version = index.version.as_deref().unwrap_or_default();
+                let needed = index.missing_rule_versions().collect::<Vec<_>>().join(" ");
                 tracing::warn!(
                     index = index.name,
                     database = &*database,
                     version,
-                    "index was built with a different collation version and is not used until REINDEX"
+                    needed,
+                    "index was built with a different collation version or other rules and is not used until REINDEX"
                 );
             }
         }

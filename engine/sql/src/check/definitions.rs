@@ -164,6 +164,7 @@ impl Checker<'_> {
                 ..Finding::default()
             });
         }
+        self.findings.extend(super::indexes::outdated(table));
         let view = self.view.clone();
         // Report a valid partitioned index for which a partition has no matching index. Release 0.2.0 left
         // such indexes after CREATE INDEX ON ONLY.

@@ -16,6 +16,27 @@ use super::rows::{CheckedTable, Row, ctid, violation};
 use super::{Finding, describe};
 use crate::prepare::lock_tables;
 
+/// Reports the indexes of a table that were built with other rules.
+pub(super) fn outdated(table: &TableInfo) -> Vec<Finding> {
+    let finding = |index: &IndexInfo| {
+        let name = format!("{}.{}", quote_if_needed(&table.schema), quote_if_needed(&index.name));
+        let needed = index.missing_rule_versions().collect::<Vec<_>>().join(", ");
+        let has_constraint = index.unique || index.exclusion.is_some();
+        let risk = if has_constraint { " Its constraint may miss conflicts with older rows." } else { "" };
+        Finding {
+            kind: "outdated_index",
+            object: format!("index {name}"),
+            problem: format!(
+                "was built with other rules than this version's ({needed}). Queries are correct, but do not use it.{risk}"
+            ),
+            repair: format!("REINDEX INDEX {name};"),
+            ..Finding::default()
+        }
+    };
+    let stored = table.indexes.iter().filter(|index| index.valid && table.partitioning.is_none());
+    stored.filter(|index| index.is_outdated()).map(|index| finding(index)).collect()
+}
+
 pub(super) async fn check(
     of: &CheckedTable,
     row: Row<'_>,
@@ -23,9 +44,7 @@ pub(super) async fn check(
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
     let table = &of.table;
-    let is_checked = |index: &IndexInfo| {
-        index.valid && !index.has_collation_version_mismatch() && has_repeatable_keys(index)
-    };
+    let is_checked = |index: &IndexInfo| index.valid && !index.is_outdated() && has_repeatable_keys(index);
     for index in table.indexes.iter().filter(|index| is_checked(index)) {
         let name = || format!("{}.{}", quote_if_needed(&table.schema), quote_if_needed(&index.name));
         let mut key = Vec::new();

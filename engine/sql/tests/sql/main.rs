@@ -41,6 +41,7 @@ mod levels;
 mod loads;
 mod old_definitions;
 mod online_rewrite;
+mod outdated_indexes;
 mod partitions;
 mod paths;
 mod plan_costs;

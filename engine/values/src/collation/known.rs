@@ -11,10 +11,10 @@ use crate::SqlResult;
 const LOCALES: &str = include_str!("locales.txt");
 
 /// The first OID of collations named like `de-x-icu`, which are numbered by position in `LOCALES`.
-const FIRST_ICU: u32 = 14_000;
+pub const FIRST_ICU: u32 = 14_000;
 /// The first OID of collations named like `de_DE` and `de_DE.utf8`. Each locale with a language and a country
 /// has two.
-const FIRST_OF_COUNTRIES: u32 = 15_000;
+pub(super) const FIRST_OF_COUNTRIES: u32 = 15_000;
 
 /// A built-in collation.
 #[derive(Debug, Clone, PartialEq, Eq)]

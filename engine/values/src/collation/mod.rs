@@ -15,6 +15,8 @@ mod order;
 
 pub use order::{ICU_VERSION, TextOrder};
 
+use crate::case::CaseLanguage;
+
 /// The OID of the "default" collation, which means the database's collation.
 pub const DEFAULT_COLLATION: u32 = 100;
 /// The OID of the "C" collation.
@@ -43,7 +45,18 @@ impl Collation {
         matches!(self.oid, 0 | DEFAULT_COLLATION)
     }
 
-    /// Whether this is `C`, `POSIX` or `ucs_basic`, whose character classes contain only ASCII.
+    /// Whether the lower case of a text depends on the collation's language, as that of `I` does in Turkish.
+    #[must_use]
+    pub fn lowers_by_language(self) -> bool {
+        matches!(self.order.case_language(), Some(CaseLanguage::Turkic | CaseLanguage::Lithuanian))
+    }
+
+    /// Whether this is the default collation or one named like `de_DE`, which the C library provides in PostgreSQL.
+    pub(crate) fn has_libc_name(self) -> bool {
+        self.is_default() || (known::FIRST_OF_COUNTRIES..crate::types::FIRST_USER_OID).contains(&self.oid)
+    }
+
+    /// Whether this is `C`, `POSIX` or `ucs_basic`, whose character classes and case rules know only ASCII.
     #[must_use]
     pub fn has_ascii_classes(self) -> bool {
         (C_COLLATION..=C_COLLATION + 2).contains(&self.oid)

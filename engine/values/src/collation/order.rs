@@ -9,6 +9,7 @@ use parking_lot::Mutex;
 use sextant_resources::Lazy;
 
 use super::locale;
+use crate::case::CaseLanguage;
 use crate::key::encode_bytes;
 use crate::text::char_byte;
 use crate::{SqlError, SqlResult, sqlstate};
@@ -29,6 +30,7 @@ struct Rules {
     collator: CollatorBorrowed<'static>,
     /// Whether strings that the rules consider equal are further ordered by their bytes.
     deterministic: bool,
+    case_language: Option<CaseLanguage>,
 }
 
 /// The loaded rules, indexed by `TextOrder` number minus one. Entries are never removed, because types refer to them by number.
@@ -62,7 +64,7 @@ impl TextOrder {
                 .hint("Restart the engine to unload collations that are no longer used."));
         };
         // No other thread can fill the slot while `LOADED_ORDERS` is locked.
-        slot.get_or_init(|| Rules { collator, deterministic });
+        slot.get_or_init(|| Rules { collator, deterministic, case_language: CaseLanguage::of_locale(name) });
         let order = TextOrder(place as u16 + 1);
         made.insert(key, order);
         Ok(order)
@@ -92,6 +94,11 @@ impl TextOrder {
     #[must_use]
     pub fn is_deterministic(self) -> bool {
         self.rules().is_none_or(|rules| rules.deterministic)
+    }
+
+    /// Returns the language of the order, if it has case rules of its own.
+    pub(crate) fn case_language(self) -> Option<CaseLanguage> {
+        self.rules()?.case_language
     }
 
     /// Whether both sort orders consider the same pairs of strings equal.

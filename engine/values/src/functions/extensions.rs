@@ -5,12 +5,11 @@ use hmac::{Hmac, KeyInit, Mac};
 use md5::Md5;
 use sha1::Sha1;
 use sha2::{Digest, Sha224, Sha256, Sha384, Sha512};
-use unicode_normalization::UnicodeNormalization;
-use unicode_normalization::char::is_combining_mark;
 
 use super::args::{bytes, int, text};
 use super::{Function, ScalarBody, armor, ciphers, citext, hstore};
 use crate::trigrams::{self, similarity, word_similarity};
+use crate::unaccent::unaccented;
 use crate::{Array, Datum, SqlError, SqlResult, SqlType, function, sqlstate};
 
 /// The OID of the `unaccent` dictionary.
@@ -84,66 +83,6 @@ fn in_space(a: &[Datum]) -> Vec<u8> {
 /// Returns one of the RFC 4122 namespace UUIDs, which differ only in the byte `n`.
 const fn space(n: u8) -> Datum {
     Datum::Uuid([0x6b, 0xa7, 0xb8, n, 0x9d, 0xad, 0x11, 0xd1, 0x80, 0xb4, 0, 0xc0, 0x4f, 0xd4, 0x30, 0xc8])
-}
-
-/// Replacements for the letters and symbols that unaccent() does not handle by Unicode decomposition.
-const UNACCENT_RULES: &[(char, &str)] = &[
-    ('ß', "ss"),
-    ('ẞ', "SS"),
-    ('æ', "ae"),
-    ('Æ', "AE"),
-    ('œ', "oe"),
-    ('Œ', "OE"),
-    ('ø', "o"),
-    ('Ø', "O"),
-    ('ł', "l"),
-    ('Ł', "L"),
-    ('đ', "d"),
-    ('Đ', "D"),
-    ('ð', "d"),
-    ('Ð', "D"),
-    ('þ', "th"),
-    ('Þ', "TH"),
-    ('ħ', "h"),
-    ('Ħ', "H"),
-    ('ı', "i"),
-    ('ŋ', "n"),
-    ('Ŋ', "N"),
-    ('ŧ', "t"),
-    ('Ŧ', "T"),
-    ('ё', "е"),
-    ('Ё', "Е"),
-    ('‘', "'"),
-    ('’', "'"),
-    ('“', "\""),
-    ('”', "\""),
-    ('«', "<<"),
-    ('»', ">>"),
-    ('–', "-"),
-    ('—', "-"),
-    ('⁄', "/"),
-];
-
-pub(crate) fn unaccented(text: &str) -> String {
-    let mut out = String::with_capacity(text.len());
-    for c in text.chars() {
-        if let Some((_, plain)) = UNACCENT_RULES.iter().find(|(known, _)| *known == c) {
-            out.push_str(plain);
-            continue;
-        }
-        let mut parts = std::iter::once(c).nfkd();
-        // Strip marks only from Latin and Greek letters. In other scripts, marks form distinct letters.
-        let is_plain = |first: char| first.is_ascii() || ('\u{370}'..'\u{400}').contains(&first);
-        match parts.next() {
-            Some(first) if first != c && is_plain(first) => {
-                let rest = parts.filter(|part| !is_combining_mark(*part));
-                out.push(first);
-                out.extend(rest.map(|part| if part == '⁄' { '/' } else { part }));
-            }
-            _ => out.push(c),
-        }
-    }
-    out
 }
 
 /// Computes the Levenshtein distance, with optional costs for insertion, deletion and substitution.

@@ -50,7 +50,6 @@ use std::sync::Arc;
 use crate::{Datum, FormatContext, RowShape, SqlResult, SqlType};
 
 pub use arrays::{ARRAY, SLICE, SUBSCRIPT};
-pub(crate) use extensions::unaccented;
 pub use extensions::{UNACCENT_DICTIONARY, is_extension_function};
 
 /// The volatility category of a function (`pg_proc.provolatile`).

@@ -46,23 +46,6 @@ fn byte_of(text: &str, position: i64) -> Option<usize> {
     ends.into_iter().nth(n)
 }
 
-/// Iterates over all matches from byte offset `start`. After an empty match, the search resumes one character later.
-fn all<'t>(
-    regex: &'t Regex,
-    text: &'t str,
-    start: Option<usize>,
-) -> impl Iterator<Item = SqlResult<RegexMatch<'t>>> {
-    let mut next = start;
-    std::iter::from_fn(move || {
-        let found = regex.find(text, next.take()?).transpose()?;
-        next = found.as_ref().ok().map(RegexMatch::whole).and_then(|whole| match whole.is_empty() {
-            false => Some(whole.end),
-            true => text[whole.end..].chars().next().map(|c| whole.end + c.len_utf8()),
-        });
-        Some(found)
-    })
-}
-
 /// Returns the capture groups as a text array, or the whole match if the pattern has no groups.
 fn groups(found: &RegexMatch<'_>) -> Datum {
     let part = |n: usize| found.group_text(n).map_or(Datum::Null, Datum::text);
@@ -99,7 +82,8 @@ fn pieces(mut rest: &str) -> SmallVec<[Piece<'_>; 8]> {
 fn replace(a: &[Datum], flags: Flags, start: i64, nth: i64) -> SqlResult<Datum> {
     let (of, regex, pieces) = (text(&a[0]), compile(text(&a[1]), flags)?, pieces(text(&a[2])));
     let (mut out, mut copied) = (String::with_capacity(of.len()), 0);
-    for (n, found) in all(&regex, of, byte_of(of, start)).enumerate() {
+    let needs_groups = pieces.iter().any(|piece| matches!(piece, Piece::Group(1..)));
+    for (n, found) in regex.matches(of, byte_of(of, start), needs_groups).enumerate() {
         let found = found?;
         if nth != 0 && (n as i64) < nth - 1 {
             continue;
@@ -150,7 +134,7 @@ pub(super) fn split(cx: &CallContext<'_>, a: &[Datum], name: &str) -> SqlResult<
     let (of, regex) = (text(&a[0]), compile(text(&a[1]), flags_without_global(cx, a, 2, name)?)?);
     let (mut parts, mut from) = (Vec::new(), 0);
     let mut previous = 0;
-    for found in all(&regex, of, Some(0)) {
+    for found in regex.matches(of, Some(0), false) {
         let whole = found?.whole();
         if whole.start == of.len() || whole.end <= previous {
             continue;
@@ -164,7 +148,7 @@ pub(super) fn split(cx: &CallContext<'_>, a: &[Datum], name: &str) -> SqlResult<
 
 /// Returns the `nth` match at or after character position `start`.
 fn nth_match<'t>(regex: &'t Regex, of: &'t str, start: i64, nth: i64) -> SqlResult<Option<RegexMatch<'t>>> {
-    let mut all = all(regex, of, byte_of(of, start)).zip(1..);
+    let mut all = regex.matches(of, byte_of(of, start), true).zip(1..);
     all.find(|(found, n)| found.is_err() || *n == nth).map(|(found, _)| found).transpose()
 }
 
@@ -205,9 +189,8 @@ fn substr(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
 fn count(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let start = parameter(a, 2, "start", 1, 1)?;
     let regex = compile(text(&a[1]), flags_without_global(cx, a, 3, "regexp_count")?)?;
-    int4_from_usize(
-        all(&regex, text(&a[0]), byte_of(text(&a[0]), start)).try_fold(0, |n, found| found.map(|_| n + 1))?,
-    )
+    let mut all = regex.matches(text(&a[0]), byte_of(text(&a[0]), start), false);
+    int4_from_usize(all.try_fold(0, |n, found| found.map(|_| n + 1))?)
 }
 
 pub(super) fn first_match(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
@@ -272,7 +255,7 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
 pub(super) fn regexp_matches_rows(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Rows> {
     let flags = flags(cx, a, 2)?;
     let (regex, of) = (compile(text(&a[1]), flags)?, text(&a[0]));
-    let found = all(&regex, of, Some(0)).take(if flags.global { usize::MAX } else { 1 });
+    let found = regex.matches(of, Some(0), true).take(if flags.global { usize::MAX } else { 1 });
     let rows: Vec<_> = found.map(|found| Ok(vec![groups(&found?)])).collect();
     Ok(Box::new(rows.into_iter()))
 }

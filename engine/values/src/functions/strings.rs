@@ -4,6 +4,7 @@ use smallvec::SmallVec;
 
 use super::args::{int, int4_from_usize, text};
 use super::{CallContext, Function, ScalarBody};
+use crate::case::CaseRules;
 use crate::text::{characters, output};
 use crate::{Datum, SqlError, SqlResult, Text, function, sqlstate, trim_blanks};
 
@@ -20,13 +21,23 @@ fn split_after(s: &str, count: usize) -> (&str, &str) {
 }
 
 /// Changes the case of a string, without an intermediate copy if it is ASCII.
-fn with_case(s: &str, ascii: fn(&mut str), unicode: fn(&str) -> String) -> Datum {
-    if !s.is_ascii() {
-        return Datum::text(unicode(s));
+fn with_case(
+    rules: CaseRules,
+    s: &str,
+    ascii: fn(&mut str),
+    unicode: fn(CaseRules, &str) -> String,
+) -> Datum {
+    if !rules.is_ascii_for(s) {
+        return Datum::text(unicode(rules, s));
     }
     let mut changed = Text::from(s);
     ascii(changed.make_mut());
     Datum::text(changed)
+}
+
+#[inline]
+fn case_rules(cx: &CallContext<'_>) -> CaseRules {
+    cx.types.first().map_or(CaseRules::Letters, |ty| CaseRules::of(ty.collation))
 }
 
 fn trimmed(s: &str, set: &str, start: bool, end: bool) -> Datum {
@@ -151,22 +162,6 @@ fn pad(s: &str, len: i64, fill: &str, at_left: bool) -> SqlResult<Datum> {
 fn shown(cx: &CallContext<'_>, a: &[Datum], n: usize) -> SmallVec<[Text; 8]> {
     let there = a.iter().zip(cx.types).skip(n).filter(|(value, _)| !value.is_null());
     there.map(|(value, ty)| output(value, *ty, cx)).collect()
-}
-
-fn initcap(s: &str) -> String {
-    let mut out = String::with_capacity(s.len());
-    let mut inside = false;
-    for c in s.chars() {
-        if c.is_ascii() {
-            out.push(if inside { c.to_ascii_lowercase() } else { c.to_ascii_uppercase() });
-        } else if inside {
-            out.extend(c.to_lowercase());
-        } else {
-            out.extend(c.to_uppercase());
-        }
-        inside = c.is_alphanumeric();
-    }
-    out
 }
 
 /// Replaces each character of `from` with the character at the same position in `to`, or deletes it if `to` is shorter.
@@ -297,13 +292,13 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
         _ => int4_from_usize(0),
     }),
     function!("bit_length", [TEXT] -> INT4, |_, a| int4_from_usize(8 * text(&a[0]).len())),
-    function!("lower", [TEXT] -> TEXT, |_, a| {
-        Ok(with_case(text(&a[0]), str::make_ascii_lowercase, str::to_lowercase))
+    function!("lower", [TEXT] -> TEXT, |cx, a| {
+        Ok(with_case(case_rules(cx), text(&a[0]), str::make_ascii_lowercase, CaseRules::lower))
     }),
-    function!("upper", [TEXT] -> TEXT, |_, a| {
-        Ok(with_case(text(&a[0]), str::make_ascii_uppercase, str::to_uppercase))
+    function!("upper", [TEXT] -> TEXT, |cx, a| {
+        Ok(with_case(case_rules(cx), text(&a[0]), str::make_ascii_uppercase, CaseRules::upper))
     }),
-    function!("initcap", [TEXT] -> TEXT, |_, a| Ok(Datum::text(initcap(text(&a[0]))))),
+    function!("initcap", [TEXT] -> TEXT, |cx, a| Ok(Datum::text(case_rules(cx).initcap(text(&a[0]))))),
     function!("btrim", [TEXT] -> TEXT, |_, a| Ok(trimmed(text(&a[0]), " ", true, true))),
     function!("btrim", [TEXT, TEXT] -> TEXT, |_, a| Ok(trimmed(text(&a[0]), text(&a[1]), true, true))),
     function!("ltrim", [TEXT] -> TEXT, |_, a| Ok(trimmed(text(&a[0]), " ", true, false))),

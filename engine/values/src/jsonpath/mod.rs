@@ -38,8 +38,21 @@ pub struct JsonPath {
 impl JsonPath {
     /// Whether the path calls `.datetime()`, whose results may depend on the time zone.
     pub fn uses_datetime(&self) -> bool {
+        let is_datetime = |accessor: &Accessor| matches!(accessor, Accessor::Datetime(_));
+        self.any(|expr| matches!(expr, Expr::Path(_, accessors) if accessors.iter().any(is_datetime)))
+    }
+
+    /// Whether the path uses `like_regex`.
+    pub(crate) fn has_regex(&self) -> bool {
+        self.any(|expr| matches!(expr, Expr::LikeRegex(..)))
+    }
+
+    fn any(&self, test: impl Fn(&Expr) -> bool) -> bool {
         let mut pending = vec![&self.root];
         while let Some(expr) = pending.pop() {
+            if test(expr) {
+                return true;
+            }
             match expr {
                 Expr::Root | Expr::Current | Expr::Last | Expr::Variable(_) | Expr::Literal(_) => {}
                 Expr::Sign(_, one)
@@ -55,7 +68,6 @@ impl JsonPath {
                     pending.push(start);
                     for accessor in accessors {
                         match accessor {
-                            Accessor::Datetime(_) => return true,
                             Accessor::Filter(condition) => pending.push(condition),
                             Accessor::Elements(ranges) => {
                                 pending.extend(ranges.iter().flat_map(|(from, to)| to.iter().chain([from])))

@@ -1,16 +1,35 @@
-//! Regular expressions: their flags, and a per-thread cache of compiled patterns.
+//! Regular expressions with PostgreSQL's rules for matches and capture groups (its manual, 9.7.3.5).
+//!
+//! The regex crates cannot serve here: their groups take the first alternative that matches, and their automata have no lookaround.
+//!
+//! | module | purpose |
+//! | --- | --- |
+//! | `parse`, `tree`, `classes` | the syntax of patterns |
+//! | `similar` | the translation of SIMILAR TO patterns |
+//! | `nfa`, `dfa` | automata that find where a part of a pattern can start or end, in linear time |
+//! | `search` | finds the whole match |
+//! | `plan`, `capture` | divide a match among the groups, and check back references |
+//!
+//! This file has the flags, and a per-thread cache of compiled patterns.
 
+mod capture;
 mod classes;
-mod machine;
+mod dfa;
+mod nfa;
+mod parse;
+mod plan;
+mod positions;
+mod search;
 mod similar;
-mod translate;
+mod tree;
 
 use std::cell::RefCell;
 use std::sync::Arc;
 
-pub(crate) use machine::{Regex, RegexMatch};
+pub(crate) use search::{Regex, RegexMatch};
 pub(crate) use similar::similar_to_regex;
 
+use crate::case::{lower_letter, upper_letter};
 use crate::{Collation, SqlError, SqlResult, sqlstate};
 
 /// The number of compiled patterns cached per thread, the same as in a PostgreSQL session.
@@ -31,7 +50,7 @@ pub(crate) struct Flags {
     lines: bool,
     /// Flag `g`: find all matches.
     pub(crate) global: bool,
-    /// Whether character classes and word boundaries know only ASCII.
+    /// Whether character classes, word boundaries and letter case know only ASCII.
     is_ascii: bool,
 }
 
@@ -65,6 +84,25 @@ impl Flags {
         }
         Ok(self)
     }
+
+    /// Returns a character in lower case and in upper case.
+    fn cases(self, c: char) -> [char; 2] {
+        if self.is_ascii && !c.is_ascii() { [c, c] } else { [lower_letter(c), upper_letter(c)] }
+    }
+}
+
+fn invalid(why: &str) -> SqlError {
+    SqlError::new(sqlstate::INVALID_REGULAR_EXPRESSION, format!("invalid regular expression: {why}"))
+}
+
+fn too_complex() -> SqlError {
+    invalid("regular expression is too complex")
+}
+
+/// Whether all releases give a pattern the same result: the same text for the match and its groups if `needs_text`, and otherwise
+/// the same decision whether it matches.
+pub(crate) fn is_matched_alike_by_all_releases(pattern: &str, flags: Flags, needs_text: bool) -> bool {
+    parse::parse(pattern, flags).is_ok_and(|pattern| pattern.is_matched_alike_by_all_releases(needs_text))
 }
 
 /// An estimate of the memory that compiling a pattern takes, for each of its bytes.
@@ -117,7 +155,7 @@ pub fn regex_matches_in(
 
 fn compiled(pattern: &str, flags: Flags) -> SqlResult<Compiled> {
     sextant_resources::reserve(pattern.len().saturating_mul(COMPILED_BYTES_PER_BYTE));
-    let regex = Regex::new(&translate::translate(pattern, flags)?)?;
+    let regex = Regex::new(parse::parse(pattern, flags)?)?;
     Ok(Compiled { pattern: pattern.to_owned(), flags, regex: Arc::new(regex) })
 }
 
@@ -160,8 +198,9 @@ mod tests {
     #[test]
     fn going_back_is_bounded_and_other_patterns_never_do() {
         let text = "a".repeat(60);
-        let refused = regex_matches(&text, r"^(a|aa)+\1b", false).unwrap_err();
-        assert_eq!(refused.sqlstate, sqlstate::PROGRAM_LIMIT);
+        let refused = regex_matches(&format!("{text}bc"), &format!(r"^{}(.)\9$", "(a*)".repeat(8)), false);
+        assert_eq!(refused.unwrap_err().sqlstate, sqlstate::PROGRAM_LIMIT);
+        assert!(!regex_matches(&text, r"^(a|aa)+\1b", false).unwrap());
         assert!(!regex_matches(&text.repeat(1000), "^(a|aa)+b", false).unwrap());
         assert!(regex_matches(&format!("{}xy", text.repeat(20_000)), "(?<=x)y", false).unwrap());
     }

@@ -2,13 +2,15 @@
 //!
 //! Each language has PostgreSQL's Snowball stemmer and stop word list.
 
-use std::collections::HashSet;
+use std::borrow::Cow;
 use std::sync::OnceLock;
 
-use rust_stemmers::{Algorithm, Stemmer};
+use foldhash::HashSet;
+use pagefind_stem::{Algorithm, Stemmer};
 use sextant_resources::Lazy;
 
-use crate::functions::{UNACCENT_DICTIONARY, unaccented};
+use crate::functions::UNACCENT_DICTIONARY;
+use crate::unaccent::unaccented;
 use crate::{SqlError, SqlResult, sqlstate};
 
 /// The maximum length in bytes of a word that is stemmed. Longer words are indexed unchanged.
@@ -17,38 +19,13 @@ const STEMMED_MAX: usize = 1000;
 /// `F0000`: PostgreSQL's code for a missing stop word or rules file.
 const CONFIG_FILE_ERROR: &str = "F0000";
 
-/// The English stop words.
-const ENGLISH: &str = "
-    a about above after again against all am an and any are as at be because been before being below between both but by can
-    did do does doing don down during each few for from further had has have having he her here hers herself him himself his
-    how i if in into is it its itself just me more most my myself no nor not now of off on once only or other our ours
-    ourselves out over own s same she should so some such t than that the their theirs them themselves then there these they
-    this those through to too under until up very was we were what when where which while who whom why will with you your
-    yours yourself yourselves";
-
-/// Returns the stop words that PostgreSQL has beyond NLTK's list of a language, and those of that list that it lacks. Its
-/// misspellings are included.
-fn differences_from_nltk(code: &str) -> (&'static [&'static str], &'static [&'static str]) {
-    match code {
-        "de" => (&["unse", "unsem", "unsen", "unses"], &["dass", "unsere", "unserem", "unseren", "unseres"]),
-        "es" => (&["vosostras", "vosostros"], &["vosotras", "vosotros"]),
-        "fr" => (&[], &["ils", "les"]),
-        "hu" => (
-            &["első", "elő", "először", "előtt", "ő", "ők", "őket"],
-            &["elsõ", "elõ", "elõször", "elõtt", "õ", "õk", "õket"],
-        ),
-        "pt" => (&[], &["estar", "haver", "ser", "é"]),
-        _ => (&[], &[]),
-    }
-}
-
 /// A language with a stemmer, a built-in dictionary and a built-in configuration.
 #[derive(Debug)]
 pub struct Language {
     /// The OID of the language's configuration. That of its dictionary is one less.
     pub(super) configuration_oid: u32,
-    pub(super) name: &'static str,
-    stemmer: Algorithm,
+    pub(crate) name: &'static str,
+    stemmer: fn() -> Algorithm,
     /// The language code for looking up the stop word list, if there is one.
     pub(super) code: Option<&'static str>,
     /// Whether the language uses a non-Latin script, so that its configuration treats ASCII words as English.
@@ -61,7 +38,7 @@ macro_rules! languages {
         pub(super) static LANGUAGES: [Language; [$($oid),*].len()] = [$(Language {
             configuration_oid: $oid,
             name: $name,
-            stemmer: Algorithm::$stemmer,
+            stemmer: || Algorithm::$stemmer,
             code: $code,
             has_own_letters: $own,
             stop_words: OnceLock::new(),
@@ -71,6 +48,9 @@ macro_rules! languages {
 
 languages! {
     13152 "arabic" Arabic None, false;
+    13154 "armenian" Armenian None, false;
+    13156 "basque" Basque None, false;
+    13158 "catalan" Catalan None, false;
     13160 "danish" Danish Some("da"), false;
     13162 "dutch" Dutch Some("nl"), false;
     13164 "english" English Some("en"), false;
@@ -78,16 +58,23 @@ languages! {
     13168 "french" French Some("fr"), false;
     13170 "german" German Some("de"), false;
     13172 "greek" Greek None, false;
+    13174 "hindi" Hindi None, true;
     13176 "hungarian" Hungarian Some("hu"), false;
+    13178 "indonesian" Indonesian None, false;
+    13180 "irish" Irish None, false;
     13182 "italian" Italian Some("it"), false;
+    13184 "lithuanian" Lithuanian None, false;
+    13186 "nepali" Nepali Some("ne"), false;
     13188 "norwegian" Norwegian Some("no"), false;
     13190 "portuguese" Portuguese Some("pt"), false;
     13192 "romanian" Romanian None, false;
     13194 "russian" Russian Some("ru"), true;
+    13196 "serbian" Serbian None, false;
     13198 "spanish" Spanish Some("es"), false;
     13200 "swedish" Swedish Some("sv"), false;
     13202 "tamil" Tamil None, false;
     13204 "turkish" Turkish Some("tr"), false;
+    13206 "yiddish" Yiddish None, false;
 }
 
 impl Language {
@@ -107,16 +94,19 @@ impl Language {
     }
 
     fn is_stop_word(&self, word: &str) -> bool {
-        let words = self.stop_words.get_or_init(|| match self.code {
-            Some("en") => ENGLISH.split_whitespace().collect(),
-            Some(code) => {
-                let (added, removed) = differences_from_nltk(code);
-                let nltk = stop_words::lookup(code).unwrap_or_default();
-                nltk.iter().filter(|word| !removed.contains(word)).chain(added).copied().collect()
-            }
-            None => HashSet::new(),
-        });
-        words.contains(word)
+        self.code.is_some_and(|code| {
+            self.stop_words.get_or_init(|| super::stop_words::of_language(code)).contains(word)
+        })
+    }
+
+    /// Returns the stem of a word, or the word itself if nothing of it would remain.
+    fn stem(&self, word: String) -> String {
+        if let Cow::Owned(stem) = Stemmer::create((self.stemmer)()).stem(&word)
+            && !stem.is_empty()
+        {
+            return stem;
+        }
+        word
     }
 }
 
@@ -254,7 +244,7 @@ impl Dictionary {
             Dictionary::Snowball { language, stop_words } => match crate::text::lowercase_letters(word) {
                 word if word.len() > STEMMED_MAX => Lexized::Lexeme(word),
                 word if is_stop_word(stop_words, &word) => Lexized::StopWord,
-                word => Lexized::Lexeme(Stemmer::create(language.stemmer).stem(&word).into_owned()),
+                word => Lexized::Lexeme(language.stem(word)),
             },
             Dictionary::Unaccent => match unaccented(word) {
                 plain if plain == word => Lexized::Unknown,

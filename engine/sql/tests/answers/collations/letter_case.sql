@@ -1,0 +1,48 @@
+-- The default collation maps each letter by itself.
+select upper('straße ﬁn ᾳ ǰ'), initcap('ßa ǆa ΟΔΟΣ İZMİR x²y a٣b o''neil'), lower('ÉΩЖ');
+--> STRAßE ﬁN ᾼ ǰ|ßa Ǆa Οδοσ İzmir X²Y A٣b O'Neil|éωж
+
+select word, word ilike pattern from (values ('ΚΟΣΜΟΣ', 'ΚΟΣ%'), ('ΚΟΣΜΟΣ', '%ΟΣ'), ('κοσμος', '%ΟΣ'), ('DİYAR', 'd_yar'), ('DİYAR', 'diyar'), ('STRASSE', 'straße')) v (word, pattern);
+--> ΚΟΣΜΟΣ|t
+--> ΚΟΣΜΟΣ|t
+--> κοσμος|f
+--> DİYAR|t
+--> DİYAR|t
+--> STRASSE|f
+
+select 'É%' ilike 'éX%' escape 'X', 'Éx' ilike 'éx' escape 'X', 'ax' ilike 'Ax' escape 'X', 'a%' ilike 'Ax%' escape 'x', 'É\' ilike 'é\' escape 'X', 'a Bc' ilike '%bC%', 'ab' ilike '%BC%';
+--> t|t|t|t|t|t|f
+
+-- In "C" only ASCII has a case.
+select upper('éa' collate "C"), lower('ÉA' collate "POSIX"), initcap('éa bÉC' collate "C"), 'É' collate "C" ilike 'é', 'Éa' collate "C" ilike 'ÉA';
+--> éA|Éa|éA BÉC|f|t
+
+-- ICU's collations have Unicode's full mappings.
+select upper('straße ﬁn ᾳ' collate "de-x-icu"), lower('ΟΔΟΣ İ' collate "und-x-icu"), initcap('ßa ǆa ΟΔΟΣ ΩΣ o''neil a.b x_y 1a two-part ﬁn' collate "en-x-icu");
+--> STRASSE FIN ΑΙ|οδος i̇|Ssa ǅa Οδος Ως O'neil A.b X_y 1a Two-Part Fin
+
+select upper('iıI' collate "tr-x-icu"), lower('IİIŞIK' collate "az-x-icu"), initcap('izmir ISPARTA DIŞ' collate "tr-TR-x-icu"), lower(U&'I\0307' collate "tr-x-icu");
+--> İII|ıiışık|İzmir Isparta Dış|i
+
+select 'ILIK' collate "tr-x-icu" ilike 'ılık', 'ILIK' collate "tr-x-icu" ilike 'ilik', 'İLİK' collate "tr-x-icu" ilike 'il%';
+--> t|f|t
+
+select upper('άλφα ή Μάιος ΐ προϊόν ᾠδή' collate "el-x-icu"), initcap('ijssel' collate "nl-x-icu"), upper('և' collate "hy-x-icu");
+--> ΑΛΦΑ Ή ΜΑΪΟΣ Ϊ ΠΡΟΪΟΝ ΩΙΔΗ|IJssel|ԵՎ
+
+select lower(U&'\00cc J\0301 I' collate "lt-x-icu") = U&'i\0307\0300 j\0307\0301 i', upper(U&'i\0307\0300' collate "lt-x-icu") = U&'I\0300';
+--> t|t
+
+-- Also run with partitions.
+create table towns (name text collate "tr-x-icu");
+--> CREATE TABLE
+
+create index on towns (lower(name));
+--> CREATE INDEX
+
+insert into towns values ('ISPARTA'), ('İZMİR');
+--> INSERT 0 2
+
+select name from towns where lower(name) in ('ısparta', 'izmir') order by 1;
+--> ISPARTA
+--> İZMİR

@@ -1,0 +1,120 @@
+//! Tests of indexes whose keys were computed by other rules for letter case, regular expressions, text search or time zones.
+
+use sextant_catalog::{IndexInfo, PUBLIC_NAMESPACE, Relation, TableInfo};
+
+use super::*;
+
+const TABLE: [&str; 7] = [
+    "create extension unaccent",
+    "create table d (s text, at timestamptz)",
+    "insert into d select 'word ' || n, '2025-07-01' from generate_series(1, 20) n",
+    "create function plain(text) returns text language sql immutable as 'select unaccent($1)'",
+    "create function shouted(s text) returns text language plpgsql immutable as
+     $$ declare t text := s; begin for n in 1..2 loop t := upper(t); end loop; return t; end $$",
+    "create text search configuration own (copy = english)",
+    "alter text search configuration own alter mapping for word with unaccent, english_stem",
+];
+
+/// The definitions of indexes, each with a condition that it serves, and whether its rules were the same in release 0.3.0.
+const INDEXES: [(&str, &str, bool); 19] = [
+    ("(lower(s))", "lower(s) = 'word 1'", true),
+    ("(upper(s))", "upper(s) = 'WORD 1'", false),
+    ("(upper(s collate \"de-x-icu\"))", "upper(s collate \"de-x-icu\") = 'WORD 1'", true),
+    ("(lower(s collate \"tr-x-icu\"))", "lower(s collate \"tr-x-icu\") = 'word 1'", false),
+    ("(plain(s))", "plain(s) = 'word 1'", false),
+    ("(shouted(s))", "shouted(s) = 'WORD 1'", false),
+    (r"(regexp_replace(s, '\D', '', 'g'))", r"regexp_replace(s, '\D', '', 'g') = '1'", true),
+    ("(substring(s from ' (.*)$'))", "substring(s from ' (.*)$') = '1'", true),
+    ("(substring(s from '(1|10).*'))", "substring(s from '(1|10).*') = '10'", false),
+    ("(s) where s ~ '^w(or|a)'", "s ~ '^w(or|a)' and s = 'word 2'", true),
+    ("(s) where s ilike 'w%'", "s ilike 'w%' and s = 'word 3'", false),
+    ("((at at time zone 'UTC'))", "at at time zone 'UTC' = '2025-07-01'", true),
+    (
+        "((at at time zone 'America/Asuncion'))",
+        "at at time zone 'America/Asuncion' = '2025-06-30 21:00'",
+        false,
+    ),
+    ("using gin (to_tsvector('english', s))", "to_tsvector('english', s) @@ '1'", true),
+    ("using gin (to_tsvector('simple', s))", "to_tsvector('simple', s) @@ '1'", true),
+    ("using gin (to_tsvector('russian', s))", "to_tsvector('russian', s) @@ '1'", false),
+    ("using gist (to_tsvector('french', s))", "to_tsvector('french', s) @@ '1'", false),
+    ("using gin (to_tsvector('own', s))", "to_tsvector('own', s) @@ '1'", false),
+    ("(substring(s from 1 for 6))", "substring(s from 1 for 6) = 'word 3'", true),
+];
+
+/// Replaces the recorded versions of all indexes of the table.
+async fn record(db: &Arc<Database>, versions: impl Fn(&str) -> Option<String>) {
+    let view = db.catalog.view(None);
+    let Some(Relation::Table(table)) = view.find_relation(PUBLIC_NAMESPACE, "d") else { panic!("d is gone") };
+    let mut changed = TableInfo::clone(table);
+    for index in &mut changed.indexes {
+        let version = index.version.as_deref().and_then(&versions);
+        *index = Arc::new(IndexInfo { version, ..IndexInfo::clone(index) });
+    }
+    let mut txn = db.txns.begin(Isolation::ReadCommitted);
+    txn.begin_statement();
+    db.catalog.alter_table(&mut txn, table, changed).await.unwrap();
+    txn.commit().await.unwrap();
+}
+
+/// Release 0.3.0 recorded only the version of the collations.
+fn of_earlier_release(versions: &str) -> Option<String> {
+    versions.split(' ').find(|version| version.starts_with("icu")).map(str::to_owned)
+}
+
+/// Asserts which indexes queries use, and that the check lists the others.
+async fn assert_used(c: &mut Client, is_used: impl Fn(usize) -> bool) {
+    c.sql("set enable_seqscan = off").await;
+    let findings = c.sql("select findings from sextant_check_definitions()").await;
+    for (n, (definition, condition, _)) in INDEXES.into_iter().enumerate() {
+        let plan = c.sql(&format!("explain (costs off) select * from d where {condition}")).await;
+        assert_eq!(plan.contains(&format!("i{n}_")), is_used(n), "{definition}: {plan}");
+        assert_eq!(findings.contains(&format!("REINDEX INDEX public.i{n}_;")), !is_used(n), "{definition}");
+        assert_ne!(c.sql(&format!("select count(*) from d where {condition}")).await, "0", "{condition}");
+    }
+}
+
+#[tokio::test]
+async fn indexes_built_by_other_rules_are_not_read_until_they_are_rebuilt() {
+    let store = prepared_store();
+    let mut c = open(&store).await;
+    c.run(&TABLE).await;
+    for (n, (definition, ..)) in INDEXES.into_iter().enumerate() {
+        c.sql(&format!("create index i{n}_ on d {definition}")).await;
+    }
+    assert_used(&mut c, |_| true).await;
+    record(&c.db, of_earlier_release).await;
+    let store = store.crash();
+    let mut c = open(&store).await;
+    // Changes that keep the entries do not make an index current.
+    c.run(&["alter table d rename s to t", "alter table d rename t to s", "insert into d values ('more')"])
+        .await;
+    assert_used(&mut c, |n| INDEXES[n].2).await;
+    c.run(&["reindex index i1_", "reindex index concurrently i4_"]).await;
+    let store = store.crash();
+    let mut c = open(&store).await;
+    assert_used(&mut c, |n| INDEXES[n].2 || n == 1 || n == 4).await;
+    c.sql("vacuum full d").await;
+    assert_used(&mut open(&store.crash()).await, |_| true).await;
+}
+
+#[tokio::test]
+async fn an_outdated_unique_index_is_still_maintained_and_enforced() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create table d (s text)",
+        "create unique index d_s on d (upper(s))",
+        "insert into d values ('a')",
+    ])
+    .await;
+    record(&c.db, |_| Some("case-99".to_owned())).await;
+    let findings = c.sql("select findings from sextant_check_definitions()").await;
+    assert!(findings.contains("outdated_index") && findings.contains("may miss conflicts"), "{findings}");
+    c.sql("insert into d values ('A'), ('b') on conflict (upper(s)) do nothing").await;
+    for duplicate in ["A", "B"] {
+        assert_eq!(c.err(&format!("insert into d values ('{duplicate}')")).await.sqlstate, "23505");
+    }
+    c.run(&["delete from d where upper(s) = 'A'", "insert into d values ('A')", "reindex table d"]).await;
+    assert_eq!(c.sql("select s from d order by s").await, "A\nb");
+    assert!(!c.sql("select findings from sextant_check_definitions()").await.contains("outdated_index"));
+}
