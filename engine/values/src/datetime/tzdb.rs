@@ -99,9 +99,9 @@ impl Zone {
         if local - i64::from(after) >= next.timestamp().as_second() { after } else { before }
     }
 
-    /// Returns the offset that an abbreviation last had at a UTC instant, or else the one that it had first. If the zone has never
-    /// used the abbreviation, that stands for the zone.
-    pub(super) fn abbreviated_offset(&self, abbreviation: &str, utc: i64) -> i32 {
+    /// Returns the offset that an abbreviation last had at a UTC instant, or else the one that it had first. Returns `None` if the
+    /// zone has never used the abbreviation, which then stands for the zone.
+    pub(super) fn abbreviated_offset(&self, abbreviation: &str, utc: i64) -> Option<i32> {
         let history = self.history.get_or_init(|| {
             let all = self.rules().following(instant(-KNOWN_SECONDS));
             all.take_while(|one| one.timestamp().as_second() < HISTORY_END)
@@ -113,6 +113,6 @@ impl Zone {
         });
         let (uses, now) = (|| history.iter().filter(|(_, own, _)| own == abbreviation), known_seconds(utc));
         let nearest = uses().rfind(|(since, ..)| *since <= now).or_else(|| uses().next());
-        nearest.map_or_else(|| self.offset_at(utc), |(.., offset)| *offset)
+        nearest.map(|(.., offset)| *offset)
     }
 }

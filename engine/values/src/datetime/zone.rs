@@ -162,7 +162,9 @@ impl TimeZone {
         match self.rule {
             Rule::Fixed(offset) => offset,
             Rule::Named(zone) => zone.offset_at(utc),
-            Rule::Abbreviated(zone) => zone.abbreviated_offset(&self.name, utc),
+            Rule::Abbreviated(zone) => {
+                zone.abbreviated_offset(&self.name, utc).unwrap_or_else(|| zone.offset_at(utc))
+            }
         }
     }
 
@@ -236,7 +238,10 @@ impl TimeZone {
         at(match self.rule {
             Rule::Fixed(offset) => offset,
             Rule::Named(zone) => zone.offset_of_local(local),
-            Rule::Abbreviated(zone) => self.offset_at(at(zone.offset_of_local(local))),
+            Rule::Abbreviated(zone) => {
+                let offset = zone.offset_of_local(local);
+                zone.abbreviated_offset(&self.name, at(offset)).unwrap_or(offset)
+            }
         })
     }
 }
