@@ -14,6 +14,7 @@ use super::node::{BATCH, Node};
 use super::scan::FIRST_ROWS;
 use super::scan::prefetch::prefetch_inner_side;
 use crate::eval::evaluate;
+use crate::limit::RowLimit;
 use crate::postponed_error::BatchStart;
 use crate::rescan::{RepeatedTree, Rescan};
 
@@ -100,6 +101,10 @@ impl ApplyNode {
     pub(super) fn hint_row_count(&mut self, count: usize) {
         self.left.hint_row_count(count);
         self.batch_rows = count;
+    }
+
+    pub(super) fn hint_row_limit(&mut self, limit: RowLimit) {
+        self.left.hint_row_limit(limit);
     }
 
     pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {

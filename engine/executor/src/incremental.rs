@@ -1,5 +1,8 @@
 //! Runs a sort, an aggregation or DISTINCT once for each group of input rows with equal presorted keys. The first rows of the result
 //! then need only the first groups of the input.
+//!
+//! Below a LIMIT, the first group of a sort over an approximate search has all rows that the LIMIT reads. The search can then return
+//! the rows that it finds late, instead of leaving them out.
 
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -11,8 +14,9 @@ use sextant_values::{SqlError, SqlResult, SqlType};
 use super::ExecCx;
 use super::aggregate::AggregateNode;
 use super::distinct::DistinctNode;
-use super::node::Node;
+use super::node::{BATCH, Node};
 use super::sort::{SortNode, put_sort_key};
+use crate::limit::RowLimit;
 
 /// The executor node for [`Plan::Incremental`].
 pub struct IncrementalNode {
@@ -20,6 +24,8 @@ pub struct IncrementalNode {
     input: InputSlot,
     /// The operator's node for the current group.
     running: Option<Node>,
+    /// Whether this sorts the rows of an approximate search.
+    is_reordering: bool,
 }
 
 enum Operator {
@@ -45,6 +51,8 @@ struct Input {
     batch: RowBatch,
     /// The number of rows of `batch` that have been read.
     taken: usize,
+    /// The number of further rows that belong to the first group whatever their keys.
+    unordered: usize,
 }
 
 /// The input node of the operator, which ends after one group.
@@ -68,15 +76,28 @@ impl IncrementalNode {
             Plan::Distinct(input, types) => (input, Operator::Distinct(types.clone())),
             _ => return None,
         };
+        let is_approximate = input.has_approximate_order();
         let mut node = Node::instrumented(input, watch);
         node.hint_early_stop(false);
-        let input = Input { node: Some(node), keys, batch: RowBatch::new(0), taken: 0 };
-        Some(IncrementalNode { operator, input: InputSlot(Arc::new(Mutex::new(Some(input)))), running: None })
+        let input = Input { node: Some(node), keys, batch: RowBatch::new(0), taken: 0, unordered: 0 };
+        let is_reordering = matches!(operator, Operator::Sort(_)) && is_approximate;
+        Some(IncrementalNode {
+            operator,
+            input: InputSlot(Arc::new(Mutex::new(Some(input)))),
+            running: None,
+            is_reordering,
+        })
     }
 
-    pub(super) fn hint_row_limit(&mut self, count: usize) {
+    pub(super) fn hint_row_limit(&mut self, limit: RowLimit) {
         let mut input = self.input.replace(None);
-        input.iter_mut().flat_map(|input| &mut input.node).for_each(|node| node.hint_row_limit(count));
+        if let Some(Input { node: Some(node), unordered, .. }) = &mut input {
+            if self.is_reordering {
+                *unordered = limit.count;
+                node.hint_row_count(limit.count.clamp(1, BATCH));
+            }
+            node.hint_row_limit(RowLimit { is_sorted_again: self.is_reordering, ..limit });
+        }
         self.input.replace(input);
     }
 
@@ -137,7 +158,10 @@ impl GroupReader {
             let row = input.batch.row(input.taken);
             key.clear();
             put_sort_key(&input.keys, row, &eval, cx, &mut key).await?;
-            if *self.group.get_or_insert_with(|| key.clone()) != key {
+            if input.unordered > 0 {
+                input.unordered -= 1;
+                self.group = Some(key.clone());
+            } else if *self.group.get_or_insert_with(|| key.clone()) != key {
                 break;
             }
             out.push(row.iter().cloned());

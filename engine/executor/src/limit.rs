@@ -11,6 +11,15 @@ use super::ExecCx;
 use super::node::{BATCH, Node};
 use crate::rescan::Rescan;
 
+/// What a LIMIT tells the scans whose order reaches it.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct RowLimit {
+    /// The number of rows that it reads.
+    pub(crate) count: usize,
+    /// Whether those rows are sorted once more, so that a scan may return some out of order.
+    pub(crate) is_sorted_again: bool,
+}
+
 /// The executor node for LIMIT and OFFSET.
 pub struct Limit {
     input: Node,
@@ -48,7 +57,8 @@ impl Limit {
                 if let Ok(count @ 1..=BATCH) = usize::try_from(skip.saturating_add(give)) {
                     self.input.hint_row_count(count);
                 }
-                self.input.hint_row_limit(usize::try_from(skip.saturating_add(give)).unwrap_or(usize::MAX));
+                let count = usize::try_from(skip.saturating_add(give)).unwrap_or(usize::MAX);
+                self.input.hint_row_limit(RowLimit { count, is_sorted_again: false });
                 (skip, give)
             }
         };

@@ -11,6 +11,7 @@ use sextant_values::SqlResult;
 use super::ExecCx;
 use super::node::{BATCH, Node};
 use super::sort::put_sort_key;
+use crate::limit::RowLimit;
 
 /// The executor node for a merge append.
 pub struct MergeAppendNode {
@@ -30,8 +31,8 @@ struct Input {
 }
 
 impl MergeAppendNode {
-    pub(super) fn hint_row_limit(&mut self, count: usize) {
-        self.inputs.iter_mut().for_each(|input| input.node.hint_row_limit(count));
+    pub(super) fn hint_row_limit(&mut self, limit: RowLimit) {
+        self.inputs.iter_mut().for_each(|input| input.node.hint_row_limit(limit));
     }
 
     pub(super) fn new(inputs: Vec<Node>, keys: Arc<Vec<SortKey>>) -> MergeAppendNode {

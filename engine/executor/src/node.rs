@@ -30,7 +30,7 @@ use crate::cte::CteScanNode;
 use crate::filter::{distinct_on, filtered, filtered_once, singly};
 use crate::incremental::{GroupReader, IncrementalNode};
 use crate::instrument::InstrumentedNode;
-use crate::limit::Limit;
+use crate::limit::{Limit, RowLimit};
 use crate::merge_append::MergeAppendNode;
 use crate::modify::returned::ReturnedRows;
 use crate::modify::stepped::SteppedChange;
@@ -348,21 +348,27 @@ impl Node {
         }
     }
 
-    /// Tells the scans whose order reaches a LIMIT how many rows it reads, so that an approximate search finds as many before it
-    /// returns any.
-    pub(super) fn hint_row_limit(&mut self, count: usize) {
+    /// Tells the scans whose order reaches a LIMIT how many rows it reads. Only such a scan may be approximate. It leaves out the
+    /// rows that it finds too late for their order, which a filter or join above might need to fill the LIMIT. The hint therefore
+    /// passes those only if late rows can be sorted in.
+    pub(super) fn hint_row_limit(&mut self, limit: RowLimit) {
         match self {
-            Node::Scan(scanner) => scanner.row_limit = count,
-            Node::Project(projection) => projection.input.hint_row_limit(count),
-            Node::Filter(input, _) | Node::OneTimeFilter(input, _) | Node::RowAtATime(input, _) => {
-                input.hint_row_limit(count)
+            Node::Scan(scanner) => scanner.row_limit = Some(limit),
+            Node::Project(projection) => projection.input.hint_row_limit(limit),
+            Node::OneTimeFilter(input, _) | Node::RowAtATime(input, _) => input.hint_row_limit(limit),
+            Node::Filter(input, _) if limit.is_sorted_again => input.hint_row_limit(limit),
+            Node::Apply(apply) if limit.is_sorted_again => apply.hint_row_limit(limit),
+            Node::Join(join) if limit.is_sorted_again => {
+                if let Some((left, _)) = join.sides_mut() {
+                    left.hint_row_limit(limit);
+                }
             }
-            Node::Choice(choice) => choice.inputs.iter_mut().for_each(|input| input.hint_row_limit(count)),
-            Node::MergeAppend(merge) => merge.hint_row_limit(count),
-            Node::Window(window) => window.hint_row_limit(count),
-            Node::PrunedAppend(append) => append.row_limit = Some(count),
-            Node::Incremental(incremental) => incremental.hint_row_limit(count),
-            Node::Instrumented(watched) => watched.node.hint_row_limit(count),
+            Node::Choice(choice) => choice.inputs.iter_mut().for_each(|input| input.hint_row_limit(limit)),
+            Node::MergeAppend(merge) => merge.hint_row_limit(limit),
+            Node::Window(window) => window.hint_row_limit(RowLimit { is_sorted_again: false, ..limit }),
+            Node::PrunedAppend(append) => append.row_limit = Some(limit),
+            Node::Incremental(incremental) => incremental.hint_row_limit(limit),
+            Node::Instrumented(watched) => watched.node.hint_row_limit(limit),
             _ => {}
         }
     }

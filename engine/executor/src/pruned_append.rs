@@ -7,6 +7,7 @@ use sextant_expr::SortKey;
 use sextant_planner::{Instrumentation, PartitionPruning};
 use sextant_values::SqlResult;
 
+use crate::limit::RowLimit;
 use crate::merge_append::MergeAppendNode;
 use crate::{ExecCx, Node};
 
@@ -17,7 +18,7 @@ pub struct PrunedAppendNode {
     watch: Option<Instrumentation>,
     /// The arguments of the hints that have not been passed on yet.
     pub(crate) early_stop: Option<bool>,
-    pub(crate) row_limit: Option<usize>,
+    pub(crate) row_limit: Option<RowLimit>,
     append: Option<Node>,
 }
 
@@ -44,8 +45,8 @@ impl PrunedAppendNode {
         if let Some(is_one) = self.early_stop.take() {
             append.hint_early_stop(is_one);
         }
-        if let Some(count) = self.row_limit.take() {
-            append.hint_row_limit(count);
+        if let Some(limit) = self.row_limit.take() {
+            append.hint_row_limit(limit);
         }
         append.next_boxed(cx).await
     }

@@ -24,7 +24,8 @@ mod workers;
 pub use capture::{Capture, ChangeCapture};
 pub use decoder::Decoder;
 pub use log::{
-    ActiveSlot, ChangeLog, DEFAULT_SLOT_BYTES_MAX, NewSlot, SenderProgress, SlotHold, SlotInfo, check_slot_name,
+    ActiveSlot, ChangeLog, DEFAULT_SLOT_BYTES_MAX, NewSlot, SenderProgress, SlotHold, SlotInfo,
+    check_slot_name,
 };
 pub use metrics::register_metrics;
 pub use plugins::{Output, OutputMessage, Plugin, PluginOption};

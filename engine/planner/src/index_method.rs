@@ -2,13 +2,14 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{IndexColumn, IndexInfo, TableInfo};
+use sextant_catalog::{IndexColumn, IndexEntryKind, IndexInfo, TableInfo};
 use sextant_expr::{Expr, SortKey};
 use sextant_tables::table::method::{IndexCondition, IndexMethod, IndexOperation};
 use sextant_values::SqlType;
 use sextant_values::key::KeyOrder;
 
 use super::term::{has_all_rows, is_integer, is_value_of};
+use super::{AccessPath, Plan};
 
 /// A scan through an index method.
 #[derive(Debug)]
@@ -32,6 +33,33 @@ impl MethodAccess {
         self.conditions
             .iter()
             .all(|(condition, _)| matches!(condition, Expr::Compare(_, ty, _) if !ty.is_array()))
+    }
+}
+
+impl Plan {
+    /// Whether the order of the rows comes from an approximate search.
+    #[must_use]
+    pub fn has_approximate_order(&self) -> bool {
+        match self {
+            Plan::Scan(scan) => matches!(&scan.access, AccessPath::Method(access)
+                if access.order.is_some() && access.index.entries == IndexEntryKind::Vectors),
+            Plan::Filter(input, _)
+            | Plan::Project(input, _)
+            | Plan::Join(input, ..)
+            | Plan::Apply(input, ..) => input.has_approximate_order(),
+            Plan::MergeAppend(inputs, ..) => inputs.iter().any(Plan::has_approximate_order),
+            _ => false,
+        }
+    }
+
+    /// Whether an operator may remove rows from those of an approximate search.
+    pub(super) fn filters_approximate_order(&self) -> bool {
+        match self {
+            Plan::Filter(..) | Plan::Join(..) | Plan::Apply(..) => self.has_approximate_order(),
+            Plan::Project(input, _) => input.filters_approximate_order(),
+            Plan::MergeAppend(inputs, ..) => inputs.iter().any(Plan::filters_approximate_order),
+            _ => false,
+        }
     }
 }
 

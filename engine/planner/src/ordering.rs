@@ -185,10 +185,14 @@ pub(super) fn sort(cx: &PlannerContext, input: Rel, keys: Vec<SortKey>, mut requ
         _ if !cx.allows(Method::IncrementalSort) => return sorted,
         count => {
             let presorted = Arc::new(keys[..count].to_vec());
-            Plan::Incremental(Box::new(Plan::Sort(Box::new(plan), keys)), presorted)
+            Plan::Incremental(Box::new(Plan::Sort(Box::new(plan), keys.clone())), presorted)
         }
     };
     if avoids_sort || cost_of_first_rows(&streaming, goal, whole.rows) < whole.total {
+        // An approximate search finds some rows too late for their order, and a filter may need them to fill the LIMIT.
+        if streaming.filters_approximate_order() && cx.allows(Method::IncrementalSort) {
+            return Plan::Incremental(Box::new(Plan::Sort(Box::new(streaming), keys.clone())), keys);
+        }
         return streaming;
     }
     match skew::values_for_streaming(&sorted, &streaming, goal) {

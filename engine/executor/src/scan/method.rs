@@ -20,6 +20,7 @@ use sextant_values::{Datum, SqlResult, key};
 
 use super::{FETCH_MAX, FIRST_ROWS, ROWS_MAX, fetch_row};
 use crate::ExecCx;
+use crate::limit::RowLimit;
 
 /// A scan is abandoned if it finds more than this many candidates, and a quarter of the table.
 const ALWAYS_FEW: usize = 1000;
@@ -30,6 +31,7 @@ const SAME_DISTANCE: f64 = 0.005;
 /// A running scan through an index method.
 pub(crate) struct MethodScan {
     source: Box<dyn Candidates>,
+    accuracy: Accuracy,
     /// The current batch of candidates, in reverse order.
     candidates: Vec<Candidate>,
     /// The distance below which no later batch is expected to have rows, or `None` after the last batch.
@@ -83,12 +85,12 @@ impl MethodScan {
     pub(crate) async fn start(
         scan: &Scan,
         access: &MethodAccess,
-        (first_rows, row_limit): (Option<usize>, usize),
+        (first_rows, row_limit): (Option<usize>, Option<RowLimit>),
         keys: &KeyCx<'_>,
         cx: &ExecCx<'_>,
     ) -> SqlResult<Option<MethodScan>> {
         let (at, ctx) = (storage(scan, access), cx.ctx);
-        let wanted_rows = first_rows.max((row_limit > 0).then_some(row_limit)).unwrap_or(usize::MAX);
+        let wanted_rows = row_limit.map_or(usize::MAX, |limit| limit.count);
         let Some(method) = at.index.method() else { return Ok(None) };
         let (condition, order) = {
             let parts = access.conditions.iter().map(|(_, condition)| evaluate_condition(condition, keys));
@@ -101,12 +103,19 @@ impl MethodScan {
             (|name: &str| ctx.setting(name), |operator: &str| similarity_threshold(ctx, operator));
         let query = IndexQuery { condition, order, wanted_rows, setting: &setting, threshold: &threshold };
         let Some(source) = method.scan(at, cx.snapshot, &query).await? else { return Ok(None) };
+        let accuracy = match source.accuracy() {
+            Accuracy::Approximate if row_limit.is_some_and(|limit| limit.is_sorted_again) => {
+                Accuracy::Relaxed
+            }
+            own => own,
+        };
         let mut started = MethodScan {
+            accuracy,
             candidates: Vec::new(),
             floor: Some(f64::NEG_INFINITY),
             seen: source.may_repeat_rows().then(HashSet::new),
             nearest: Nearest {
-                least_rows: if source.accuracy() == Accuracy::Exact { 0 } else { wanted_rows },
+                least_rows: if accuracy == Accuracy::Exact { 0 } else { wanted_rows },
                 ..Nearest::default()
             },
             near: PositionHint::default(),
@@ -164,7 +173,7 @@ impl MethodScan {
     ) -> SqlResult<()> {
         let row = out.rows().last().unwrap_or_default().to_vec();
         out.pop();
-        let (distance, accuracy) = (cx.value(&by.expr, &row).await?, self.source.accuracy());
+        let (distance, accuracy) = (cx.value(&by.expr, &row).await?, self.accuracy);
         let is_farther = |distance: f64| distance - candidate.distance > distance.abs() * SAME_DISTANCE;
         if accuracy != Accuracy::Exact
             && is_farther(distance.magnitude())

@@ -31,6 +31,7 @@ use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::lock::lock_row;
 use super::{EpqTuple, ExecCx};
+use crate::limit::RowLimit;
 use crate::postponed_error::BatchStart;
 
 /// The number of rows in an index scan's first batch. Batches then grow up to `ROWS_MAX`, so little is wasted when few rows are
@@ -59,8 +60,8 @@ pub struct Scanner {
     first_rows: Option<usize>,
     /// The row that was returned before the index scan started, and that the scan will find first.
     returned_row: Option<RowId>,
-    /// The number of rows that a LIMIT above reads, or 0 if that is unknown.
-    pub(super) row_limit: usize,
+    /// The LIMIT above, if it allows an approximate search.
+    pub(super) row_limit: Option<RowLimit>,
     /// The rows that an index-only scan has fetched from the table.
     pub(super) fetched_rows: u64,
     bytes: Vec<u8>,
@@ -103,7 +104,7 @@ impl Scanner {
             wanted: None,
             first_rows: None,
             returned_row: None,
-            row_limit: 0,
+            row_limit: None,
             fetched_rows: 0,
             bytes,
         }
@@ -114,7 +115,7 @@ impl Scanner {
         self.batch_row_ids.clear();
         self.unlocked.clear();
         (self.state, self.wanted) = (State::Start, None);
-        (self.first_rows, self.returned_row, self.row_limit) = (None, None, 0);
+        (self.first_rows, self.returned_row, self.row_limit) = (None, None, None);
     }
 
     /// Hints that the consumer discards rows that fail `condition`. Such rows may still be returned, because only sequential scans
@@ -326,7 +327,7 @@ fn start_plain(scan: &Scan, first_rows: Option<usize>, cx: &ExecCx<'_>) -> Optio
 
 async fn start(
     scan: &Scan,
-    (first_rows, row_limit): (Option<usize>, usize),
+    (first_rows, row_limit): (Option<usize>, Option<RowLimit>),
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<State> {
     if scan.table.materialized.as_ref().is_some_and(|of| !of.populated) {

@@ -27,6 +27,7 @@ use self::frame::{FrameBounds, Offsets};
 use self::partition::Partition;
 use super::ExecCx;
 use super::node::{BATCH, Node};
+use crate::limit::RowLimit;
 use crate::rescan::Rescan;
 
 /// A batch ends early once the string values in it total this many bytes.
@@ -81,8 +82,8 @@ impl WindowNode {
     }
 
     /// See [`Node::hint_row_limit`].
-    pub(super) fn hint_row_limit(&mut self, count: usize) {
-        self.rows.hint_row_limit(count);
+    pub(super) fn hint_row_limit(&mut self, limit: RowLimit) {
+        self.rows.hint_row_limit(limit);
     }
 
     pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {

@@ -12,6 +12,7 @@ use sextant_values::{Datum, SqlResult, SqlType, compare_nulls_last};
 
 use super::rows::PartitionBuffer;
 use crate::ExecCx;
+use crate::limit::RowLimit;
 use crate::node::Node;
 use crate::spill::budget;
 
@@ -95,8 +96,8 @@ impl Partition {
         self.input.hint_early_stop(false);
     }
 
-    pub(super) fn hint_row_limit(&mut self, count: usize) {
-        self.input.hint_row_limit(count);
+    pub(super) fn hint_row_limit(&mut self, limit: RowLimit) {
+        self.input.hint_row_limit(limit);
     }
 
     /// Whether reading another row would run the input.

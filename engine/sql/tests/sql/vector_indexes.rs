@@ -233,3 +233,32 @@ async fn an_ordered_scan_without_a_limit_returns_every_row() {
         assert_eq!(c.sql(query).await.lines().count(), 1000, "{index}");
     }
 }
+
+#[tokio::test]
+async fn filters_above_the_scan_fill_the_limit_in_order() {
+    for index in METHODS {
+        let mut c = indexed(&vector("id", 8), 8, index).await;
+        c.run(&[
+            "create table kinds (id int primary key, kind int)",
+            "insert into kinds select id, id % 100 from d",
+            "analyze kinds",
+        ])
+        .await;
+        for filter in [
+            "join kinds using (id) where kind + 0 = 7",
+            "where exists (select from kinds k where k.id = d.id and kind = 7)",
+            "where (select kind from kinds k where k.id = d.id) = 7",
+        ] {
+            let query = |order| format!("select d.id from d {filter} order by {order} limit 10");
+            let (searched, exact) =
+                (query("v <-> '[1,0,0,0,0,0,0,0]'"), query("(v <-> '[1,0,0,0,0,0,0,0]') + 0"));
+            assert!(c.sql(&format!("explain {searched}")).await.contains("Order By"), "{filter}");
+            assert_eq!(c.sql(&searched).await, c.sql(&exact).await, "{index}: {filter}");
+        }
+        // A join that keeps every row needs only the first batch of the search.
+        let read = "select idx_tup_read from pg_stat_user_indexes where relname = 'd'";
+        let before: usize = c.sql(read).await.parse().unwrap();
+        c.sql("select kind from d join kinds using (id) order by v <-> '[1,0,0,0,0,0,0,0]' limit 5").await;
+        assert!(c.sql(read).await.parse::<usize>().unwrap() - before < 400, "{index}");
+    }
+}
