@@ -5,7 +5,7 @@ use crate::kept_data::{check, unpacked};
 const ANSWERS: &[(&str, &str)] = &[
     ("set enable_seqscan = off", ""),
     ("select count(*) from notes where words @@ 'note12:*'", "11"),
-    ("select idx_tup_fetch from pg_stat_user_indexes where indexrelname = 'notes_words'", "11"),
+    ("select idx_tup_read from pg_stat_user_indexes where indexrelname = 'notes_words'", "11"),
     ("select count(*) from notes where words @@ (repeat('long', 20) || 1)::tsquery", "100"),
     ("select count(*) from notes where to_tsvector('russian', body) @@ 'run & note7'", "1"),
     ("select count(*) from notes where written at time zone 'America/Asuncion' = '2025-07-01 09:00'", "200"),
