@@ -83,6 +83,9 @@ fn providers_roles_arrive_without_powers() {
         assert_eq!(new.sql("select pg_has_role('rds_master', 'pg_monitor', 'usage'), pg_has_role('rds_master', 'rds_app', 'member')"), "t|f");
         let app = Database { password: Some("secret".to_owned()), ..new.as_user("rds_app") };
         assert!(app.try_session().is_err());
+        let connected = migration.from.as_user("rds_app").session();
+        migration.fails("cutover", "the role rds_app is connected to the source");
+        drop(connected);
         new.sql("begin read write; alter role rds_app password 'secret'; commit");
         if source == Source::Postgres18 {
             assert_eq!(

@@ -24,7 +24,7 @@ pub(crate) use read::setting_in_sql;
 
 use crate::catalog::Difference;
 use crate::check::CheckReport;
-use crate::error::Result;
+use crate::error::{Result, refused};
 use crate::journal;
 use crate::migration::Migration;
 use crate::options::StartOptions;
@@ -40,8 +40,8 @@ impl Migration<'_> {
         Ok(Plan::new(source, target, start.skip_unsupported, report))
     }
 
-    /// Returns a warning if the target asks for passwords, and some of the source's login roles have none there. It is no
-    /// refusal, because they may be unused or have certificates.
+    /// Returns a warning if the target asks for passwords, and some of the source's login roles have none there. They may
+    /// be unused, so this fails only if one of them is connected to the source.
     pub(crate) async fn missing_passwords(&mut self) -> Result<Option<String>> {
         if !self.target.is_sextant().await? {
             return Ok(None);
@@ -52,6 +52,17 @@ impl Migration<'_> {
                    AND EXISTS (SELECT FROM pg_authid WHERE rolsuper AND rolpassword IS NOT NULL) ORDER BY 1";
         let mut roles = self.target.column(sql).await?;
         roles.retain(|role| logins.contains(role));
+        let sql = "SELECT usename FROM pg_stat_activity a WHERE datname = current_database() AND usename IS NOT NULL
+                   AND coalesce(backend_type, 'client backend') = 'client backend' AND application_name <> 'sextant migrate'
+                   AND NOT EXISTS (SELECT FROM pg_replication_slots s WHERE s.active_pid = a.pid)";
+        let connected = self.source.column(sql).await?;
+        if let Some(role) = roles.iter().find(|role| connected.contains(role)) {
+            return refused(format!(
+                "the role {role} is connected to the source, but has no password in the target and could not log in there. Nothing \
+                 was changed. Run ALTER ROLE ... PASSWORD in the target (in BEGIN READ WRITE); any password will do for a role that \
+                 authenticates in another way"
+            ));
+        }
         Ok((!roles.is_empty()).then(|| {
             format!("These roles have no password in the target: {}. To let them log in, run ALTER ROLE ... PASSWORD there.", roles.join(", "))
         }))
