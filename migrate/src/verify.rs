@@ -10,6 +10,7 @@ use sextant_client::{ConnectionMode, quote_literal};
 use crate::carry::{BEGIN_SNAPSHOT, large_objects};
 use crate::catalog::Difference;
 use crate::checksum::{Contents, JOIN_EXTENSION, Table, batches, list_tables};
+use crate::cutover::{too_late, within};
 use crate::error::{MigrateError, Result, refused};
 use crate::migration::Migration;
 use crate::server::{OF_USER, RELATIONS, Server};
@@ -19,6 +20,8 @@ const ROUNDS_MAX: usize = 3;
 /// The hold ends with its session. This also ends it if the command hangs or its host vanishes.
 const HOLD_TIMEOUT: &str = "SET idle_in_transaction_session_timeout = '30s'";
 const HOLD_RENEWAL: Duration = Duration::from_secs(5);
+/// A wait for a transaction is reported once it has lasted this long.
+const SHORT_WAIT: Duration = Duration::from_millis(500);
 /// Older versions of PostgreSQL do not show that a subscription fails, so the wait for one is limited.
 const POSTGRES_PATIENCE: Duration = Duration::from_secs(30);
 
@@ -91,18 +94,28 @@ impl Migration<'_> {
                 .differences
                 .extend(side.late_writes().await?.into_iter().map(|table| difference(table, &problem)));
         }
-        self.compare_tables(is_following, None, &mut report).await?;
+        match self.compare_tables(is_following, None, Duration::MAX, &mut report).await {
+            // A difference in the schemas is the likely reason for a subscription that has stopped.
+            Err(MigrateError::Refused(problem)) if !report.differences.is_empty() => {
+                report.differences.push(difference("replication", problem));
+                report.notes.push("The rows were not compared.".to_owned());
+                return Ok(report);
+            }
+            outcome => outcome?,
+        }
         self.compare_large_objects(is_following, &mut report).await?;
         self.note_limits(is_following, &mut report).await?;
         report.is_equal = report.differences.is_empty() && report.tables.iter().all(|one| one.is_equal);
         Ok(report)
     }
 
-    /// Compares all tables, or `only` those with these names in the source.
+    /// Compares all tables, or `only` those with these names in the source. Each snapshot waits up to `patience` for
+    /// the source's open transactions.
     pub(crate) async fn compare_tables(
         &mut self,
         is_following: bool,
         only: Option<&BTreeSet<&str>>,
+        patience: Duration,
         report: &mut VerifyReport,
     ) -> Result<()> {
         // A table that only one side has is unreadable on the other.
@@ -113,7 +126,7 @@ impl Migration<'_> {
         let (mut remaining, total): (Vec<Table>, _) = (all.values().cloned().collect(), all.len());
         for round in 1..=ROUNDS_MAX {
             let (mut source, tables) =
-                (self.take_snapshots(is_following).await?, std::mem::take(&mut remaining));
+                (self.take_snapshots(is_following, patience).await?, std::mem::take(&mut remaining));
             for batch in batches(&tables) {
                 self.progress.report(&format!(
                     "comparing {}, table {} of {total}",
@@ -186,19 +199,38 @@ impl Migration<'_> {
                 "The target does not follow the source, so later writes to either show as differences."
                     .to_owned(),
             );
+        } else if report.tables.iter().any(|one| !one.is_equal) {
+            report.notes.push(format!(
+                "To copy a table again, run ALTER PUBLICATION {} DROP TABLE for it in the source, and then `sextant migrate start`.",
+                self.name()
+            ));
         }
         Ok(())
     }
 
+    /// Waits for the source's open writers, as a snapshot would, but while the stream still flows.
+    async fn await_open_transactions(&mut self, patience: Duration) -> Result<()> {
+        let (started, mut awaited) = (Instant::now(), "the source has not answered".to_owned());
+        let mut on_wait = |open: &str| {
+            if awaited != open && started.elapsed() > SHORT_WAIT {
+                open.clone_into(&mut awaited);
+                self.progress.report(&format!("waiting, because {open}"));
+            }
+        };
+        let ended = tokio::time::timeout(patience, self.source.watch_writers(&mut on_wait)).await;
+        ended.unwrap_or_else(|_| too_late(&awaited, patience))
+    }
+
     /// Starts a transaction in the target, and one in the source on the returned connection. Both see the same commits,
     /// if the target follows the source. The side that is Sextant holds the stream meanwhile.
-    async fn take_snapshots(&mut self, is_following: bool) -> Result<Server> {
+    async fn take_snapshots(&mut self, is_following: bool, patience: Duration) -> Result<Server> {
         let snapshot = format!("{BEGIN_SNAPSHOT}; SELECT 1");
         if !is_following {
             let mut source = self.source.again(ConnectionMode::Sql).await?;
             source.query(&snapshot).await?;
             return self.target.query(&snapshot).await.map(|_| source);
         }
+        self.await_open_transactions(patience).await?;
         let is_sextant = self.target.is_sextant().await?;
         self.catch_up((!is_sextant).then_some(POSTGRES_PATIENCE)).await?;
         let (function, name, mut holder) = if is_sextant {
@@ -212,7 +244,9 @@ impl Migration<'_> {
         holder.query(&format!("{HOLD_TIMEOUT}; BEGIN; {}", hold("0/0"))).await?;
         self.progress.report("waiting for the source's open transactions to end");
         let held_at = Instant::now();
-        let position = holder.keep_holding(source.begin_at_known_position()).await?.0;
+        let begun =
+            within(patience, "a transaction in the source has not ended", source.begin_at_known_position());
+        let position = holder.keep_holding(begun).await?.0;
         let position = format!("{:X}/{:X}", position >> 32, position as u32);
         holder.query(&hold(&position)).await?;
         if !is_sextant {

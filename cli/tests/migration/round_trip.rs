@@ -27,6 +27,37 @@ fn a_table_moves_in_and_back() {
 
 #[test]
 #[ignore = "ci tier"]
+fn the_way_back_is_verified_beside_writers_and_names_what_holds_it_up() {
+    let Some(servers) = Servers::start(Source::Postgres15, &[]) else { return };
+    let inward = servers.create("shop");
+    inward.from.sql("create table orders (id serial primary key)");
+    inward.succeeds("start");
+    inward.succeeds("cutover --way-back --timeout-s 150");
+    let (back, order) = (inward.back(), "insert into orders default values");
+    let (old, new) = (&back.to, &back.from);
+    std::thread::scope(|scope| {
+        let verify = scope.spawn(|| back.succeeds("verify"));
+        let writer = new.session();
+        while !verify.is_finished() {
+            writer.sql(order);
+        }
+    });
+
+    new.sql(&format!("alter table orders add note text; {order}"));
+    back.fails("verify", "COLUMN public.orders.note");
+    old.sql("begin read write; alter table orders add note text; commit");
+    back.succeeds("verify");
+
+    let idle = new.session();
+    idle.sql(&format!("begin; {order}"));
+    back.fails("cutover --timeout-s 20", "(user postgres) in the source has not ended within 20 s");
+    idle.sql("commit");
+    back.succeeds("cutover --timeout-s 150");
+    assert_eq!(old.sql("select count(*) from orders"), new.sql("select count(*) from orders"));
+}
+
+#[test]
+#[ignore = "ci tier"]
 fn an_abandoned_target_cannot_read_the_slot_of_the_next_migration() {
     let Some(servers) = Servers::start(Source::Postgres15, &[]) else { return };
     let first = servers.create("shop");

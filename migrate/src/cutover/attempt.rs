@@ -76,7 +76,7 @@ impl Migration<'_> {
         let mut tolerated = self.require_equal_schemas().await?;
         let attempt = self.begin_attempt(Phase::Preparing).await?;
         self.approach(cutover.timeout).await?;
-        self.compare_altered_tables().await?;
+        self.compare_altered_tables(cutover.timeout).await?;
         let baseline = self.carry_before_pause().await?;
         // Carrying data may run DDL in the target, which would hide a user's.
         let target_fingerprint = self.target.schema_fingerprint().await?;

@@ -69,12 +69,16 @@ impl CutoverReport {
     }
 }
 
-fn too_late<T>(what: &str, limit: Duration) -> Result<T> {
+pub(crate) fn too_late<T>(what: &str, limit: Duration) -> Result<T> {
     refused(format!("{what} within {} s", limit.as_secs()))
 }
 
 /// Abandons `work` after `limit`. Its connections must then be replaced.
-async fn within<T>(limit: Duration, late: &str, work: impl Future<Output = Result<T>>) -> Result<T> {
+pub(crate) async fn within<T>(
+    limit: Duration,
+    late: &str,
+    work: impl Future<Output = Result<T>>,
+) -> Result<T> {
     tokio::time::timeout(limit, work).await.unwrap_or_else(|_| too_late(late, limit))
 }
 

@@ -77,20 +77,25 @@ impl Server {
 
     /// Waits until the transactions that are writing now have ended, and describes one of them in `awaited`.
     pub(super) async fn outwait_writers(&mut self, awaited: &mut String) -> Result<()> {
-        self.outwait(WRITERS, awaited).await?;
+        self.watch_writers(&mut |open| open.clone_into(awaited)).await
+    }
+
+    /// Like [`Server::outwait_writers`], but passes the description to `on_wait` before each pause.
+    pub(crate) async fn watch_writers(&mut self, on_wait: &mut dyn FnMut(&str)) -> Result<()> {
+        self.outwait(WRITERS, on_wait).await?;
         // A writer may have ended by PREPARE TRANSACTION.
-        self.outwait_prepared(awaited).await
+        self.outwait(PREPARED, on_wait).await
     }
 
     pub(super) async fn outwait_prepared(&mut self, awaited: &mut String) -> Result<()> {
-        self.outwait(PREPARED, awaited).await
+        self.outwait(PREPARED, &mut |open| open.clone_into(awaited)).await
     }
 
-    async fn outwait(&mut self, transactions: &str, awaited: &mut String) -> Result<()> {
+    async fn outwait(&mut self, transactions: &str, on_wait: &mut dyn FnMut(&str)) -> Result<()> {
         let mut open = self.query(transactions).await?;
         let first: BTreeSet<String> = open.iter().map(|row| row.text(0).to_owned()).collect();
         while let Some(row) = open.iter().find(|row| first.contains(row.text(0))) {
-            *awaited = format!("{} in the source has not ended", row.text(1));
+            on_wait(&format!("{} in the source has not ended", row.text(1)));
             tokio::time::sleep(POLL).await;
             open = self.query(transactions).await?;
         }

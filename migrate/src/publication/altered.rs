@@ -2,6 +2,7 @@
 //! `ADD COLUMN ... DEFAULT now()` gives equal schemas but different rows. Sextant also computes generated columns anew.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use super::tables::Table;
 use crate::error::{Result, refused};
@@ -83,8 +84,8 @@ impl Server {
 }
 
 impl Migration<'_> {
-    /// Fails if an altered table differs.
-    pub(crate) async fn compare_altered_tables(&mut self) -> Result<()> {
+    /// Fails if an altered table differs, or if a transaction of the source stays open for `patience`.
+    pub(crate) async fn compare_altered_tables(&mut self, patience: Duration) -> Result<()> {
         if !self.source.lists_tables().await? {
             return Ok(());
         }
@@ -100,7 +101,7 @@ impl Migration<'_> {
         let names: BTreeSet<&str> = altered.iter().flat_map(|one| &one.names).map(String::as_str).collect();
         let mut report = VerifyReport::default();
         if !names.is_empty() {
-            self.compare_tables(true, Some(&names), &mut report).await?;
+            self.compare_tables(true, Some(&names), patience, &mut report).await?;
         }
         let unequal = report.tables.into_iter().filter(|one| !one.is_equal).map(|one| one.table).collect();
         self.refuse_unequal(&altered, &unequal).await
