@@ -379,7 +379,7 @@ async fn a_long_call_does_not_stall_the_sessions_of_its_thread() {
         others.push(volume.connect().await);
     }
     let endless = [
-        "SELECT repeat('a', 3000000) LIKE '%' || repeat('a', 1000000) || 'b'",
+        "SELECT repeat('a', 3000000) LIKE '%' || repeat('a', 1000000) || '_b'",
         "SELECT array_agg(n) @> array_agg(n) FROM generate_series(1, 1000000) n",
     ];
     for statement in endless {
