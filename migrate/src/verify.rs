@@ -34,10 +34,10 @@ pub struct Comparison {
 }
 
 impl Comparison {
-    /// A table looks empty to a snapshot from before its TRUNCATE or rewrite.
-    fn may_be_outdated(&self) -> bool {
-        !self.is_equal
-            && [&self.source, &self.target].iter().any(|side| matches!(side, Contents::Read { rows: 0, .. }))
+    /// A table or partition looks empty to a snapshot from before its TRUNCATE or rewrite.
+    fn may_be_outdated(&self, table: &Table) -> bool {
+        let is_empty = |side: &Contents| matches!(side, Contents::Read { rows: 0, .. });
+        !self.is_equal && (table.members.len() > 1 || is_empty(&self.source) || is_empty(&self.target))
     }
 }
 
@@ -145,7 +145,7 @@ impl Migration<'_> {
                         matches!((&one.source, &one.target), (Contents::Read { .. }, Contents::Read { .. }));
                     if is_following && table.is_unlogged && is_read && !one.is_equal {
                         report.pending.push(difference(one.table, "the rows of this unlogged table differ"));
-                    } else if is_read && one.may_be_outdated() && round < ROUNDS_MAX {
+                    } else if is_read && one.may_be_outdated(table) && round < ROUNDS_MAX {
                         remaining.push(table.clone());
                     } else {
                         report.tables.push(one);
