@@ -157,8 +157,12 @@ impl FeatureLevel {
     /// refuse the volume based on its control page.
     pub const PREFIX_SEARCH: FeatureLevel = FeatureLevel(37);
 
+    /// Foreign tables, and extensions from SQL scripts: the catalog objects of format 28. Only engines read them, and
+    /// older engines refuse the volume based on its control page.
+    pub const FOREIGN_DATA: FeatureLevel = FeatureLevel(38);
+
     /// The feature level of this build: the highest level defined in this module.
-    pub const CURRENT: FeatureLevel = FeatureLevel::PREFIX_SEARCH;
+    pub const CURRENT: FeatureLevel = FeatureLevel::FOREIGN_DATA;
 
     /// Whether a build of this level supports `feature`.
     #[must_use]

@@ -71,6 +71,11 @@ impl Catalog {
         self.raise_format(space::FORMAT_WITH_EXTENSIONS, FeatureLevel::EXTENSIONS, what).await
     }
 
+    /// Raises the volume's format for a feature of [`FeatureLevel::FOREIGN_DATA`]. `what` completes "this cluster cannot".
+    pub async fn require_foreign_data_format(&self, what: &'static str) -> SqlResult<()> {
+        self.raise_format(space::FORMAT_WITH_FOREIGN_DATA, FeatureLevel::FOREIGN_DATA, what).await
+    }
+
     /// Raises the cluster to `level` and then the volume to `format`, so that older builds refuse it.
     pub(crate) async fn raise_format(
         &self,

@@ -75,6 +75,9 @@ pub const FORMAT_WITH_ONLINE_DDL: u32 = 12;
 /// The format version of a volume whose GIN indexes may store lexemes as text. Earlier builds would insert and
 /// search for their hashes.
 pub const FORMAT_WITH_PREFIX_SEARCH: u32 = 13;
+/// The format version of a volume that may have foreign tables, which earlier builds would treat as local ones, and
+/// extensions from SQL scripts, whose members they would take for the user's objects.
+pub const FORMAT_WITH_FOREIGN_DATA: u32 = 14;
 
 /// Returns the format version that a writer gives every volume at a feature level. Earlier versions are adopted
 /// only when their features are used.
@@ -89,10 +92,11 @@ pub fn level_of_format(format: u32) -> Option<FeatureLevel> {
     FORMATS_BY_LEVEL.iter().rfind(|(_, from)| format >= *from).map(|(level, _)| *level)
 }
 
-const FORMATS_BY_LEVEL: [(FeatureLevel, u32); 3] = [
+const FORMATS_BY_LEVEL: [(FeatureLevel, u32); 4] = [
     (FeatureLevel::AGING, FORMAT_WITH_AGING),
     (FeatureLevel::ONLINE_DDL, FORMAT_WITH_ONLINE_DDL),
     (FeatureLevel::PREFIX_SEARCH, FORMAT_WITH_PREFIX_SEARCH),
+    (FeatureLevel::FOREIGN_DATA, FORMAT_WITH_FOREIGN_DATA),
 ];
 
 const FORMAT_AT: usize = 28;
@@ -341,8 +345,8 @@ fn check(page: &[u8; PAGE_SIZE]) -> Result<(), StorageError> {
         return corrupt("the first page of the volume is not a control page");
     }
     match format_of(page) {
-        INITIAL_FORMAT_VERSION..=FORMAT_WITH_PREFIX_SEARCH => Ok(()),
-        found => Err(StorageError::Format { found, known: FORMAT_WITH_PREFIX_SEARCH }),
+        INITIAL_FORMAT_VERSION..=FORMAT_WITH_FOREIGN_DATA => Ok(()),
+        found => Err(StorageError::Format { found, known: FORMAT_WITH_FOREIGN_DATA }),
     }
 }
 
@@ -553,9 +557,9 @@ mod tests {
         assert!(pool.has_aging_format() && !pool.has_online_ddl_format());
         raise_format(&pool, FORMAT_WITH_ONLINE_DDL).await.unwrap();
         assert!(pool.has_online_ddl_format());
-        raise_format(&pool, FORMAT_WITH_PREFIX_SEARCH + 1).await.unwrap();
+        raise_format(&pool, FORMAT_WITH_FOREIGN_DATA + 1).await.unwrap();
         let refused = format_if_new(&pool).await.unwrap_err();
-        assert!(matches!(refused, StorageError::Format { found: 14, known: 13 }), "{refused}");
+        assert!(matches!(refused, StorageError::Format { found: 15, known: 14 }), "{refused}");
     }
 
     #[tokio::test]
