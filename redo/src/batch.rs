@@ -22,10 +22,11 @@
 
 use bytes::{Bytes, BytesMut};
 
-use crate::codec::{DecodeError, Reader, put_varint, varint_len};
+use crate::batch_layout::{BatchLayout, RecordSlot};
+use crate::codec::{DecodeError, Reader, VARINT_MAX, put_varint, varint_len};
 use crate::mtr::PageChange;
 use crate::patch::Patch;
-use crate::record::{self, MAX_RECORD_SIZE, Record, RecordLinks};
+use crate::record::{MAX_RECORD_SIZE, Record, RecordLinks};
 use crate::{Lsn, PageId, PgId, SegmentId, VolumeEpoch, VolumeId};
 
 /// First bytes of every batch.
@@ -316,34 +317,33 @@ pub struct BatchBuilder {
     segment: SegmentId,
     epoch: VolumeEpoch,
     bytes: Vec<u8>,
-    records: u32,
-    prev_pg: Lsn,
-    first: Lsn,
-    last_lsn: Lsn,
-    /// Where the last record starts in `bytes`.
-    last_at: usize,
+    layout: BatchLayout,
 }
 
 impl BatchBuilder {
     /// Creates an empty batch for `segment`, written under `epoch`.
     #[must_use]
     pub fn new(segment: SegmentId, epoch: VolumeEpoch) -> BatchBuilder {
-        let (bytes, zero) = (vec![0; BATCH_HEADER_SIZE], Lsn::ZERO);
-        BatchBuilder {
-            segment,
-            epoch,
-            bytes,
-            records: 0,
-            prev_pg: zero,
-            first: zero,
-            last_lsn: zero,
-            last_at: 0,
-        }
+        BatchBuilder::with_layout(segment, epoch, BatchLayout::default())
+    }
+
+    /// Creates a batch whose records are placed already. Each must be given to [`BatchBuilder::fill`] before sealing.
+    #[must_use]
+    pub fn with_layout(segment: SegmentId, epoch: VolumeEpoch, layout: BatchLayout) -> BatchBuilder {
+        let mut bytes = Vec::with_capacity(layout.bytes + TIME_PATCH_MAX + VARINT_MAX);
+        bytes.resize(layout.bytes, 0);
+        BatchBuilder { segment, epoch, bytes, layout }
+    }
+
+    /// Copies an encoded record to its slot.
+    #[inline]
+    pub fn fill(&mut self, slot: &RecordSlot, record: &[u8]) {
+        self.bytes[slot.at..slot.at + record.len()].copy_from_slice(record);
     }
 
     #[must_use]
     pub fn is_empty(&self) -> bool {
-        self.records == 0
+        self.layout.records == 0
     }
 
     /// Returns the current size in bytes, including the header.
@@ -355,21 +355,15 @@ impl BatchBuilder {
     /// Returns the LSN of the last record added.
     #[must_use]
     pub fn last_lsn(&self) -> Lsn {
-        self.last_lsn
+        self.layout.last
     }
 
     /// Encodes one record and returns its encoded length in bytes. The next record's LSN must be at least
     /// that much higher.
     pub fn push(&mut self, links: RecordLinks, change: &PageChange) -> usize {
-        if self.records == 0 {
-            (self.first, self.prev_pg) = (links.lsn, links.prev_pg);
-            self.last_lsn = links.lsn;
-        }
-        self.last_at = self.bytes.len();
-        let len = record::encode(&mut self.bytes, links, self.last_lsn, change);
-        self.last_lsn = links.lsn;
-        self.records += 1;
-        len
+        let slot = self.layout.place(links, change);
+        slot.encode(&mut self.bytes, change);
+        slot.bytes()
     }
 
     /// Finishes the batch by writing its header and checksum, without a timestamp. Resets the builder to an
@@ -390,24 +384,24 @@ impl BatchBuilder {
     /// Appends the patch that holds the batch's timestamp to the last record, unless the record could then exceed the maximum
     /// size.
     fn extend_last(&mut self, patch: Patch<'_>) {
-        let length = Reader::new(&self.bytes[self.last_at..]).varint();
+        let length = Reader::new(&self.bytes[self.layout.last_at..]).varint();
         let Some(length) = length.ok().filter(|length| *length as usize + TIME_PATCH_MAX <= MAX_RECORD_SIZE)
         else {
             return;
         };
-        let body_at = self.last_at + varint_len(length);
+        let body_at = self.layout.last_at + varint_len(length);
         patch.encode(&mut self.bytes);
         // Encode the record's new length at the end of the buffer, where there is room, and then move it to the start of the
         // record.
         let end = self.bytes.len();
         put_varint(&mut self.bytes, (end - body_at) as u64);
-        let grown = self.bytes.len() - end - (body_at - self.last_at);
+        let grown = self.bytes.len() - end - (body_at - self.layout.last_at);
         if grown == 0 {
-            self.bytes.copy_within(end.., self.last_at);
+            self.bytes.copy_within(end.., self.layout.last_at);
             self.bytes.truncate(end);
         } else {
             let encoded = self.bytes.split_off(end);
-            self.bytes.splice(self.last_at..body_at, encoded);
+            self.bytes.splice(self.layout.last_at..body_at, encoded);
         }
     }
 
@@ -416,11 +410,11 @@ impl BatchBuilder {
         let header = BatchHeader {
             body_len: u32::try_from(self.bytes.len() - BATCH_HEADER_SIZE).unwrap_or(u32::MAX),
             segment: self.segment,
-            records: self.records,
+            records: self.layout.records,
             epoch: self.epoch,
-            prev_pg: self.prev_pg,
-            first: self.first,
-            last: self.last_lsn,
+            prev_pg: self.layout.prev_pg,
+            first: self.layout.first,
+            last: self.layout.last,
             vdl,
             pgmrpl,
             second,

@@ -183,7 +183,7 @@ fn spread(value: u64) -> u64 {
 }
 
 /// The maximum size of a varint, in bytes.
-const VARINT_MAX: usize = 10;
+pub(crate) const VARINT_MAX: usize = 10;
 /// Values below this limit encode in at most eight bytes.
 const EIGHT_BYTES: u64 = 1 << 56;
 

@@ -9,6 +9,7 @@
 //! | [`mtr`] | a mini-transaction under construction: pages and their patches, committed atomically |
 //! | [`record`] | a redo record: LSN, the three back-links, one page, its patches |
 //! | [`batch`] | consecutive records of one protection group, with the same bytes on the wire and on disk |
+//! | [`batch_layout`] | the positions of records in a batch, fixed before they are encoded |
 //! | [`batch_name`] | names for batches in process logs |
 //! | [`mod@apply`] | `apply(record, page)`, which never panics |
 //! | [`segments`] | full segments (log and pages) and tail segments (log only) |
@@ -28,6 +29,7 @@
 
 pub mod apply;
 pub mod batch;
+pub mod batch_layout;
 pub mod batch_name;
 pub mod codec;
 pub mod compression;

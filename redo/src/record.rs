@@ -102,20 +102,37 @@ impl<'a> Record<'a> {
     }
 }
 
-/// Appends the record for `change` with these links. Returns its length, which is the amount by which the log grows.
-pub(crate) fn encode(out: &mut Vec<u8>, links: RecordLinks, before: Lsn, change: &PageChange) -> usize {
-    let lsn = links.lsn;
-    let prev_page = if change.prev_page == Lsn::ZERO { 0 } else { lsn.bytes_since(change.prev_page) };
-    // The flags are below 128, so their varint encoding is the single byte that the format specifies.
-    let flags = u64::from(if links.is_cpl { FLAG_CPL } else { 0 });
-    let (in_volume, in_pg) = (lsn.bytes_since(links.prev_volume), lsn.bytes_since(links.prev_pg));
-    let mut numbers = [0, flags, lsn.bytes_since(before), in_volume, in_pg, prev_page, change.page.0];
-    let head: usize = numbers[1..].iter().map(|n| varint_len(*n)).sum();
-    numbers[0] = (head + change.patches.len()) as u64;
-    let start = out.len();
-    put_varints(out, numbers);
-    out.extend_from_slice(&change.patches);
-    out.len() - start
+/// The numbers that precede a record's patches. They fix the record's length before it is encoded.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct RecordHead([u64; 7]);
+
+impl RecordHead {
+    /// Returns the head of the record for `change` with these links. `before` is the previous record in the batch.
+    #[inline]
+    pub(crate) fn new(links: RecordLinks, before: Lsn, change: &PageChange) -> RecordHead {
+        let lsn = links.lsn;
+        let prev_page = if change.prev_page == Lsn::ZERO { 0 } else { lsn.bytes_since(change.prev_page) };
+        // The flags are below 128, so their varint encoding is the single byte that the format specifies.
+        let flags = u64::from(if links.is_cpl { FLAG_CPL } else { 0 });
+        let (in_volume, in_pg) = (lsn.bytes_since(links.prev_volume), lsn.bytes_since(links.prev_pg));
+        let mut numbers = [0, flags, lsn.bytes_since(before), in_volume, in_pg, prev_page, change.page.0];
+        let head: usize = numbers[1..].iter().map(|n| varint_len(*n)).sum();
+        numbers[0] = (head + change.patches.len()) as u64;
+        RecordHead(numbers)
+    }
+
+    /// Returns the length of the whole record, which is the amount by which the log grows.
+    #[inline]
+    pub(crate) fn record_len(&self) -> usize {
+        varint_len(self.0[0]) + self.0[0] as usize
+    }
+
+    /// Appends the record for the change that this head was made for.
+    #[inline]
+    pub(crate) fn encode(&self, out: &mut Vec<u8>, change: &PageChange) {
+        put_varints(out, self.0);
+        out.extend_from_slice(&change.patches);
+    }
 }
 
 // Names that release 0.2.0 exported.

@@ -17,6 +17,7 @@ mod images;
 mod limits;
 mod log;
 mod log_quota;
+mod log_stripes;
 mod lost;
 pub mod membership;
 mod metrics;

@@ -1,9 +1,9 @@
-//! The append path. Under one short lock it allocates LSNs, encodes records into their protection group's open batch, and links
-//! the volume, group and page chains. An append never waits.
+//! The append path. Under one short lock it allocates LSNs, links the volume, group and page chains, and gives each record its
+//! place in its protection group's open batch. The record is encoded afterwards, into the thread's [stripe](crate::log_stripes).
+//! An append never waits.
 //!
 //! A batch is available to the sender from its first record and keeps filling until the sender takes it. The sender always takes
-//! everything, and mini-transactions are appended atomically under the lock. The taken log is therefore always a prefix that ends
-//! at a consistency point.
+//! everything, and waits for the appends in progress. The taken log is therefore always a prefix that ends at a consistency point.
 //!
 //! The sender is woken when the first unsent record is appended, when the first commit starts waiting, when
 //! much log has accumulated, and when the waiting commits reach both the expected number and the number of
@@ -14,16 +14,20 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering::SeqCst};
 
 use parking_lot::Mutex;
+use sextant_redo::batch_layout::BatchLayout;
 use sextant_redo::{BatchBuilder, Geometry, Lsn, Mtr, RecordLinks, SegmentId, VolumeEpoch};
 use tokio::sync::Notify;
 
 use crate::Reservation;
 use crate::group_commit::{GATHERED_BYTES, PendingLog};
 use crate::log_quota::LogQuota;
+use crate::log_stripes::{LogStripes, PlacedRecord};
 use crate::metrics::METRICS;
 
 pub(crate) struct Log {
+    /// A stripe is locked before this.
     inner: Mutex<Inner>,
+    stripes: LogStripes,
     pub(crate) quota: Arc<LogQuota>,
     /// A copy of the next LSN that can be read without the lock.
     next: AtomicU64,
@@ -54,16 +58,22 @@ struct Inner {
     next: Lsn,
     last: Lsn,
     groups: Vec<Group>,
-    /// The groups with an open batch, ordered by the batch's first LSN.
-    open: Vec<usize>,
-    full: Vec<ClosedBatch>,
+    /// The unsent batches, ordered by first LSN.
+    batches: Vec<PlannedBatch>,
 }
 
 struct Group {
     segment: SegmentId,
     last: Lsn,
+    /// The index in [`Inner::batches`] of the batch that takes the group's next record.
+    open: Option<usize>,
+}
+
+/// A batch whose records are still in the stripes.
+struct PlannedBatch {
+    segment: SegmentId,
     start: BatchStart,
-    builder: BatchBuilder,
+    layout: BatchLayout,
 }
 
 /// The first LSN of a batch and its links to earlier records.
@@ -105,7 +115,8 @@ impl Log {
     ) -> Log {
         let next = base.advance(1);
         Log {
-            inner: Mutex::new(Inner { next, last, groups: Vec::new(), open: Vec::new(), full: Vec::new() }),
+            inner: Mutex::new(Inner { next, last, groups: Vec::new(), batches: Vec::new() }),
+            stripes: LogStripes::default(),
             quota: LogQuota::new(next, base, lal),
             next: AtomicU64::new(next.0),
             epoch,
@@ -126,12 +137,7 @@ impl Log {
     pub(crate) fn add_group(&self, segment: SegmentId, last: Lsn) {
         let mut inner = self.inner.lock();
         debug_assert_eq!(inner.groups.len(), segment.pg.0 as usize);
-        inner.groups.push(Group {
-            segment,
-            last,
-            start: BatchStart::default(),
-            builder: BatchBuilder::new(segment, self.epoch),
-        });
+        inner.groups.push(Group { segment, last, open: None });
     }
 
     /// Returns the number of writable protection groups.
@@ -154,42 +160,38 @@ impl Log {
             !mtr.is_empty() && mtr.max_log_bytes() as u64 <= reservation.bytes,
             "the reservation covers the mini-transaction"
         );
-        let (lsn, gathered, bytes) = {
-            let mut inner = self.inner.lock();
-            let before = inner.next;
-            let gathered = before.bytes_since(Lsn(self.wake.taken.load(SeqCst)));
-            inner.append(self.geometry, self.epoch, self.batch_bytes, mtr, false);
-            self.next.store(inner.next.0, SeqCst);
-            let lsn = inner.last;
-            on_lsn(lsn);
-            (lsn, gathered, inner.next.bytes_since(before))
-        };
+        let (lsn, bytes) = self.place_and_encode(mtr, false, on_lsn);
         self.quota.return_unused(&reservation, bytes);
-        METRICS.log_bytes.inc_by(bytes);
-        METRICS.mtrs.inc();
-        if gathered == 0 || (gathered < GATHERED_BYTES && gathered + bytes >= GATHERED_BYTES) {
-            self.wake_idle_sender();
-        }
         lsn
     }
 
     /// Appends a mini-transaction from another region's log. Its changes already have LSNs, above all existing ones. No space is
     /// reserved, so the caller must respect [`LogQuota::limit`].
     pub(crate) fn append_with_lsns(&self, mtr: &mut Mtr) -> Lsn {
+        self.place_and_encode(mtr, true, &mut |_| {}).0
+    }
+
+    /// Returns the mini-transaction's last LSN and its bytes. `keeps` is as in [`Inner::place`].
+    fn place_and_encode(&self, mtr: &mut Mtr, keeps: bool, on_lsn: &mut dyn FnMut(Lsn)) -> (Lsn, u64) {
+        let mut stripe = self.stripes.lock_own();
+        let placed = stripe.reserve(mtr.changes().len());
         let (lsn, gathered, bytes) = {
             let mut inner = self.inner.lock();
             let before = inner.next;
             let gathered = before.bytes_since(Lsn(self.wake.taken.load(SeqCst)));
-            inner.append(self.geometry, self.epoch, self.batch_bytes, mtr, true);
+            inner.place(self.geometry, self.batch_bytes, mtr, keeps, placed);
             self.next.store(inner.next.0, SeqCst);
+            on_lsn(inner.last);
             (inner.last, gathered, inner.next.bytes_since(before))
         };
+        stripe.encode(mtr.changes());
+        drop(stripe);
         METRICS.log_bytes.inc_by(bytes);
         METRICS.mtrs.inc();
         if gathered == 0 || (gathered < GATHERED_BYTES && gathered + bytes >= GATHERED_BYTES) {
             self.wake_idle_sender();
         }
-        lsn
+        (lsn, bytes)
     }
 
     /// Counts a commit that waits for `lsn`, unless that record was already taken for sending.
@@ -248,28 +250,36 @@ impl Log {
     pub(crate) fn take(&self) -> Option<Round> {
         // Reset the count before locking: every commit counted so far has already logged its record, so this round includes it.
         self.wake.waiting.store(0, SeqCst);
-        let mut inner = self.inner.lock();
-        let inner = &mut *inner;
-        for group in std::mem::take(&mut inner.open) {
-            inner.full.push(inner.groups[group].close(group, self.epoch));
-        }
-        let mut batches = std::mem::take(&mut inner.full);
-        batches.sort_unstable_by_key(|b| b.start.first);
-        self.wake.taken.store(inner.next.0, SeqCst);
-        (!batches.is_empty()).then_some(Round { batches, last: inner.last })
+        let ((planned, last), records) = self.stripes.take_after(|| {
+            let mut inner = self.inner.lock();
+            let planned = std::mem::take(&mut inner.batches);
+            for batch in &planned {
+                inner.groups[batch.segment.pg.0 as usize].open = None;
+            }
+            self.wake.taken.store(inner.next.0, SeqCst);
+            (planned, inner.last)
+        });
+        let close = |PlannedBatch { segment, start, layout }| ClosedBatch {
+            group: segment.pg.0 as usize,
+            start,
+            builder: BatchBuilder::with_layout(segment, self.epoch, layout),
+        };
+        let mut batches: Vec<ClosedBatch> = planned.into_iter().map(close).collect();
+        records.drain(|placed, record| batches[placed.batch].builder.fill(&placed.slot, record));
+        (!batches.is_empty()).then_some(Round { batches, last })
     }
 }
 
 impl Inner {
-    /// Appends a mini-transaction. If `keeps` is set, its changes keep the LSNs that they already have, and
-    /// `next` serves only to count the log's bytes.
-    fn append(
+    /// Gives the records of a mini-transaction their LSNs and places. If `keeps` is set, its changes keep the LSNs
+    /// that they already have, and `next` serves only to count the log's bytes.
+    fn place(
         &mut self,
         geometry: Geometry,
-        epoch: VolumeEpoch,
         batch_bytes: usize,
         mtr: &mut Mtr,
         keeps: bool,
+        placed: &mut Vec<PlacedRecord>,
     ) {
         let cpl_before = self.last;
         let count = mtr.changes().len();
@@ -279,42 +289,76 @@ impl Inner {
             "every page of a mini-transaction has a protection group: ensure_pages comes first"
         );
         for (n, change) in mtr.changes_mut().iter_mut().enumerate() {
-            let index = geometry.pg_for_page(change.page).0 as usize;
-            let group = &mut self.groups[index];
+            let group = &mut self.groups[geometry.pg_for_page(change.page).0 as usize];
             if !keeps {
                 change.lsn = self.next;
             }
             assert!(change.lsn > self.last, "log only grows");
-            let links = RecordLinks {
-                lsn: change.lsn,
-                prev_volume: self.last,
-                prev_pg: group.last,
-                is_cpl: n + 1 == count,
-            };
-            if group.builder.is_empty() {
-                group.start = BatchStart {
-                    first: links.lsn,
-                    prev_volume: links.prev_volume,
-                    cpl_before,
-                    prev_pg: links.prev_pg,
-                };
-                self.open.push(index);
-            }
-            let len = group.builder.push(links, change);
-            (group.last, self.last) = (links.lsn, links.lsn);
-            self.next = self.next.advance(len as u64);
-            if group.builder.len() >= batch_bytes {
-                self.full.push(group.close(index, epoch));
-                self.open.retain(|open| *open != index);
-            }
+            let (lsn, prev_volume, prev_pg) = (change.lsn, self.last, group.last);
+            let batch = group.open.unwrap_or_else(|| {
+                let start = BatchStart { first: lsn, prev_volume, cpl_before, prev_pg };
+                self.batches.push(PlannedBatch {
+                    segment: group.segment,
+                    start,
+                    layout: BatchLayout::default(),
+                });
+                self.batches.len() - 1
+            });
+            let layout = &mut self.batches[batch].layout;
+            let slot =
+                layout.place(RecordLinks { lsn, prev_volume, prev_pg, is_cpl: n + 1 == count }, change);
+            group.open = (layout.bytes() < batch_bytes).then_some(batch);
+            (group.last, self.last) = (lsn, lsn);
+            self.next = self.next.advance(slot.bytes() as u64);
+            placed.push(PlacedRecord { batch, slot });
         }
     }
 }
 
-impl Group {
-    /// Closes the open batch without sealing it, because sealing computes a checksum, which should not happen under the lock.
-    fn close(&mut self, index: usize, epoch: VolumeEpoch) -> ClosedBatch {
-        let empty = BatchBuilder::new(self.segment, epoch);
-        ClosedBatch { group: index, start: self.start, builder: std::mem::replace(&mut self.builder, empty) }
+#[cfg(test)]
+mod tests {
+    use sextant_redo::patch::Patch;
+    use sextant_redo::{Batch, PageId, PgId, VolumeId};
+
+    use super::*;
+
+    const PAGES: u64 = 4;
+    const APPENDS: u64 = 2000;
+
+    fn append_many(log: &Log, thread: u8) {
+        let mut mtr = Mtr::new();
+        for n in 0..APPENDS {
+            mtr.clear();
+            for page in 0..PAGES {
+                let record = mtr.add_page(PageId(page), Lsn::ZERO);
+                mtr.patch(record, Patch::Set { offset: 100, bytes: &[thread; 200][..=(n % 200) as usize] });
+            }
+            let reservation = log.quota.try_reserve(mtr.max_log_bytes() as u64).expect("room");
+            log.append(reservation, &mut mtr, &mut |_| {});
+        }
+    }
+
+    #[test]
+    fn rounds_taken_beside_appends_are_an_unbroken_log_of_whole_mini_transactions() {
+        let log = Log::new(VolumeEpoch(1), Geometry::default(), Lsn::ZERO, Lsn::ZERO, 1 << 30, 4096);
+        log.add_group(SegmentId { volume: VolumeId(1), pg: PgId(0) }, Lsn::ZERO);
+        let (mut last, mut records) = (Lsn::ZERO, 0);
+        std::thread::scope(|scope| {
+            for thread in 1..=4 {
+                let log = &log;
+                scope.spawn(move || append_many(log, thread));
+            }
+            while records < 4 * APPENDS * PAGES {
+                let Some(round) = log.take() else { continue };
+                for mut closed in round.batches {
+                    let batch = Batch::decode(&closed.builder.seal(Lsn::ZERO, Lsn::ZERO).1).expect("a batch");
+                    for (_, record) in batch.records().map(|record| record.expect("a record")) {
+                        assert_eq!((record.links.prev_volume, record.page.0), (last, records % PAGES));
+                        (last, records) = (record.links.lsn, records + 1);
+                    }
+                }
+                assert_eq!((round.last, records % PAGES), (last, 0));
+            }
+        });
     }
 }
