@@ -7,8 +7,8 @@
 //!   commits. Once the numbers are equal, half of the sessions can run while the other half's log is written;
 //!   waiting longer would only leave more sessions idle.
 //! - Sessions that the previous round acknowledged are likely to commit again soon, but do not count as open until their next
-//!   statement arrives. The next round waits for most of them, for at most one round time.
-//! - If waiting gained no commits, because the open transactions are idle or read-only, the sender skips waiting for some rounds,
+//!   write. The next round waits for most of them, for at most one round time.
+//! - If waiting gained no commits, because the open transactions are idle, the sender skips waiting for some rounds,
 //!   and doubles that number each time.
 //!
 //! PostgreSQL's `commit_delay` and `commit_siblings` do the same with fixed values.

@@ -34,7 +34,7 @@ pub struct Transaction {
     pub(super) session: Option<Arc<SessionLocks>>,
     pub(super) receipt: Option<Arc<Receipt>>,
     /// A guard that registers this transaction with the log store as open, meaning that a commit record may
-    /// follow.
+    /// follow. The first write takes it, so that readers write no shared counter.
     pub(super) open: OpenTransaction,
     pub(super) active: Option<Arc<ActiveTxn>>,
     pub(super) own_ids: OwnTxIds,
@@ -91,14 +91,13 @@ pub struct SuspendedStatement {
 
 impl Transaction {
     pub(super) fn new(system: Arc<SystemHandle>, owner: LockOwner, isolation: Isolation) -> Transaction {
-        let open = system.pool().store().open_transaction();
         Transaction {
             system,
             owner,
             isolation,
             session: None,
             receipt: None,
-            open,
+            open: OpenTransaction::default(),
             active: None,
             own_ids: OwnTxIds::default(),
             savepoints: Vec::new(),
@@ -420,6 +419,7 @@ impl Transaction {
             self.own_ids.begin(top.id);
             self.writes_as(top.id);
             self.active = Some(top.clone());
+            self.open = self.system.pool().store().open_transaction();
             if self.savepoints.is_empty() {
                 return Ok(top.id);
             }
