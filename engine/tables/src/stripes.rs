@@ -1,16 +1,19 @@
 //! State that each thread writes in a cache line of its own, and that a reader combines.
 //!
-//! A value starts as one copy, and gets its stripes when two threads first collide on it. Each stripe is allocated
+//! A value starts as one copy, and gets its stripes once threads have often taken turns at it. Each stripe is allocated
 //! at its first use. The many tables and statements that are not hot therefore cost no more memory.
 
 use std::sync::OnceLock;
-use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicU8, AtomicU64};
 
 use parking_lot::{Mutex, MutexGuard};
 
 /// The number of stripes. Further threads share them.
 pub(crate) const STRIPES: usize = 64;
+
+/// The number of changes of the writing thread after which a value gets its stripes.
+const HANDOVERS_MAX: u8 = 100;
 
 /// The number of live threads that use each stripe.
 static USERS: Mutex<[u32; STRIPES]> = Mutex::new([0; STRIPES]);
@@ -50,24 +53,43 @@ struct Padded<T>(T);
 
 type Stripe<T> = OnceLock<Box<Padded<T>>>;
 
-/// A value of which each thread has its own copy, once threads have collided on it.
+/// A value of which each thread has its own copy, once threads have often taken turns at it.
 #[derive(Debug, Default)]
 pub struct Striped<T> {
     first: T,
+    /// The stripe of the thread that wrote the first copy last.
+    last_writer: AtomicU8,
+    handovers: AtomicU8,
     stripes: OnceLock<Box<[Stripe<T>]>>,
 }
 
 impl<T: Default> Striped<T> {
+    /// Returns the copy that the calling thread is to write.
     #[inline]
-    fn is_spread(&self) -> bool {
-        self.stripes.get().is_some()
+    fn own(&self) -> &T {
+        let own = own_stripe();
+        match self.stripes.get() {
+            Some(stripes) => &stripes[own].get_or_init(Box::default).0,
+            None => {
+                if usize::from(self.last_writer.load(Relaxed)) != own {
+                    self.hand_over(own);
+                }
+                &self.first
+            }
+        }
     }
 
-    /// Returns the calling thread's stripe. Writers leave the first copy alone from then on.
-    #[inline]
-    fn spread(&self) -> &T {
-        let stripes = self.stripes.get_or_init(|| (0..STRIPES).map(|_| OnceLock::new()).collect());
-        &stripes[own_stripe()].get_or_init(Box::default).0
+    #[cold]
+    fn hand_over(&self, writer: usize) {
+        self.last_writer.store(writer as u8, Relaxed);
+        if self.handovers.fetch_add(1, Relaxed) >= HANDOVERS_MAX {
+            self.spread();
+        }
+    }
+
+    /// Creates the stripes. Writers leave the first copy alone from then on.
+    fn spread(&self) {
+        self.stripes.get_or_init(|| (0..STRIPES).map(|_| OnceLock::new()).collect());
     }
 
     fn allocated_stripes(&self) -> impl Iterator<Item = &T> {
@@ -85,8 +107,7 @@ impl<T: Default> Striped<Mutex<T>> {
     /// Locks the copy that the calling thread is to write.
     #[inline]
     pub fn lock_own(&self) -> MutexGuard<'_, T> {
-        let first = if self.is_spread() { None } else { self.first.try_lock() };
-        first.unwrap_or_else(|| self.spread().lock())
+        self.own().lock()
     }
 }
 
@@ -106,14 +127,7 @@ pub struct Counters<const N: usize>(Striped<Counts<N>>);
 impl<const N: usize> Counters<N> {
     #[inline]
     pub fn add(&self, counter: usize, count: u64) {
-        if !self.0.is_spread() {
-            let first = &self.0.first.0[counter];
-            let before = first.load(Relaxed);
-            if first.compare_exchange(before, before.wrapping_add(count), Relaxed, Relaxed).is_ok() {
-                return;
-            }
-        }
-        self.0.spread().0[counter].fetch_add(count, Relaxed);
+        self.0.own().0[counter].fetch_add(count, Relaxed);
     }
 
     #[must_use]
@@ -165,13 +179,14 @@ mod tests {
     }
 
     #[test]
-    fn a_collision_leaves_the_first_copy_for_good() {
+    fn threads_that_take_turns_leave_the_first_copy() {
         let striped = Striped::<Mutex<u32>>::default();
-        let mut first = striped.lock_own();
-        *first += 1;
+        let other = (own_stripe() + 1) % STRIPES;
+        for _ in 0..HANDOVERS_MAX {
+            striped.hand_over(other);
+        }
+        *striped.lock_own() += 1;
         *striped.lock_own() += 10;
-        drop(first);
-        *striped.lock_own() += 100;
-        assert_eq!(striped.copies().map(|copy| *copy.lock()).collect::<Vec<_>>(), [1, 110]);
+        assert_eq!(striped.copies().map(|copy| *copy.lock()).collect::<Vec<_>>(), [1, 10]);
     }
 }

@@ -174,9 +174,12 @@ mod tests {
         let all = StatementStatsTable::default();
         let entry = all.get_or_create("select 1");
         entry.record_execution(Duration::from_secs(3), 2);
-        let collision = entry.counters.lock_own();
+        let take_a_turn = || drop(entry.counters.lock_own());
+        while entry.counters.copies().count() == 1 {
+            std::thread::scope(|scope| _ = scope.spawn(take_a_turn));
+            take_a_turn();
+        }
         (1..=2).for_each(|time| entry.record_execution(Duration::from_secs(time), 2));
-        drop(collision);
         let counts = entry.counters();
         assert_eq!((counts.calls, counts.rows, counts.min_time, counts.max_time), (3, 6, 1e3, 3e3));
         assert!((counts.deviation() - (2e6_f64 / 3.0).sqrt()).abs() < 1e-6);
