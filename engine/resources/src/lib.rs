@@ -10,6 +10,7 @@
 //! | `delegation` | runs the work of parallel workers under the session's limits |
 //! | `stack` | stops recursion before it overflows the stack |
 //! | `lazy` | a static whose initialization may be stopped |
+//! | [`sync`] | the locks, whose use a test can count |
 //!
 //! Invariants: code is stopped only inside [`interruptible`] or [`call`], which must not change shared state. Code that runs
 //! outside an [`Account`] is never stopped. The reasons are in docs/decisions/0048.
@@ -22,6 +23,7 @@ mod delegation;
 mod heap;
 mod lazy;
 mod stack;
+pub mod sync;
 
 pub use account::{
     Account, Host, LimitScope, Limits, Stop, TempFileUsage, check_memory, engine_limit, operator_limit,
