@@ -49,6 +49,7 @@ pub async fn insert_or_find(
     for index in table.indexes.iter().filter(|index| index.ready) {
         let mut key = Vec::with_capacity(16);
         if let Some(has_null) = index.encode_key(row, &mut key)? {
+            index.require_comparable_key(row)?;
             let decides = index.exclusion.is_none() && arbiters.contains(&index.oid) && !has_null;
             keys.push((index, key, has_null, decides));
         }
@@ -241,6 +242,7 @@ pub async fn insert_index_entry(
     id: RowId,
     row: &[Datum],
 ) -> SqlResult<()> {
+    index.require_comparable_key(row)?;
     if index.unique && index.timing.is_deferrable() && !has_null {
         let entered = index.store.insert_with_deferred_check(txn, &table.store, key, id).await;
         if entered.map_err(|error| index_insert_error(error, table, index))? {

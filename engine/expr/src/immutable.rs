@@ -6,7 +6,7 @@ use sextant_catalog::query_layer::RowExpr;
 use sextant_catalog::{CatalogSnapshot, FIRST_USER_OID, IndexExpr, IndexInfo};
 use sextant_resources::Lazy;
 use sextant_session::SessionContext;
-use sextant_values::rule_versions::{KnownCall, time_zone_version};
+use sextant_values::rule_versions::{KnownCall, LOWER, may_contain_citext, time_zone_version};
 use sextant_values::{Datum, NoCatalog, SqlResult, SqlType, TypeCatalog, oids};
 
 use crate::{EvalCx, Expr};
@@ -83,6 +83,7 @@ fn rule_versions(key: &Expr, catalog: &dyn TypeCatalog) -> Vec<String> {
             Expr::Cast(cast) if cast.source_type.is_string() && cast.target_type.oid == oids::TIMESTAMPTZ => {
                 versions.extend(time_zone_version(None));
             }
+            Expr::Cast(cast) if may_contain_citext(cast.target_type) => versions.push(LOWER.to_owned()),
             _ => {}
         }
         false

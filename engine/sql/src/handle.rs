@@ -12,7 +12,7 @@ use sextant_tables::txn::TxnError;
 use sextant_values::SqlResult;
 use sextant_volume_interface::{BoxFuture, LogStore};
 
-use crate::ddl::{bind_old_definitions, drop_orphaned_temp_schemas};
+use crate::ddl::{bind_old_definitions, drop_orphaned_temp_schemas, verify_old_indexes};
 use crate::routines::SqlLayer;
 
 /// How long the work at the start of a writer waits for a lock, which only a prepared transaction can hold then.
@@ -29,14 +29,15 @@ impl Deref for Database {
     }
 }
 
-/// Drops orphaned temporary tables, binds the definitions stored by release 0.2.0, and starts automatic
-/// ANALYZE.
+/// Drops orphaned temporary tables, binds the definitions stored by release 0.2.0, and starts the
+/// verification of old indexes and automatic ANALYZE.
 fn on_open(database: &Arc<OpenDatabase>) -> BoxFuture<'_, SqlResult<()>> {
     Box::pin(async move {
         drop_orphaned_temp_schemas(database).await?;
         if let Err(error) = bind_old_definitions(database).await {
             tracing::warn!(error = ?error.message, "could not upgrade the SQL definitions stored by release 0.2.0; they still look up objects by name at each use");
         }
+        verify_old_indexes(database).await;
         analyze::start_auto_analyze(database);
         Ok(())
     })

@@ -2,6 +2,7 @@
 
 use std::cmp::Ordering;
 
+use super::case::citext_form;
 use super::{Datum, SqlType, json, oids};
 
 /// Compares two values of the same type, or two integers of any width. Returns `None` if either is NULL. Text is compared by the
@@ -17,7 +18,7 @@ pub fn compare(a: &Datum, b: &Datum, ty: SqlType) -> Option<Ordering> {
         (Datum::Int2(a), Datum::Int2(b)) => a.cmp(b),
         (Datum::Text(a), Datum::Text(b)) => match ty.oid {
             oids::BPCHAR => ty.text_order().compare(trim_blanks(a), trim_blanks(b)),
-            oids::CITEXT => ty.text_order().compare(&a.to_lowercase(), &b.to_lowercase()),
+            oids::CITEXT => ty.text_order().compare(&citext_form(a), &citext_form(b)),
             _ => ty.text_order().compare(a, b),
         },
         (Datum::Bool(a), Datum::Bool(b)) => a.cmp(b),

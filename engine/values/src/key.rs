@@ -165,7 +165,7 @@ fn encode_value(datum: &Datum, ty: SqlType, out: &mut Vec<u8>) {
         Datum::Oid(n) => out.extend_from_slice(&n.to_be_bytes()),
         Datum::Float4(f) => encode_float(f64::from(*f), out),
         Datum::Float8(f) => encode_float(*f, out),
-        Datum::Text(s) if ty.oid == oids::CITEXT => ty.text_order().encode(&s.to_lowercase(), out),
+        Datum::Text(s) if ty.oid == oids::CITEXT => ty.text_order().encode(&crate::case::citext_form(s), out),
         Datum::Text(s) => {
             ty.text_order().encode(if ty.oid == oids::BPCHAR { trim_blanks(s) } else { s }, out)
         }

@@ -41,7 +41,7 @@ pub fn ilike(collation: Collation, text: &str, pattern: &str, escape: Option<cha
     }
     sextant_resources::reserve(2 * (text.len() + pattern.len()));
     if !escape.is_some_and(char::is_alphabetic) {
-        return like(&rules.fold(text), &rules.fold(pattern), escape, false);
+        return like(&rules.lower(text), &rules.lower(pattern), escape, false);
     }
     // An escape character that is a letter must not be confused with its other case.
     let (mut rest, mut standard) = (pattern.chars(), String::with_capacity(pattern.len()));
@@ -54,7 +54,7 @@ pub fn ilike(collation: Collation, text: &str, pattern: &str, escape: Option<cha
             Part::Dangling => standard.push('\\'),
         }
     }
-    like(&rules.fold(text), &rules.fold(&standard), Some('\\'), false)
+    like(&rules.lower(text), &rules.lower(&standard), Some('\\'), false)
 }
 
 /// If a pattern is literal text with at most a `%` at each end, returns that text and whether each `%` is there.

@@ -2,14 +2,14 @@
 //! regular expressions, stemmers, `unaccent` and time zones.
 //!
 //! An index records the versions that its keys were computed with, and is used only by builds that name the same ones. A call whose
-//! result has been the same in all releases names none. Whoever changes such a result must name a new version here. The names are
-//! stored, and contain no spaces.
+//! result has been the same in all releases names none. A release that changes such a result must name a new version here. The
+//! names are stored, and contain no spaces.
 
 use std::hash::Hasher;
 
 use siphasher::sip::SipHasher13;
 
-use crate::case::{CaseLanguage, CaseRules};
+use crate::case::{CaseLanguage, CaseRules, is_digit};
 use crate::regular::{Flags, is_matched_alike_by_all_releases, similar_to_regex};
 use crate::textsearch::{BuiltinDictionary, Configuration, Dictionary, TokenKind};
 use crate::{Collation, Datum, SqlType, TimeZone, TypeCatalog, oids};
@@ -18,6 +18,48 @@ const CASE: &str = "case-2";
 const REGULAR_EXPRESSIONS: &str = "regex-2";
 const STEMMERS: &str = "snowball-2.2";
 const UNACCENT: &str = "unaccent-2";
+/// The rules of `citext`, and of `lower` outside ICU. Releases before 0.4.0 wrote a final Σ as ς, and kept the dot of İ.
+pub const LOWER: &str = "lower-2";
+/// The text search parser, which in releases before 0.4.0 split words at the digits of other scripts.
+const PARSER: &str = "parser-2";
+
+/// Whether a version differs from its predecessor only for texts with a [corrected character](has_corrected_character), so that
+/// most indexes already have the right keys.
+#[must_use]
+pub fn is_narrow(version: &str) -> bool {
+    version == LOWER || version == PARSER
+}
+
+/// Whether a value may contain a character that a [narrow](is_narrow) version treats differently, or one that a change of case or
+/// an escape sequence turns into such a character.
+#[must_use]
+pub fn has_corrected_character(value: &Datum) -> bool {
+    let is_corrected = |c: char| matches!(c, 'İ' | 'Σ' | 'σ' | 'ς') || !c.is_ascii() && is_digit(c);
+    match value {
+        Datum::Text(text) => text.contains('\\') || !text.is_ascii() && text.contains(is_corrected),
+        Datum::Array(array) => array.items.iter().any(has_corrected_character),
+        Datum::Numeric(_) | Datum::Uuid(_) => false,
+        other => !other.is_plain(),
+    }
+}
+
+/// Whether [`LOWER`] gives a text, or a text inside a value, another lower case than its predecessor did.
+#[must_use]
+pub fn has_corrected_lower_case(value: &Datum) -> bool {
+    match value {
+        Datum::Text(text) => !text.is_ascii() && text.to_lowercase() != CaseRules::Letters.lower(text),
+        Datum::Array(array) => array.items.iter().any(has_corrected_lower_case),
+        Datum::Record(row) => row.values.iter().any(has_corrected_lower_case),
+        _ => false,
+    }
+}
+
+/// Whether values of a type may be compared by the rules of [`LOWER`].
+#[must_use]
+pub fn may_contain_citext(ty: SqlType) -> bool {
+    let ty = ty.element().unwrap_or(ty);
+    ty.oid == oids::CITEXT || ty.is_row()
+}
 
 /// The languages whose stems differed in releases before 0.4.0.
 const CORRECTED_STEMMERS: &[&str] =
@@ -51,6 +93,8 @@ impl KnownCall<'_> {
     pub fn rule_versions(&self) -> Vec<String> {
         let mut versions = self.text_search_versions();
         versions.extend(self.has_corrected_case().then_some(CASE));
+        let is_lower = self.name == "lower" && self.is_text(0);
+        versions.extend((is_lower && CaseRules::of(self.collation()) == CaseRules::Letters).then_some(LOWER));
         versions.extend(self.has_corrected_pattern().then_some(REGULAR_EXPRESSIONS));
         versions.extend((self.name == "unaccent").then_some(UNACCENT));
         let zone = self.zone_argument().and_then(|n| time_zone_version(self.text(n)));
@@ -134,6 +178,13 @@ impl KnownCall<'_> {
         if !is_dictionary && !parses_text && !TEXT_SEARCH_FUNCTIONS.contains(&self.name) {
             return Vec::new();
         }
+        let mut versions = self.dictionary_versions(is_dictionary);
+        versions.extend((!is_dictionary).then_some(PARSER));
+        versions
+    }
+
+    /// Returns the versions of the dictionary, or of those of the configuration, that the first argument names.
+    fn dictionary_versions(&self, is_dictionary: bool) -> Vec<&'static str> {
         let Some(&Datum::Oid(oid)) = self.constant(0) else { return vec![STEMMERS, UNACCENT] };
         if is_dictionary {
             let builtin = BuiltinDictionary::from_oid(oid).map(|one| one.dictionary);

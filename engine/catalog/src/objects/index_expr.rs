@@ -4,6 +4,7 @@ use std::collections::HashSet;
 use std::sync::Arc;
 
 use sextant_parser::Node;
+use sextant_values::rule_versions::{LOWER, may_contain_citext};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType};
 
 use super::body_names::{BodyNames, UsedColumn, stored_types};
@@ -75,6 +76,10 @@ impl IndexExpr {
         for (declared, texts) in routines.iter().map(|routine| stored_types(routine)) {
             used.extend(declared.into_iter().chain(texts.into_iter().flat_map(numbers)));
         }
+        let mut rule_versions = expr.rule_versions();
+        if inputs.iter().filter_map(|n| columns.get(*n)).any(|column| may_contain_citext(column.ty)) {
+            rule_versions.push(LOWER.to_owned());
+        }
         Ok(IndexExpr {
             types: reachable_types(used, view),
             named_schemas,
@@ -84,7 +89,7 @@ impl IndexExpr {
             named_types,
             used_columns,
             text_search: holds_text_search.then(|| view.text_search.clone()),
-            rule_versions: expr.rule_versions(),
+            rule_versions,
             text: text.to_owned(),
             expr: Ok(expr),
             ty,

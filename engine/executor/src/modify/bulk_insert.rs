@@ -161,6 +161,7 @@ impl Part {
             for (index, keys) in indexes.filter(|(index, _)| index.ready) {
                 let written = keys.push(id, |out| {
                     let start = out.len();
+                    index.require_comparable_key(row)?;
                     let has_null = index.encode_key(row, out)?;
                     let fits = self.table.store.check_key_length(out.len() - start);
                     fits.map_err(|error| relation::index_insert_error(error.into(), &self.table, index))?;

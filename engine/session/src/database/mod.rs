@@ -215,6 +215,7 @@ impl OpenDatabase {
         for relation in view.relations() {
             if let Relation::Index(index) = relation
                 && index.is_outdated()
+                && !(index.valid && index.awaits_verification())
             {
                 let version = index.version.as_deref().unwrap_or_default();
                 let needed = index.missing_rule_versions().collect::<Vec<_>>().join(" ");

@@ -70,6 +70,7 @@ pub(crate) use database::{change_databases, rename_database};
 pub(crate) use index::concurrent::{create_concurrently, drop_concurrently};
 pub use index::reindex::{reindex, reindex_all, reindexes_partitions};
 pub use index::reindex_concurrently::reindex_concurrently;
+pub(crate) use index::verify::verify_old_indexes;
 pub(crate) use redefine::bind_old_definitions;
 pub(crate) use routine::body::check_sql_body;
 use sextant_catalog::stored_expr::BinderResolutions;

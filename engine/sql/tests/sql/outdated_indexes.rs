@@ -15,7 +15,7 @@ const TABLE: [&str; 7] = [
     "alter text search configuration own alter mapping for word with unaccent, english_stem",
 ];
 
-/// The definitions of indexes, each with a condition that it serves, and whether its rules were the same in release 0.3.0.
+/// The definitions of indexes, each with a condition that it serves, and whether it is used after an upgrade from release 0.3.0.
 const INDEXES: [(&str, &str, bool); 19] = [
     ("(lower(s))", "lower(s) = 'word 1'", true),
     ("(upper(s))", "upper(s) = 'WORD 1'", false),
@@ -117,4 +117,72 @@ async fn an_outdated_unique_index_is_still_maintained_and_enforced() {
     c.run(&["delete from d where upper(s) = 'A'", "insert into d values ('A')", "reindex table d"]).await;
     assert_eq!(c.sql("select s from d order by s").await, "A\nb");
     assert!(!c.sql("select findings from sextant_check_definitions()").await.contains("outdated_index"));
+}
+
+/// Creates a unique index on `lower(s)` with the keys of release 0.3.0, which are those of ICU's `lower`.
+async fn with_old_lower_case(store: &Arc<MemoryStore>, rows: &str) -> Client {
+    let mut c = open(store).await;
+    c.run(&[
+        "create table d (s text)",
+        &format!("insert into d values {rows}"),
+        "create unique index d_s on d ((lower(s collate \"und-x-icu\")) collate \"C\")",
+        "create table model (s text)",
+        "create index on model (lower(s))",
+    ])
+    .await;
+    let view = c.db.catalog.view(None);
+    let [table, model] = ["d", "model"].map(|name| match view.find_relation(PUBLIC_NAMESPACE, name) {
+        Some(Relation::Table(table)) => Arc::clone(table),
+        _ => panic!("{name} is gone"),
+    });
+    let (mut changed, columns) = (TableInfo::clone(&table), model.indexes[0].columns.clone());
+    changed.indexes[0] =
+        Arc::new(IndexInfo { columns, version: None, ..IndexInfo::clone(&table.indexes[0]) });
+    let mut txn = c.db.txns.begin(Isolation::ReadCommitted);
+    txn.begin_statement();
+    c.db.catalog.alter_table(&mut txn, &table, changed).await.unwrap();
+    txn.commit().await.unwrap();
+    c
+}
+
+async fn until_current(c: &Client) {
+    let is_current = async || {
+        let view = c.db.catalog.view(None);
+        let Some(Relation::Table(table)) = view.find_relation(PUBLIC_NAMESPACE, "d") else { return None };
+        (table.indexes.len() == 1 && !table.indexes[0].is_outdated()).then_some(())
+    };
+    eventually("the index is current", is_current).await;
+}
+
+#[tokio::test]
+async fn the_writer_keeps_an_old_index_on_lower_whose_keys_are_right_and_rebuilds_another() {
+    const FILE: &str = "select relfilenode from pg_class where relname = 'd_s'";
+    for (word, lower, is_kept) in [("ΣΟΦΙΑ", "σοφια", true), ("ΟΔΟΣ", "οδοσ", false), ("İZ", "iz", false)]
+    {
+        let store = prepared_store();
+        let mut c = with_old_lower_case(&store, &format!("('Ann'), ('{word}')")).await;
+        let (file, duplicate) = (c.sql(FILE).await, format!("insert into d values ('{word}')"));
+        assert_eq!(c.err(&duplicate).await.sqlstate, if is_kept { "23505" } else { "55000" });
+        let mut c = open(&store.crash()).await;
+        until_current(&c).await;
+        c.sql("set enable_seqscan = off").await;
+        let search = format!("select s from d where lower(s) = '{lower}'");
+        assert!(c.sql(&format!("explain {search}")).await.contains("d_s"));
+        assert_eq!(c.sql(&search).await, word);
+        assert_eq!(c.err(&duplicate).await.sqlstate, "23505");
+        assert_eq!(c.sql(FILE).await == file, is_kept, "{word}");
+    }
+}
+
+#[tokio::test]
+async fn an_old_index_whose_keys_are_now_duplicates_stays_outdated_until_the_rows_are_corrected() {
+    let store = prepared_store();
+    with_old_lower_case(&store, "('İZ'), ('iz')").await;
+    let store = store.crash();
+    let mut c = open(&store).await;
+    c.sql("set enable_seqscan = off").await;
+    assert_eq!(c.sql("select count(*) from d where lower(s) = 'iz'").await, "2");
+    assert!(c.sql("select findings from sextant_check_definitions()").await.contains("outdated_index"));
+    c.run(&["delete from d where s = 'iz'", "reindex index d_s"]).await;
+    until_current(&c).await;
 }

@@ -2,6 +2,8 @@
 
 mod icu;
 
+use std::borrow::Cow;
+
 use crate::Collation;
 
 /// A language whose case rules differ from Unicode's defaults.
@@ -65,14 +67,7 @@ impl CaseRules {
         }
     }
 
-    /// Implements `lower`. Unlike the C library, the default rules write a final Σ as ς and keep the dot of İ, because the keys of
-    /// existing indexes on `lower` do.
     pub(crate) fn lower(self, text: &str) -> String {
-        if self == CaseRules::Letters { text.to_lowercase() } else { self.fold(text) }
-    }
-
-    /// Returns the lower case form in which ILIKE compares a text.
-    pub(crate) fn fold(self, text: &str) -> String {
         match self {
             CaseRules::Icu(language) => icu::lower(text, language),
             _ => text.chars().map(|c| self.lower_letter(c)).collect(),
@@ -118,6 +113,17 @@ impl CaseRules {
     }
 }
 
+/// Returns the form in which `citext` compares a text.
+pub(crate) fn citext_form(text: &str) -> Cow<'_, str> {
+    if !text.is_ascii() {
+        Cow::Owned(CaseRules::Letters.lower(text))
+    } else if text.bytes().any(|byte| byte.is_ascii_uppercase()) {
+        Cow::Owned(text.to_ascii_lowercase())
+    } else {
+        Cow::Borrowed(text)
+    }
+}
+
 /// Returns the lower case of a character by itself.
 #[inline]
 pub(crate) fn lower_letter(c: char) -> char {
@@ -151,7 +157,7 @@ const ZEROS: &[u32] = &[
 ];
 
 /// Whether a character is a decimal digit of any script.
-fn is_digit(c: char) -> bool {
+pub(crate) fn is_digit(c: char) -> bool {
     let after = ZEROS.partition_point(|zero| *zero <= u32::from(c));
     ZEROS[..after].last().is_some_and(|zero| u32::from(c) - zero < 10)
 }

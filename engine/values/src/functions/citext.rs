@@ -4,6 +4,7 @@ use super::args::{int, int4_from_usize, text};
 use super::regexp::{first_match, regexp_matches_rows, regexp_split_rows, replace_with_flags, split};
 use super::strings::{position, translate};
 use super::{CallContext, Function, ScalarBody, SetReturningFunction, one_column};
+use crate::case::{CaseRules, citext_form};
 use crate::{Array, Datum, SqlResult, SqlType, function};
 
 /// Returns the arguments with `i` prepended to the flags in argument `n`, so that an explicit case-sensitive flag still wins.
@@ -31,14 +32,14 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("regexp_split_to_array", [CITEXT, CITEXT] -> TEXT_ARRAY, |cx, a| parts(cx, a)),
     function!("regexp_split_to_array", [CITEXT, CITEXT, TEXT] -> TEXT_ARRAY, |cx, a| parts(cx, a)),
     function!("strpos", [CITEXT, CITEXT] -> INT4, |_, a| {
-        int4_from_usize(position(&text(&a[0]).to_lowercase(), &text(&a[1]).to_lowercase()))
+        int4_from_usize(position(&citext_form(text(&a[0])), &citext_form(text(&a[1]))))
     }),
     function!("replace", [CITEXT, CITEXT, CITEXT] -> TEXT, |cx, a| replace_with_flags(cx, &[a, &[Datum::text("giq")]].concat())),
     function!("split_part", [CITEXT, CITEXT, INT4] -> TEXT, |cx, a| split_part(cx, a)),
     function!("translate", [CITEXT, CITEXT, TEXT] -> TEXT, |_, a| {
         let (from, to) = (text(&a[1]), text(&a[2]));
-        let lower = translate(text(&a[0]), &from.to_lowercase(), to);
-        Ok(Datum::text(translate(&lower, &from.to_uppercase(), to)))
+        let lower = translate(text(&a[0]), &citext_form(from), to);
+        Ok(Datum::text(translate(&lower, &CaseRules::Letters.upper(from), to)))
     }),
 ];
 

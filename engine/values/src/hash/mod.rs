@@ -109,7 +109,7 @@ fn of_index_key(value: &Datum, ty: SqlType) -> u64 {
 fn of_text(text: &str, ty: SqlType) -> u64 {
     match ty.oid {
         oids::BPCHAR => of_bytes(trim_blanks(text).as_bytes()),
-        oids::CITEXT => of_bytes(text.to_lowercase().as_bytes()),
+        oids::CITEXT => of_bytes(crate::case::citext_form(text).as_bytes()),
         _ => of_bytes(text.as_bytes()),
     }
 }

@@ -6,6 +6,8 @@ use std::collections::VecDeque;
 
 use unicode_normalization::char::is_combining_mark;
 
+use crate::case::is_letter_or_digit;
+
 /// The lookahead limit for a host name or email address, in bytes.
 const NAME_MAX: usize = 255;
 /// The lookahead limit for an XML tag, in bytes.
@@ -162,8 +164,9 @@ impl<'t> Iterator for Tokens<'t> {
     }
 }
 
+/// As in the C library, the digits of other scripts count as letters.
 fn is_letter(c: char) -> bool {
-    c.is_alphabetic() || is_combining_mark(c)
+    if c.is_ascii() { c.is_ascii_alphabetic() } else { is_letter_or_digit(c) || is_combining_mark(c) }
 }
 
 fn is_part(c: char) -> bool {
@@ -458,6 +461,7 @@ mod tests {
             ("<b class=\"x>y\">c</b><br/>", "13:<b class=\"x>y\">|1:c|13:</b>|13:<br/>"),
             ("a<b <!-- x > y -->z < b>", "1:a|12:<|1:b|12: |13:<!-- x > y -->|1:z|12: |12:< |1:b|12:>"),
             ("&amp; &#x1F; &x y;", "23:&amp;|12: |23:&#x1F;|12: |12:&|1:x|12: |1:y|12:;"),
+            ("क१ख १२३ 1१ a-१ १.२", "2:क१ख|12: |2:१२३|12: |3:1१|12: |17:a-१|11:a|12:-|10:१|12: |2:१|12:.|2:२"),
             ("日本語 привет1 x²", "2:日本語|12: |3:привет1|12: |1:x|12:²"),
         ] {
             assert_eq!(shown(text), expected);

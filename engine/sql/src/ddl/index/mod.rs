@@ -6,6 +6,7 @@ pub(crate) mod operator_class;
 pub(crate) mod reindex;
 pub(crate) mod reindex_concurrently;
 pub(crate) mod vectors;
+pub(crate) mod verify;
 pub(super) mod whole_row;
 
 use std::sync::Arc;

@@ -7,7 +7,7 @@ use std::time::Duration;
 use sextant_catalog::{IndexInfo, NewIndex};
 use sextant_session::{Notice, OpenDatabase, ReindexSpec, SessionContext};
 use sextant_tables::stats::progress::as_reindex;
-use sextant_tables::txn::{LockWait, TableLock};
+use sextant_tables::txn::{Isolation, LockWait, TableLock, Transaction};
 use sextant_values::SqlResult;
 use sextant_volume_interface::BoxFuture;
 
@@ -56,40 +56,61 @@ async fn run(
             notices.push(Notice::new(message));
         }
         for old in indexes {
-            let Some((table, index)) = current_table_and_index(db, table.oid, old) else { continue };
-            let mut txn = begin(db, ctx, lock_timeout);
-            let clauses = db.catalog.view(None).index_definition_clauses(index.oid).clone();
             // An interrupted run leaves its index behind, as in PostgreSQL.
-            let name = Ddl::new(db, ctx, &mut txn, &mut notices).free_name(
-                table.namespace,
-                &index.name,
-                "",
-                "ccnew",
-            );
-            let beside = db
-                .catalog
-                .register_concurrent_index_with_clauses(&mut txn, &table, (like(&index, name), clauses))
-                .await?;
-            db.catalog.commit_ddl_step(txn).await?;
-            db.catalog
-                .commit_ddl_step(complete_concurrent_build(db, ctx, &mut guard, table.oid, beside).await?)
-                .await?;
-            let (Some((table, index)), Some((_, new))) =
-                (current_table_and_index(db, table.oid, old), current_table_and_index(db, table.oid, beside))
-            else {
-                continue;
-            };
-            let mut txn = begin(db, ctx, lock_timeout);
-            db.catalog.swap_index_storage(&mut txn, &table, &index, &new).await?;
-            db.catalog.commit_ddl_step(txn).await?;
-            if let Some((table, gone)) = current_table_and_index(db, table.oid, beside) {
-                db.catalog
-                    .commit_ddl_step(drop_index_concurrently(db, &mut guard, &table, &gone).await?)
-                    .await?;
+            if let Some(beside) = register_twin(db, ctx, &guard, table.oid, old).await? {
+                replace_with_twin(db, ctx, &mut guard, table.oid, (old, beside)).await?;
             }
         }
     }
     Ok(notices)
+}
+
+/// Creates an empty index with the keys of index `old`, and returns its OID. `guard` must hold a table lock that blocks other DDL.
+pub(super) async fn register_twin(
+    db: &Arc<OpenDatabase>,
+    ctx: &SessionContext,
+    guard: &Transaction,
+    table: u32,
+    old: u32,
+) -> SqlResult<Option<u32>> {
+    let Some((table, index)) = current_table_and_index(db, table, old) else { return Ok(None) };
+    let (mut txn, mut notices) = (guard.begin_inner(Isolation::ReadCommitted), Vec::new());
+    let clauses = db.catalog.view(None).index_definition_clauses(index.oid).clone();
+    let name = Ddl::new(db, ctx, &mut txn, &mut notices).free_name(table.namespace, &index.name, "", "ccnew");
+    let twin = (like(&index, name), clauses);
+    let beside = db.catalog.register_concurrent_index_with_clauses(&mut txn, &table, twin).await?;
+    db.catalog.commit_ddl_step(txn).await?;
+    Ok(Some(beside))
+}
+
+/// Builds the index `beside`, gives its entries to the index `old`, and drops it.
+pub(super) async fn replace_with_twin(
+    db: &Arc<OpenDatabase>,
+    ctx: &SessionContext,
+    guard: &mut Transaction,
+    table: u32,
+    (old, beside): (u32, u32),
+) -> SqlResult<()> {
+    db.catalog.commit_ddl_step(complete_concurrent_build(db, ctx, guard, table, beside).await?).await?;
+    let (Some((table, index)), Some((_, new))) =
+        (current_table_and_index(db, table, old), current_table_and_index(db, table, beside))
+    else {
+        return Ok(());
+    };
+    let mut txn = guard.begin_inner(Isolation::ReadCommitted);
+    db.catalog.swap_index_storage(&mut txn, &table, &index, &new).await?;
+    db.catalog.commit_ddl_step(txn).await?;
+    drop_twin(db, guard, table.oid, beside).await
+}
+
+pub(super) async fn drop_twin(
+    db: &Arc<OpenDatabase>,
+    guard: &mut Transaction,
+    table: u32,
+    beside: u32,
+) -> SqlResult<()> {
+    let Some((table, gone)) = current_table_and_index(db, table, beside) else { return Ok(()) };
+    db.catalog.commit_ddl_step(drop_index_concurrently(db, guard, &table, &gone).await?).await
 }
 
 /// Returns the definition of an index with the same keys as `index` that backs no constraint.

@@ -2,6 +2,19 @@
 select upper('straße ﬁn ᾳ ǰ'), initcap('ßa ǆa ΟΔΟΣ İZMİR x²y a٣b o''neil'), lower('ÉΩЖ');
 --> STRAßE ﬁN ᾼ ǰ|ßa Ǆa Οδοσ İzmir X²Y A٣b O'Neil|éωж
 
+select lower('ΟΔΟΣ ΟΔΟΣ. İZMİR ς');
+--> οδοσ οδοσ. izmir ς
+
+create extension citext;
+--> CREATE EXTENSION
+
+select 'ΟΔΟΣ'::citext = 'οδοσ', 'ΟΔΟΣ'::citext = 'οδος', 'İZ'::citext = 'iz', strpos('aİZ'::citext, 'z'), translate('ßSΣ'::citext, 'ßσ', 'xy');
+--> t|f|t|3|xSy
+
+-- The digits of other scripts are letters in text search.
+select to_tsvector('simple', 'क१ख १२३ a-१ ١٢');
+--> 'a':4 'a-१':3 '١٢':6 'क१ख':1 '१':5 '१२३':2
+
 select word, word ilike pattern from (values ('ΚΟΣΜΟΣ', 'ΚΟΣ%'), ('ΚΟΣΜΟΣ', '%ΟΣ'), ('κοσμος', '%ΟΣ'), ('DİYAR', 'd_yar'), ('DİYAR', 'diyar'), ('STRASSE', 'straße')) v (word, pattern);
 --> ΚΟΣΜΟΣ|t
 --> ΚΟΣΜΟΣ|t
