@@ -1,4 +1,5 @@
-//! LATERAL joins, which rescan the right side once for each left row.
+//! LATERAL joins, which rescan the right side once for each left row. If that side is a plain index lookup and there are enough left
+//! rows, their keys are looked up [in batches](BatchedLookups) instead.
 
 use std::sync::Arc;
 
@@ -17,6 +18,7 @@ use crate::eval::evaluate;
 use crate::limit::RowLimit;
 use crate::postponed_error::BatchStart;
 use crate::rescan::{RepeatedTree, Rescan};
+use crate::vectorized::BatchedLookups;
 
 /// The executor node for a LATERAL join.
 pub struct ApplyNode {
@@ -42,6 +44,11 @@ pub struct ApplyNode {
     /// The error that follows the last batch.
     postponed: Option<SqlError>,
     prefetch: PrefetchWindow,
+    /// Whether the consumer may stop early, so that only a long run works ahead.
+    stops_early: bool,
+    /// Whether this run has not yet tried to start `batched`.
+    may_batch: bool,
+    batched: Option<Box<BatchedLookups>>,
 }
 
 impl ApplyNode {
@@ -67,6 +74,9 @@ impl ApplyNode {
             is_stepwise: false,
             postponed: None,
             prefetch: PrefetchWindow::default(),
+            stops_early: false,
+            may_batch: true,
+            batched: None,
         }
     }
 
@@ -87,6 +97,7 @@ impl ApplyNode {
             self.left.rescan(left, how);
             (self.batch, self.row, self.has_matched) = (RowBatch::new(0), 0, None);
             (self.batch_rows, self.postponed) = (BATCH, None);
+            (self.stops_early, self.may_batch, self.batched) = (false, true, None);
         }
         is_own
     }
@@ -94,13 +105,13 @@ impl ApplyNode {
     /// Hints that the consumer will stop early; see [`Node::hint_early_stop`].
     pub(super) fn hint_early_stop(&mut self) {
         self.left.hint_early_stop(false);
-        self.batch_rows = FIRST_ROWS;
+        (self.batch_rows, self.stops_early) = (FIRST_ROWS, true);
         self.is_stepwise = self.right.has_ordered_effects();
     }
 
     pub(super) fn hint_row_count(&mut self, count: usize) {
         self.left.hint_row_count(count);
-        self.batch_rows = count;
+        (self.batch_rows, self.stops_early) = (count, true);
     }
 
     pub(super) fn hint_row_limit(&mut self, limit: RowLimit) {
@@ -132,10 +143,10 @@ impl ApplyNode {
         self.batch_rows = (self.batch_rows * 2).min(BATCH);
         while out.len() < wanted {
             if self.row == self.batch.len() {
-                if !out.is_empty() || self.left.is_exhausted() {
+                if !out.is_empty() {
                     break;
                 }
-                let Some(batch) = self.left.next_boxed(cx).await? else { break };
+                let Some(batch) = self.next_left_rows(cx, out).await? else { break };
                 (self.batch, self.row, *start) = (batch, 0, BatchStart::now(cx));
             }
             if self.has_matched.is_none() {
@@ -166,6 +177,56 @@ impl ApplyNode {
             self.row += 1;
         }
         Ok(())
+    }
+
+    /// Returns the next left rows for which the right side must run. Returns `None` at their end, or if batched lookups have put
+    /// rows in `out`, which must be empty.
+    async fn next_left_rows(
+        &mut self,
+        cx: &mut ExecCx<'_>,
+        out: &mut RowBatch,
+    ) -> SqlResult<Option<RowBatch>> {
+        loop {
+            if let Some(batched) = &mut self.batched {
+                if let Some(rows) = Box::pin(batched.next(cx)).await? {
+                    *out = rows;
+                    return Ok(None);
+                }
+                if let Some(batch) = batched.take_left_rows() {
+                    self.runs = self.runs.saturating_sub(batch.len());
+                    return Ok(Some(batch));
+                }
+            }
+            if self.left.is_exhausted() {
+                return Ok(None);
+            }
+            let Some(batch) = self.left.next_boxed(cx).await? else { return Ok(None) };
+            if self.may_batch
+                && (!self.stops_early || self.runs >= BATCH)
+                && BatchedLookups::are_worthwhile(self.known_left_rows(&batch), cx)
+            {
+                self.may_batch = false;
+                self.batched =
+                    BatchedLookups::new(&self.right, &self.apply, self.watch.as_ref(), cx).map(Box::new);
+            }
+            let Some(batched) = self.batched.as_mut().filter(|batched| !batched.has_given_up()) else {
+                return Ok(Some(batch));
+            };
+            self.runs += batch.len();
+            batched.add_left_rows([batch]);
+            if let (Node::ReadAhead(later, _), false) = (&mut self.left, self.stops_early) {
+                self.runs += later.iter().map(RowBatch::len).sum::<usize>();
+                batched.add_left_rows(later.drain(..));
+            }
+        }
+    }
+
+    /// Returns the number of rows in `batch` and in the left batch that is waiting after it.
+    fn known_left_rows(&self, batch: &RowBatch) -> usize {
+        match &self.left {
+            Node::ReadAhead(later, _) => batch.len() + later.front().map_or(0, RowBatch::len),
+            _ => batch.len(),
+        }
     }
 
     /// Starts the right side for the current left row.

@@ -155,6 +155,16 @@ impl NodeStatistics {
         counts.vectorized = counts.vectorized.max(Some(workers));
     }
 
+    /// Records `loops` runs of a scan that were done in one batch, and that produced `rows` rows together.
+    pub fn record_batch(&self, loops: u64, work: Work, rows: u64, workers: usize) {
+        let mut counts = self.counts.lock();
+        counts.loops += loops;
+        counts.rows += rows;
+        counts.startup += work.time;
+        counts.work = counts.work.plus(work);
+        counts.vectorized = counts.vectorized.max(Some(workers));
+    }
+
     /// Records rows that an index-only scan fetched from the table.
     pub fn record_fetched_rows(&self, rows: u64) {
         self.counts.lock().fetched_rows += rows;

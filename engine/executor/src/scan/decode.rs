@@ -14,7 +14,7 @@ use crate::ExecCx;
 use crate::eval::keep_last_if;
 
 /// Decodes a row without applying the filter.
-pub(super) fn decode_any(scan: &Scan, id: RowId, bytes: &[u8], data: &mut Vec<Datum>) -> SqlResult<bool> {
+pub(crate) fn decode_any(scan: &Scan, id: RowId, bytes: &[u8], data: &mut Vec<Datum>) -> SqlResult<bool> {
     scan.table.layout.decode_into(bytes, &scan.needed_columns, data)?;
     if scan.outputs_row_id {
         data.push(Datum::Int8(id.0 as i64));

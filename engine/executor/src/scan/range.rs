@@ -15,7 +15,7 @@ pub(crate) type KeyRange = (Bound<Vec<u8>>, Bound<Vec<u8>>);
 const VALUE: u8 = 1;
 
 /// A search value converted to the type of an index column.
-pub(super) enum Key {
+pub(crate) enum Key {
     Exact(Datum),
     /// The value is less than every value of the column's type.
     Below,
@@ -25,7 +25,7 @@ pub(super) enum Key {
     Null,
 }
 
-pub(super) fn to_key(datum: &Datum, ty: SqlType) -> Key {
+pub(crate) fn to_key(datum: &Datum, ty: SqlType) -> Key {
     let (low, high) = match (ty.oid, datum) {
         (_, Datum::Null) => return Key::Null,
         (oids::INT2, _) => (i64::from(i16::MIN), i64::from(i16::MAX)),

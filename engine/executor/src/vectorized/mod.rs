@@ -22,6 +22,7 @@
 //! | `calls`, `totals`, `sums` | aggregate calls and their accumulators |
 //! | `groups`, `codec` | tables of groups, which can be merged and spilled |
 //! | `join_table`, `build`, `probe` | the hash table of a join, filling it, and probing it |
+//! | `lookup_plan`, `lookup_slice`, `lookups` | the index lookups of a join, in batches |
 //! | `pipeline` | a scan with filters and joins |
 //! | `tree` | converting a tree of executor nodes to a pipeline |
 //! | `subqueries` | running the subqueries whose results a pipeline needs |
@@ -53,6 +54,9 @@ mod join_table;
 mod key_table;
 mod keys;
 mod load;
+mod lookup_plan;
+mod lookup_slice;
+mod lookups;
 mod merge;
 mod parallel;
 mod pattern;
@@ -73,6 +77,7 @@ pub(super) use build::run_ahead;
 pub(super) use filter::VectorFilter;
 pub(super) use gather::PausedPipeline;
 pub(super) use join_table::{ColumnarJoinTable, PipelineColumn};
+pub(super) use lookups::BatchedLookups;
 pub(super) use merge::MergedGroups;
 pub use parallel::set_max_processors;
 pub(super) use pipeline::Pipeline;

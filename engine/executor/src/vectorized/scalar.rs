@@ -102,7 +102,7 @@ impl Compiler<'_> {
 
     /// Whether an expression needs state of the running statement. A function that needs the database fails on a worker, so that
     /// its chunk falls back.
-    fn needs_statement(&self, expr: &Expr) -> bool {
+    pub(super) fn needs_statement(&self, expr: &Expr) -> bool {
         expr.any_subexpr(&mut |part| match part {
             Expr::Call(call) => matches!(call.function.run, FunctionImpl::Waiting(_)),
             Expr::Quantified(of) => self.needs_statement(&of.comparison),

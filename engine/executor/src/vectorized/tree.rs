@@ -155,17 +155,20 @@ pub(crate) fn is_sequential(node: &Node, cx: &ExecCx<'_>) -> bool {
 /// Whether the session's settings and the size of the tree's leftmost table call for vectorization.
 pub(crate) async fn is_worthwhile(node: &mut Node, cx: &ExecCx<'_>) -> SqlResult<bool> {
     let Some(table) = is_sequential(node, cx).then(|| table_of(node)).flatten() else { return Ok(false) };
-    let paths = cx.ctx.execution_paths();
-    Ok(match paths.vectorized {
+    Ok(match cx.ctx.execution_paths().vectorized {
         ExecutionPathSwitch::Auto => {
-            paths.spill != ExecutionPathSwitch::Force
-                && table.store.max_stored_rows().await? >= ROWS_MIN
-                && hash_budget(cx).limit() >= MEMORY_MIN
-                && sextant_resources::operator_limit() >= OPERATOR_LIMIT_MIN
+            table.store.max_stored_rows().await? >= ROWS_MIN && has_enough_memory(cx)
         }
         ExecutionPathSwitch::Force => true,
         ExecutionPathSwitch::Off => false,
     })
+}
+
+/// Whether an operator may hold the rows of a whole chunk.
+pub(super) fn has_enough_memory(cx: &ExecCx<'_>) -> bool {
+    cx.ctx.execution_paths().spill != ExecutionPathSwitch::Force
+        && hash_budget(cx).limit() >= MEMORY_MIN
+        && sextant_resources::operator_limit() >= OPERATOR_LIMIT_MIN
 }
 
 /// Iterates over a node and its leftmost descendants.

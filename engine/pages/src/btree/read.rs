@@ -42,6 +42,19 @@ impl Tree {
         }
     }
 
+    /// Like a forward [`Tree::scan_leaf`] from the key `from`, but starts at the position of the previous search.
+    pub fn scan_leaf_near(
+        &self,
+        pool: &BufferPool,
+        from: &[u8],
+        near: &mut PositionHint,
+        f: &mut ScanCallback<'_>,
+    ) -> Step<Resume> {
+        let (leaf, Ok(first) | Err(first)) = self.find_near(pool, from, near)?;
+        let node = Node(&leaf);
+        Ok(if show(node, first..node.count(), f).is_break() { Resume::Stopped } else { resume_after(node) })
+    }
+
     fn scan_forward(&self, pool: &BufferPool, from: Bound<&[u8]>, f: &mut ScanCallback<'_>) -> Step<Resume> {
         let (leaf, first) = self.leaf_from(pool, from)?;
         let node = Node(&leaf);
