@@ -216,9 +216,9 @@ impl TimeZone {
         offset.map(TimeZone::east).map_err(|_| refused(format!("numeric time zone \"{text}\" out of range")))
     }
 
-    /// Creates a zone with a fixed offset, in seconds east of UTC.
+    /// Creates a zone without a name from a fixed offset, in seconds east of UTC.
     pub(crate) fn at_offset(offset: i32) -> TimeZone {
-        TimeZone::east(offset)
+        TimeZone { name: Cow::Borrowed(""), rule: Rule::Fixed(offset) }
     }
 
     /// Converts a UTC instant to local wall-clock microseconds.
