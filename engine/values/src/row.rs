@@ -313,7 +313,7 @@ impl RowLayout {
                     let stored =
                         self.places.var_column_bytes(bytes, ordinal, false).ok_or_else(corrupt_row_error)?;
                     match ty.oid {
-                        oids::TEXT | oids::VARCHAR if let Ok(text) = std::str::from_utf8(stored) => {
+                        oids::TEXT | oids::VARCHAR if let Some(text) = crate::as_utf8(stored) => {
                             fill(place, Datum::Text(text.into()))
                         }
                         oids::NUMERIC if let Some(number) = Numeric::from_short_binary(stored) => {

@@ -15,6 +15,17 @@ use crate::{SqlError, SqlResult, sqlstate};
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Text(EcoString);
 
+/// Checks that bytes are UTF-8. Most strings are short and ASCII, for which the full check costs several times as much.
+#[inline]
+#[must_use]
+pub fn as_utf8(bytes: &[u8]) -> Option<&str> {
+    if bytes.is_ascii() {
+        // SAFETY: ASCII is UTF-8.
+        return Some(unsafe { std::str::from_utf8_unchecked(bytes) });
+    }
+    std::str::from_utf8(bytes).ok()
+}
+
 impl Text {
     /// The maximum size of a string in bytes, which is PostgreSQL's limit for a value.
     pub(crate) const BYTES_MAX: usize = 1 << 30;
@@ -51,6 +62,13 @@ impl Text {
 
     pub(crate) fn make_mut(&mut self) -> &mut str {
         self.0.make_mut()
+    }
+
+    /// Replaces the contents, and reuses the memory unless it is shared.
+    #[inline]
+    pub fn assign(&mut self, text: &str) {
+        self.0.clear();
+        self.0.push_str(text);
     }
 
     /// Appends without consulting the limits.

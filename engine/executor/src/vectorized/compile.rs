@@ -85,20 +85,21 @@ impl Compiler<'_> {
             Expr::Column(n) if self.ty(*n).is_some() => {
                 Some(VectorExpr::Column(*n, VectorKind::NullFlagOnly))
             }
-            _ => self.compile(expr).map(|(code, _)| code),
+            _ if expr.depth() > DEPTH_MAX => None,
+            _ => self.vectorized(expr).map(|(code, _)| code).or_else(|| {
+                self.scalar(
+                    expr,
+                    result_type(expr).filter(|ty| has_plain_null(*ty))?,
+                    VectorKind::NullFlagOnly,
+                )
+            }),
         }
     }
 
     /// Compiles an operand of a vectorized operation, which cannot be held as a `Datum`.
     fn any(&self, expr: &Expr) -> Option<Compiled> {
         self.vectorized(expr).or_else(|| {
-            let ty = match expr {
-                Expr::Call(call) => call.result_type,
-                Expr::Cast(cast) => cast.target_type,
-                Expr::Routine(call) if !call.callee.for_each_element => call.callee.result_type,
-                Expr::MinMax(_, ty, _) => *ty,
-                _ => return None,
-            };
+            let ty = result_type(expr)?;
             let kind = VectorKind::of_column(ty.without_modifier())?;
             Some((self.scalar(expr, ty, kind)?, ty))
         })
@@ -313,6 +314,17 @@ impl Compiler<'_> {
             _ => return None,
         };
         Some((code, cast.target_type))
+    }
+}
+
+/// Returns the type of an expression that records it.
+fn result_type(expr: &Expr) -> Option<SqlType> {
+    match expr {
+        Expr::Call(call) => Some(call.result_type),
+        Expr::Cast(cast) => Some(cast.target_type),
+        Expr::Routine(call) if !call.callee.for_each_element => Some(call.callee.result_type),
+        Expr::MinMax(_, ty, _) => Some(*ty),
+        _ => None,
     }
 }
 

@@ -15,6 +15,7 @@
 //! | `semantics` | which types and collations vectors may compare |
 //! | `eval`, `calculate`, `compare`, `choose`, `functions` | expression evaluation |
 //! | `scalar` | expressions that have no vectorized form |
+//! | `documents` | calls that read `jsonb` values inside the rows |
 //! | `pattern` | LIKE |
 //! | `filter` | the filter of a scan |
 //! | `pushdown` | filter and column pushdown to storage nodes |
@@ -44,6 +45,7 @@ mod compile;
 pub mod counters;
 mod datums;
 mod decimal;
+mod documents;
 mod drive;
 mod eval;
 mod filter;

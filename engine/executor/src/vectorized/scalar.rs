@@ -2,13 +2,15 @@
 //! worker can do so, because these expressions read only their inputs and the session's settings.
 
 use std::borrow::Cow;
+use std::sync::atomic::AtomicU32;
+use std::sync::atomic::Ordering::Relaxed;
 
 use sextant_expr::{Call, EvalCx, Expr, FunctionImpl, RoutineCall};
 use sextant_session::SessionContext;
 use sextant_values::functions::partial::read_inline_json;
-use sextant_values::functions::{CallContext, ScalarBody};
+use sextant_values::functions::{CallContext, JsonReader, ScalarBody};
 use sextant_values::large::is_deferred;
-use sextant_values::{Datum, SqlError, SqlResult, SqlType};
+use sextant_values::{Datum, SqlError, SqlResult, SqlType, as_utf8, oids};
 
 use super::code::{Typed, VectorExpr};
 use super::compile::Compiler;
@@ -16,14 +18,17 @@ use super::datums::vector_of;
 use super::eval::Chunk;
 use super::key_table::KeyTable;
 use super::keys::{COLUMNS_MAX, Keys};
-use super::vector::{Vector, VectorKind, VectorRef};
-use super::{RowFallback, VectorResult};
+use super::vector::{Values, Vector, VectorKind, VectorRef, place};
+use super::{RowFallback, VectorResult, documents};
 use crate::SubplanCache;
 
 /// A chunk whose results take more bytes than this falls back to the row executor, which holds fewer at a time.
 const RESULT_BYTES_MAX: usize = 4 << 20;
 /// Toward the next check for an interrupt, a call counts like processing this many bytes.
 const CALL_BYTES: usize = 2 << 10;
+/// After a chunk of at least `SAMPLE_ROWS_MIN` rows with few duplicates, this many chunks are not searched for them.
+const CHUNKS_WITHOUT_SEARCH: u32 = 15;
+const SAMPLE_ROWS_MIN: usize = 256;
 
 /// A compiled scalar expression.
 pub(super) struct Scalar {
@@ -32,6 +37,8 @@ pub(super) struct Scalar {
     ty: SqlType,
     kind: VectorKind,
     session: SessionContext,
+    /// The number of chunks that will be evaluated for every row, without a search for duplicate inputs.
+    chunks_to_skip: AtomicU32,
 }
 
 enum Body {
@@ -39,41 +46,59 @@ enum Body {
     Tree(Expr, Box<SubplanCache>),
     /// A function call, with the values of its constant arguments. The inputs are the other arguments.
     Call(ScalarBody, Call, Vec<Option<Datum>>),
+    /// Calls over the only input, which is a `jsonb` column.
+    Document(JsonReader),
 }
 
 impl Compiler<'_> {
     /// Compiles an expression of type `ty` whose results are held as `kind`.
     pub(super) fn scalar(&self, expr: &Expr, ty: SqlType, kind: VectorKind) -> Option<VectorExpr> {
-        if !self.is_exhaustive || expr.is_volatile() || expr.is_costly() {
+        if !(self.is_exhaustive || self.only_reads_documents(expr)) || expr.is_volatile() || expr.is_costly()
+        {
             return None;
         }
-        let (mut tree, mut columns) = (expr.clone(), Vec::new());
-        self.detach(&mut tree, &mut columns)?;
+        let (body, inputs) = match self.document_read(expr) {
+            Some((reader, input)) => (Body::Document(reader), vec![input]),
+            None => self.body(expr)?,
+        };
+        let (session, chunks_to_skip) = (self.eval.ctx.clone(), AtomicU32::new(0));
+        Some(VectorExpr::Scalar(Box::new(Scalar { inputs, body, ty, kind, session, chunks_to_skip })))
+    }
+
+    fn body(&self, expr: &Expr) -> Option<(Body, Vec<Typed>)> {
+        let (mut tree, mut leaves) = (expr.clone(), Vec::new());
+        self.detach(&mut tree, &mut leaves)?;
         if tree.uses_session_state() || self.needs_statement(&tree) {
             return None;
         }
-        let (body, inputs) = match expr {
-            Expr::Call(call) if let Some(direct) = self.direct_call(call) => direct,
-            _ => (
-                Body::Tree(tree, Box::default()),
-                columns.into_iter().map(|n| self.column(n)).collect::<Option<_>>()?,
-            ),
+        if let Expr::Call(call) = expr
+            && let Some(direct) = self.direct_call(call)
+        {
+            return Some(direct);
+        }
+        let input = |leaf: &Expr| match leaf {
+            Expr::Column(n) => self.column(*n),
+            Expr::Call(call) => self.typed(leaf, call.result_type),
+            _ => None,
         };
-        Some(VectorExpr::Scalar(Box::new(Scalar { inputs, body, ty, kind, session: self.eval.ctx.clone() })))
+        Some((Body::Tree(tree, Box::default()), leaves.iter().map(input).collect::<Option<_>>()?))
     }
 
-    /// Replaces row-independent parts by their values, and numbers the columns by their position in `columns`.
-    fn detach(&self, expr: &mut Expr, columns: &mut Vec<usize>) -> Option<()> {
-        if let Expr::Column(n) = expr {
-            if !columns.contains(n) {
-                columns.push(*n);
-            }
-            *n = columns.iter().position(|column| column == n)?;
+    /// Replaces row-independent parts by their values. Moves columns and reads of documents to `leaves`, and refers to them by their
+    /// position there.
+    fn detach(&self, expr: &mut Expr, leaves: &mut Vec<Expr>) -> Option<()> {
+        if let Expr::Column(n) = *expr
+            && let Some(known) = leaves.iter().position(|leaf| matches!(leaf, Expr::Column(own) if *own == n))
+        {
+            *expr = Expr::Column(known);
+        } else if matches!(expr, Expr::Column(_)) || self.document_read(expr).is_some() {
+            let reference = Expr::Column(leaves.len());
+            leaves.push(std::mem::replace(expr, reference));
         } else if expr.is_runtime_constant() {
             *expr = Expr::Const(self.fixed(expr)?);
         } else {
             let mut result = Some(());
-            expr.for_each_child_mut(&mut |child| result = result.and_then(|()| self.detach(child, columns)));
+            expr.for_each_child_mut(&mut |child| result = result.and_then(|()| self.detach(child, leaves)));
             result?;
         }
         Some(())
@@ -155,9 +180,15 @@ impl Scalar {
         len: usize,
     ) -> VectorResult<(Vec<usize>, Vec<u32>)> {
         // A function can tell equal values of the other kinds apart, such as 1.0 and 1.00.
-        let is_exact =
-            |input: &Typed| matches!(input.kind, VectorKind::Int | VectorKind::Bool | VectorKind::Text);
-        if inputs.len() > COLUMNS_MAX || !self.inputs.iter().all(is_exact) {
+        let is_exact = |input: &Typed| {
+            matches!(input.kind, VectorKind::Int | VectorKind::Bool | VectorKind::Text)
+                && input.ty.oid != oids::JSONB
+        };
+        let to_skip = self.chunks_to_skip.load(Relaxed);
+        if to_skip > 0 {
+            self.chunks_to_skip.store(to_skip - 1, Relaxed);
+        }
+        if to_skip > 0 || inputs.len() > COLUMNS_MAX || !self.inputs.iter().all(is_exact) {
             return Ok(((0..len).collect(), Vec::new()));
         }
         let (places, mut rows) =
@@ -166,6 +197,9 @@ impl Scalar {
             if *place as usize == rows.len() {
                 rows.push(row);
             }
+        }
+        if len >= SAMPLE_ROWS_MIN && rows.len() > len / 8 * 7 {
+            self.chunks_to_skip.store(CHUNKS_WITHOUT_SEARCH, Relaxed);
         }
         Ok((rows, places))
     }
@@ -179,6 +213,7 @@ impl Scalar {
                     tree.eval(row, &eval).map(Cow::into_owned)
                 })
             }
+            Body::Document(reader) => self.collect(rows, |row| documents::read(reader, &inputs[0], row)),
             Body::Call(run, call, constants) => {
                 let formatting = eval.format_context();
                 let cx = CallContext {
@@ -216,22 +251,54 @@ impl Scalar {
     ) -> VectorResult<Vec<Datum>> {
         let gaps: Vec<usize> = (0..constants.len()).filter(|n| constants[*n].is_none()).collect();
         let mut args: Vec<Datum> = constants.iter().map(|value| value.clone().unwrap_or_default()).collect();
-        let (mut results, mut bytes) = (Vec::with_capacity(rows.len()), 0);
-        for row in rows {
+        self.collect(rows, |row| {
             for ((gap, vector), input) in gaps.iter().zip(inputs).zip(&self.inputs) {
-                args[*gap] = vector.datum(*row, input.ty)?;
+                load(vector, row, input.ty, &mut args[*gap])?;
             }
             if sextant_resources::is_large(args.iter().map(Datum::estimated_bytes)).is_some() {
                 return Err(RowFallback);
             }
+            f(&args).map_err(|_| RowFallback)
+        })
+    }
+
+    /// Returns the results of `f` for the `rows`.
+    #[inline]
+    fn collect(
+        &self,
+        rows: &[usize],
+        mut f: impl FnMut(usize) -> VectorResult<Datum>,
+    ) -> VectorResult<Vec<Datum>> {
+        let (mut results, mut bytes) = (Vec::with_capacity(rows.len()), 0);
+        for row in rows {
             sextant_resources::checkpoint_after(CALL_BYTES);
-            let result = f(&args).map_err(|_| RowFallback)?;
-            bytes += result.heap_bytes();
-            if bytes > RESULT_BYTES_MAX {
-                return Err(RowFallback);
+            let result = f(*row)?;
+            if result.is_plain() {
+                results.push(result);
+            } else if self.kind == VectorKind::NullFlagOnly {
+                results.push(Datum::Bool(true));
+            } else {
+                bytes += result.heap_bytes();
+                if bytes > RESULT_BYTES_MAX {
+                    return Err(RowFallback);
+                }
+                results.push(result);
             }
-            results.push(result);
         }
         Ok(results)
     }
+}
+
+/// Puts the value of row `n` into `arg`. A text reuses the memory of the previous one.
+#[inline]
+fn load(vector: &Vector<'_>, n: usize, ty: SqlType, arg: &mut Datum) -> VectorResult<()> {
+    if let (Values::Texts(texts), Datum::Text(text)) = (&vector.values, &mut *arg)
+        && ty.oid != oids::BPCHAR
+        && !vector.is_null(n)
+    {
+        text.assign(as_utf8(texts[place(texts.len(), n)]).ok_or(RowFallback)?);
+    } else {
+        *arg = vector.datum(n, ty)?;
+    }
+    Ok(())
 }

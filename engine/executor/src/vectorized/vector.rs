@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use sextant_values::{Datum, Numeric, SqlType, coerce_length, oids};
+use sextant_values::{Datum, Numeric, SqlType, as_utf8, coerce_length, oids};
 
 use super::decimal::Decimals;
 use super::{RowFallback, VectorResult};
@@ -121,7 +121,7 @@ impl<'a> Vector<'a> {
 
 /// Converts a text from a vector to a `Datum` of type `ty`.
 pub(super) fn text_datum(bytes: &[u8], ty: SqlType) -> VectorResult<Datum> {
-    let text = Datum::text(std::str::from_utf8(bytes).map_err(|_| RowFallback)?);
+    let text = Datum::text(as_utf8(bytes).ok_or(RowFallback)?);
     if ty.oid == oids::BPCHAR { coerce_length(text, ty, true).map_err(|_| RowFallback) } else { Ok(text) }
 }
 

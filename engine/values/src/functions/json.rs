@@ -77,7 +77,11 @@ fn type_name(a: &[Datum]) -> SqlResult<Datum> {
 }
 
 pub(super) fn array_length(a: &[Datum]) -> SqlResult<Datum> {
-    let len = match document(a)? {
+    length_of(document(a)?)
+}
+
+pub(super) fn length_of(array: Document<'_>) -> SqlResult<Datum> {
+    let len = match array {
         Document::Encoded(Json::Array(items)) => items.len(),
         json => match json.contents()? {
             JsonContents::Array(items) => items.len(),

@@ -112,8 +112,16 @@ pub(super) fn has(json: Json<'_>, name: &str) -> bool {
     }
 }
 
-fn names(datum: &Datum) -> Vec<&str> {
-    datum.as_array().map(|array| array.items.iter().filter_map(Datum::as_str).collect()).unwrap_or_default()
+pub(super) fn has_any(json: Json<'_>, keys: &Datum) -> bool {
+    names(keys).any(|name| has(json, name))
+}
+
+pub(super) fn has_all(json: Json<'_>, keys: &Datum) -> bool {
+    names(keys).all(|name| has(json, name))
+}
+
+fn names(datum: &Datum) -> impl Iterator<Item = &str> {
+    datum.as_array().into_iter().flat_map(|array| array.items.iter().filter_map(Datum::as_str))
 }
 
 fn truth(is_so: bool) -> SqlResult<Datum> {
@@ -127,18 +135,12 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("jsonb_contained", [JSONB, JSONB] -> BOOL, |_, a| truth(contains(json(&a[1])?, json(&a[0])?))),
     function!("?", [JSONB, TEXT] -> BOOL, |_, a| truth(has(json(&a[0])?, a[1].as_str().unwrap_or_default()))),
     function!("jsonb_exists", [JSONB, TEXT] -> BOOL, |_, a| truth(has(json(&a[0])?, a[1].as_str().unwrap_or_default()))),
-    function!("?|", [JSONB, TEXT_ARRAY] -> BOOL, |_, a| {
-        let json = json(&a[0])?;
-        truth(names(&a[1]).into_iter().any(|name| has(json, name)))
-    }),
-    function!("?&", [JSONB, TEXT_ARRAY] -> BOOL, |_, a| {
-        let json = json(&a[0])?;
-        truth(names(&a[1]).into_iter().all(|name| has(json, name)))
-    }),
+    function!("?|", [JSONB, TEXT_ARRAY] -> BOOL, |_, a| truth(has_any(json(&a[0])?, &a[1]))),
+    function!("?&", [JSONB, TEXT_ARRAY] -> BOOL, |_, a| truth(has_all(json(&a[0])?, &a[1]))),
     function!("||", [JSONB, JSONB] -> JSONB, |_, a| made(concatenated(json(&a[0])?, json(&a[1])?))),
     function!("jsonb_concat", [JSONB, JSONB] -> JSONB, |_, a| made(concatenated(json(&a[0])?, json(&a[1])?))),
     function!("-", [JSONB, TEXT] -> JSONB, |_, a| without_names(a, &[a[1].as_str().unwrap_or_default()])),
-    function!("-", [JSONB, TEXT_ARRAY] -> JSONB, |_, a| without_names(a, &names(&a[1]))),
+    function!("-", [JSONB, TEXT_ARRAY] -> JSONB, |_, a| without_names(a, &names(&a[1]).collect::<Vec<_>>())),
     function!("-", [JSONB, INT4] -> JSONB, |_, a| without_element(a)),
     function!("#-", [JSONB, TEXT_ARRAY] -> JSONB, |_, a| change(a, Change::Delete)),
     function!("jsonb_delete_path", [JSONB, TEXT_ARRAY] -> JSONB, |_, a| change(a, Change::Delete)),

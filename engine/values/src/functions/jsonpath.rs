@@ -7,47 +7,33 @@ use crate::json::{Json, Jsonb, Node};
 use crate::jsonpath::{PathEvaluation, ResultMode};
 use crate::{Datum, SqlError, SqlResult, function};
 
-/// Evaluates a jsonpath. The arguments are the target, the path, and optionally `vars` and `silent`.
-fn search(
-    cx: &CallContext<'_>,
-    a: &[Datum],
-    zoned: bool,
-    wanted: ResultMode,
-) -> SqlResult<(Option<bool>, Vec<Jsonb>)> {
+/// Prepares the evaluation of a jsonpath. The arguments are the target, the path, and optionally `vars` and `silent`.
+fn evaluation<'a>(cx: &'a CallContext<'_>, a: &'a [Datum], zoned: bool) -> SqlResult<PathEvaluation<'a>> {
     let (Datum::Jsonb(target), Datum::JsonPath(path)) = (&a[0], &a[1]) else {
         return Err(SqlError::internal("jsonpath function called with arguments of the wrong type"));
     };
-    let none = Node::Object(Vec::new()).encode()?;
     let variables = match a.get(2) {
         Some(Datum::Jsonb(variables)) => variables.root(),
-        _ => none.root(),
+        _ => Json::empty_object(),
     };
     let silent = a.get(3).is_some_and(Datum::is_true);
-    let run =
-        PathEvaluation { path, root: target.root(), variables, silent, zoned, formatting: cx.formatting };
-    run.search(wanted)
+    Ok(PathEvaluation { path, root: target.root(), variables, silent, zoned, formatting: cx.formatting })
+}
+
+fn truth(is_so: SqlResult<Option<bool>>) -> SqlResult<Datum> {
+    Ok(is_so?.map_or(Datum::Null, Datum::Bool))
 }
 
 fn exists(cx: &CallContext<'_>, a: &[Datum], zoned: bool) -> SqlResult<Datum> {
-    Ok(search(cx, a, zoned, ResultMode::Any)?.0.map_or(Datum::Null, Datum::Bool))
+    truth(evaluation(cx, a, zoned)?.exists())
 }
 
 fn matches(cx: &CallContext<'_>, a: &[Datum], zoned: bool) -> SqlResult<Datum> {
-    let found = all(cx, a, zoned)?;
-    let one = match &found[..] {
-        [one] => Some(one.root()),
-        _ => None,
-    };
-    match one {
-        Some(Json::Bool(b)) => Ok(Datum::Bool(b)),
-        Some(Json::Null) => Ok(Datum::Null),
-        _ if a.get(3).is_some_and(Datum::is_true) => Ok(Datum::Null),
-        _ => Err(SqlError::new("22038", "single boolean result is expected")),
-    }
+    truth(evaluation(cx, a, zoned)?.matches())
 }
 
 fn all(cx: &CallContext<'_>, a: &[Datum], zoned: bool) -> SqlResult<Vec<Jsonb>> {
-    Ok(search(cx, a, zoned, ResultMode::All)?.1)
+    Ok(evaluation(cx, a, zoned)?.search(ResultMode::All)?.1)
 }
 
 fn array(cx: &CallContext<'_>, a: &[Datum], zoned: bool) -> SqlResult<Datum> {
@@ -64,18 +50,17 @@ fn rows(cx: &CallContext<'_>, a: &[Datum], zoned: bool) -> SqlResult<Rows> {
     Ok(Box::new(all(cx, a, zoned)?.into_iter().map(|json| Ok(vec![Datum::Jsonb(json)]))))
 }
 
-/// Builds the argument list for the operators, which run in silent mode without variables.
-fn silently(a: &[Datum]) -> SqlResult<[Datum; 4]> {
-    let none = Node::Object(Vec::new()).encode()?;
-    Ok([a[0].clone(), a[1].clone(), Datum::Jsonb(none), Datum::Bool(true)])
+/// Prepares the evaluation for an operator, which runs in silent mode without variables.
+fn silently<'a>(cx: &'a CallContext<'_>, a: &'a [Datum]) -> SqlResult<PathEvaluation<'a>> {
+    Ok(PathEvaluation { silent: true, ..evaluation(cx, a, false)? })
 }
 
 /// Declares each function with two to four arguments, along with its `_tz` variant that uses the session's time zone.
 macro_rules! functions {
     ($($name:literal $zoned:literal $result:ident $body:ident;)*) => {
         &[
-            function!("@?", [JSONB, JSONPATH] -> BOOL, |cx, a| exists(cx, &silently(a)?, false)),
-            function!("@@", [JSONB, JSONPATH] -> BOOL, |cx, a| matches(cx, &silently(a)?, false)),
+            function!("@?", [JSONB, JSONPATH] -> BOOL, |cx, a| truth(silently(cx, a)?.exists())),
+            function!("@@", [JSONB, JSONPATH] -> BOOL, |cx, a| truth(silently(cx, a)?.matches())),
             $(
                 function!($name, [JSONB, JSONPATH] -> $result, |cx, a| $body(cx, a, false)),
                 function!($name, [JSONB, JSONPATH, JSONB] -> $result, |cx, a| $body(cx, a, false)),

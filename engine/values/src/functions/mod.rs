@@ -22,6 +22,7 @@ mod geometry;
 mod hstore;
 mod json;
 mod json_build;
+mod json_reader;
 mod jsonb;
 mod jsonpath;
 mod lsn;
@@ -51,6 +52,7 @@ use crate::{Datum, FormatContext, RowShape, SqlResult, SqlType};
 
 pub use arrays::{ARRAY, SLICE, SUBSCRIPT};
 pub use extensions::{UNACCENT_DICTIONARY, is_extension_function};
+pub use json_reader::JsonReader;
 
 /// The volatility category of a function (`pg_proc.provolatile`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

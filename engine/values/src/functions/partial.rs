@@ -1,14 +1,11 @@
 //! The functions that need only a part of their first argument, computed from its stored form.
 
-use std::pin::pin;
-use std::task::{Context, Poll, Waker};
-
 use super::args::{int, int4_from_usize, text};
 use super::{Function, bytes, json, jsonb, strings};
 use crate::json::{Document, Located};
 use crate::large::{ByteSource, LargeSource};
 use crate::row::corrupt_row_error;
-use crate::{Datum, SqlError, SqlResult, oids};
+use crate::{Datum, SqlResult, oids};
 
 /// What a function reads of its first argument.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -122,17 +119,12 @@ pub async fn read_large(
 }
 
 /// Like [`read_large`], for a jsonb value that is stored uncompressed in its row.
-pub fn read_inline_json(mut stored: &[u8], chain: &[ChainedRead], args: &[Datum]) -> SqlResult<Datum> {
+pub fn read_inline_json(stored: &[u8], chain: &[ChainedRead], args: &[Datum]) -> SqlResult<Datum> {
     match chain {
-        [(PartialRead::StoredSize, _)] => return super::numbers::size_with_header(stored.len()),
-        [(PartialRead::Compression, _)] => return Ok(Datum::Null),
-        _ if args.iter().any(Datum::is_null) => return Ok(Datum::Null),
-        _ => {}
-    }
-    let reading = pin!(read_json(&mut stored, chain, args));
-    match reading.poll(&mut Context::from_waker(Waker::noop())) {
-        Poll::Ready(result) => result,
-        Poll::Pending => Err(SqlError::internal("reading a value in memory had to wait")),
+        [(PartialRead::StoredSize, _)] => super::numbers::size_with_header(stored.len()),
+        [(PartialRead::Compression, _)] => Ok(Datum::Null),
+        _ if args.iter().any(Datum::is_null) => Ok(Datum::Null),
+        _ => super::json_reader::read_inline(stored, chain, args),
     }
 }
 

@@ -16,8 +16,9 @@
 use std::fmt;
 use std::sync::Arc;
 
-use super::{DEPTH_MAX, compare, write};
+use super::{DEPTH_MAX, Node, compare, write};
 use crate::binary::decode_numeric;
+use crate::string::as_utf8;
 use crate::{Numeric, SqlType};
 
 pub(super) const NULL: u8 = 0;
@@ -43,6 +44,14 @@ impl Jsonb {
     /// Validates and wraps the bytes stored in a row. Returns `None` if they are not valid jsonb.
     pub(crate) fn from_stored(bytes: &[u8]) -> Option<Jsonb> {
         is_sound(bytes, DEPTH_MAX).then(|| Jsonb(bytes.into()))
+    }
+
+    /// Validates and copies a part of the bytes that are stored in a row.
+    pub(crate) fn from_stored_part(json: Json<'_>) -> Option<Jsonb> {
+        match json {
+            Json::Array(Elements(table)) | Json::Object(Members(table)) => Jsonb::from_stored(table.0),
+            scalar => Node::from(scalar).encode().ok().filter(|json| is_sound(json.bytes(), 0)),
+        }
     }
 
     /// Copies an object or array out of the value that contains it.
@@ -113,14 +122,19 @@ impl Number<'_> {
 }
 
 impl<'a> Json<'a> {
-    /// Creates a view of bytes that this module encoded or has validated.
-    pub(super) fn of(bytes: &'a [u8]) -> Json<'a> {
+    pub(crate) fn empty_object() -> Json<'a> {
+        Json::of(&[OBJECT, 1, 0, 0, 0, 0, 0])
+    }
+
+    /// Creates a view of an encoded value. Damaged bytes give arbitrary values, but no panic.
+    #[inline]
+    pub(crate) fn of(bytes: &'a [u8]) -> Json<'a> {
         let Some((kind, rest)) = bytes.split_first() else { return Json::Null };
         match *kind {
             FALSE | TRUE => Json::Bool(*kind == TRUE),
             INTEGER => Json::Number(Number::Integer(integer(rest).unwrap_or_default())),
             NUMERIC => Json::Number(Number::Numeric(rest)),
-            STRING => Json::String(std::str::from_utf8(rest).unwrap_or_default()),
+            STRING => Json::String(as_utf8(rest).unwrap_or_default()),
             ARRAY => Json::Array(Elements(Table(bytes))),
             OBJECT => Json::Object(Members(Table(bytes))),
             _ => Json::Null,
@@ -184,13 +198,19 @@ impl<'a> Table<'a> {
     }
 
     fn len(self) -> usize {
-        self.word(3)
+        // The limit holds for all sound values, and bounds the loops over damaged ones.
+        self.word(3).min(self.0.len())
     }
 
     /// Returns the bytes of entry `n` in a table of `parts` entries.
     #[inline]
     fn part(self, n: usize, parts: usize) -> &'a [u8] {
         sextant_resources::checkpoint();
+        self.uncounted_part(n, parts)
+    }
+
+    #[inline]
+    fn uncounted_part(self, n: usize, parts: usize) -> &'a [u8] {
         let start = if n == 0 { 0 } else { self.word(CONTAINER_HEADER_BYTES + 4 * (n - 1)) };
         let (end, data) = (self.word(CONTAINER_HEADER_BYTES + 4 * n), CONTAINER_HEADER_BYTES + 4 * parts);
         self.0.get(data + start..data + end).unwrap_or_default()
@@ -207,7 +227,7 @@ impl<'a> Table<'a> {
         for (n, end) in ends.as_chunks::<4>().0.iter().enumerate() {
             let end = u32::from_le_bytes(*end) as usize;
             match data.get(start..end) {
-                Some(key) if n < keys && is_text(key) => {}
+                Some(key) if n < keys && as_utf8(key).is_some() => {}
                 Some(value) if n >= keys && is_sound(value, below) => {}
                 _ => return false,
             }
@@ -268,16 +288,17 @@ impl<'a> Members<'a> {
     }
 
     fn find(self, key: &[u8]) -> Option<Json<'a>> {
-        let wanted = (key.len(), key);
-        let (mut low, mut high) = (0, self.len());
+        let len = self.len();
+        let (mut low, mut high) = (0, len);
         while low < high {
             let middle = low.midpoint(high);
-            let found = self.key(middle);
-            match (found.len(), found).cmp(&wanted) {
+            let found = self.0.uncounted_part(middle, 2 * len);
+            // Keys are short, so a loop compares them faster than a call does.
+            match found.len().cmp(&key.len()).then_with(|| found.iter().cmp(key.iter())) {
                 std::cmp::Ordering::Less => low = middle + 1,
                 std::cmp::Ordering::Greater => high = middle,
                 std::cmp::Ordering::Equal => {
-                    return Some(Json::of(self.0.part(self.len() + middle, 2 * self.len())));
+                    return Some(Json::of(self.0.part(len + middle, 2 * len)));
                 }
             }
         }
@@ -287,7 +308,7 @@ impl<'a> Members<'a> {
     pub(crate) fn iter(self) -> impl ExactSizeIterator<Item = (&'a str, Json<'a>)> + Clone {
         let len = self.len();
         (0..len).map(move |n| {
-            let key = std::str::from_utf8(self.key(n)).unwrap_or_default();
+            let key = as_utf8(self.key(n)).unwrap_or_default();
             (key, Json::of(self.0.part(len + n, 2 * len)))
         })
     }
@@ -320,12 +341,6 @@ impl fmt::Debug for Members<'_> {
     }
 }
 
-/// Whether the bytes are UTF-8. Most keys and strings are short ASCII, for which the full check costs several times as much.
-#[inline]
-fn is_text(bytes: &[u8]) -> bool {
-    bytes.is_ascii() || std::str::from_utf8(bytes).is_ok()
-}
-
 /// Whether the bytes are a valid jsonb value that nests no deeper than `depth`.
 #[inline]
 fn is_sound(bytes: &[u8], depth: usize) -> bool {
@@ -336,7 +351,7 @@ fn is_sound(bytes: &[u8], depth: usize) -> bool {
         NUMERIC => {
             rest.len() >= 8 && rest.len() == 8 + 2 * usize::from(u16::from_be_bytes([rest[0], rest[1]]))
         }
-        STRING => is_text(rest),
+        STRING => as_utf8(rest).is_some(),
         ARRAY => Table(bytes).is_sound(0, depth),
         OBJECT => Table(bytes).is_sound(Table(bytes).len(), depth),
         _ => false,
@@ -347,7 +362,6 @@ fn is_sound(bytes: &[u8], depth: usize) -> bool {
 mod tests {
     use proptest::prelude::*;
 
-    use super::super::Node;
     use super::*;
 
     #[test]
@@ -378,6 +392,8 @@ mod tests {
             if cut < bytes.len() && cut % 3 == 0 {
                 bytes.truncate(cut);
             }
+            let unchecked = Json::of(&bytes);
+            super::super::contains(unchecked, unchecked);
             if let Some(json) = Jsonb::from_stored(&bytes) {
                 let _ = format!("{json:?}");
             }

@@ -1,6 +1,8 @@
 //! jsonpath evaluation (`jsonpath_exec.c`). Each accessor passes its items directly to the next, so an existence check can stop at
 //! the first result.
 
+use smallvec::{SmallVec, smallvec};
+
 use super::arithmetic::Operand;
 use super::method::DateTimeItem;
 use super::{Accessor, Expr, JsonPath};
@@ -83,8 +85,11 @@ impl From<SqlError> for EvalError {
 /// The result of an evaluation step. By default, the value is whether any item was found.
 pub(super) type Outcome<T = bool> = Result<T, EvalError>;
 
+/// The items of an expression. Most operands of a predicate have one.
+pub(super) type Items<'a> = SmallVec<[Value<'a>; 2]>;
+
 /// The collected result items, or `None` if only their existence matters.
-pub(super) struct Found<'a>(Option<Vec<Value<'a>>>);
+pub(super) struct Found<'a>(Option<Items<'a>>);
 
 impl Found<'_> {
     /// Whether evaluation can stop, because an item was found and only existence matters.
@@ -134,15 +139,11 @@ impl<'a> PathEvaluation<'a> {
     /// Evaluates the path. Returns whether any item matched, and the list of matching items. With [`ResultMode::Any`], the list
     /// may be incomplete. After a suppressed error, the first value is `None` and the list holds the items found so far.
     pub(crate) fn search(&self, wanted: ResultMode) -> SqlResult<(Option<bool>, Vec<Jsonb>)> {
-        if !matches!(self.variables, Json::Object(_)) {
-            let detail = "Jsonpath parameters should be encoded as key-value pairs of \"vars\" object.";
-            return Err(SqlError::new("22023", "\"vars\" argument is not an object").detail(detail));
-        }
         let whole = Value::Part(self.root);
-        let scope = Scope { current: &whole, len: None, lenient: !self.path.strict, throws: !self.silent };
+        let scope = self.first_scope(&whole)?;
         // A strict path must be evaluated completely, because a later item may raise an error.
         let all = wanted != ResultMode::Any || self.path.strict;
-        let mut found = Found(all.then(Vec::new));
+        let mut found = Found(all.then(Items::new));
         let any = match self.run(&self.path.root, &[], scope, &mut found) {
             Err(EvalError::Suppressed) => None,
             Err(EvalError::Error(error)) => return Err(error),
@@ -157,6 +158,44 @@ impl<'a> PathEvaluation<'a> {
             value => value.into_jsonb(),
         };
         Ok((any, values.into_iter().map(encode).collect::<SqlResult<_>>()?))
+    }
+
+    fn first_scope<'s>(&self, whole: &'s Value<'a>) -> SqlResult<Scope<'s, 'a>> {
+        if !matches!(self.variables, Json::Object(_)) {
+            let detail = "Jsonpath parameters should be encoded as key-value pairs of \"vars\" object.";
+            return Err(SqlError::new("22023", "\"vars\" argument is not an object").detail(detail));
+        }
+        Ok(Scope { current: whole, len: None, lenient: !self.path.strict, throws: !self.silent })
+    }
+
+    /// Whether the path yields any item. Returns `None` after a suppressed error.
+    pub(crate) fn exists(&self) -> SqlResult<Option<bool>> {
+        let whole = Value::Part(self.root);
+        match self.yields_any(&self.path.root, self.first_scope(&whole)?) {
+            Ok(any) => Ok(Some(any)),
+            Err(EvalError::Suppressed) => Ok(None),
+            Err(EvalError::Error(error)) => Err(error),
+        }
+    }
+
+    /// Returns the single Boolean that the path yields, or `None` for unknown.
+    pub(crate) fn matches(&self) -> SqlResult<Option<bool>> {
+        let (whole, mut found) = (Value::Part(self.root), Found(Some(Items::new())));
+        if let Err(EvalError::Error(error)) =
+            self.run(&self.path.root, &[], self.first_scope(&whole)?, &mut found)
+        {
+            return Err(error);
+        }
+        let one = match found.0.as_deref() {
+            Some([one]) => one.json(),
+            _ => None,
+        };
+        match one {
+            Some(Json::Bool(is_so)) => Ok(Some(is_so)),
+            Some(Json::Null) => Ok(None),
+            _ if self.silent => Ok(None),
+            _ => Err(SqlError::new("22038", "single boolean result is expected")),
+        }
     }
 
     pub(super) fn is_lax(&self) -> bool {
@@ -217,20 +256,21 @@ impl<'a> PathEvaluation<'a> {
     }
 
     /// Collects all items of an expression. With `opened`, arrays are unwrapped in lax mode.
-    pub(super) fn values(
-        &self,
-        expr: &'a Expr,
-        opened: bool,
-        scope: Scope<'_, 'a>,
-    ) -> Outcome<Vec<Value<'a>>> {
-        let mut found = Found(Some(Vec::new()));
-        self.run(expr, &[], scope, &mut found)?;
-        let values = found.0.unwrap_or_default();
+    pub(super) fn values(&self, expr: &'a Expr, opened: bool, scope: Scope<'_, 'a>) -> Outcome<Items<'a>> {
+        let values: Items<'a> = match expr {
+            Expr::Literal(json) => return Ok(smallvec![Value::Part(json.root())]),
+            Expr::Current => smallvec![scope.current.clone()],
+            _ => {
+                let mut found = Found(Some(Items::new()));
+                self.run(expr, &[], scope, &mut found)?;
+                found.0.unwrap_or_default()
+            }
+        };
         let is_array = |value: &Value<'_>| matches!(value.json(), Some(Json::Array(_)));
         if !opened || !self.is_lax() || !values.iter().any(is_array) {
             return Ok(values);
         }
-        let mut all = Vec::new();
+        let mut all = Items::new();
         for value in values {
             match &value {
                 Value::Part(Json::Array(items)) => all.extend(items.iter().map(Value::Part)),
@@ -504,7 +544,7 @@ fn search_computed<'m, 'a: 'm>(
     out: &mut Found<'a>,
 ) -> Outcome {
     let run: &PathEvaluation<'m> = run;
-    let mut found: Found<'m> = Found(out.0.is_some().then(Vec::new));
+    let mut found: Found<'m> = Found(out.0.is_some().then(Items::new));
     let any = run.next(Value::Part(made.root()), rest, scope, &mut found)?;
     if let Some(all) = &mut out.0 {
         for value in found.0.into_iter().flatten() {

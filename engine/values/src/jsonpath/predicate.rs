@@ -1,8 +1,10 @@
 //! jsonpath predicates, which evaluate to true or false, or to unknown after a suppressed error.
 
+use smallvec::smallvec;
+
 use super::Expr;
 use super::arithmetic::suppressed_to_none;
-use super::eval::{Outcome, PathEvaluation, Scope, Value};
+use super::eval::{Items, Outcome, PathEvaluation, Scope, Value};
 use crate::Comparison;
 use crate::json::{Json, compare_numbers};
 
@@ -35,7 +37,7 @@ impl<'a> PathEvaluation<'a> {
                 })
             }
             Expr::LikeRegex(of, pattern) => {
-                let one = Ok(Some(vec![Value::Part(Json::Null)]));
+                let one = Ok(Some(smallvec![Value::Part(Json::Null)]));
                 self.any_of(of, one, scope, |text, _| {
                     Ok(match text.json() {
                         Some(Json::String(text)) => Some(pattern.regex.is_match(text)?),
@@ -65,7 +67,7 @@ impl<'a> PathEvaluation<'a> {
     fn any_of(
         &self,
         lefts: &'a Expr,
-        rights: Outcome<Option<Vec<Value<'a>>>>,
+        rights: Outcome<Option<Items<'a>>>,
         scope: Scope<'_, 'a>,
         test: impl Fn(&Value<'a>, &Value<'a>) -> Outcome<Option<bool>>,
     ) -> Outcome<Option<bool>> {

@@ -3,7 +3,6 @@
 use std::ops::Range;
 
 use crate::SqlResult;
-use crate::row::corrupt_row_error;
 
 /// A compression method for large values.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -41,14 +40,4 @@ pub trait LargeSource: ByteSource {
 
     /// Returns the method and the stored size in bytes, if the value is compressed.
     fn compression(&mut self) -> impl Future<Output = SqlResult<Option<(Compression, usize)>>> + Send;
-}
-
-impl ByteSource for &[u8] {
-    fn byte_count(&self) -> usize {
-        self.len()
-    }
-
-    async fn bytes(&mut self, range: Range<usize>) -> SqlResult<&[u8]> {
-        self.get(range).ok_or_else(corrupt_row_error)
-    }
 }
