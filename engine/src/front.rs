@@ -15,6 +15,7 @@ use sextant_node::http::Health;
 use sextant_node::net::Acceptor;
 use sextant_pages::buffer::{BufferPool, using_reserve};
 use sextant_sql::Database;
+use sextant_sql::load_history::LoadHistory;
 use sextant_tables::txn::TxnError;
 use sextant_values::SqlError;
 use sextant_volume::{LogStore, VolumeError};
@@ -90,6 +91,8 @@ pub struct EngineStatus {
     region: Arc<Mutex<Region>>,
     authenticator: Arc<Authenticator>,
     capacity: Arc<Capacity>,
+    /// The load history, which outlasts a change between writer and replica.
+    load_history: Arc<Mutex<LoadHistory>>,
 }
 
 #[derive(Default)]
@@ -133,12 +136,16 @@ impl EngineStatus {
     /// Creates the status with the given authenticator and autoscaler.
     pub(crate) fn with_capacity(authenticator: Arc<Authenticator>, capacity: Arc<Capacity>) -> EngineStatus {
         let state = Arc::new(Mutex::new(State::opening()));
-        EngineStatus { state, region: Arc::default(), authenticator, capacity }
+        EngineStatus { state, region: Arc::default(), authenticator, capacity, load_history: Arc::default() }
     }
 
     /// Returns the engine's autoscaler.
     pub(crate) fn capacity(&self) -> &Arc<Capacity> {
         &self.capacity
+    }
+
+    pub(crate) fn load_history(&self) -> Arc<Mutex<LoadHistory>> {
+        Arc::clone(&self.load_history)
     }
 
     /// Reports the engine as paused until the returned guard is dropped.
@@ -406,6 +413,7 @@ pub(crate) async fn serve_with_pool(
         () = Arc::clone(&server).accept_from(&mut port) => StopReason::Asked,
         () = prewarm::run_prewarmer(prewarmer.as_ref()) => StopReason::Asked,
         () = server.run_metrics_loop() => StopReason::Asked,
+        () = server.run_load_sampler(probe.load_history()) => StopReason::Asked,
         () = server.watch_admission() => StopReason::Asked,
         () = server.run_subscriptions() => StopReason::Asked,
         () = crate::scheduler::launch(&server, &has_jobs) => StopReason::Asked,

@@ -1,10 +1,11 @@
-//! The engine's HTTP endpoints: `/metrics` and `/health`; `/activity`, which shows each session's current statement as JSON; and
-//! `/statements`, which shows the statements that took the most time, and what sessions waited for.
+//! The engine's HTTP endpoints: `/metrics` and `/health`; `/activity`, which shows each session's current statement as JSON;
+//! `/statements`, which shows the statements that took the most time, and what sessions waited for; and `/load/FROM/TO`, which
+//! shows a period of the load history.
 
 use std::net::SocketAddr;
 
 use axum::Router;
-use axum::extract::{ConnectInfo, State};
+use axum::extract::{ConnectInfo, Path, State};
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
@@ -26,7 +27,7 @@ pub(crate) async fn serve(
 ) -> std::io::Result<()> {
     let access = AccessPolicy::new(token);
     let routes = Router::new().route("/activity", get(activity)).route("/statements", get(statements));
-    let routes = routes.with_state((probe.clone(), access.clone()));
+    let routes = routes.route("/load/{from}/{to}", get(load)).with_state((probe.clone(), access.clone()));
     let routes = routes.merge(crate::replica::route(probe.clone(), access));
     let routes = routes.merge(crate::replica::newest_route(probe.clone()));
     let health = probe.clone();
@@ -71,6 +72,19 @@ async fn statements(
     let waited = waits::total_wait_times();
     let waits = json!({ "storage_reads": waited.pages.as_secs_f64(), "locks": waited.locks.as_secs_f64() });
     respond(Ok(json!({ "statements": top.collect::<Vec<_>>(), "waits_s": waits })))
+}
+
+async fn load(
+    State((probe, access)): State<(EngineStatus, AccessPolicy)>,
+    ConnectInfo(caller): ConnectInfo<Caller>,
+    Path(span): Path<(i64, i64)>,
+    headers: HeaderMap,
+) -> Response {
+    respond(access.check(caller, &headers).and_then(|()| {
+        let periods: Vec<_> = probe.load_history().lock().periods().cloned().collect();
+        let now = crate::server::unix_time().as_secs().cast_signed();
+        crate::load_report::report(&periods, now, span).map_err(|why| (StatusCode::BAD_REQUEST, why))
+    }))
 }
 
 fn respond(answer: Result<Value, Refusal>) -> Response {

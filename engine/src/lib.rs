@@ -23,6 +23,7 @@ mod deprecated;
 mod feature_level;
 pub mod front;
 mod http;
+mod load_report;
 mod local_cache;
 mod metrics;
 mod port;

@@ -7,6 +7,7 @@ use sextant_catalog::{
 };
 use sextant_expr::{EvalCx, Statement, Step, wait};
 use sextant_pages::btree::Tree;
+use sextant_pages::wait_events::WaitEvent;
 use sextant_session::database::sessions::undefined_database;
 use sextant_tables::table::RowId;
 use sextant_tables::txn::{LockOwner, TransactionSystem};
@@ -51,6 +52,7 @@ fn sleep(seconds: f64) -> Step<Datum> {
     let seconds = if seconds.is_nan() { 0.0 } else { seconds.clamp(0.0, SLEEP_MAX_S) };
     wait(move |_| {
         Box::pin(async move {
+            let _waits = WaitEvent::Sleep.begin();
             tokio::time::sleep(Duration::from_secs_f64(seconds)).await;
             nothing()
         })

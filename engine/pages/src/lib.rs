@@ -21,4 +21,5 @@ pub mod space;
 mod sync;
 #[cfg(any(test, feature = "testing"))]
 pub mod testing;
+pub mod wait_events;
 pub mod waits;

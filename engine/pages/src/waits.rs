@@ -6,6 +6,8 @@ use std::future::Future;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::time::{Duration, Instant};
 
+use crate::wait_events::{WaitEvent, WaitEventGuard};
+
 /// A session's cumulative wait times.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct WaitTimes {
@@ -59,6 +61,7 @@ pub struct WaitTimer {
     since: Instant,
     add: fn(&mut WaitTimes, Duration),
     total: &'static AtomicU64,
+    _event: Option<WaitEventGuard>,
 }
 
 impl WaitTimer {
@@ -69,6 +72,7 @@ impl WaitTimer {
             since: Instant::now(),
             add: |waited, time| waited.pages += time,
             total: &PAGE_WAIT_MICROS,
+            _event: Some(WaitEvent::PageRead.begin()),
         }
     }
 
@@ -79,6 +83,7 @@ impl WaitTimer {
             since: Instant::now(),
             add: |waited, time| waited.locks += time,
             total: &LOCK_WAIT_MICROS,
+            _event: None,
         }
     }
 }

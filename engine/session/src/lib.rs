@@ -9,6 +9,7 @@
 pub mod database;
 mod deprecated;
 mod encoding;
+pub mod load_history;
 pub mod parse;
 pub mod routine_body;
 pub mod session;

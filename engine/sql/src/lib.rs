@@ -62,6 +62,8 @@ pub use sextant_catalog::{
     FollowerState, IndexExpr, ReceiverState, Replication, RowBatch, STACK_BYTES, search_path,
 };
 pub use sextant_executor::{CursorRetention, CursorRows, set_max_processors};
+pub use sextant_session::database::statement_stats::without_constants;
+pub use sextant_session::load_history;
 pub use sextant_session::session::cancel_trap::CancelTrap;
 pub use sextant_session::session::changed_settings::{COMPRESSION_SETTING, STATEMENT_SETTINGS};
 pub use sextant_session::session::date_style::date_style;

@@ -497,6 +497,7 @@ impl Work {
             () = self.rest(&server) => {}
             () = prewarm::run_prewarmer(prewarmer.as_ref()) => {}
             () = server.run_metrics_loop() => {}
+            () = server.run_load_sampler(self.probe.load_history()) => {}
             () = self.follow_catalog(&database) => {}
             () = show_lag(measured) => {}
             _ = &mut *ended => {}

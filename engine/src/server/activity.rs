@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 use serde::Serialize;
+use sextant_pages::wait_events::WaitSlot;
 use sextant_sql::TlsInfo;
 use sextant_tables::stats::progress::ProgressSlot;
 use sextant_tables::stats::{DatabaseCounter, DatabaseStats};
@@ -24,6 +25,7 @@ pub struct Activity {
     /// The statistics of the session's database, which count the time in each state.
     stats: OnceLock<Arc<DatabaseStats>>,
     pub(crate) progress: ProgressSlot,
+    pub(super) waits: WaitSlot,
 }
 
 #[derive(Debug)]
@@ -126,6 +128,7 @@ impl Default for Activity {
             owner: Mutex::default(),
             stats: OnceLock::new(),
             progress: ProgressSlot::default(),
+            waits: WaitSlot::default(),
         }
     }
 }
@@ -158,6 +161,15 @@ impl Activity {
     /// Returns the session's identity in the lock table.
     pub(super) fn owner(&self) -> Option<LockOwner> {
         *self.owner.lock()
+    }
+
+    pub(super) fn state(&self) -> State {
+        self.now.lock().state
+    }
+
+    /// Returns the session's current `application_name`.
+    pub(super) fn application(&self, client: &Client) -> String {
+        self.now.lock().application.as_ref().unwrap_or(&client.application).clone()
     }
 
     /// Publishes the session's current `application_name`.

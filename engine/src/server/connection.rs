@@ -239,6 +239,7 @@ pub(super) async fn run_to_end(
         &mut wire,
         ticket,
     )));
+    let conversation = ticket.activity.waits.scope(conversation);
     let result = accounted(account, statement::with_statement_ids(conversation)).await;
     session.close();
     let result = result.map_err(|failure| session.report_session_end(failure, &mut wire.out));

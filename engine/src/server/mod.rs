@@ -8,6 +8,7 @@ mod admission_watch;
 mod connection;
 mod gate;
 mod jobs;
+mod load_sampler;
 mod metrics;
 mod poll_on_wake;
 mod polling;
@@ -22,6 +23,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use activity::SessionActivity;
+pub(crate) use load_sampler::unix_time;
 pub(crate) use metrics::register as register_metrics;
 use parking_lot::Mutex;
 use registry::Registry;

@@ -3,16 +3,19 @@
 use std::collections::BTreeMap;
 use std::collections::hash_map::RandomState;
 use std::hash::BuildHasher;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
+use sextant_pages::wait_events::WaitEvent;
+use sextant_sql::load_history::{LoadHistory, LoadPeriod, Wait};
 use sextant_sql::{HostRule, LoginInfo, SessionState, Sessions};
 use sextant_tables::txn::LockOwner;
 use sextant_values::SqlError;
 use tokio::sync::Notify;
 
-use super::activity::{Activity, Client, SessionActivity};
+use super::activity::{Activity, Client, SessionActivity, State};
+use super::load_sampler::SampledSession;
 use super::metrics;
 use crate::auth::Authenticator;
 use crate::session::{Interrupt, TerminationReason, codes};
@@ -22,6 +25,12 @@ struct Entry {
     interrupt: Arc<Interrupt>,
     activity: Arc<Activity>,
     client: Client,
+}
+
+impl Entry {
+    fn sampled(&self, pid: i32) -> SampledSession {
+        SampledSession { pid, client: self.client.clone(), activity: Arc::clone(&self.activity) }
+    }
 }
 
 #[derive(Default)]
@@ -42,6 +51,7 @@ pub(super) struct Registry {
     emptied: Notify,
     /// The authenticator, which provides the rows of `pg_hba_file_rules`.
     authenticator: Arc<Authenticator>,
+    load_history: OnceLock<Arc<Mutex<LoadHistory>>>,
 }
 
 impl std::fmt::Debug for Registry {
@@ -87,6 +97,14 @@ impl Sessions for Registry {
         self.inner.lock().sessions.get(&pid)?.activity.query()
     }
 
+    fn wait_event(&self, pid: i32) -> Wait {
+        self.inner.lock().sessions.get(&pid)?.activity.waits.current().map(WaitEvent::names)
+    }
+
+    fn load_history(&self) -> Vec<LoadPeriod> {
+        self.load_history.get().map_or_else(Vec::new, |history| history.lock().periods().cloned().collect())
+    }
+
     fn cancel(&self, pid: i32) -> bool {
         self.stop(pid, Interrupt::cancel)
     }
@@ -127,6 +145,7 @@ impl Registry {
             reserved,
             emptied: Notify::new(),
             authenticator,
+            load_history: OnceLock::new(),
         })
     }
 
@@ -208,6 +227,24 @@ impl Registry {
         let now = Instant::now();
         let inner = self.inner.lock();
         inner.sessions.iter().map(|(pid, entry)| entry.activity.show(*pid, &entry.client, now)).collect()
+    }
+
+    /// Lets the sessions read `history`.
+    pub(super) fn show_load_history(&self, history: Arc<Mutex<LoadHistory>>) {
+        self.load_history.get_or_init(|| history);
+    }
+
+    pub(super) fn active_sessions(&self) -> Vec<SampledSession> {
+        let inner = self.inner.lock();
+        let active = inner.sessions.iter().filter(|(_, entry)| entry.activity.state() == State::Active);
+        active.map(|(pid, entry)| entry.sampled(*pid)).collect()
+    }
+
+    /// Returns the session with this identity in the lock table.
+    pub(super) fn session_of(&self, owner: LockOwner) -> Option<SampledSession> {
+        let inner = self.inner.lock();
+        let (pid, entry) = inner.sessions.iter().find(|(_, entry)| entry.activity.owner() == Some(owner))?;
+        Some(entry.sampled(*pid))
     }
 
     fn stop(&self, process: i32, stop: impl FnOnce(&Interrupt)) -> bool {

@@ -6,6 +6,7 @@
 use std::pin::pin;
 
 use bytes::Bytes;
+use sextant_pages::wait_events::WaitEvent;
 use sextant_sql::{
     CopyEncoding, CopyErrorLocation, CopyErrorSkipping, CopyFormat, CopyIn, CopySpec, StatementKind,
 };
@@ -88,6 +89,7 @@ impl Session {
     async fn piece(&mut self, wire: &mut Wire) -> Result<Piece, Failure> {
         yielding::yield_if_due_amortized().await;
         self.guard.check()?;
+        let _waits = WaitEvent::ClientRead.begin();
         loop {
             let next = pin!(async { Ok(wire.next().await) });
             let next = self.guard.run_alone(next).await?;

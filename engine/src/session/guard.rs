@@ -16,6 +16,7 @@ use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use sextant_pages::wait_events::WaitEvent;
 use sextant_redo::Lsn;
 use sextant_resources::Account;
 use sextant_sql::{CancelTrap, TransactionTimer};
@@ -340,6 +341,7 @@ impl Guard {
 
     /// Flushes the write buffer in the middle of a statement.
     pub(super) async fn send(&self, wire: &mut Wire) -> Result<(), super::Failure> {
+        let _waits = WaitEvent::ClientWrite.begin();
         tokio::select! {
             biased;
             sent = wire.flush() => Ok(sent?),

@@ -220,7 +220,7 @@ fn sessions(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResul
             (Some(owner), _) if !txns.safe_snapshot_blockers(owner).is_empty() => {
                 Some(("IPC", "SafeSnapshot"))
             }
-            _ => None,
+            _ => seen.cx.ctx.sessions().and_then(|sessions| sessions.wait_event(session.pid)),
         };
         let open = session.transaction_s.map_or(Datum::Null, ago);
         known.extend([

@@ -18,6 +18,7 @@
 //! | `dependencies` | dependencies between objects |
 //! | `extensions` | extensions |
 //! | `cluster` | databases, sessions, settings |
+//! | `load_history` | what sessions were doing during the last day |
 //! | `connections` | connection encryption |
 //! | `host_rules` | client authentication rules |
 //! | `roles`, `policies` | roles and row security policies |
@@ -44,6 +45,7 @@ mod extensions;
 mod host_rules;
 mod joint_statistics;
 pub(crate) mod keys;
+mod load_history;
 mod locked_classes;
 mod locks;
 mod node_tree;
@@ -118,6 +120,7 @@ static ALL: Lazy<BTreeMap<&'static str, SystemRelation>> = Lazy::new(|| {
         aggregates::ALL,
         cluster::ALL,
         connections::ALL,
+        load_history::ALL,
         extensions::ALL,
         roles::ALL,
         policies::ALL,

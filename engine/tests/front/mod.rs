@@ -12,6 +12,7 @@ mod harness;
 mod large_objects;
 mod later_versions;
 mod life;
+mod load_history;
 mod lock_waits;
 mod migrations;
 mod monitoring;

@@ -130,7 +130,8 @@ impl StatementStatsTable {
 }
 
 /// Replaces string and number literals with `$n`, numbered after the statement's own parameters.
-fn without_constants(text: &str) -> String {
+#[must_use]
+pub fn without_constants(text: &str) -> String {
     let (mut constants, mut parameters) = (Vec::new(), 0_u32);
     for token in tokens(text, false) {
         match token.class {

@@ -12,6 +12,7 @@ use sextant_values::SqlResult;
 use sextant_volume_interface::BoxFuture;
 
 use crate::Identity;
+use crate::load_history::{LoadPeriod, Wait};
 use crate::session::host_rules::HostRule;
 use crate::session::roles;
 use crate::statement::CursorOptions;
@@ -119,6 +120,16 @@ pub trait Sessions: std::fmt::Debug + Send + Sync {
     /// Returns a session's query string, which [`Sessions::all`] may shorten.
     fn query(&self, pid: i32) -> Option<Arc<str>> {
         self.all().into_iter().find(|session| session.pid == pid)?.query.map(Arc::from)
+    }
+
+    /// Returns what a session is waiting for, unless that is a lock.
+    fn wait_event(&self, _pid: i32) -> Wait {
+        None
+    }
+
+    /// Returns the periods of the engine's load history, oldest first.
+    fn load_history(&self) -> Vec<LoadPeriod> {
+        Vec::new()
     }
 
     /// Cancels a session's running statement. Returns false if no session has this process ID.

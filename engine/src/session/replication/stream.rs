@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use bytes::{Buf, BufMut, BytesMut};
 use sextant_logical::{ActiveSlot, Decoder, Output, PluginOption, SenderProgress};
+use sextant_pages::wait_events::WaitEvent;
 use sextant_redo::Lsn;
 use sextant_sql::CopyEncoding;
 use sextant_tables::yielding;
@@ -182,6 +183,7 @@ impl Session {
             sender.flush(wire).await?;
             if !has_more && !sender.is_done {
                 yielding::mark_idle();
+                let _waits = WaitEvent::Changes.begin();
                 tokio::select! {
                     biased;
                     frame = wire.next() => sender.receive(frame?, &mut wire.out)?,

@@ -8,6 +8,7 @@ use std::future::poll_fn;
 use std::pin::{Pin, pin};
 use std::task::{Context, Poll};
 
+use sextant_pages::wait_events::WaitEvent;
 use sextant_redo::Lsn;
 
 thread_local! {
@@ -29,6 +30,7 @@ pub fn poll_with_commit_lsn<F: Future>(
 /// record is in the log.
 pub(super) async fn noted<F: Future>(commit: F, logged: impl Fn() -> Option<Lsn>) -> F::Output {
     let mut commit = pin!(commit);
+    let _waits = WaitEvent::Commit.begin();
     poll_fn(move |context| {
         let poll = commit.as_mut().poll(context);
         if poll.is_pending() {

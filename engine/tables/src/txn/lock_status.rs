@@ -6,7 +6,7 @@ use super::lock::{Awaited, LockKey};
 use super::{DatabaseNumber, LockOwner, TransactionSystem, TxId};
 
 /// The object of a lock.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum LockTarget {
     /// A table, identified by its OID.
     Table(u32),
@@ -32,7 +32,7 @@ pub struct LockEntry {
 }
 
 /// Anything for which a session can wait.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum LockObject {
     /// An object of the database with this OID, which is 0 for a shared catalog.
