@@ -146,6 +146,36 @@ pub(crate) async fn manages_branches(url: &str, statement: &str) {
     browser.reads(&["Storage nodes", "6 of 6"]).await;
 }
 
+/// Goes from the console at `url` to the chart of load, and selects a period without lock waits and one with them, whose blocker
+/// must show `parts`.
+pub(crate) async fn finds_the_blocker(url: &str, parts: &[&str]) {
+    let Some(browser) = Browser::open().await else { return };
+    browser.resize(DESK).await;
+    browser.call("/url", json!({"url": url})).await;
+    browser.reads(&["Load"]).await;
+    browser.act_on("nav a[href$='load']", "click", json!({})).await;
+    browser.reads(&["Lock:relation"]).await;
+    let click = async |selector: &str| {
+        let middle = "const box = document.querySelector(selector).closest('div').getBoundingClientRect();
+            return [Math.round(box.x + box.width / 2), Math.round(box.y + box.height / 2)]";
+        let at = browser.run(&format!("const selector = '{selector}'; {middle}")).await;
+        let actions = json!([
+            {"type": "pointerMove", "x": at[0], "y": at[1]},
+            {"type": "pointerDown", "button": 0},
+            {"type": "pointerUp", "button": 0},
+        ]);
+        browser
+            .call("/actions", json!({"actions": [{"type": "pointer", "id": "mouse", "actions": actions}]}))
+            .await;
+    };
+    click("#bars > div").await;
+    browser.reads(&["No session was active.", "No session waited for a lock."]).await;
+    click("#bars .lock").await;
+    browser.reads(parts).await;
+    browser.resize(TELEPHONE).await;
+    assert!(!browser.columns().await.1, "nothing sticks out");
+}
+
 /// Opens the console at `url` and waits until it shows `parts`, on a wide and on a narrow screen.
 pub(crate) async fn reads_the_console(url: &str, parts: &[&str]) {
     let Some(browser) = Browser::open().await else { return };

@@ -1,48 +1,16 @@
 // Shows the tree of branches, and creates and deletes them through the API. Names and statements are inserted as text, never as HTML.
-"use strict";
 
-const byId = (id) => document.getElementById(id);
+import { byId, bytes, element, request, start, table, trouble } from "./cluster/site.js";
+
 const WAITS = { commits: "Waiting for commits", storage_reads: "Waiting for storage reads", locks: "Waiting for locks" };
 let chosen = "main";
 let shownBranches = "";
 // The error of the user's last action, which stays until the next one.
 let actionError = "";
 
-function element(name, className, ...children) {
-  const made = document.createElement(name);
-  if (className) made.className = className;
-  made.append(...children);
-  return made;
-}
-
-function table(id, headings, rows, empty) {
-  const cell = (content, at) => {
-    const made = content instanceof HTMLTableCellElement ? content : element("td", "", content ?? "");
-    made.dataset.name = headings[at];
-    return made;
-  };
-  const head = element("thead", "", element("tr", "", ...headings.map((name) => element("th", "", name))));
-  const body = element("tbody", "", ...rows.map((cells) => element("tr", "", ...cells.map(cell))));
-  byId(id).replaceChildren(...(rows.length ? [head, body] : [element("caption", "soft", empty)]));
-}
-
-function bytes(count) {
-  if (count == null) return "";
-  const unit = Math.max(0, Math.min(4, Math.ceil(Math.log2((count + 1) / 10000) / 10)));
-  return `${Math.round(count / 1024 ** unit)}\u00a0${["B", "KiB", "MiB", "GiB", "TiB"][unit]}`;
-}
-
 const seconds = (count) => (count < 1 ? `${(count * 1000).toPrecision(3)}\u00a0ms` : `${count.toFixed(1)}\u00a0s`);
 
-async function call(method, path, body) {
-  const token = sessionStorage.getItem("token");
-  const headers = { "content-type": "application/json", ...(token ? { authorization: `Bearer ${token}` } : {}) };
-  const answer = await fetch(`api/v1/branches${path}`, { method, headers, body: body && JSON.stringify(body) });
-  byId("ask").hidden = answer.status !== 401;
-  const value = await answer.json();
-  if (!answer.ok) throw new Error(value.error);
-  return value;
-}
+const call = (method, path, body) => request(`api/v1/branches${path}`, method, body);
 
 function button(className, text, action) {
   const made = element("button", className, text);
@@ -101,20 +69,9 @@ async function refresh() {
   } catch (error) {
     problem ||= error.message;
   }
-  byId("trouble").hidden = !problem;
-  byId("trouble").textContent = problem;
+  trouble(problem);
 }
 
-async function poll() {
-  if (byId("ask").hidden && !document.hidden) await refresh();
-  setTimeout(poll, 3000);
-}
-
-byId("ask").addEventListener("submit", (event) => {
-  event.preventDefault();
-  sessionStorage.setItem("token", byId("token").value);
-  refresh();
-});
 byId("create").addEventListener("submit", (event) => {
   event.preventDefault();
   const given = (id) => byId(id).value.trim() || undefined;
@@ -124,4 +81,4 @@ byId("create").addEventListener("submit", (event) => {
     byId("name").value = "";
   });
 });
-poll();
+start("Branches", 3, refresh);

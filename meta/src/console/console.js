@@ -1,33 +1,9 @@
 // Polls /console/state every two seconds and renders it. User-supplied strings (names, statements) are inserted as text, never as HTML.
-"use strict";
 
-const byId = (id) => document.getElementById(id);
+import { byId, bytes, element, request, start, table, trouble } from "./site.js";
+
 const lines = { commits: [], log: [] };
 let before = null;
-
-function element(name, className, ...children) {
-  const made = document.createElement(name);
-  if (className) made.className = className;
-  made.append(...children.map((child) => (child instanceof Node ? child : String(child))));
-  return made;
-}
-
-function table(id, headings, rows, empty) {
-  const head = element("thead", "", element("tr", "", ...headings.map((name) => element("th", "", name))));
-  const row = (cells) => element("tr", "", ...cells.map((cell, at) => {
-    const made = cell instanceof HTMLTableCellElement ? cell : element("td", "", cell ?? "");
-    made.dataset.name = headings[at];
-    return made;
-  }));
-  byId(id).replaceChildren(...(rows.length ? [head, element("tbody", "", ...rows.map(row))] : [element("caption", "soft", empty)]));
-}
-
-function bytes(count) {
-  const units = ["B", "KiB", "MiB", "GiB", "TiB"];
-  let unit = 0;
-  for (; count >= 10000 && unit < 4; unit += 1) count /= 1024;
-  return `${Math.round(count)}\u00a0${units[unit]}`;
-}
 
 // Formats a duration so that the number and its unit stay on one line.
 function time(seconds) {
@@ -201,28 +177,4 @@ function show(state) {
   showTables(state);
 }
 
-function trouble(text) {
-  byId("trouble").hidden = !text;
-  byId("trouble").textContent = text;
-}
-
-async function look() {
-  const token = sessionStorage.getItem("token");
-  try {
-    const answer = await fetch("console/state", { headers: token ? { authorization: `Bearer ${token}` } : {} });
-    const state = await answer.json();
-    byId("ask").hidden = answer.status !== 401;
-    if (answer.ok) show(state);
-    else trouble(state.error);
-  } catch (error) {
-    trouble(`This metadata member does not answer: ${error.message}. What is below is old.`);
-  }
-  if (byId("ask").hidden) setTimeout(look, 2000);
-}
-
-byId("ask").addEventListener("submit", (event) => {
-  event.preventDefault();
-  sessionStorage.setItem("token", byId("token").value);
-  look();
-});
-look();
+start("Cluster", 2, () => request("console/state").then(show).catch((error) => trouble(error.message)));

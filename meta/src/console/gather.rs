@@ -14,7 +14,7 @@ use crate::{ClusterView, FAILOVER_ALERT_THRESHOLD, MetaClient, Result, WriterInf
 /// The timeout for a request to a storage node or an engine.
 const TIMEOUT: Duration = Duration::from_secs(1);
 /// The timeout for a request to the metadata group.
-const GROUP_TIMEOUT: Duration = Duration::from_secs(3);
+pub(super) const GROUP_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Collects everything that the console shows, as JSON. A process that does not respond appears as null.
 pub(super) async fn gather(client: &MetaClient, token: Option<&str>) -> Result<Value> {
