@@ -5,7 +5,7 @@ use std::path::Path;
 
 use serde_json::{Value, json};
 use sextant_testkit::cluster::Cluster;
-use sextant_testkit::{installed, output, signal, tool_command, wait_gone, wait_until};
+use sextant_testkit::{eventually, installed, output, signal, tool_command, wait_gone, wait_until};
 use tokio_postgres::{Client, NoTls};
 
 use crate::audit::trail_with;
@@ -282,6 +282,26 @@ async fn the_api_does_what_its_document_says_and_the_console_uses_it() {
     );
     ask("DELETE /branches/{name}", Value::Null, 200);
     ask("GET /branches/{name}", Value::Null, 404);
+    let point = ask("POST /branches", json!({"name": "api"}), 201);
+    let url = point["url"].as_str().expect("a URL");
+    run(&connect(url).await, "insert into t values (2)").await;
+    let at = text(&connect(url).await, "select clock_timestamp()").await;
+    run(&connect(url).await, "delete from t").await;
+    ask("POST /branches/{name}/rewind", json!({}), 400);
+    ask("POST /branches/{name}/rewind", json!({"undo": true}), 409);
+    assert_eq!(
+        ask("POST /branches/{name}/rewind", json!({"at": at, "dry_run": true}), 200)["id"],
+        Value::Null
+    );
+    let restored = ask("POST /branches/{name}/restore", json!({"to": "restored", "at": at}), 200);
+    assert_eq!(
+        (rows(restored["url"].as_str().expect("a URL")).await, rows(url).await),
+        ("1,2".into(), "".into())
+    );
+    ask("POST /branches/{name}/rewind", json!({"at": at}), 200);
+    assert_eq!(rows(url).await, "1,2");
+    ask("POST /branches/{name}/rewind", json!({"undo": true}), 200);
+    assert_eq!(rows(url).await, "");
     for (path, methods) in document["paths"].as_object().expect("paths") {
         for method in keys(methods).into_iter().filter(|method| method != "parameters") {
             assert!(exercised.contains(&format!("{method} {path}")), "{method} {path} is not tested");
@@ -298,5 +318,22 @@ async fn the_api_does_what_its_document_says_and_the_console_uses_it() {
     })
     .await;
     browser::manages_branches(&format!("http://127.0.0.1:{}/", cluster.port() + 40), statement).await;
+    cluster.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn the_chart_leads_from_a_past_pile_up_to_its_cause() {
+    let (mut cluster, main) = with_table(&[]).await;
+    let url = done(&cluster, "branch url main");
+    let (holder, waiter) = (connect(&url).await, connect(&url).await);
+    run(&holder, "begin; lock table t /* <b>nightly</b> report */").await;
+    tokio::join!(run(&waiter, "select max(n) from t"), async {
+        let sampled = "select count(*) >= 3 from sextant_load_history where wait_event = 'relation'";
+        eventually("the wait is sampled", async || (text(&main, sampled).await == "t").then_some(())).await;
+        run(&holder, "commit").await;
+    });
+    let blocker = ["idle in transaction", "lock table t /* <b>nightly</b> report */"];
+    browser::finds_the_blocker(&format!("http://127.0.0.1:{}/", cluster.port() + 40), &blocker).await;
     cluster.stop();
 }

@@ -25,6 +25,7 @@ use sextant_volume::past::PointError;
 use tokio::sync::{Semaphore, mpsc, oneshot};
 
 use super::access::{self, Access};
+use super::recovery_requests::{Restore, Rewind};
 use crate::branch::BranchError;
 use crate::managed::{DEFAULT_ENDPOINT, ManageError, Manager, NewBranch, Source};
 use crate::moment::{self, parse_duration_or_never};
@@ -74,6 +75,8 @@ pub(super) fn routes(manager: Manager, token: Option<String>) -> (Router, impl F
         .route("/api/v1/branches/{name}", get(describe).patch(update).delete(delete))
         .route("/api/v1/branches/{name}/limits", get(limits).patch(change_limits))
         .route("/api/v1/branches/{name}/reset", post(reset))
+        .route("/api/v1/branches/{name}/restore", post(restore))
+        .route("/api/v1/branches/{name}/rewind", post(rewind))
         .route("/api/v1/branches/{name}/stop", post(stop))
         .route("/api/v1/branches/{name}/statements", get(statements))
         .method_not_allowed_fallback(async || {
@@ -104,6 +107,9 @@ fn status_of(error: &ManageError) -> StatusCode {
             MetaError::Refused { .. } => StatusCode::CONFLICT,
             _ => StatusCode::SERVICE_UNAVAILABLE,
         },
+        ManageError::Branch(BranchError::NotArchived { .. } | BranchError::NoRestorePoint { .. }) => {
+            StatusCode::NOT_FOUND
+        }
         ManageError::Invalid(_)
         | ManageError::Branch(
             BranchError::NoSuchTime { .. }
@@ -111,7 +117,11 @@ fn status_of(error: &ManageError) -> StatusCode {
         ) => StatusCode::BAD_REQUEST,
         ManageError::Conflict(_)
         | ManageError::Branch(
-            BranchError::ReusedName { .. } | BranchError::Point(PointError::Unwritten { .. }),
+            BranchError::ReusedName { .. }
+            | BranchError::NotRewound { .. }
+            | BranchError::PreviousVolumeDropped { .. }
+            | BranchError::ForeignRestorePoint { .. }
+            | BranchError::Point(PointError::Unwritten { .. }),
         ) => StatusCode::CONFLICT,
         _ => StatusCode::SERVICE_UNAVAILABLE,
     }
@@ -335,6 +345,16 @@ async fn reset(client: Admitted, Path(name): Path<String>, body: Bytes) -> Respo
         manager.reset(&name, time(parse::<Reset>(&body)?.at.as_deref())?).await?;
         manager.describe(&name).await
     };
+    client.run(StatusCode::OK, operation).await
+}
+
+async fn restore(client: Admitted, Path(name): Path<String>, body: Bytes) -> Response {
+    let operation = async move |manager: &Manager| parse::<Restore>(&body)?.run(manager, name).await;
+    client.run(StatusCode::OK, operation).await
+}
+
+async fn rewind(client: Admitted, Path(name): Path<String>, body: Bytes) -> Response {
+    let operation = async move |manager: &Manager| parse::<Rewind>(&body)?.run(manager, name).await;
     client.run(StatusCode::OK, operation).await
 }
 

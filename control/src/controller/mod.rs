@@ -16,6 +16,7 @@
 mod access;
 mod api;
 mod cleanup;
+mod recovery_requests;
 mod runner;
 mod vitals;
 
