@@ -31,8 +31,10 @@ pub enum RunFilter<'r> {
     New,
     /// Like `New`, but for a unique index. The first field is the length in bytes of the row id that ends
     /// each key. An entry is also skipped if an adjacent key is, or may be, the same apart from its row id.
-    /// The second field collects the positions of those entries in the run.
+    /// The second field collects the positions of all skipped entries in the run.
     Alone(usize, &'r mut Vec<usize>),
+    /// Like `Alone`, but ends the insertion before the first entry that would be skipped.
+    WhileAlone(usize),
 }
 
 impl RunFilter<'_> {
@@ -40,14 +42,18 @@ impl RunFilter<'_> {
     fn stem<'k>(&self, key: &'k [u8]) -> Option<&'k [u8]> {
         match self {
             RunFilter::New => None,
-            RunFilter::Alone(tail, _) => Some(&key[..key.len().saturating_sub(*tail)]),
+            RunFilter::Alone(tail, _) | RunFilter::WhileAlone(tail) => {
+                Some(&key[..key.len().saturating_sub(*tail)])
+            }
         }
     }
 
-    fn refuse(&mut self, at: usize) {
+    /// Notes an entry that is not inserted, and returns whether the insertion continues after it.
+    fn skip(&mut self, at: usize) -> bool {
         if let RunFilter::Alone(_, refused) = self {
             refused.push(at);
         }
+        !matches!(self, RunFilter::WhileAlone(_))
     }
 }
 
@@ -78,7 +84,8 @@ pub fn max_run_log_bytes(run: &[RunEntry<'_>]) -> u64 {
 
 impl Tree {
     /// Inserts the first entries of an ascending run in one MTR: all that belong to one leaf and fit there, or that follow the
-    /// tree's last entry. Returns the number of entries inserted or skipped, which is at least one.
+    /// tree's last entry. Returns the number of entries inserted or skipped. It is at least one, unless
+    /// [`RunFilter::WhileAlone`] stops at the first.
     ///
     /// # Errors
     /// As [`Tree::edit`], when the first entry is too large.
@@ -100,7 +107,7 @@ impl Tree {
         if is_full && ends_tree {
             done += self.extend(mtr, leaf, &run[done..], admit)?;
         }
-        if done == 0 {
+        if done == 0 && is_full {
             self.split_for(mtr, leaf, run)?;
             done = 1;
         }
@@ -244,19 +251,20 @@ fn take(node: Node<'_>, run: &[RunEntry<'_>], admit: &mut RunFilter<'_>) -> Leaf
             false if node.has_key(from, key) => Ok(from),
             false => Err(from),
         };
-        let Err(at) = place else {
+        let is_admitted = |at: &usize| {
+            admit.stem(key).is_none_or(|stem| {
+                is_alone(node, *at, stem, key.len())
+                    && taken.entries.last().is_none_or(|(last, _)| admit.stem(run[*last].0) != Some(stem))
+            })
+        };
+        let Some(at) = place.err().filter(is_admitted) else {
+            if !admit.skip(n) {
+                break;
+            }
             taken.done += 1;
             continue;
         };
         from = at;
-        if let Some(stem) = admit.stem(key)
-            && (!is_alone(node, at, stem, key.len())
-                || taken.entries.last().is_some_and(|(last, _)| admit.stem(run[*last].0) == Some(stem)))
-        {
-            admit.refuse(n);
-            taken.done += 1;
-            continue;
-        }
         let size = entry_size(key.len() - prefix, value.len());
         if used + size > node.room_at(at) && used + size + reserve_after(key, value) > node.free() {
             taken.is_full = true;

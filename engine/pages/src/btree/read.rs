@@ -26,6 +26,28 @@ impl Tree {
         Ok(f(at.ok().map(|n| Node(&leaf).value(n))))
     }
 
+    /// Looks for a key that consists of `stem` and `N` more bytes, and returns those. The outer option is `None` if another key
+    /// starts with `stem`, or may do so in the next leaf.
+    pub fn only_tail_near<const N: usize>(
+        &self,
+        pool: &BufferPool,
+        stem: &[u8],
+        near: &mut PositionHint,
+    ) -> Step<Option<Option<[u8; N]>>> {
+        let (leaf, Ok(at) | Err(at)) = self.find_near(pool, stem, near)?;
+        let node = Node(&leaf);
+        let (prefix, count) = (node.prefix(), node.count());
+        let Some(rest) = stem.strip_prefix(prefix) else { return Ok(None) };
+        let tail = |n: usize| if n < count { node.suffix(n).strip_prefix(rest) } else { None };
+        if tail(at + 1).is_some() || node.high().is_some_and(|high| high.starts_with(stem)) {
+            return Ok(None);
+        }
+        Ok(match tail(at) {
+            None => Some(None),
+            Some(tail) => <[u8; N]>::try_from(tail).ok().map(Some),
+        })
+    }
+
     /// Calls `f` with each key and value of **one** leaf, starting at `from`, under the leaf's shared latch. `f` must not access
     /// the pool. The returned [`Resume`] specifies how to continue. No latch is held between leaves, so concurrently added or
     /// removed entries may or may not be seen. Every other entry is seen exactly once.

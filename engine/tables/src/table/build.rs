@@ -13,7 +13,7 @@ use super::prefetch::TreePrefetch;
 use super::run::put_run;
 use super::scan::row_of;
 use super::values::is_value;
-use super::{Index, IndexKey, KeyBuffer, KeyExtractor, RowId, Table, paced};
+use super::{Index, IndexKey, KeyBuffer, KeyExtractor, PostingBuffer, RowId, Table, paced};
 use crate::spill::{Budget, Payload, SortedReader, Sorter};
 use crate::stats::progress::{self, Command};
 use crate::txn::version::Header;
@@ -119,6 +119,26 @@ impl Index {
             Some(count) => Ok(count),
             None => self.build_by_sorting(table, memory).await,
         }
+    }
+
+    /// Builds an inverted index from posting lists in memory, or else by sorting its entries on disk.
+    pub(super) async fn build_inverted(&self, table: &Table, memory: usize) -> Result<u64, BuildError> {
+        let mut scan = KeyScan::new(IndexStorage { index: self, table }).await?;
+        let (mut postings, mut entries) = (PostingBuffer::default(), Vec::new());
+        let most = memory.min(sextant_resources::operator_limit());
+        while scan.next_row(&mut entries).await? {
+            for Entry { mut key, .. } in entries.drain(..) {
+                let Some((len, row)) = split_entry(&key).map(|(own, row)| (own.len(), row)) else { continue };
+                key.truncate(len);
+                postings.push(row, key);
+            }
+            if postings.memory_bytes() >= most {
+                drop(postings);
+                return self.build_by_sorting(table, memory).await;
+            }
+        }
+        progress::enter_phase(LOADING);
+        Ok(self.put_postings(table, postings).await?)
     }
 
     /// Writes an entry for each key in key order, sorting on disk if necessary.
@@ -313,7 +333,9 @@ impl Index {
                         table.shared.old_keys_indexed.fetch_add(1, Ordering::Relaxed);
                     }
                     for key in keys {
-                        found.push(Entry { key: entry_key(&key.bytes, row), claims: newest && key.distinct });
+                        let (mut entry, claims) = (key.bytes, newest && key.distinct);
+                        entry.extend_from_slice(&row.0.to_be_bytes());
+                        found.push(Entry { key: entry, claims });
                     }
                     writer = writer.or(Some(header.txid));
                     newest = false;

@@ -44,7 +44,8 @@ pub enum KeyExtractor {
     Method(SeveralKeys, Arc<dyn IndexMethod>),
 }
 
-/// How an update changes the key of a row in a B-tree. `None` means that a partial index excludes that version.
+/// How an update changes the key of a row in a B-tree. `None` means that a partial index excludes that version. In an inverted
+/// index, each lost and each gained key is a change of its own.
 #[derive(Debug)]
 pub struct KeyChange {
     pub row: RowId,
@@ -88,6 +89,13 @@ pub(super) fn entry_key(key: &[u8], row: RowId) -> Vec<u8> {
 pub(super) fn split_entry(entry: &[u8]) -> Option<(&[u8], RowId)> {
     let (key, row) = entry.split_last_chunk()?;
     Some((key, RowId(u64::from_be_bytes(*row))))
+}
+
+impl Table {
+    /// Whether [`Index::before_insertion`] has anything to do for rows that are already written.
+    pub(super) fn coordinates_with_purge(&self, txn: &Transaction) -> bool {
+        !self.shared.claims.is_empty() || self.is_widened_by(txn)
+    }
 }
 
 impl Index {
@@ -361,7 +369,8 @@ impl Index {
         Box::pin(self.note_key_change(txn, table, None, row)).await
     }
 
-    /// Logs the purge notes for the keys that updates change. The caller must insert the new keys afterwards, with [`Index::insert_all`].
+    /// Logs the purge notes for the keys that updates change. The caller must insert the new keys afterwards, with
+    /// [`Index::insert_all`] or [`Index::insert_postings`].
     pub async fn note_key_changes(
         &self,
         txn: &mut Transaction,
@@ -369,6 +378,14 @@ impl Index {
         changes: &[KeyChange],
     ) -> Result<(), TxnError> {
         txn.write_notes(table, |notes| {
+            if self.method().is_some() {
+                for of_row in changes.chunk_by(|a, b| a.row == b.row) {
+                    let (root, RowId(row)) = (self.tree.root, of_row[0].row);
+                    notes.lost_keys(root, row, of_row.iter().filter_map(|change| change.old.as_deref()));
+                    notes.gained_keys(root, row, of_row.iter().filter_map(|change| change.new.as_deref()));
+                }
+                return;
+            }
             for KeyChange { row, old, new } in changes {
                 notes.lost_keys(self.tree.root, row.0, old.as_deref().map(stored_key).as_deref());
                 notes.gained_keys(self.tree.root, row.0, new.as_deref().map(stored_key).as_deref());

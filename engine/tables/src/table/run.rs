@@ -19,12 +19,12 @@ use crate::yielding;
 /// pages from the free list.
 const FEW_PAGES: u64 = 2 * PAGE_SIZE as u64;
 /// The number of entries passed to the tree at a time.
-const AT_ONCE: usize = 4096;
+pub(super) const AT_ONCE: usize = 4096;
 /// The maximum number of keys sorted without yielding.
 const SORTED_AT_ONCE: usize = 8192;
 
 /// Prefetches the free pages that the next step of a run may need, and returns the log bytes to reserve for it.
-async fn prepare_step(pool: &BufferPool, rest: &[RunEntry<'_>]) -> Result<u64, TxnError> {
+pub(super) async fn prepare_step(pool: &BufferPool, rest: &[RunEntry<'_>]) -> Result<u64, TxnError> {
     let log = max_run_log_bytes(rest);
     if log > FEW_PAGES {
         space::prefetch_free_pages(pool, (log / PAGE_SIZE as u64) as usize + 1).await?;
@@ -180,22 +180,27 @@ impl KeyBuffer {
             return;
         }
         let KeyBuffer { bytes, places, .. } = self;
-        let order = |a: &Place, b: &Place| a.order(b, bytes);
-        let mut parts = vec![&mut places[..]];
-        while let Some(part) = parts.pop() {
-            yielding::yield_if_due().await;
-            if part.len() <= SORTED_AT_ONCE {
-                part.sort_unstable_by(order);
-                continue;
-            }
-            let (below, _, above) = part.select_nth_unstable_by(part.len() / 2, order);
-            parts.extend([above, below]);
+        let bytes = &bytes[..];
+        sort_in_pieces(places, |a: &Place, b: &Place| a.order(b, bytes)).await;
+    }
+}
+
+/// Sorts in pieces, yielding between them.
+pub(super) async fn sort_in_pieces<T>(items: &mut [T], order: impl Fn(&T, &T) -> Ordering + Copy) {
+    let mut parts = vec![items];
+    while let Some(part) = parts.pop() {
+        yielding::yield_if_due().await;
+        if part.len() <= SORTED_AT_ONCE {
+            part.sort_unstable_by(order);
+            continue;
         }
+        let (below, _, above) = part.select_nth_unstable_by(part.len() / 2, order);
+        parts.extend([above, below]);
     }
 }
 
 impl Index {
-    /// Inserts the keys of newly inserted rows in index order. Returns, in row order, the keys of a unique index that conflict or
+    /// Inserts the keys of rows that were just inserted or updated, in index order. Returns, in row order, the keys of a unique index that conflict or
     /// may conflict with other rows. The caller must insert those individually ([`Index::insert`]).
     pub async fn insert_all(
         &self,
@@ -207,7 +212,7 @@ impl Index {
         keys.sort().await;
         let (pool, mut left) = (table.system.pool(), Vec::new());
         for part in keys.places.chunks(AT_ONCE) {
-            if !table.shared.claims.is_empty() || table.is_widened_by(txn) {
+            if table.coordinates_with_purge(txn) {
                 for place in part {
                     let Some((key, row)) = split_entry(keys.entry(place)) else { continue };
                     self.before_insertion(txn, table, key, row).await?;

@@ -105,7 +105,7 @@ impl IndexMethod for Gin {
         at: IndexStorage<'a>,
         options: BuildOptions,
     ) -> BoxFuture<'a, Result<u64, BuildError>> {
-        Box::pin(at.index.build_by_sorting(at.table, options.memory))
+        Box::pin(at.index.build_inverted(at.table, options.memory))
     }
 
     fn insert<'a>(&'a self, at: IndexStorage<'a>, keys: &'a [(RowId, Vec<u8>)]) -> Pending<'a, ()> {
