@@ -14,6 +14,7 @@ use sextant_values::{Datum, FormatContext, SqlError, SqlResult, key, sqlstate, t
 use super::model::TableInfo;
 use super::stored;
 use crate::deferred::{DeferredChecks, UNIQUE_CHECK_BYTES_MAX, UniqueCheck};
+use crate::objects::access_method::IndexEntryKind;
 use crate::objects::exclusion::{find_exclusion_conflict, passes_exclusion_at_once};
 use crate::objects::index::{IndexColumn, IndexInfo};
 use crate::objects::index_method;
@@ -31,7 +32,7 @@ pub async fn insert(txn: &mut Transaction, table: &TableInfo, row: &[Datum]) -> 
         }
     }
     if index_method::has_indexes(table) {
-        Box::pin(index_method::insert(txn, table, vec![(id, row)])).await?;
+        Box::pin(index_method::insert(txn, table, vec![(id, row)], |_| true)).await?;
     }
     Ok(id)
 }
@@ -88,7 +89,7 @@ pub async fn insert_or_find(
             }
         }
         if index_method::has_indexes(table) {
-            Box::pin(index_method::insert(txn, table, vec![(id, row)])).await?;
+            Box::pin(index_method::insert(txn, table, vec![(id, row)], |_| true)).await?;
         }
         for index in &exclusions {
             if !Box::pin(passes_exclusion_at_once(txn, table, index, row)).await? {
@@ -139,10 +140,20 @@ pub async fn insert_method_entries(
     first: RowId,
     rows: &crate::RowBatch,
 ) -> SqlResult<()> {
+    insert_method_entries_where(txn, table, (first, rows), |_| true).await
+}
+
+/// Like [`insert_method_entries`], for only the `wanted` indexes.
+pub async fn insert_method_entries_where(
+    txn: &mut Transaction,
+    table: &TableInfo,
+    (first, rows): (RowId, &crate::RowBatch),
+    wanted: fn(&IndexInfo) -> bool,
+) -> SqlResult<()> {
     if !index_method::has_indexes(table) {
         return Ok(());
     }
-    index_method::insert(txn, table, (first.0..).map(RowId).zip(rows.rows()).collect()).await
+    index_method::insert(txn, table, (first.0..).map(RowId).zip(rows.rows()).collect(), wanted).await
 }
 
 /// Updates a row that the transaction has locked. Only indexes whose keys changed are modified.
@@ -175,7 +186,7 @@ pub async fn update(
     Ok(())
 }
 
-/// An update that no index can reject, so that it can be written together with later ones.
+/// An update that can be written together with later ones.
 pub struct DeferrableUpdate {
     /// The encoded new version.
     pub bytes: Vec<u8>,
@@ -183,33 +194,58 @@ pub struct DeferrableUpdate {
     pub keys: Vec<(usize, KeyChange)>,
 }
 
+/// The indexes in which a deferred update may change keys, besides the B-trees that are not unique.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct DeferrableKeys {
+    /// Unique B-trees without a deferrable constraint. The caller must check each new key, none of which has a NULL.
+    pub unique: bool,
+    pub inverted: bool,
+}
+
 /// Prepares an update, if it involves no out-of-line value and changes only keys of B-trees that are not unique.
 pub fn deferrable_update(
     table: &TableInfo,
     row: RowId,
-    (old, new): (&[Datum], &[Datum]),
+    versions: (&[Datum], &[Datum]),
 ) -> SqlResult<Option<DeferrableUpdate>> {
-    if index_method::has_indexes(table) {
-        return Ok(None);
-    }
+    deferrable_update_of(table, row, versions, DeferrableKeys::default())
+}
+
+/// Like [`deferrable_update`], but the update may also change the `allowed` keys.
+pub fn deferrable_update_of(
+    table: &TableInfo,
+    row: RowId,
+    (old, new): (&[Datum], &[Datum]),
+    allowed: DeferrableKeys,
+) -> SqlResult<Option<DeferrableUpdate>> {
+    let Some(bytes) = encode_inline(table, new)? else { return Ok(None) };
     let mut keys = Vec::new();
     for (n, index) in table.indexes.iter().enumerate().filter(|(_, index)| !index.has_same_inputs(old, new)) {
-        if index.unique || index.exclusion.is_some() || !index.ready {
-            return Ok(None);
-        }
-        let key_of = |values: &[Datum]| {
-            let mut key = Vec::with_capacity(16);
-            SqlResult::Ok(index.encode_key(values, &mut key)?.map(|_| key))
+        let is_allowed = match index.entries {
+            IndexEntryKind::Inverted => allowed.inverted,
+            _ if index.unique => allowed.unique && !index.timing.is_deferrable(),
+            entries => !entries.has_method(),
         };
-        let change = KeyChange { row, old: key_of(old)?, new: key_of(new)? };
-        if change.new.as_ref().is_some_and(|key| table.store.check_key_length(key.len()).is_err()) {
+        if !is_allowed || index.exclusion.is_some() || !index.ready {
             return Ok(None);
         }
+        if index.entries == IndexEntryKind::Inverted {
+            let [lost, gained] = index.lost_and_gained_keys(table, (old, new))?;
+            keys.extend(lost.into_iter().map(|key| (n, KeyChange { row, old: Some(key), new: None })));
+            keys.extend(gained.into_iter().map(|key| (n, KeyChange { row, old: None, new: Some(key) })));
+            continue;
+        }
+        let (mut before, mut after) = (Vec::with_capacity(16), Vec::with_capacity(16));
+        let (was_in, has_null) = (index.encode_key(old, &mut before)?, index.encode_key(new, &mut after)?);
+        if (index.unique && has_null == Some(true)) || table.store.check_key_length(after.len()).is_err() {
+            return Ok(None);
+        }
+        let change = KeyChange { row, old: was_in.map(|_| before), new: has_null.map(|_| after) };
         if change.old != change.new {
             keys.push((n, change));
         }
     }
-    Ok(encode_inline(table, new)?.map(|bytes| DeferrableUpdate { bytes, keys }))
+    Ok(Some(DeferrableUpdate { bytes, keys }))
 }
 
 /// Encodes the new version of a row, if the update changes no index key and involves no out-of-line value.

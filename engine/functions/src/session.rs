@@ -279,7 +279,7 @@ pub(super) static ALL: &[SessionFunction] = &[
     }),
     // The `tableoid` of a new row. The arguments are the partitioned table and the row's values.
     function!(stable "_table_of_new_row", variadic [OID, ANY] -> OID, |cx, a| table_of_row(cx, a)),
-    // The `ctid` of a new row is not available, because an INSERT assigns row IDs only after it has collected its rows.
+    // The executor replaces the `ctid` of a new row in RETURNING. It is not available to the check option of a view.
     function!(volatile "_ctid_of_new_row", [] -> TID, |_, _| {
         Err(SqlError::unsupported("reading the ctid of a row that is being inserted"))
     }),

@@ -177,6 +177,19 @@ impl IndexInfo {
         }
         keys_of_row(method, &self.columns, self.predicate.as_deref(), row)
     }
+
+    /// Returns the keys of the index method that an update takes from a row, and those that it adds.
+    pub(crate) fn lost_and_gained_keys(
+        &self,
+        table: &TableInfo,
+        (old, new): (&[Datum], &[Datum]),
+    ) -> SqlResult<[Vec<Vec<u8>>; 2]> {
+        let (mut lost, keys) = (self.method_keys(table, old)?, self.method_keys(table, new)?);
+        let (kept, gained): (Vec<_>, Vec<_>) =
+            keys.into_iter().partition(|key| lost.binary_search(key).is_ok());
+        lost.retain(|key| kept.binary_search(key).is_err());
+        Ok([lost, gained])
+    }
 }
 
 fn maintained_indexes(table: &TableInfo) -> impl Iterator<Item = &Arc<IndexInfo>> {
@@ -188,14 +201,18 @@ pub(crate) fn has_indexes(table: &TableInfo) -> bool {
     maintained_indexes(table).next().is_some()
 }
 
-/// Adds newly inserted rows to the table's indexes that have an index method.
+/// Adds newly inserted rows to the table's indexes that have an index method and are `wanted`.
 pub(crate) fn insert<'a>(
     txn: &'a mut Transaction,
     table: &'a TableInfo,
     rows: Vec<(RowId, &'a [Datum])>,
+    wanted: fn(&IndexInfo) -> bool,
 ) -> BoxFuture<'a, SqlResult<()>> {
     Box::pin(async move {
         for index in maintained_indexes(table) {
+            if !wanted(index) {
+                continue;
+            }
             let mut keys = Vec::new();
             for (id, row) in &rows {
                 keys.extend(index.method_keys(table, row)?.into_iter().map(|key| (*id, key)));
@@ -218,10 +235,7 @@ pub(crate) fn update<'a>(
 ) -> BoxFuture<'a, SqlResult<()>> {
     Box::pin(async move {
         for index in maintained_indexes(table).filter(|index| !index.has_same_inputs(old, new)) {
-            let (mut gone, keys) = (index.method_keys(table, old)?, index.method_keys(table, new)?);
-            let (stay, added): (Vec<_>, Vec<_>) =
-                keys.into_iter().partition(|key| gone.binary_search(key).is_ok());
-            gone.retain(|key| stay.binary_search(key).is_err());
+            let [gone, added] = index.lost_and_gained_keys(table, (old, new))?;
             index.store.insert_keys(txn, &table.store, added.into_iter().map(|key| (id, key))).await?;
             if !gone.is_empty() {
                 index.store.mark_keys_obsolete(txn, &table.store, id, gone).await?;

@@ -1,8 +1,7 @@
 //! Batched index maintenance for multi-row inserts. Rows go into their table at once. Their index keys are buffered and then
 //! inserted in index order, so that adjacent keys reach a leaf together, which saves time and log volume.
 //! Rows that triggers or routines produce one at a time can be buffered too, and are flushed with the keys.
-//! So are the new versions of locked rows that a long UPDATE or upsert changes without touching a unique key, the
-//! deletions of a long DELETE, and the rows of [`super::insert_series`].
+//! So are the updates and deletions of [`super::bulk_change`], and the rows of [`super::insert_series`].
 //!
 //! Invariants:
 //! - Keys are buffered only while nothing can look them up. They are flushed when the statement ends, when it calls a routine, or
@@ -14,16 +13,18 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use sextant_catalog::relation::DeferrableUpdate;
-use sextant_catalog::{RowBatch, TableInfo, relation, stored};
+use foldhash::HashSet;
+use sextant_catalog::relation::DeferrableKeys;
+use sextant_catalog::{IndexEntryKind, IndexInfo, RowBatch, TableInfo, relation, stored};
 use sextant_redo::Lsn;
 use sextant_session::SessionContext;
-use sextant_tables::table::{KeyBuffer, KeyChange, RowId};
-use sextant_tables::txn::{Transaction, TransactionAttachment};
+use sextant_tables::table::{KeyBuffer, KeyChange, PostingBuffer, RowId};
+use sextant_tables::txn::{Isolation, Transaction, TransactionAttachment};
 use sextant_tables::yielding;
 use sextant_values::{Datum, SqlError, SqlResult};
 use sextant_volume_interface::BoxFuture;
 
+use super::bulk_change::{UnwrittenChanges, write_changes};
 use super::insert_series::InsertSeries;
 use crate::node::{BATCH, BATCH_BYTES};
 use crate::spill::row_size;
@@ -39,6 +40,10 @@ pub(crate) struct PendingIndexKeys {
     held: usize,
     unwritten: Option<UnwrittenRows>,
     pub(super) changes: Option<UnwrittenChanges>,
+    /// The hashes of the unique keys that buffered updates give their rows.
+    pub(super) gained_unique_keys: HashSet<u64>,
+    /// Whether `tables` holds unique keys of new rows.
+    has_new_unique_keys: bool,
     pub(super) series: InsertSeries,
     /// The number of rows that the statement has inserted so far.
     rows: u64,
@@ -53,21 +58,13 @@ struct UnwrittenRows {
     bytes: usize,
 }
 
-/// The encoded new versions of locked rows, with `None` for a deletion.
-pub(super) struct UnwrittenChanges {
-    pub(super) table: Arc<TableInfo>,
-    rows: Vec<(RowId, Option<Vec<u8>>)>,
-    /// The highest id in `rows`.
-    highest: RowId,
-    /// The keys that these versions change, by the position of their index among the table's.
-    keys: BTreeMap<usize, Vec<KeyChange>>,
-}
-
 /// The buffered index keys of one table.
 struct Part {
     table: Arc<TableInfo>,
     /// One buffer for each of the table's indexes, in order. It stays empty for an index that is not being maintained.
     keys: Vec<KeyBuffer>,
+    /// Likewise for inverted indexes.
+    postings: Vec<PostingBuffer>,
     numbers: Numbers,
 }
 
@@ -110,6 +107,8 @@ impl TransactionAttachment for PendingIndexKeys {
         self.held = 0;
         self.unwritten = None;
         self.changes = None;
+        self.gained_unique_keys.clear();
+        self.has_new_unique_keys = false;
         self.series = InsertSeries::default();
     }
 }
@@ -124,32 +123,73 @@ impl PendingIndexKeys {
 
     /// Whether the buffer holds rows or keys that may still violate a constraint.
     fn has_unchecked_rows(&self) -> bool {
-        !self.tables.is_empty() || self.unwritten.is_some()
+        !self.tables.is_empty() || self.unwritten.is_some() || !self.gained_unique_keys.is_empty()
+    }
+
+    /// Whether buffered rows may have unique keys that have not been checked.
+    pub(super) fn takes_unique_keys(&self) -> bool {
+        self.has_new_unique_keys || self.unwritten.is_some() || !self.gained_unique_keys.is_empty()
     }
 
     /// Whether the buffered keys must be inserted, given a limit of `most` bytes.
-    fn is_full(&self, most: usize) -> bool {
-        self.held >= most.min(KeyBuffer::BYTES_MAX).min(sextant_resources::operator_limit() / 2)
+    pub(super) fn is_full(&self, most: usize) -> bool {
+        self.held + 2 * size_of::<u64>() * self.gained_unique_keys.len()
+            >= most.min(KeyBuffer::BYTES_MAX).min(sextant_resources::operator_limit() / 2)
     }
 
     fn part(&mut self, table: &Arc<TableInfo>) -> &mut Part {
         self.tables.entry(table.oid).or_insert_with(|| {
             let keys = table.indexes.iter().map(|_| KeyBuffer::default()).collect();
-            Part { table: table.clone(), keys, numbers: Numbers::default() }
+            let postings = table.indexes.iter().map(|_| PostingBuffer::default()).collect();
+            Part { table: table.clone(), keys, postings, numbers: Numbers::default() }
         })
     }
+
+    /// Buffers the keys that updated rows have gained in the table's index at position `at`.
+    pub(super) fn add_gained_keys(
+        &mut self,
+        (table, at): (&Arc<TableInfo>, usize),
+        changes: Vec<KeyChange>,
+    ) -> SqlResult<()> {
+        let (index, part) = (&table.indexes[at], self.part(table));
+        let before = part.held();
+        for KeyChange { row, new, .. } in changes {
+            let Some(key) = new else { continue };
+            if is_inverted(index) {
+                part.postings[at].push(row, key);
+                continue;
+            }
+            part.keys[at].push(row, |out| {
+                out.extend_from_slice(&key);
+                SqlResult::Ok(Some(index.unique))
+            })?;
+        }
+        let added = part.held() - before;
+        self.held += added;
+        Ok(())
+    }
+}
+
+fn is_inverted(index: &IndexInfo) -> bool {
+    index.entries == IndexEntryKind::Inverted
+}
+
+/// Whether the keys of inverted indexes may be buffered. SSI must learn of all keys of a row together.
+pub(super) fn can_buffer_postings(txn: &Transaction) -> bool {
+    !matches!(txn.isolation(), Isolation::Serializable)
 }
 
 impl Part {
     fn held(&self) -> usize {
-        self.numbers.held() + self.keys.iter().map(KeyBuffer::memory_bytes).sum::<usize>()
+        let postings = self.postings.iter().map(PostingBuffer::memory_bytes);
+        self.numbers.held() + self.keys.iter().map(KeyBuffer::memory_bytes).chain(postings).sum::<usize>()
     }
 
     /// Buffers the index keys of `rows`. An error is returned with the ordinal of the row that caused it.
     async fn note(
         &mut self,
         rows: &RowBatch,
-        RowId(first): RowId,
+        (RowId(first), wanted): (RowId, DeferrableKeys),
         number: impl Fn(usize) -> u64,
     ) -> Result<(), (u64, SqlError)> {
         for (n, row) in rows.rows().enumerate() {
@@ -157,9 +197,17 @@ impl Part {
             yielding::yield_if_due_amortized().await;
             let id = RowId(first + n as u64);
             self.numbers.note(id, number(n));
-            let indexes = self.table.indexes.iter().zip(&mut self.keys);
-            for (index, keys) in indexes.filter(|(index, _)| index.ready) {
-                let written = keys.push(id, |out| {
+            for (at, index) in self.table.indexes.iter().enumerate() {
+                if !index.ready || (index.unique && !wanted.unique) {
+                    continue;
+                }
+                if wanted.inverted && is_inverted(index) {
+                    for key in index.method_keys(&self.table, row).map_err(|error| (number(n), error))? {
+                        self.postings[at].push(id, key);
+                    }
+                    continue;
+                }
+                let written = self.keys[at].push(id, |out| {
                     let start = out.len();
                     index.require_comparable_key(row)?;
                     let has_null = index.encode_key(row, out)?;
@@ -183,6 +231,17 @@ pub async fn insert(
     numbers: Option<&[u64]>,
     most: usize,
 ) -> SqlResult<()> {
+    insert_numbered(txn, table, rows, numbers, most).await.map(drop)
+}
+
+/// Like [`insert`], and returns the id of the first row, which the others follow consecutively.
+pub(super) async fn insert_numbered(
+    txn: &mut Transaction,
+    table: &Arc<TableInfo>,
+    rows: &RowBatch,
+    numbers: Option<&[u64]>,
+    most: usize,
+) -> SqlResult<RowId> {
     write_buffered_rows(txn, most).await?;
     write_rows(txn, table, rows, numbers, most).await
 }
@@ -207,78 +266,13 @@ pub(super) async fn insert_later(
     Ok(())
 }
 
-/// Buffers the update of a locked row, or with `None` its deletion. All calls of a statement are for one table.
-pub(super) async fn change_later(
-    txn: &mut Transaction,
-    table: &Arc<TableInfo>,
-    (id, update): (RowId, Option<DeferrableUpdate>),
-    ctx: &SessionContext,
-) -> SqlResult<()> {
-    if PendingIndexKeys::of(txn).changes.as_ref().is_some_and(|changes| changes.rows.len() >= BATCH) {
-        Box::pin(write_changes(txn)).await?;
-        if PendingIndexKeys::of(txn).is_full(ctx.maintenance_memory()) {
-            Box::pin(enter_all(txn)).await?;
-        }
-    }
-    let empty =
-        || UnwrittenChanges { table: table.clone(), rows: Vec::new(), highest: id, keys: BTreeMap::new() };
-    let changes = PendingIndexKeys::of(txn).changes.get_or_insert_with(empty);
-    assert_eq!(changes.table.oid, table.oid, "buffered changes are written before another statement runs");
-    let (bytes, keys) = update.map(|update| (update.bytes, update.keys)).unzip();
-    for (index, key) in keys.unwrap_or_default() {
-        changes.keys.entry(index).or_default().push(key);
-    }
-    changes.highest = changes.highest.max(id);
-    changes.rows.push((id, bytes));
-    Ok(())
-}
-
-/// Writes the buffered changes if one is for this row, which the statement is about to lock again.
-pub(super) async fn write_change_of(txn: &mut Transaction, id: RowId) -> SqlResult<()> {
-    let changes = txn.attached::<PendingIndexKeys>().and_then(|pending| pending.changes.as_ref());
-    if changes.is_some_and(|changes| id <= changes.highest && changes.rows.iter().any(|(row, _)| *row == id))
-    {
-        Box::pin(write_changes(txn)).await?;
-    }
-    Ok(())
-}
-
-/// Writes the buffered versions in row order, and buffers their new index keys.
-async fn write_changes(txn: &mut Transaction) -> SqlResult<()> {
-    let Some(UnwrittenChanges { table, mut rows, keys, .. }) = PendingIndexKeys::of(txn).changes.take()
-    else {
-        return Ok(());
-    };
-    for (index, changes) in &keys {
-        table.indexes[*index].store.note_key_changes(txn, &table.store, changes).await?;
-    }
-    rows.sort_unstable_by_key(|(id, _)| *id);
-    table.store.change_many(txn, &rows).await?;
-    let pending = PendingIndexKeys::of(txn);
-    for (index, changes) in keys {
-        let buffer = &mut pending.part(&table).keys[index];
-        let before = buffer.memory_bytes();
-        for KeyChange { row, new, .. } in changes {
-            buffer.push(row, |out| {
-                SqlResult::Ok(new.map(|key| {
-                    out.extend_from_slice(&key);
-                    false
-                }))
-            })?;
-        }
-        let added = buffer.memory_bytes() - before;
-        pending.held += added;
-    }
-    Ok(())
-}
-
 async fn write_buffered_rows(txn: &mut Transaction, most: usize) -> SqlResult<()> {
     let Some(UnwrittenRows { table, rows, .. }) = PendingIndexKeys::of(txn).unwritten.take() else {
         return Ok(());
     };
     match rows.len() == 1 && !has_pending_keys(txn) {
         true => relation::insert(txn, &table, rows.row(0)).await.map(drop),
-        false => Box::pin(write_rows(txn, &table, &rows, None, most)).await,
+        false => Box::pin(write_rows(txn, &table, &rows, None, most)).await.map(drop),
     }
 }
 
@@ -288,22 +282,43 @@ async fn write_rows(
     rows: &RowBatch,
     numbers: Option<&[u64]>,
     most: usize,
-) -> SqlResult<()> {
+) -> SqlResult<RowId> {
     let first = relation::insert_unindexed(txn, table, rows).await?;
+    buffer_keys(txn, table, (first, rows), (numbers, true), most).await?;
+    Ok(first)
+}
+
+/// Buffers the keys of rows that are in their table, with consecutive ids from `first`. Unless `with_unique` is set, they are
+/// already in the unique indexes.
+pub(super) async fn buffer_keys(
+    txn: &mut Transaction,
+    table: &Arc<TableInfo>,
+    (first, rows): (RowId, &RowBatch),
+    (numbers, with_unique): (Option<&[u64]>, bool),
+    most: usize,
+) -> SqlResult<()> {
+    let wanted = DeferrableKeys { unique: with_unique, inverted: can_buffer_postings(txn) };
     let loading = PendingIndexKeys::of(txn);
+    loading.has_new_unique_keys |= with_unique && table.indexes.iter().any(|index| index.unique);
     let before = loading.rows;
     loading.rows += rows.len() as u64;
     let number = |n: usize| numbers.and_then(|numbers| numbers.get(n).copied()).unwrap_or(before + n as u64);
     let part = loading.part(table);
     let held = part.held();
-    if let Err((number, error)) = part.note(rows, first, number).await {
+    if let Err((number, error)) = part.note(rows, (first, wanted), number).await {
         loading.failed = Some(number);
         return Err(error);
     }
     let added = part.held().saturating_sub(held);
     loading.held += added;
     let is_much = loading.is_full(most);
-    relation::insert_method_entries(txn, table, first, rows).await?;
+    match wanted.inverted {
+        true => {
+            relation::insert_method_entries_where(txn, table, (first, rows), |index| !is_inverted(index))
+                .await?
+        }
+        false => relation::insert_method_entries(txn, table, first, rows).await?,
+    }
     if is_much { Box::pin(enter_all(txn)).await } else { Ok(()) }
 }
 
@@ -371,11 +386,20 @@ struct RejectedEntry {
     key: Vec<u8>,
 }
 
-async fn enter_all(txn: &mut Transaction) -> SqlResult<()> {
-    let tables = std::mem::take(&mut PendingIndexKeys::of(txn).tables);
-    PendingIndexKeys::of(txn).held = 0;
+/// Inserts the buffered keys. The buffered changes come first, because they may free a unique key.
+pub(super) async fn enter_all(txn: &mut Transaction) -> SqlResult<()> {
+    Box::pin(write_changes(txn)).await?;
+    let pending = PendingIndexKeys::of(txn);
+    let tables = std::mem::take(&mut pending.tables);
+    (pending.held, pending.has_new_unique_keys) = (0, false);
+    pending.gained_unique_keys = HashSet::default();
     let mut left = Vec::new();
-    for Part { table, keys, numbers } in tables.into_values() {
+    for Part { table, keys, postings, numbers } in tables.into_values() {
+        for (index, postings) in table.indexes.iter().zip(postings) {
+            if !postings.is_empty() {
+                index.store.insert_postings(txn, &table.store, postings).await?;
+            }
+        }
         for (at, (index, keys)) in table.indexes.iter().zip(keys).enumerate() {
             if keys.is_empty() {
                 continue;
@@ -402,7 +426,7 @@ async fn enter_all(txn: &mut Transaction) -> SqlResult<()> {
 async fn enter_one(txn: &mut Transaction, table: &TableInfo, one: &RejectedEntry) -> SqlResult<()> {
     let index = &table.indexes[one.index];
     let Some(bytes) = table.store.read_newest_version(one.row).await? else {
-        return Err(SqlError::internal("could not find a row that this statement just inserted"));
+        return Err(SqlError::internal("could not find a row that this statement just wrote"));
     };
     let row = stored::decode(table, one.row, &bytes, |n| index.store.reads.contains(&n)).await?;
     relation::insert_index_entry(txn, table, index, &one.key, false, one.row, &row).await

@@ -1,4 +1,4 @@
-//! INSERT ... ON CONFLICT. Rows are inserted one at a time, because a row may conflict with an earlier row of the same statement.
+//! INSERT ... ON CONFLICT. This is the path of a single row, and [`super::bulk_upsert`] that of a batch.
 //!
 //! As in PostgreSQL's speculative insertion, a row is inserted only if its keys are free, and an insertion that meets a concurrent
 //! one with the same key is undone before waiting. So when two transactions insert the same key at once, one inserts it and the
@@ -11,10 +11,11 @@ use sextant_tables::table::{LockOutcome, RowId};
 use sextant_tables::txn::{LockWait, RowLock, TxnError};
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
-use super::bulk_insert;
+use super::bulk_change;
 use super::dml::{ModifyProgress, ModifyTable, OnConflictPlan, SetClause};
 use super::leaves::LeafTable;
 use super::policies::{PolicyRowKind, check_policies};
+use super::self_modified::has_run_others;
 use super::target::decode_newest_columns;
 use crate::ExecCx;
 
@@ -40,43 +41,62 @@ impl ModifyTable {
         cx: &mut ExecCx<'_>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
-        let LeafTable { table, arbiters, .. } = self.leaf_tables.get(leaf);
-        let arbiters =
-            arbiters.get_or_init(|| arbiters_of(table, &self.table, conflict.named_arbiters.as_ref()));
-        let arbiters = arbiters.as_ref().map_err(Clone::clone)?;
+        let (table, arbiters) = (&self.leaf_tables.get(leaf).table, self.arbiters(leaf, conflict)?);
         loop {
             let Some(other) = relation::insert_or_find(cx.txn, table, arbiters, &row).await? else {
                 if conflict.do_update.is_none() {
                     changed.keys.checked_indexes.clear();
                     changed.keys.checked_indexes.extend(arbiters.iter());
                 }
-                return self.after_insert(leaf, (RowBatch::from_row(row), &[]), cx, changed).await;
+                let id = cx.txn.just_inserted_rows(&table.store.tree, 1).next().map(RowId);
+                return self.after_insert((leaf, id), (RowBatch::from_row(row), &[]), cx, changed).await;
             };
-            match &conflict.do_update {
-                None => return Box::pin(check_conflict_visible(table, other, cx)).await,
-                Some((sets, filter)) => {
-                    let there = self.lock_other((leaf, other), &row, arbiters, (sets, conflict), cx).await?;
-                    if let Some(there) = there {
-                        let update = (sets, filter.as_ref());
-                        return self.update_other((leaf, other), there, update, cx, changed).await;
-                    }
-                }
+            if conflict.do_update.is_none() {
+                return Box::pin(check_conflict_visible(table, other, cx)).await;
+            }
+            if self.update_conflicting((leaf, other), (&row[..], false), conflict, cx, changed).await? {
+                return Ok(());
             }
         }
     }
 
-    /// Locks the conflicting row. Returns its newest version followed by the proposed row, or `None` if it has been deleted or no
-    /// longer has the conflicting key.
+    /// Returns the OIDs of the arbiter indexes of a leaf table.
+    pub(super) fn arbiters(&self, leaf: usize, conflict: &OnConflictPlan) -> SqlResult<&[u32]> {
+        let LeafTable { table, arbiters, .. } = self.leaf_tables.get(leaf);
+        let arbiters =
+            arbiters.get_or_init(|| arbiters_of(table, &self.table, conflict.named_arbiters.as_ref()));
+        arbiters.as_deref().map_err(Clone::clone)
+    }
+
+    /// Applies DO UPDATE, if there is one, to the row that a proposed row conflicts with. Returns false if the conflict must be looked
+    /// up again. `is_found_early` says that earlier rows of the statement have had their turns since the lookup.
+    pub(super) async fn update_conflicting(
+        &self,
+        other: (usize, RowId),
+        (row, is_found_early): (&[Datum], bool),
+        conflict: &OnConflictPlan,
+        cx: &mut ExecCx<'_>,
+        changed: &mut ModifyProgress,
+    ) -> SqlResult<bool> {
+        let Some((sets, filter)) = &conflict.do_update else { return Ok(false) };
+        let Some(there) = self.lock_other(other, (row, is_found_early), (sets, conflict), cx).await? else {
+            return Ok(false);
+        };
+        self.update_other(other, there, (sets, filter.as_ref()), cx, changed).await?;
+        Ok(true)
+    }
+
+    /// Locks the conflicting row. Returns its newest version followed by the proposed row, or `None` if it has been deleted or may no
+    /// longer have the conflicting key.
     async fn lock_other(
         &self,
-        (leaf, other): (usize, RowId),
-        row: &[Datum],
-        arbiters: &[u32],
+        (at, other): (usize, RowId),
+        (row, is_found_early): (&[Datum], bool),
         (sets, conflict): (&SetClause, &OnConflictPlan),
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<Option<Vec<Datum>>> {
-        let (mut bytes, leaf) = (Vec::new(), self.leaf_tables.get(leaf));
-        bulk_insert::write_change_of(cx.txn, other).await?;
+        let (mut bytes, leaf) = (Vec::new(), self.leaf_tables.get(at));
+        bulk_change::write_change_of(cx.txn, other).await?;
         let sets_key = !sets.affected_key_columns.is_empty()
             || sets.assigned_columns().any(|column| leaf.unique_key_columns.contains(&column));
         let lock = if sets_key { RowLock::Update } else { RowLock::NoKeyUpdate };
@@ -89,6 +109,7 @@ impl ModifyTable {
         match outcome {
             LockOutcome::Locked | LockOutcome::Updated => {}
             LockOutcome::Gone => return Ok(None),
+            LockOutcome::SelfModified if is_found_early => return Ok(None),
             LockOutcome::SelfModified => {
                 let message = "ON CONFLICT DO UPDATE command cannot affect row a second time";
                 return Err(SqlError::new(sqlstate::CARDINALITY_VIOLATION, message).hint(
@@ -99,11 +120,12 @@ impl ModifyTable {
         let is_fetched =
             |n: usize| conflict.fetched_columns.as_ref().is_none_or(|columns| columns.contains(&n));
         let there = decode_newest_columns(&leaf.table, (other, &bytes), is_fetched, cx).await?;
-        if !relation::have_same_key(&leaf.table, arbiters, &there, row)? {
+        let is_as_found = outcome == LockOutcome::Locked && !has_run_others(cx);
+        if !is_as_found && !relation::have_same_key(&leaf.table, self.arbiters(at, conflict)?, &there, row)? {
             return Ok(None);
         }
         let mut there = leaf.to_target_layout(there);
-        there.extend(leaf.to_target_layout(row.to_vec()));
+        leaf.append_in_target_layout(row, &mut there);
         Ok(Some(there))
     }
 
@@ -156,7 +178,11 @@ impl ModifyTable {
 }
 
 /// Fails with a serialization error if DO NOTHING, at REPEATABLE READ or above, conflicts with a row version that the snapshot cannot see.
-async fn check_conflict_visible(table: &TableInfo, other: RowId, cx: &mut ExecCx<'_>) -> SqlResult<()> {
+pub(super) async fn check_conflict_visible(
+    table: &TableInfo,
+    other: RowId,
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<()> {
     if cx.txn.isolation().uses_transaction_snapshot() {
         let mut snapshot = cx.txn.snapshot();
         // Make all of this transaction's commands visible: the current statement may have inserted the

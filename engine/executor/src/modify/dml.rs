@@ -7,7 +7,8 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{RowBatch, TableInfo, TriggerEventSet, relation};
+use sextant_catalog::relation::DeferrableKeys;
+use sextant_catalog::{RowBatch, TableInfo, TriggerEventSet};
 use sextant_expr::Expr;
 use sextant_logical::RowAction;
 use sextant_planner::{Instrumentation, Plan, Work};
@@ -26,7 +27,7 @@ use super::returned::{ReturnedRows, ReturnedRowsBuilder};
 use super::self_modified::check_unchanged;
 use super::target::{Target, TargetRows, TargetVersion, lock_for};
 use super::triggers::FireTriggers;
-use super::{bulk_insert, capture};
+use super::{bulk_change, bulk_insert, capture};
 use crate::projection::project;
 use crate::scan::lookup;
 use crate::{ExecCx, PendingCteEvents};
@@ -45,6 +46,8 @@ pub struct ModifyTable {
     pub returning: Vec<Expr>,
     /// Whether the old row, the new row and the action's name precede the columns that RETURNING reads.
     pub(super) returns_versions: bool,
+    /// Whether RETURNING of an INSERT reads the row's id, which then follows the target row.
+    pub(super) returns_row_id: bool,
     /// The RETURNING expressions for rows updated by ON CONFLICT. Empty unless they use `xmax`, which distinguishes updated from
     /// inserted rows.
     pub(super) replaced: Vec<Expr>,
@@ -101,6 +104,8 @@ pub struct ModifyProgress {
     pub(super) count: u64,
     pub(super) returned: ReturnedRowsBuilder,
     pub(crate) keys: AfterEventQueue,
+    /// The result of [`ModifyTable::buffering`], once the statement is long enough.
+    pub(super) buffering: Option<Option<DeferrableKeys>>,
 }
 
 impl SetClause {
@@ -154,7 +159,8 @@ impl ModifyTable {
         earlier: &PendingCteEvents<'_>,
     ) -> SqlResult<ModifyProgress> {
         let returned = ReturnedRowsBuilder::new(self.returning.len());
-        let mut changed = ModifyProgress { count: 0, returned, keys: AfterEventQueue::default() };
+        let mut changed =
+            ModifyProgress { count: 0, returned, keys: AfterEventQueue::default(), buffering: None };
         changed.keys.has_child_tables = self.leaf_tables.has_child_tables();
         if let Some(triggers) = self.foreign_key_graph.triggers.get(&self.table.oid)
             && (triggers.uses_transition_tables()
@@ -247,7 +253,7 @@ impl ModifyTable {
                     Some(None) => Box::pin(std::future::ready(Ok(()))),
                     None => Box::pin(async move {
                         let result = self.change_found_rows(rows, cx, watch, changed).await;
-                        bulk_insert::finish(cx.txn, result).await
+                        bulk_change::finish(cx.txn, result).await
                     }),
                 }
             }
@@ -276,7 +282,7 @@ impl ModifyTable {
                 for (id, seen) in ids.iter().zip(found.rows()) {
                     let Some(at) = *id else { continue };
                     if rows.may_repeat() {
-                        bulk_insert::write_change_of(cx.txn, at.1).await?;
+                        bulk_change::write_change_of(cx.txn, at.1).await?;
                     }
                     self.change_row(rows, (at, seen), &mut bytes, cx, changed).await?;
                 }
@@ -346,17 +352,6 @@ impl ModifyTable {
         }
     }
 
-    /// Whether this is a long UPDATE, upsert or DELETE of one table. A DELETE must never come back to a row.
-    fn can_buffer_changes(&self, changed: &ModifyProgress, cx: &ExecCx<'_>) -> bool {
-        changed.count >= bulk_insert::UNBUFFERED_ROWS
-            && matches!(
-                self.kind,
-                ModifyKind::Update(..) | ModifyKind::Insert(..) | ModifyKind::Delete(TargetRows::Scan(..))
-            )
-            && self.returning.is_empty()
-            && !(self.leaf_tables.has_child_tables() || cx.has_modifying_cte)
-    }
-
     /// Updates a locked row, moving it to another partition if necessary. `old` holds the row followed by the joined columns.
     pub async fn update_locked_row(
         &self,
@@ -372,12 +367,17 @@ impl ModifyTable {
         self.record_modified(leaf, id, cx);
         let old = leaf.to_leaf_layout_with_stored_columns(id, before, cx).await?;
         let mut place = None;
+        let deferred = match from == to {
+            true => self.deferred_update((from, id), (&old[..], &new[..]), changed, cx)?,
+            false => None,
+        };
+        if deferred.is_none() && changed.count > 0 && bulk_change::affects_unique_keys(cx.txn) {
+            bulk_insert::flush_pending_keys(cx.txn).await?;
+        }
         if from == to {
-            if self.can_buffer_changes(changed, cx)
-                && let Some(update) = relation::deferrable_update(&leaf.table, id, (&old[..], &new[..]))?
-            {
+            if let Some(update) = deferred {
                 capture::changing(&leaf.table, id, Some((&old[..], &new[..])), cx).await?;
-                bulk_insert::change_later(cx.txn, &leaf.table, (id, Some(update)), cx.ctx).await?;
+                bulk_change::change_later(cx.txn, &leaf.table, (id, Some(update)), cx.ctx).await?;
             } else {
                 capture::update(&leaf.table, id, &old, &new, cx).await?;
             }
@@ -405,7 +405,7 @@ impl ModifyTable {
             .await?;
             let Some((id, moved)) = moved else { return Ok(()) };
             new = moved;
-            place = Some([Datum::Int8(id.0.cast_signed()), Datum::Int8(there.table.oid.into())]);
+            place = Some([row_id_datum(id), Datum::Int8(there.table.oid.into())]);
             let triggers = self.foreign_key_graph.triggers.get(&self.table.oid);
             changed.keys.record_transition_row(
                 triggers,
@@ -418,21 +418,34 @@ impl ModifyTable {
         if self.returning.is_empty() && self.view_checks.is_empty() {
             return Ok(());
         }
-        Box::pin(async {
-            let mut row = self.leaf_tables.get(to).to_target_layout(new);
-            let checked = check_views(&self.table, &self.view_checks, &row, cx).await;
-            if let Err(error) = checked {
-                return Err(super::constraints::with_unread_values(error, &self.table, (id, &row), cx).await?);
+        let mut row = self.leaf_tables.get(to).to_target_layout(new);
+        if !self.view_checks.is_empty() {
+            Box::pin(self.check_updated_row(id, &row, cx)).await?;
+        }
+        if self.returning.is_empty() {
+            return Ok(());
+        }
+        match self.kind {
+            ModifyKind::Insert(..) => row.extend(self.returns_row_id.then(|| row_id_datum(id))),
+            _ => row.extend_from_slice(beside),
+        }
+        if let Some(place) = place {
+            // The table's columns are followed by the row id and the partition's OID. Update both, because the row has moved.
+            row.iter_mut().skip(self.table.columns.len()).zip(place).for_each(|(was, is)| *was = is);
+        }
+        let returning = if self.replaced.is_empty() { &self.returning } else { &self.replaced };
+        let row = self.with_versions(RowAction::Update, before, row);
+        Box::pin(returned_one(returning, &row, cx, changed)).await
+    }
+
+    /// Tests the check options of views for the new version of a row.
+    async fn check_updated_row(&self, id: RowId, row: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<()> {
+        match check_views(&self.table, &self.view_checks, row, cx).await {
+            Err(error) => {
+                Err(super::constraints::with_unread_values(error, &self.table, (id, row), cx).await?)
             }
-            row.extend_from_slice(beside);
-            if let Some(place) = place {
-                // The table's columns are followed by the row id and the partition's OID. Update both, because the row has moved.
-                row.iter_mut().skip(self.table.columns.len()).zip(place).for_each(|(was, is)| *was = is);
-            }
-            let returning = if self.replaced.is_empty() { &self.returning } else { &self.replaced };
-            returned_one(returning, self.with_versions(RowAction::Update, before, row), cx, changed).await
-        })
-        .await
+            checked => checked,
+        }
     }
 
     /// Deletes a locked row. `old` holds the row followed by the joined columns.
@@ -447,9 +460,9 @@ impl ModifyTable {
         check_unchanged(&leaf.table, id, self.verb(), cx).await?;
         self.record_modified(leaf, id, cx);
         let own = leaf.to_leaf_layout_with_stored_columns(id, &old[..self.table.columns.len()], cx).await?;
-        if self.can_buffer_changes(changed, cx) {
+        if self.buffering(changed, cx).is_some() {
             capture::changing(&leaf.table, id, None, cx).await?;
-            bulk_insert::change_later(cx.txn, &leaf.table, (id, None), cx.ctx).await?;
+            bulk_change::change_later(cx.txn, &leaf.table, (id, None), cx.ctx).await?;
         } else {
             capture::delete(&leaf.table, id, cx).await?;
         }
@@ -471,8 +484,9 @@ impl ModifyTable {
         if self.returning.is_empty() {
             return Ok(());
         }
-        returned_one(&self.returning, self.with_versions(RowAction::Delete, &[], old.to_vec()), cx, changed)
-            .await
+        let versions =
+            self.returns_versions.then(|| self.with_versions(RowAction::Delete, &[], old.to_vec()));
+        returned_one(&self.returning, versions.as_deref().unwrap_or(old), cx, changed).await
     }
 
     /// Puts the versions of a changed row before it, if RETURNING reads them. `before` is the row that an update replaced.
@@ -513,19 +527,20 @@ impl ModifyTable {
     }
 
     /// Does the work that follows an insertion: counts the rows, queues foreign key checks and triggers, checks view options and
-    /// evaluates RETURNING. `beside` holds the joined columns of MERGE.
+    /// evaluates RETURNING. `first` is the id of the first row, unless the rows are still buffered. `beside` holds the joined columns
+    /// of MERGE.
     pub(crate) async fn after_insert(
         &self,
-        leaf: usize,
+        (leaf, first): (usize, Option<RowId>),
         (rows, beside): (RowBatch, &[Datum]),
         cx: &mut ExecCx<'_>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         changed.count += rows.len() as u64;
-        let mut ids = cx.txn.just_inserted_rows(&self.leaf_tables.get(leaf).table.store.tree, rows.len());
+        let id_of = |n: usize| first.map(|first| RowId(first.0 + n as u64));
         capture::inserted(&self.leaf_tables.get(leaf).table, rows.rows(), cx).await?;
-        for row in rows.rows() {
-            changed.keys.row_id = ids.next().map(RowId);
+        for (n, row) in rows.rows().enumerate() {
+            changed.keys.row_id = id_of(n);
             self.note(leaf, changed, None, Some(row), cx).await?;
         }
         for row in rows.rows().filter(|_| !self.view_checks.is_empty()) {
@@ -535,15 +550,22 @@ impl ModifyTable {
         if self.returning.is_empty() {
             return Ok(());
         }
-        if !self.leaf_tables.has_child_tables() && !self.returns_versions {
+        if !self.leaf_tables.has_child_tables() && !self.returns_versions && !self.returns_row_id {
             return returned(&self.returning, &rows, cx, changed).await;
         }
-        let width = self.table.columns.len();
-        let mut shared =
-            RowBatch::new(if self.returns_versions { 3 * width + 1 + beside.len() } else { width });
-        for row in rows.into_rows() {
-            let mut row = self.leaf_tables.get(leaf).to_target_layout(row);
+        let (width, own) = (self.table.columns.len(), self.leaf_tables.get(leaf));
+        let versions = if self.returns_versions { 2 * width + 1 } else { 0 };
+        let mut shared = RowBatch::new(versions + width + beside.len() + usize::from(self.returns_row_id));
+        for (n, row) in rows.into_rows().enumerate() {
+            let (mut row, id) = (own.to_target_layout(row), id_of(n).map_or(Datum::Null, row_id_datum));
             row.extend_from_slice(beside);
+            if self.returns_row_id {
+                row.push(id);
+            } else {
+                // The joined columns of MERGE start with the row id and the partition's OID, which were NULL.
+                let oid = self.leaf_tables.has_child_tables().then(|| Datum::Int8(own.table.oid.into()));
+                row.iter_mut().skip(width).zip([id].into_iter().chain(oid)).for_each(|(was, is)| *was = is);
+            }
             shared.push(self.with_versions(RowAction::Insert, &[], row));
         }
         returned(&self.returning, &shared, cx, changed).await
@@ -606,10 +628,9 @@ impl ModifyTable {
         let to = self.leaf_tables.get(*to);
         match () {
             () if !std::ptr::eq(from, to) => RowLock::Update,
-            () if self.leaf_tables.has_child_tables() => {
-                lock_for(&from.unique_key_columns, old, &to.to_target_layout(new.clone()))
-            }
-            () => lock_for(&sets.affected_key_columns, old, new),
+            () if !self.leaf_tables.has_child_tables() => lock_for(&sets.affected_key_columns, old, new),
+            () if from.changes_unique_key(old, new) => RowLock::Update,
+            () => RowLock::NoKeyUpdate,
         }
     }
 
@@ -662,16 +683,18 @@ impl ModifyTable {
     }
 }
 
+fn row_id_datum(id: RowId) -> Datum {
+    Datum::Int8(id.0.cast_signed())
+}
+
 async fn returned_one(
     returning: &[Expr],
-    row: Vec<Datum>,
+    row: &[Datum],
     cx: &mut ExecCx<'_>,
     changed: &mut ModifyProgress,
 ) -> SqlResult<()> {
-    if returning.is_empty() {
-        return Ok(());
-    }
-    returned(returning, &RowBatch::from_row(row), cx, changed).await
+    let values = cx.values(returning, row).await?;
+    changed.returned.push_row(values, cx).await
 }
 
 async fn returned(

@@ -3,6 +3,7 @@
 use sextant_catalog::{RowBatch, TriggerEventSet, TriggerFiringTime, relation};
 use sextant_expr::Expr;
 use sextant_planner::{Instrumentation, Plan};
+use sextant_tables::table::RowId;
 use sextant_tables::yielding;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
@@ -146,20 +147,31 @@ impl ModifyTable {
                     Box::pin(self.insert_or(leaf, row, conflict, cx, changed)).await?;
                     continue;
                 }
-                let (table, one) = (&self.leaf_tables.get(leaf).table, RowBatch::from_row(row));
                 // A trigger that has just run a statement will probably flush the buffer for every row.
-                if changed.count >= UNBUFFERED_ROWS
-                    && !self.needs_row_ids(leaf)
-                    && cx.txn.command_id() == command
-                {
-                    bulk_insert::insert_later(cx.txn, table, one.row(0), cx.ctx).await?;
-                } else {
-                    self.write_rows(leaf, &one, cx).await?;
-                }
-                self.after_insert(leaf, (one, &[]), cx, changed).await?;
+                let may_wait = changed.count >= UNBUFFERED_ROWS && cx.txn.command_id() == command;
+                self.insert_row((leaf, row), (&[], may_wait), cx, changed).await?;
             }
         }
         Ok(())
+    }
+
+    /// Inserts one validated row of several. If it `may_wait`, it can reach its table together with later ones. `beside` holds the
+    /// joined columns of MERGE.
+    pub(super) async fn insert_row(
+        &self,
+        (leaf, row): RoutedRow,
+        (beside, may_wait): (&[Datum], bool),
+        cx: &mut ExecCx<'_>,
+        changed: &mut ModifyProgress,
+    ) -> SqlResult<()> {
+        let (table, one) = (&self.leaf_tables.get(leaf).table, RowBatch::from_row(row));
+        let id = if may_wait && !self.needs_row_ids(leaf) {
+            bulk_insert::insert_later(cx.txn, table, one.row(0), cx.ctx).await?;
+            None
+        } else {
+            Some(self.write_rows(leaf, &one, cx).await?)
+        };
+        self.after_insert((leaf, id), (one, beside), cx, changed).await
     }
 
     /// Whether RETURNING or an AFTER trigger may read the system columns of the new rows.
@@ -179,8 +191,8 @@ impl ModifyTable {
     ) -> SqlResult<()> {
         let row = cx.values(values, &[]).await?;
         let Some((leaf, row)) = self.row_to_insert(row, cx).await? else { return Ok(()) };
-        relation::insert(cx.txn, &self.leaf_tables.get(leaf).table, &row).await?;
-        self.after_insert(leaf, (RowBatch::from_row(row), &[]), cx, changed).await
+        let id = relation::insert(cx.txn, &self.leaf_tables.get(leaf).table, &row).await?;
+        self.after_insert((leaf, Some(id)), (RowBatch::from_row(row), &[]), cx, changed).await
     }
 
     /// Fires the BEFORE ROW triggers of a proposed row, and then routes and validates it. Returns `None` if a
@@ -236,25 +248,24 @@ impl ModifyTable {
         // The rows before an invalid one are written, because their own errors come first.
         for (leaf, rows) in parts {
             if let Some(conflict) = conflict {
-                for row in rows.into_rows() {
-                    progress.accepted += 1;
-                    self.insert_or(leaf, row, conflict, cx, changed).await?;
-                }
+                Box::pin(self.upsert_rows((leaf, rows), conflict, &mut progress.accepted, cx, changed))
+                    .await?;
             } else {
                 progress.accepted += rows.len() as u64;
-                self.write_rows(leaf, &rows, cx).await?;
-                self.after_insert(leaf, (rows, &[]), cx, changed).await?;
+                let first = self.write_rows(leaf, &rows, cx).await?;
+                self.after_insert((leaf, Some(first)), (rows, &[]), cx, changed).await?;
             }
         }
         progress.has_rejected = validated.is_err();
         validated
     }
 
-    async fn write_rows(&self, leaf: usize, rows: &RowBatch, cx: &mut ExecCx<'_>) -> SqlResult<()> {
+    /// Returns the id of the first row.
+    async fn write_rows(&self, leaf: usize, rows: &RowBatch, cx: &mut ExecCx<'_>) -> SqlResult<RowId> {
         let table = &self.leaf_tables.get(leaf).table;
         if rows.len() == 1 && !bulk_insert::has_pending_keys(cx.txn) {
-            return relation::insert(cx.txn, table, rows.row(0)).await.map(drop);
+            return relation::insert(cx.txn, table, rows.row(0)).await;
         }
-        Box::pin(bulk_insert::insert(cx.txn, table, rows, None, cx.ctx.maintenance_memory())).await
+        Box::pin(bulk_insert::insert_numbered(cx.txn, table, rows, None, cx.ctx.maintenance_memory())).await
     }
 }

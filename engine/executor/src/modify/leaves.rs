@@ -121,6 +121,22 @@ impl LeafTable {
         let Some(columns) = &self.columns else { return own };
         columns.iter().map(|at| at.map_or(Datum::Null, |at| own[at].clone())).collect()
     }
+
+    /// Like [`LeafTable::to_target_layout`], but appends the values to `out`.
+    pub(super) fn append_in_target_layout(&self, own: &[Datum], out: &mut Vec<Datum>) {
+        match &self.columns {
+            None => out.extend_from_slice(own),
+            Some(columns) => {
+                out.extend(columns.iter().map(|at| at.map_or(Datum::Null, |at| own[at].clone())))
+            }
+        }
+    }
+
+    /// Whether an update changes a column of a unique key. `old` has the target's layout, and `new` this table's.
+    pub(super) fn changes_unique_key(&self, old: &[Datum], new: &[Datum]) -> bool {
+        let place = |n: usize| self.columns.as_ref().map_or(Some(n), |columns| columns[n]);
+        self.unique_key_columns.iter().any(|n| place(*n).is_some_and(|at| old[*n] != new[at]))
+    }
 }
 
 impl TargetLeafTables {

@@ -3,9 +3,10 @@
 //! A concurrently updated target row is rechecked in its newest version against the join condition and every WHEN clause. As in
 //! PostgreSQL, a row that was deleted or no longer joins counts as not matched.
 
+use std::borrow::Cow;
 use std::sync::Arc;
 
-use sextant_catalog::{RowBatch, TableInfo, TriggerEventSet, relation};
+use sextant_catalog::{TableInfo, TriggerEventSet};
 use sextant_expr::Expr;
 use sextant_planner::{Instrumentation, ReachableScans};
 use sextant_query::bind::{MergeAction, MergeWhenClause, SourcePresence, TargetRowSource, Triggers};
@@ -14,6 +15,7 @@ use sextant_tables::table::RowId;
 use sextant_tables::txn::RowLock;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
+use super::bulk_change;
 use super::dml::{ModifyProgress, ModifyTable, SetClause};
 use super::policies::{PolicyRowKind, check_policies};
 use super::target::{Target, TargetRows, TargetVersion};
@@ -157,12 +159,23 @@ impl ModifyTable {
         watch: Option<&Instrumentation>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
+        let result = self.merge_rows(merge, cx, watch, changed).await;
+        bulk_change::finish(cx.txn, result).await
+    }
+
+    async fn merge_rows(
+        &self,
+        merge: &Merge,
+        cx: &mut ExecCx<'_>,
+        watch: Option<&Instrumentation>,
+        changed: &mut ModifyProgress,
+    ) -> SqlResult<()> {
         let mut finder = merge.joined_rows.open_reader(&self.table, watch);
-        let mut ids = Vec::new();
+        let (mut ids, mut bytes) = (Vec::new(), Vec::new());
         while let Some(found) = finder.next_batch(&self.leaf_tables, cx, &mut ids).await? {
             for (id, seen) in ids.iter().zip(found.rows()) {
                 let is_done = match id {
-                    Some(id) => self.merge_matched(merge, *id, seen, cx, changed).await?,
+                    Some(id) => self.merge_matched(merge, (*id, seen), &mut bytes, cx, changed).await?,
                     None => false,
                 };
                 if !is_done && let Action::Insert(values) = merge.action(false, seen, cx).await? {
@@ -187,12 +200,13 @@ impl ModifyTable {
     async fn merge_matched(
         &self,
         merge: &Merge,
-        at: (usize, RowId),
-        seen: &[Datum],
+        (at, seen): ((usize, RowId), &[Datum]),
+        bytes: &mut Vec<u8>,
         cx: &mut ExecCx<'_>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<bool> {
-        let mut row = seen.to_vec();
+        bulk_change::write_change_of(cx.txn, at.1).await?;
+        let mut row = Cow::Borrowed(seen);
         let (mut held, mut still_joins) = (None, true);
         loop {
             let action = merge.action(true, &row, cx).await?;
@@ -205,7 +219,9 @@ impl ModifyTable {
             let triggers =
                 self.before_row_triggers(at.0, event).filter(|_| !matches!(action, Action::Nothing)).cloned();
             if let Some(triggers) = triggers {
-                return Ok(self.merge_triggered(merge, &triggers, at, (&row, action), cx, changed).await?
+                return Ok(self
+                    .merge_triggered(merge, &triggers, at, (&row[..], action), cx, changed)
+                    .await?
                     && still_joins);
             }
             let (new, lock) = match action {
@@ -227,11 +243,11 @@ impl ModifyTable {
                     seen: &row,
                     verb: self.verb(),
                 };
-                match target.lock_version(lock, &mut Vec::new(), cx).await? {
+                match target.lock_version(lock, bytes, cx).await? {
                     TargetVersion::Seen => {}
-                    TargetVersion::Newest(newest) if held.is_none() => {
-                        (row, held) = (newest, Some(lock));
-                        still_joins = !merge.unjoin(&mut row, cx).await?;
+                    TargetVersion::Newest(mut newest) if held.is_none() => {
+                        still_joins = !merge.unjoin(&mut newest, cx).await?;
+                        (row, held) = (Cow::Owned(newest), Some(lock));
                         continue;
                     }
                     TargetVersion::Newest(_) => {}
@@ -241,7 +257,7 @@ impl ModifyTable {
             }
             match new {
                 Some(new) => self.update_locked_row(at, &row, new, cx, changed).await?,
-                None => self.delete_locked_row(at, row, cx, changed).await?,
+                None => self.delete_locked_row(at, row.into_owned(), cx, changed).await?,
             }
             return Ok(still_joins);
         }
@@ -301,12 +317,11 @@ impl ModifyTable {
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         let row = cx.values(values, beside).await?;
-        let Some((leaf, row)) = self.row_to_insert(row, cx).await? else { return Ok(()) };
-        relation::insert(cx.txn, &self.leaf_tables.get(leaf).table, &row).await?;
-        let mut one = RowBatch::new(row.len());
-        one.push(row);
+        let command = cx.txn.command_id();
+        let Some(routed) = self.row_to_insert(row, cx).await? else { return Ok(()) };
+        let may_wait = self.buffering(changed, cx).is_some() && cx.txn.command_id() == command;
         let joined = if self.returning.is_empty() { &[] } else { &beside[self.table.columns.len()..] };
-        self.after_insert(leaf, (one, joined), cx, changed).await
+        self.insert_row(routed, (joined, may_wait), cx, changed).await
     }
 }
 

@@ -2,8 +2,10 @@
 
 mod append_only;
 mod before_row;
+mod bulk_change;
 mod bulk_delete;
 pub mod bulk_insert;
+mod bulk_upsert;
 mod capture;
 pub(crate) mod conflict;
 pub mod constraints;

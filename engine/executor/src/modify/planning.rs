@@ -43,7 +43,7 @@ impl ModifyTable {
         }
     }
 
-    pub fn plan_insert(bound: BoundInsert, rewrites: RewriteMode) -> ModifyTable {
+    pub fn plan_insert(mut bound: BoundInsert, rewrites: RewriteMode) -> ModifyTable {
         let width = bound.table.columns.len();
         let source = match bound.source {
             InsertSource::Values(rows) => Plan::Values(Arc::new(rows), width),
@@ -68,7 +68,13 @@ impl ModifyTable {
                 fetched_columns,
             }
         });
+        let row_id = if bound.returning.has_versions { 3 * width + 1 } else { width };
+        let mut returns_row_id = false;
+        for expr in &mut bound.returning.exprs {
+            read_row_id(expr, row_id, &mut returns_row_id);
+        }
         ModifyTable {
+            returns_row_id,
             table: bound.table,
             kind: ModifyKind::Insert(source, conflict),
             leaf_tables: leaves,
@@ -101,6 +107,7 @@ impl ModifyTable {
             foreign_key_cache: Default::default(),
             returning: bound.returning.exprs,
             returns_versions: bound.returning.has_versions,
+            returns_row_id: false,
             replaced: Vec::new(),
             view_checks: bound.view_checks,
             policy_checks: bound.policy_checks,
@@ -124,6 +131,7 @@ impl ModifyTable {
             foreign_key_cache: Default::default(),
             returning: bound.returning.exprs,
             returns_versions: bound.returning.has_versions,
+            returns_row_id: false,
             replaced: Vec::new(),
             view_checks: Vec::new(),
             policy_checks: RowSecurityChecks::default(),
@@ -141,6 +149,7 @@ impl ModifyTable {
             foreign_key_cache: Default::default(),
             returning: bound.returning.exprs,
             returns_versions: bound.returning.has_versions,
+            returns_row_id: false,
             replaced: Vec::new(),
             view_checks: Vec::new(),
             policy_checks: bound.policy_checks,
@@ -186,6 +195,14 @@ impl ModifyTable {
     pub(super) fn place(&self) -> usize {
         std::ptr::from_ref(&self.table).addr()
     }
+}
+
+/// Makes an expression of an INSERT's RETURNING list read the row's `ctid` from `column`, and sets `is_read` if it does.
+fn read_row_id(expr: &mut Expr, column: usize, is_read: &mut bool) {
+    if matches!(&*expr, Expr::Call(call) if call.function.name == "_ctid_of_new_row") {
+        (*expr, *is_read) = (Expr::Column(column), true);
+    }
+    expr.for_each_child_mut(&mut |child| read_row_id(child, column, is_read));
 }
 
 /// Rewrites the RETURNING list of an INSERT for rows updated by ON CONFLICT, whose `xmax` is the locking transaction. Returns an

@@ -47,6 +47,20 @@ impl ReturnedRowsBuilder {
         ReturnedRowsBuilder { columns: Some(columns), ..ReturnedRowsBuilder::new(width) }
     }
 
+    /// Adds a row to a buffer that keeps all columns.
+    pub(super) async fn push_row(&mut self, row: Vec<Datum>, cx: &ExecCx<'_>) -> SqlResult<()> {
+        let row = RowBatch::from_row(row);
+        let last = self.batches.last_mut().filter(|last| last.len() < BATCH);
+        let (Some(last), Some(budget)) = (last, &mut self.budget) else {
+            return self.push_batch(row, cx).await;
+        };
+        let bytes = batch_size(&row);
+        budget.charge(bytes);
+        self.bytes += bytes;
+        row.append_to(last, &[]);
+        if budget.is_full() { Box::pin(self.spill()).await } else { Ok(()) }
+    }
+
     pub async fn push_batch(&mut self, mut rows: RowBatch, cx: &ExecCx<'_>) -> SqlResult<()> {
         if rows.is_empty() {
             return Ok(());
@@ -70,13 +84,17 @@ impl ReturnedRowsBuilder {
                 self.batches.push(rows);
             }
         }
-        if budget.is_full() {
-            let spool = self.spool.insert(Box::new(Spool::new(budget)?));
-            for batch in std::mem::take(&mut self.batches) {
-                Box::pin(spool.push_all(&batch)).await?;
-            }
-            budget.release(std::mem::take(&mut self.bytes));
+        if budget.is_full() { Box::pin(self.spill()).await } else { Ok(()) }
+    }
+
+    /// Moves the rows in memory to a temporary file, which then takes all later ones.
+    async fn spill(&mut self) -> SqlResult<()> {
+        let Some(budget) = &mut self.budget else { return Ok(()) };
+        let spool = self.spool.insert(Box::new(Spool::new(budget)?));
+        for batch in std::mem::take(&mut self.batches) {
+            Box::pin(spool.push_all(&batch)).await?;
         }
+        budget.release(std::mem::take(&mut self.bytes));
         Ok(())
     }
 

@@ -91,7 +91,7 @@ impl Binder<'_> {
                 "xmax" => return Some(self.call("_xmax_of_new_row", Vec::new())),
                 "tableoid" => return Some(self.table_of_new_row(owner)),
                 "ctid" => return Some(self.call("_ctid_of_new_row", Vec::new())),
-                _ => {}
+                _ => return Some(self.command_of_new_row(owner)),
             }
         }
         if name == "tableoid" {
@@ -127,6 +127,12 @@ impl Binder<'_> {
         };
         let values = divided.columns.iter().enumerate().map(|(n, c)| TypedExpr::new(Expr::Column(n), c.ty));
         self.call("_table_of_new_row", [table].into_iter().chain(values).collect())
+    }
+
+    /// Binds `cmin` or `cmax` for an inserted row.
+    fn command_of_new_row(&mut self, owner: u32) -> SqlResult<TypedExpr> {
+        let (table, id) = (self.table_of_new_row(owner)?, self.call("_ctid_of_new_row", Vec::new())?);
+        self.call("_cmin_of_row", vec![table, TypedExpr::new(id.expr, SqlType::INT8)])
     }
 
     /// Derives `tableoid` from the values of a row. These identify a partition, but not a child table.
