@@ -42,9 +42,9 @@ pub(crate) fn from_block_and_offset(block: u32, offset: u16) -> i64 {
     }
 }
 
-/// Parses a tid literal such as `(0,1)`.
+/// Parses a tid literal such as `(0,1)`. As in PostgreSQL, text around the parentheses is ignored.
 pub(crate) fn parse(text: &str) -> SqlResult<i64> {
-    let parts = || text.trim().strip_prefix('(')?.strip_suffix(')')?.split_once(',');
+    let parts = || text.split_once(')')?.0.split_once('(')?.1.split_once(',');
     let read = || {
         let (block, offset) = parts()?;
         // As in PostgreSQL's C code, a negative block number wraps around, so -1 is the last block.
