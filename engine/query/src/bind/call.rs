@@ -3,7 +3,7 @@
 use sextant_catalog::{Extension, Relation};
 use sextant_expr::aggregates::WindowFunction;
 use sextant_expr::{Arm, Call, Expr, FunctionImpl, SimpleCase, aggregates};
-use sextant_parser::ast::{FunctionCall, SpecialCallSyntax};
+use sextant_parser::ast::{Argument, FunctionCall, SpecialCallSyntax};
 use sextant_tables::txn::TableLock;
 use sextant_values::cast::Context;
 use sextant_values::functions::resolve::{OverloadError, ResolvedBuiltin};
@@ -18,6 +18,9 @@ use super::{Binder, Scope, TypedExpr};
 
 impl Binder<'_> {
     pub(super) fn function(&mut self, call: &FunctionCall, scope: &Scope) -> SqlResult<TypedExpr> {
+        if let Some(call) = self.without_void_parameters(call) {
+            return self.function(&call, scope);
+        }
         if self.is_shadowed_builtin(&call.name)
             && let Some(bound) = self.builtin_call(call, scope)
         {
@@ -127,6 +130,18 @@ impl Binder<'_> {
             }
             _ => self.call(name, args),
         }
+    }
+
+    /// Returns a call without the parameters of type `void`, by which JDBC and ODBC mark the places of a function's
+    /// results. Returns `None` if it has none.
+    pub(super) fn without_void_parameters(&self, call: &FunctionCall) -> Option<Box<FunctionCall>> {
+        let is_void = |arg: &Argument| self.void_parameter(arg).is_some();
+        if !call.within_group.is_empty() || !call.args.iter().any(is_void) {
+            return None;
+        }
+        let mut call = Box::new(call.clone());
+        call.args.retain(|arg| !is_void(arg));
+        Some(call)
     }
 
     /// Resolves and binds a call of an ordinary built-in function.

@@ -167,6 +167,15 @@ impl Binder<'_> {
         columns: &[ColumnDeclaration],
         name: &str,
     ) -> SqlResult<(FunctionScanItem, RowShape)> {
+        if let ExprKind::Call(call) = &function.kind
+            && let Some(call) = self.without_void_parameters(call)
+        {
+            return self.table_function(
+                &ast::Expr { kind: ExprKind::Call(call), at: function.at },
+                columns,
+                name,
+            );
+        }
         let plain = |fields| RowShape { ty: SqlType::RECORD, fields };
         let declared = self.declared_columns(columns)?;
         if let ExprKind::Call(call) = &function.kind
