@@ -17,9 +17,11 @@ use super::{
     AclItem, BOOTSTRAP_SUPERUSER_OID, CatalogSnapshot, DeclaredType, Extension, PG_CATALOG, PrivilegeSet,
     Relation, RoutineInfo, TableInfo,
 };
-use crate::identifiers::{quote_if_needed, resolve_builtin_type, split_qualified_name};
+use crate::identifiers::{
+    invalid_name, name_parts, quote_if_needed, resolve_builtin_type, split_signature, unqualified_name,
+};
 use crate::operators;
-use crate::{TextSearchKind, TextSearchObject, TypeKind};
+use crate::{TextSearchKind, TextSearchObject, TypeInfo, TypeKind};
 
 /// The OID of the row type that `_pg_expandarray` returns. The type needs an OID because drivers select its
 /// fields in an outer query. No relation has this OID.
@@ -35,13 +37,15 @@ pub struct NameResolver<'a> {
     path: &'a [String],
     /// The role that needs USAGE on the schema of a name, if privileges are checked.
     role: Option<u32>,
+    /// The name of the session's temporary schema, if it is known.
+    temporary_schema: Option<&'a str>,
 }
 
 impl<'a> NameResolver<'a> {
     /// Creates a resolver. Without a snapshot, it finds no objects.
     #[must_use]
     pub fn new(view: Option<&'a CatalogSnapshot>, path: &'a [String]) -> NameResolver<'a> {
-        NameResolver { view, path, role: None }
+        NameResolver { view, path, role: None, temporary_schema: None }
     }
 
     /// Returns a resolver that finds names only in the schemas on which `role` has USAGE.
@@ -55,22 +59,78 @@ impl<'a> NameResolver<'a> {
         self.view
     }
 
+    /// Returns a resolver for the session whose temporary schema has this name.
+    #[must_use]
+    pub fn with_temporary_schema(self, name: &'a str) -> NameResolver<'a> {
+        NameResolver { temporary_schema: Some(name), ..self }
+    }
+
+    /// Returns the name of the session's temporary schema. A session's search path always lists it.
+    fn temporary_schema(&self) -> Option<&'a str> {
+        let listed =
+            || self.path.iter().map(String::as_str).find(|name| name.starts_with(TEMP_SCHEMA_PREFIX));
+        self.temporary_schema.or_else(listed)
+    }
+
     fn may_use(&self, view: &CatalogSnapshot, schema: u32) -> bool {
         self.role.is_none_or(|role| {
-            view.privileges_on(role, crate::ObjectAddress::Schema(schema))
-                .contains(crate::PrivilegeSet::USAGE)
-                || view.namespace_name(schema).is_none_or(|name| name.starts_with(crate::TEMP_SCHEMA_PREFIX))
+            view.privileges_on(role, crate::ObjectAddress::Schema(schema)).contains(PrivilegeSet::USAGE)
+                || view.namespace_name(schema).is_none_or(|name| Some(name) == self.temporary_schema())
         })
     }
 
-    /// Fails with 42501 if the name of an object is qualified with a schema that the role may not use.
-    fn check_schema_of(&self, view: &CatalogSnapshot, name: &str) -> SqlResult<()> {
-        let parts = split_qualified_name(name.split(['(', '[']).next().unwrap_or(name)).unwrap_or_default();
-        let schema = parts.iter().rev().nth(1).and_then(|schema| view.namespace(schema));
-        match schema.filter(|schema| *schema != PG_CATALOG && !self.may_use(view, *schema)) {
-            Some(schema) => Err(view.permission_denied(crate::ObjectAddress::Schema(schema))),
-            None => Ok(()),
+    /// Looks up the schema that qualifies a name, without checking privileges. `pg_temp` is the temporary schema.
+    fn qualifier(&self, name: &str) -> Option<u32> {
+        self.view?.namespace(if name == "pg_temp" { self.temporary_schema()? } else { name })
+    }
+
+    /// Looks up the schema that qualifies a name. Fails with 42501 if the role lacks USAGE on it.
+    pub fn find_schema(&self, name: &str) -> SqlResult<Option<u32>> {
+        match self.view.zip(self.qualifier(name)) {
+            Some((view, schema)) if schema != PG_CATALOG && !self.may_use(view, schema) => {
+                Err(view.permission_denied(crate::ObjectAddress::Schema(schema)))
+            }
+            found => Ok(found.map(|(_, schema)| schema)),
         }
+    }
+
+    /// Looks up a relation in the named schema, or else in pg_catalog and then along the search path. Names in SQL and
+    /// names given as text both resolve here.
+    pub fn find_relation(&self, schema: Option<&str>, name: &str) -> SqlResult<Option<&'a Relation>> {
+        self.find_in_schemas(schema, |view, namespace| view.find_relation(namespace, name))
+    }
+
+    /// Like [`NameResolver::find_relation`], for a user-defined type.
+    pub fn find_type(&self, schema: Option<&str>, name: &str) -> SqlResult<Option<&'a Arc<TypeInfo>>> {
+        self.require_schema(schema)?;
+        self.find_in_schemas(schema, |view, namespace| view.find_type(namespace, name))
+    }
+
+    fn find_in_schemas<T>(
+        &self,
+        schema: Option<&str>,
+        find: impl Fn(&'a CatalogSnapshot, u32) -> Option<T>,
+    ) -> SqlResult<Option<T>> {
+        let Some(view) = self.view else { return Ok(None) };
+        if let Some(schema) = schema {
+            return Ok(self.find_schema(schema)?.and_then(|namespace| find(view, namespace)));
+        }
+        let path = self.namespaces(view).filter(|namespace| *namespace != PG_CATALOG);
+        Ok(std::iter::once(PG_CATALOG).chain(path).find_map(|namespace| find(view, namespace)))
+    }
+
+    /// Fails with 3F000 if a name is qualified with a schema that does not exist.
+    fn require_schema(&self, schema: Option<&str>) -> SqlResult<()> {
+        match schema {
+            Some(schema) if self.find_schema(schema)?.is_none() => Err(no_schema(schema)),
+            _ => Ok(()),
+        }
+    }
+
+    /// Fails with 42501 if the name of an object is qualified with a schema that the role may not use.
+    fn check_schema_of(&self, name: &str) -> SqlResult<()> {
+        let parts = name_parts(split_signature(name).0).unwrap_or_default();
+        parts.iter().rev().nth(1).map_or(Ok(()), |schema| self.find_schema(schema).map(drop))
     }
 
     /// Returns the schemas to search. pg_catalog comes first unless the search path lists it.
@@ -164,11 +224,7 @@ impl<'a> NameResolver<'a> {
                 self.permanent_namespaces(view).find_map(|n| view.find_text_search_object(kind, n, name))
             }
             [schema, name] if schema == "pg_catalog" => view.find_text_search_object(kind, PG_CATALOG, name),
-            [schema, name] if schema == "pg_temp" => {
-                let own = self.path.iter().find(|schema| schema.starts_with(TEMP_SCHEMA_PREFIX))?;
-                view.find_text_search_object(kind, view.namespace(own)?, name)
-            }
-            [schema, name] => view.find_text_search_object(kind, view.namespace(schema)?, name),
+            [schema, name] => view.find_text_search_object(kind, self.qualifier(schema)?, name),
             _ => None,
         }
     }
@@ -252,8 +308,9 @@ impl<'a> NameResolver<'a> {
             return Ok(ty.oid);
         }
         let bare = name.name.name();
+        self.require_schema(name.name.schema())?;
         if let Some((extension, schema)) = Extension::providing_type_name(bare)
-            .zip(name.name.schema().and_then(|schema| view.namespace(schema)))
+            .zip(name.name.schema().and_then(|schema| self.qualifier(schema)))
             && let Some(ty) =
                 SqlType::from_name(bare).filter(|_| view.accepts_extension_qualifier(extension, schema))
         {
@@ -267,7 +324,7 @@ impl<'a> NameResolver<'a> {
                     || view.find_relation(n, bare).is_some_and(Relation::has_row_type)
             };
             let found_in = match name.name.schema() {
-                Some(schema) => view.namespace(schema),
+                Some(schema) => self.qualifier(schema),
                 None => self.namespaces(view).find(|n| *n == own || has_other(*n)),
             };
             if found_in == Some(own) {
@@ -287,32 +344,35 @@ impl<'a> NameResolver<'a> {
             };
             view.find_type(n, bare).map(|info| info.oid).or_else(row)
         };
-        let find = |bare: &str| match name.name.schema() {
-            Some(schema) => view.namespace(schema).and_then(|n| in_schema(n, bare)),
-            None => self.namespaces(view).find_map(|n| in_schema(n, bare)),
-        };
-        // An array type is named like its element type, with a leading underscore.
-        if let (None, Some(element)) = (find(bare), bare.strip_prefix('_').and_then(find)) {
-            return Ok(element + ARRAY_TYPE_OID_OFFSET);
+        let find = |bare: &str| self.find_in_schemas(name.name.schema(), |_, n| in_schema(n, bare));
+        if let Some(found) = find(bare)? {
+            return Ok(if name.array_bounds.is_empty() { found } else { found + ARRAY_TYPE_OID_OFFSET });
         }
-        let found = find(bare).ok_or_else(|| {
+        // An array type is named like its element type, with a leading underscore.
+        let element = bare.strip_prefix('_').map_or(Ok(None), find)?;
+        element.map(|element| element + ARRAY_TYPE_OID_OFFSET).ok_or_else(|| {
             SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("type \"{text}\" does not exist"))
-        })?;
-        Ok(if name.array_bounds.is_empty() { found } else { found + ARRAY_TYPE_OID_OFFSET })
+        })
+    }
+
+    /// Resolves the comma-separated type names of a signature.
+    fn types_named(&self, view: &'a CatalogSnapshot, list: &str) -> SqlResult<Vec<u32>> {
+        if list.trim().is_empty() {
+            return Ok(Vec::new());
+        }
+        let invalid = |_| SqlError::syntax(format!("invalid type name \"{list}\""));
+        let named = sextant_parser::parse_types(list).map_err(invalid)?;
+        named.iter().map(|ty| self.type_named(view, &ty.to_string())).collect()
     }
 
     /// Looks up a user-defined routine by name, or by name and argument types if `signed` is set.
     fn routine_named(&self, view: &'a CatalogSnapshot, text: &str, signed: bool) -> SqlResult<Option<u32>> {
-        let (name, args) = text.split_once('(').map_or((text, None), |(name, args)| (name, Some(args)));
-        let parts = split_qualified_name(name).unwrap_or_default();
-        let Some(bare) = parts.last() else { return Ok(None) };
-        let namespaces: Vec<u32> = match &parts[..] {
-            [schema, _] if schema == "pg_temp" => {
-                let own = self.path.iter().find(|schema| schema.starts_with(TEMP_SCHEMA_PREFIX));
-                own.and_then(|schema| view.namespace(schema)).into_iter().collect()
-            }
-            [schema, _] => view.namespace(schema).into_iter().collect(),
-            _ => self.permanent_namespaces(view).collect(),
+        let (name, args) = split_signature(text);
+        let parts = name_parts(name).unwrap_or_default();
+        let (namespaces, bare): (Vec<u32>, _) = match &parts[..] {
+            [] => return Ok(None),
+            [bare] => (self.permanent_namespaces(view).collect(), bare),
+            [.., schema, bare] => (self.qualifier(schema).into_iter().collect(), bare),
         };
         let of = |n: &u32| view.routines_named(bare).iter().filter(|r| r.namespace == *n).collect::<Vec<_>>();
         let found: Vec<_> = namespaces.iter().flat_map(of).collect();
@@ -320,26 +380,41 @@ impl<'a> NameResolver<'a> {
             return match found[..] {
                 [] => Ok(None),
                 [one] => Ok(Some(one.oid)),
-                _ => {
-                    let message = format!("more than one function named \"{text}\"");
-                    Err(SqlError::new(sqlstate::AMBIGUOUS_FUNCTION, message))
-                }
+                _ => Err(ambiguous_function(text)),
             };
         }
-        let args = args.and_then(|args| args.trim_end().strip_suffix(')')).unwrap_or_default();
-        let types = match args.trim() {
-            "" => Vec::new(),
-            args => {
-                let invalid = |_| SqlError::syntax(format!("invalid type name \"{args}\""));
-                let named = sextant_parser::parse_types(args).map_err(invalid)?;
-                named
-                    .iter()
-                    .map(ToString::to_string)
-                    .map(|ty| self.check_schema_of(view, &ty).and_then(|()| self.type_named(view, &ty)))
-                    .collect::<SqlResult<Vec<u32>>>()?
-            }
-        };
+        let types = self.types_named(view, args)?;
         Ok(found.into_iter().find(|routine| routine.input_oids() == types).map(|routine| routine.oid))
+    }
+
+    /// Like [`NameResolver::routine_named`], for a built-in function, which must exist.
+    fn builtin_function_named(&self, view: &'a CatalogSnapshot, text: &str, signed: bool) -> SqlResult<u32> {
+        let (name, args) = split_signature(text);
+        let parts = name_parts(name)?;
+        let is_its_schema = |schema: &str, bare: &str| {
+            let of_extension = Extension::providing_all_overloads_of(bare).zip(self.qualifier(schema));
+            schema == "pg_catalog"
+                || of_extension.is_some_and(|(extension, n)| view.accepts_extension_qualifier(extension, n))
+        };
+        let bare = match &parts[..] {
+            [bare] => bare,
+            [.., schema, bare] if is_its_schema(schema, bare) => bare,
+            _ => return Err(no_function(text)),
+        };
+        let builtins = view.query_layer()?;
+        let mut found = builtins.functions_named(bare);
+        if signed {
+            let types = self.types_named(view, args)?;
+            let types: Vec<&str> = types.iter().map(|oid| SqlType::from_oid_unchecked(*oid).name()).collect();
+            let wanted = format!("{bare}({})", types.join(","));
+            found.retain(|oid| builtins.function_signature(*oid).is_some_and(|own| own == wanted));
+            found.truncate(1);
+        }
+        match found[..] {
+            [] => Err(no_function(text)),
+            [one] => Ok(one),
+            _ => Err(ambiguous_function(text)),
+        }
     }
 
     /// Formats an operator as its symbol, followed by the operand types if `signed` is set (`regoperator`). The schema is added if
@@ -385,7 +460,9 @@ impl<'a> NameResolver<'a> {
             None => (None, name),
         };
         let namespaces: Vec<u32> = match schema {
-            Some(schema) => view.namespace(schema).into_iter().collect(),
+            Some(schema) => {
+                name_parts(schema)?.last().and_then(|own| self.qualifier(own)).into_iter().collect()
+            }
             None => self.permanent_namespaces(view).collect(),
         };
         let mut wanted = Vec::new();
@@ -419,28 +496,32 @@ impl<'a> NameResolver<'a> {
     }
 
     fn relation_named(&self, view: &'a CatalogSnapshot, text: &str) -> SqlResult<u32> {
-        let mut parts = split_qualified_name(text).unwrap_or_default();
-        // Ignore the database part of a three-part name.
-        if parts.len() == 3 {
-            parts.remove(0);
-        }
-        let builtin = match &parts[..] {
-            [name] => view.query_layer()?.relation_oid(None, name),
-            [schema, name] => view.query_layer()?.relation_oid(Some(schema), name),
-            _ => None,
+        let parts = name_parts(text)?;
+        let (schema, name) = match &parts[..] {
+            [name] => (None, name),
+            // The database part of a three-part name is ignored.
+            [schema, name] | [_, schema, name] => (Some(schema.as_str()), name),
+            _ => return Err(invalid_name()),
         };
-        if let Some(oid) = builtin {
+        if let Some(oid) = view.query_layer()?.relation_oid(schema, name) {
             return Ok(oid);
         }
-        let found = match &parts[..] {
-            [name] => self.namespaces(view).find_map(|n| view.find_relation(n, name)),
-            [schema, name] => view.namespace(schema).and_then(|n| view.find_relation(n, name)),
-            _ => return Err(SqlError::new(sqlstate::INVALID_NAME, "invalid name syntax")),
-        };
-        found.map(Relation::oid).ok_or_else(|| {
-            SqlError::new(sqlstate::UNDEFINED_TABLE, format!("relation \"{text}\" does not exist"))
+        if let Some(relation) = self.find_relation(schema, name)? {
+            return Ok(relation.oid());
+        }
+        // A composite type also counts as a relation, which holds its fields.
+        let composite = self.find_type(schema, name)?.filter(|info| is_composite(info));
+        composite.map(|info| info.oid).ok_or_else(|| {
+            SqlError::new(
+                sqlstate::UNDEFINED_TABLE,
+                format!("relation \"{}\" does not exist", parts.join(".")),
+            )
         })
     }
+}
+
+fn is_composite(info: &TypeInfo) -> bool {
+    matches!(info.kind, TypeKind::Composite(_))
 }
 
 /// Returns the fields of a table's row type.
@@ -569,6 +650,9 @@ impl TypeCatalog for NameResolver<'_> {
                 if let Some(name) = view.builtin_relation_name(oid) {
                     return Some(name.to_owned());
                 }
+                if view.type_info(oid).is_some_and(|info| is_composite(info)) {
+                    return self.type_name(view, SqlType::from_oid_unchecked(oid));
+                }
                 let relation = view.relation(oid)?;
                 Some(self.shown(view, relation.name(), |n, name| view.find_relation(n, name).is_some()))
             }
@@ -599,26 +683,22 @@ impl TypeCatalog for NameResolver<'_> {
 
     fn object_named(&self, ty: SqlType, name: &str) -> SqlResult<u32> {
         let Some(view) = self.view else { return sextant_values::NoCatalog.object_named(ty, name) };
-        self.check_schema_of(view, name)?;
+        self.check_schema_of(name)?;
         match ty.oid {
             oids::REGCLASS => self.relation_named(view, name),
             oids::REGNAMESPACE => {
-                let bare = split_qualified_name(name).unwrap_or_default();
-                let found = bare.first().and_then(|schema| view.namespace(schema));
-                found.ok_or_else(|| {
-                    SqlError::new(sqlstate::INVALID_SCHEMA, format!("schema \"{name}\" does not exist"))
-                })
+                let bare = unqualified_name(name)?;
+                view.namespace(&bare).ok_or_else(|| no_schema(&bare))
             }
             oids::REGROLE => {
-                let bare = split_qualified_name(name).unwrap_or_default();
-                let found = bare.first().and_then(|role| view.role_named(role));
-                found.map(|role| role.oid).ok_or_else(|| {
-                    SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("role \"{name}\" does not exist"))
+                let bare = unqualified_name(name)?;
+                view.role_named(&bare).map(|role| role.oid).ok_or_else(|| {
+                    SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("role \"{bare}\" does not exist"))
                 })
             }
             oids::REGTYPE => self.type_named(view, name),
             oids::REGCONFIG | oids::REGDICTIONARY => {
-                let parts = split_qualified_name(name).unwrap_or_default();
+                let parts = name_parts(name).unwrap_or_default();
                 let is_dictionary = ty.oid == oids::REGDICTIONARY;
                 let kind =
                     if is_dictionary { TextSearchKind::Dictionary } else { TextSearchKind::Configuration };
@@ -630,47 +710,21 @@ impl TypeCatalog for NameResolver<'_> {
             }
             oids::REGOPER | oids::REGOPERATOR => self.operator_named(view, name, ty.oid == oids::REGOPERATOR),
             oids::REGPROC | oids::REGPROCEDURE => {
-                if let Some(found) = self.routine_named(view, name, ty.oid == oids::REGPROCEDURE)? {
-                    return Ok(found);
-                }
-                let bare = name.split('(').next().unwrap_or(name).trim();
-                let bare = match bare.rsplit_once('.') {
-                    Some(("pg_catalog", own)) => own,
-                    Some((schema, own))
-                        if Extension::providing_all_overloads_of(own)
-                            .zip(view.namespace(schema.trim_matches('"')))
-                            .is_some_and(|(extension, schema)| {
-                                view.accepts_extension_qualifier(extension, schema)
-                            }) =>
-                    {
-                        own
-                    }
-                    _ => bare,
-                };
-                let builtins = view.query_layer()?;
-                match (&builtins.functions_named(bare)[..], ty.oid) {
-                    ([], _) => Err(no_function(name)),
-                    ([one], oids::REGPROC) => Ok(*one),
-                    (_, oids::REGPROC) => Err(SqlError::new(
-                        sqlstate::AMBIGUOUS_FUNCTION,
-                        format!("more than one function named \"{name}\""),
-                    )),
-                    (several, _) => {
-                        let types = name.find('(').map_or("", |at| &name[at..]);
-                        let wanted: String =
-                            bare.chars().chain(types.chars()).filter(|c| !c.is_whitespace()).collect();
-                        let is_wanted = |oid: &u32| {
-                            builtins
-                                .function_signature(*oid)
-                                .is_some_and(|own| own.replace(' ', "") == wanted)
-                        };
-                        several.iter().copied().find(is_wanted).ok_or_else(|| no_function(name))
-                    }
-                }
+                let signed = ty.oid == oids::REGPROCEDURE;
+                let found = self.routine_named(view, name, signed)?;
+                found.map_or_else(|| self.builtin_function_named(view, name, signed), Ok)
             }
             _ => sextant_values::NoCatalog.object_named(ty, name),
         }
     }
+}
+
+fn no_schema(name: &str) -> SqlError {
+    SqlError::new(sqlstate::INVALID_SCHEMA, format!("schema \"{name}\" does not exist"))
+}
+
+fn ambiguous_function(name: &str) -> SqlError {
+    SqlError::new(sqlstate::AMBIGUOUS_FUNCTION, format!("more than one function named \"{name}\""))
 }
 
 fn no_function(name: &str) -> SqlError {

@@ -317,11 +317,11 @@ impl Binder<'_> {
                     [schema, name] => self.find_relation_in_schema(Some(schema), name)?,
                     _ => None,
                 };
-                let path = &self.ctx.session().search_path;
                 match found {
                     Some(found) => found.oid(),
-                    None => NameResolver::new(Some(&self.catalog_snapshot), path)
-                        .for_role(self.ctx.role())
+                    None => self
+                        .ctx
+                        .names_in(Some(&self.catalog_snapshot))
                         .object_named(SqlType::REGCLASS, text)?,
                 }
             }

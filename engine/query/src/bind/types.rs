@@ -4,8 +4,7 @@ use std::sync::Arc;
 
 use sextant_catalog::stored_expr::{OidResolvers, type_oid_in_name};
 use sextant_catalog::{
-    CatalogSnapshot, ColumnInfo, Extension, FIRST_USER_OID, NameResolver, PG_CATALOG, TypeInfo, identifiers,
-    stored_expr,
+    CatalogSnapshot, ColumnInfo, Extension, FIRST_USER_OID, NameResolver, TypeInfo, identifiers, stored_expr,
 };
 use sextant_expr::Expr;
 use sextant_parser::ast::{Expr as Tree, ObjectName, Statement, TypeName};
@@ -32,14 +31,7 @@ pub fn find_type(
     schema: Option<&str>,
     name: &str,
 ) -> SqlResult<Option<Arc<TypeInfo>>> {
-    if let Some(schema) = schema {
-        let namespace = ctx.schema_oid_by_name(view, schema)?.ok_or_else(|| {
-            SqlError::new(sqlstate::INVALID_SCHEMA, format!("schema \"{schema}\" does not exist"))
-        })?;
-        return Ok(view.find_type(namespace, name).cloned());
-    }
-    let mut path = std::iter::once(PG_CATALOG).chain(ctx.effective_search_path(view));
-    Ok(path.find_map(|namespace| view.find_type(namespace, name)).cloned())
+    Ok(ctx.names_in(Some(view)).find_type(schema, name)?.cloned())
 }
 
 pub fn undefined_type(schema: Option<&str>, name: &str) -> SqlError {

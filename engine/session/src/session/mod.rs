@@ -297,12 +297,19 @@ impl SessionContext {
     /// Returns a resolver for catalog object names that uses the session's search path.
     #[must_use]
     pub fn name_resolver(&self) -> NameResolver<'_> {
-        NameResolver::new(self.catalog_snapshot.as_deref(), &self.session.search_path).for_role(self.role())
+        self.names_in(self.catalog_snapshot.as_deref())
+    }
+
+    /// Returns a resolver for the names that this session uses in a catalog snapshot.
+    pub fn names_in<'a>(&'a self, view: Option<&'a CatalogSnapshot>) -> NameResolver<'a> {
+        NameResolver::new(view, &self.session.search_path)
+            .for_role(self.role())
+            .with_temporary_schema(self.temporary_schema())
     }
 
     /// Validates a value of `default_text_search_config`, and adds the schema so that it does not depend on the search path.
     pub fn qualified_search_configuration(&self, view: &CatalogSnapshot, name: &str) -> SqlResult<String> {
-        let names = NameResolver::new(Some(view), &self.session.search_path).for_role(self.role());
+        let names = self.names_in(Some(view));
         let kind = sextant_catalog::TextSearchKind::Configuration;
         let oid = names.object_named(SqlType::REGCONFIG, name).ok();
         let found =

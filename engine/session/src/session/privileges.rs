@@ -56,13 +56,7 @@ impl SessionContext {
 
     /// Looks up a schema by name. Fails with 42501 if the current role lacks USAGE on it.
     pub fn schema_oid_by_name(&self, view: &CatalogSnapshot, name: &str) -> SqlResult<Option<u32>> {
-        let Some(schema) = view.namespace(self.resolve_schema_alias(name)) else { return Ok(None) };
-        if view.is_superuser(self.role())
-            || self.schema_privileges(view, schema).contains(PrivilegeSet::USAGE)
-        {
-            return Ok(Some(schema));
-        }
-        Err(view.permission_denied(ObjectAddress::Schema(schema)))
+        self.names_in(Some(view)).find_schema(name)
     }
 
     /// Returns the schemas in the search path that exist and on which the current role has USAGE, except `pg_catalog`.
