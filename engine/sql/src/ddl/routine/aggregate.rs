@@ -135,7 +135,7 @@ impl Ddl<'_> {
         let said = AggregateOptions(create);
         said.check()?;
         let parameters = self.aggregate_inputs(create, &said)?;
-        let inputs: Vec<SqlType> = parameters.iter().map(|parameter| parameter.of.ty).collect();
+        let inputs: Vec<DeclaredType> = parameters.iter().map(|parameter| parameter.of).collect();
         let is_variadic = parameters.iter().any(|parameter| parameter.way == ParameterMode::Variadic);
         let direct = match &create.parameters {
             AggregateParameters::List(direct, Some(_)) => Some((direct.len(), said.flag("hypothetical"))),
@@ -163,8 +163,7 @@ impl Ddl<'_> {
         let state = plain.state;
         let combine = match said.name("combinefunc") {
             Some(function) => {
-                let found =
-                    self.resolve_support_function(&function, &[representative_type(state.ty); 2], false)?;
+                let found = self.resolve_support_function(&function, &[state; 2], false)?;
                 self.check_returns_state_type("combine", &function, &found, state)?;
                 Some(found.text)
             }
@@ -240,15 +239,18 @@ impl Ddl<'_> {
         &mut self,
         said: &AggregateOptions<'_>,
         kind: &str,
-        (inputs, direct): (&[SqlType], usize),
+        (declared, direct): (&[DeclaredType], usize),
         is_variadic: bool,
     ) -> SqlResult<(AggregateFunctions, DeclaredType)> {
+        let inputs: Vec<SqlType> = declared.iter().map(|of| of.ty).collect();
         let option = |name: &str| format!("{kind}{name}");
         let state = match said.type_name(&option("stype")) {
             Some(ty) => self.routine_type(&ty)?,
             None => return Err(invalid("aggregate stype must be specified")),
         };
-        if state.ty.category() == TypeCategory::Pseudo && !is_polymorphic(state.ty) {
+        if state.ty.category() == TypeCategory::Pseudo && !is_polymorphic(state.ty)
+            || state.ty.is_for_type_functions()
+        {
             let shown = self.declared_type_name(state)?;
             return Err(invalid(format!("aggregate transition data type cannot be {shown}")));
         }
@@ -259,10 +261,8 @@ impl Ddl<'_> {
         if let Some(text) = initial.as_ref().filter(|_| !is_polymorphic(state.ty)) {
             self.binder()?.parse_aggregate_state(text, state.ty)?;
         }
-        let with_state = |types: &[SqlType]| -> Vec<SqlType> {
-            [state.ty].iter().chain(types).map(|ty| representative_type(*ty)).collect()
-        };
-        let all = with_state(&inputs[direct..]);
+        let with_state = |types: &[DeclaredType]| -> Vec<DeclaredType> { [&[state], types].concat() };
+        let all = with_state(&declared[direct..]);
         let needed = |function: Option<ObjectName>| {
             function.ok_or_else(|| invalid(format!("aggregate {kind}sfunc must be specified")))
         };
@@ -292,7 +292,7 @@ impl Ddl<'_> {
         let sees_types = said.flag(&option("finalfunc_extra"));
         let (finish, result) = match said.name(&option("finalfunc")) {
             Some(function) => {
-                let given = with_state(if sees_types { inputs } else { &inputs[..direct] });
+                let given = with_state(if sees_types { declared } else { &declared[..direct] });
                 let finish = self.resolve_support_function(&function, &given, is_variadic && sees_types)?;
                 if finish.strict && sees_types {
                     return Err(invalid("final function with extra arguments must not be declared STRICT"));

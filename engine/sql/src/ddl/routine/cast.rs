@@ -59,14 +59,14 @@ impl Ddl<'_> {
         let (mut call, mut volatility) = (None, Volatility::Immutable);
         if let Some(signature) = &create.function {
             let first = signature.input_types().and_then(|types| types.first().copied().cloned());
-            if let Some(first) = first
-                && !is_binary_coercible(from.ty, self.routine_type(&first)?.ty)
-            {
+            let first = first.map(|first| self.routine_type(&first)).transpose()?.unwrap_or(from);
+            if !is_binary_coercible(from.ty, first.ty) {
                 let message =
                     "argument of cast function must match or be binary-coercible from source data type";
                 return Err(invalid(message.to_owned()));
             }
-            let found = self.resolve_support_function(&signature.name, &[from.ty], false)?;
+            let argument = if first.ty.oid == from.ty.oid { first } else { from };
+            let found = self.resolve_support_function(&signature.name, &[argument], false)?;
             if found.resolved_result.oid != to.ty.oid {
                 let message =
                     "return data type of cast function must match or be binary-coercible to target data type";

@@ -3,7 +3,9 @@
 //! A function is looked up with the argument types of the definition. Polymorphic types such as `anyelement` are replaced with
 //! representative concrete types for the lookup.
 
-use sextant_catalog::{DeclaredType, stored_expr};
+use std::sync::Arc;
+
+use sextant_catalog::{DeclaredType, RoutineInfo, stored_expr};
 use sextant_expr::Expr;
 use sextant_parser::ast::{
     Argument, Expr as Tree, ExprKind, FunctionCall, ObjectName, OptionValue, SourcePosition, TypeName,
@@ -86,19 +88,32 @@ fn call_of(name: ObjectName, args: usize, variadic: bool) -> Tree {
 }
 
 impl Ddl<'_> {
+    /// Returns a name that denotes only the function `name` with exactly these parameter types, if there is one, and
+    /// otherwise `name`. Overloads for domains over one base type differ in nothing else.
+    fn exact_function_name(&mut self, name: &ObjectName, types: &[DeclaredType]) -> SqlResult<ObjectName> {
+        let view = self.view();
+        self.ctx.schema_oid_by_name(&view, name.schema().unwrap_or("pg_catalog"))?;
+        let wanted: Vec<u32> = types.iter().map(|of| of.oid).collect();
+        let routines = self.binder()?.routines_by_name(name);
+        let has_domain =
+            |routine: &Arc<RoutineInfo>| routine.inputs().any(|input| input.of.domain(&view).is_some());
+        let is_needed = routines.len() > 1 && routines.iter().any(has_domain);
+        let exact = routines.iter().find(|routine| is_needed && routine.input_oids() == wanted);
+        let parts =
+            exact.map_or_else(|| name.parts.clone(), |exact| stored_expr::stored_routine_name(exact.oid));
+        Ok(ObjectName { parts, at: name.at })
+    }
+
     /// Resolves a function for these argument types. Fails with 42883 if there is none.
     pub(crate) fn resolve_support_function(
         &mut self,
         name: &ObjectName,
-        types: &[SqlType],
+        declared: &[DeclaredType],
         variadic: bool,
     ) -> SqlResult<SupportFunction> {
-        self.ctx.schema_oid_by_name(
-            &self.db.catalog.view(Some(self.txn)),
-            name.schema().unwrap_or("pg_catalog"),
-        )?;
-        let call = call_of(name.clone(), types.len(), variadic);
-        let (step, given) = self.binder()?.bind_aggregate_support_call(&call, types)?;
+        let types: Vec<SqlType> = declared.iter().map(|of| representative_type(of.ty)).collect();
+        let call = call_of(self.exact_function_name(name, declared)?, types.len(), variadic);
+        let (step, given) = self.binder()?.bind_aggregate_support_call(&call, &types)?;
         let plain = |ty: SqlType| DeclaredType { ty, oid: ty.oid };
         let systems = || vec!["pg_catalog".to_owned(), name.name().to_owned()];
         // Store the call so that neither a rename nor a new overload changes which function it refers to.

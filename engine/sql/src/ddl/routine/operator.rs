@@ -14,9 +14,9 @@ use sextant_parser::ast::{
 };
 use sextant_session::Notice;
 use sextant_session::parse::boolean_option;
-use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
+use sextant_values::{SqlError, SqlResult, oids, sqlstate};
 
-use super::definition::{name_of, representative_type, type_of};
+use super::definition::{name_of, type_of};
 use super::invalid;
 use crate::ddl::Ddl;
 use crate::ddl::drop::DropTarget;
@@ -85,7 +85,7 @@ impl Ddl<'_> {
             let of = self.routine_type(&ty)?;
             parameters.push(Parameter { name: None, way: ParameterMode::In, of, default: None });
         }
-        let types: Vec<SqlType> = parameters.iter().map(|side| representative_type(side.of.ty)).collect();
+        let types: Vec<_> = parameters.iter().map(|side| side.of).collect();
         let found = self.resolve_support_function(&function, &types, false)?;
         let of = OperatorInfo {
             call: found.text,
