@@ -51,6 +51,38 @@ pub fn split_qualified_name(text: &str) -> Option<Vec<String>> {
     }
 }
 
+pub(crate) fn invalid_name() -> SqlError {
+    SqlError::new(sqlstate::INVALID_NAME, "invalid name syntax")
+}
+
+/// Splits a name that was given as text, and truncates its parts as the parser does with those in SQL.
+pub(crate) fn name_parts(text: &str) -> SqlResult<Vec<String>> {
+    let mut parts = split_qualified_name(text).ok_or_else(invalid_name)?;
+    for part in &mut parts {
+        part.truncate(part.floor_char_boundary(NAME_BYTES_MAX));
+    }
+    Ok(parts)
+}
+
+/// Like [`name_parts`], for an object that is in no schema.
+pub(crate) fn unqualified_name(text: &str) -> SqlResult<String> {
+    let [name] = <[String; 1]>::try_from(name_parts(text)?).map_err(|_| invalid_name())?;
+    Ok(name)
+}
+
+/// Splits a signature such as `f(int, text)` into the name and the list of types, which is empty without parentheses.
+pub(crate) fn split_signature(text: &str) -> (&str, &str) {
+    let mut is_quoted = false;
+    let open = text.bytes().position(|byte| {
+        is_quoted ^= byte == b'"';
+        byte == b'(' && !is_quoted
+    });
+    match open {
+        Some(at) => (&text[..at], text[at + 1..].trim_end().strip_suffix(')').unwrap_or_default()),
+        None => (text, ""),
+    }
+}
+
 /// Splits a setting value such as `a, "B, c"` into identifiers, folding unquoted ones to lower case.
 pub fn split_identifier_list(value: &str) -> Vec<String> {
     let (mut names, mut name, mut quoted) = (Vec::new(), String::new(), false);
@@ -166,11 +198,15 @@ pub fn with_modifiers(ty: SqlType, modifiers: &[Expr]) -> SqlResult<SqlType> {
     if modifiers.is_empty() {
         return Ok(ty);
     }
-    let numbers = modifiers.iter().map(modifier).collect::<SqlResult<Vec<i64>>>()?;
-    if let Some(typmod) = ty.descriptor().and_then(|descriptor| (descriptor.parse_modifier)(ty, &numbers)) {
+    with_numeric_modifiers(ty, &modifiers.iter().map(modifier).collect::<SqlResult<Vec<i64>>>()?)
+}
+
+/// Like [`with_modifiers`], for at least one number.
+pub fn with_numeric_modifiers(ty: SqlType, numbers: &[i64]) -> SqlResult<SqlType> {
+    if let Some(typmod) = ty.descriptor().and_then(|descriptor| (descriptor.parse_modifier)(ty, numbers)) {
         return Ok(SqlType { typmod: typmod?, ..ty });
     }
-    match (ty.oid, &numbers[..]) {
+    match (ty.oid, numbers) {
         (oids::VARCHAR | oids::BPCHAR, [length]) => with_length(ty, *length),
         (oids::NUMERIC, [precision]) => with_precision(*precision, 0),
         (oids::NUMERIC, [precision, scale]) => with_precision(*precision, *scale),

@@ -1,6 +1,8 @@
-//! The OIDs of the built-in functions. They are assigned in name order, so they may differ between versions.
-//! The functions of extensions have the fixed OIDs of `extension_functions.txt`, under which their privileges
-//! are stored.
+//! The OIDs of the built-in functions. Tables and definitions can hold them as `regproc`, so a released OID never changes.
+//!
+//! `builtin_functions.txt` has the released OIDs. A function that it lacks is numbered after them, and is added to it before
+//! a release. The functions of extensions have the OIDs of their definitions or of `extension_functions.txt`, under which
+//! their privileges are stored.
 
 use std::collections::HashMap;
 
@@ -9,21 +11,13 @@ use sextant_expr::aggregates;
 use sextant_expr::aggregates::WindowFunction;
 use sextant_resources::Lazy;
 use sextant_values::functions::Volatility;
-use sextant_values::{SqlType, TypeCategory, extensions, oids};
+use sextant_values::{SqlType, extensions};
+
+use crate::type_functions;
+pub use crate::type_functions::Direction;
 
 /// The first OID of a built-in function.
 pub const FIRST_OID: u32 = 10_000;
-
-/// The functions that are numbered after all others, in this order, so that they do not move the OIDs of release 0.3.0.
-const APPENDED: &[&str] = &[
-    "pg_isolation_test_session_is_blocked",
-    "satisfies_hash_partition",
-    "pg_stat_get_vacuum_count",
-    "pg_stat_get_autovacuum_count",
-    "pg_stat_get_analyze_count",
-    "pg_stat_get_autoanalyze_count",
-    "pg_safe_snapshot_blocking_pids",
-];
 
 /// The name prefixes of the selectivity estimators, such as `eqsel` and `eqjoinsel`. Operators can name them, but nothing calls them.
 const ESTIMATORS: &str = "area arraycont cont eq iclike icnlike icregexeq icregexne like matching neq network nlike \
@@ -46,15 +40,6 @@ pub struct BuiltinProc {
     pub is_strict: bool,
     pub gives_rows: bool,
     pub volatility: Volatility,
-}
-
-/// The role of a type's I/O function: text or binary, input or output.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub enum Direction {
-    In,
-    Out,
-    Receive,
-    Send,
 }
 
 const DIRECTIONS: [Direction; 4] = [Direction::In, Direction::Out, Direction::Receive, Direction::Send];
@@ -83,14 +68,20 @@ static KNOWN: Lazy<Vec<BuiltinProc>> = Lazy::new(|| {
             gives_rows: true,
             volatility: rows.function.volatility,
         });
-    let kinds = SqlType::all().map(|(ty, _)| (ty, "b"));
-    let kinds = kinds.chain([(SqlType::ANYENUM, "e"), (SqlType::ANY, "d"), (SqlType::RECORD, "c")]);
-    let mut io: Vec<String> =
-        kinds.flat_map(|(ty, kind)| DIRECTIONS.map(|direction| io_name(ty, kind, direction))).collect();
-    io.sort_unstable();
-    io.dedup();
+    let of_types = type_functions::all().filter(|function| function.callable().is_none());
+    let uncallable = of_types.map(|function| BuiltinProc {
+        oid: 0,
+        name: function.name.to_owned(),
+        prokind: "f",
+        args: function.args.clone(),
+        result: function.result,
+        is_strict: true,
+        gives_rows: false,
+        volatility: function.volatility,
+    });
+    let io = [SqlType::HSTORE, SqlType::CITEXT].map(|ty| DIRECTIONS.map(|direction| io_name(ty, direction)));
     let estimators = [false, true].into_iter().flat_map(selectivity_estimators);
-    let internal = io.into_iter().chain(estimators).map(|name| BuiltinProc {
+    let internal = io.into_iter().flatten().chain(estimators).map(|name| BuiltinProc {
         oid: 0,
         name,
         prokind: "f",
@@ -104,7 +95,7 @@ static KNOWN: Lazy<Vec<BuiltinProc>> = Lazy::new(|| {
         extensions::types().flat_map(|(_, ty)| DIRECTIONS.map(|direction| (ty.sql_type(), direction)));
     let internal = internal.chain(of_types.map(|(ty, direction)| BuiltinProc {
         oid: 0,
-        name: io_name(ty, "b", direction),
+        name: io_name(ty, direction),
         prokind: "f",
         args: vec![ty],
         result: SqlType::ANY,
@@ -139,18 +130,17 @@ static KNOWN: Lazy<Vec<BuiltinProc>> = Lazy::new(|| {
         volatility: Volatility::Immutable,
     });
     let mut all: Vec<BuiltinProc> =
-        called.chain(rows).chain(internal).chain(of_operators).chain(over_many).collect();
-    let order = |procedure: &BuiltinProc| {
-        let appended = APPENDED.iter().position(|name| *name == procedure.name);
-        (appended, procedure.name.clone(), procedure.args.iter().map(|ty| ty.oid).collect::<Vec<_>>())
-    };
-    all.sort_by_cached_key(order);
-    let lines = include_str!("extension_functions.txt").lines().filter_map(|line| line.split_once(' '));
-    let fixed: HashMap<&str, u32> =
+        called.chain(rows).chain(uncallable).chain(internal).chain(of_operators).chain(over_many).collect();
+    all.sort_by_cached_key(BuiltinProc::signature);
+    let lists = [include_str!("builtin_functions.txt"), include_str!("extension_functions.txt")];
+    let lines = lists.into_iter().flat_map(str::lines).filter_map(|line| line.split_once(' '));
+    let mut fixed: HashMap<&str, u32> =
         lines.filter_map(|(oid, signature)| Some((signature, oid.parse().ok()?))).collect();
-    for (procedure, oid) in all.iter_mut().zip(FIRST_OID..) {
+    let mut unreleased = fixed.values().fold(FIRST_OID, |next, oid| next.max(oid + 1))..;
+    for procedure in &mut all {
         let defined = extensions::member(&procedure.name, &procedure.args).map(|member| member.oid);
-        procedure.oid = defined.or_else(|| fixed.get(procedure.signature().as_str()).copied()).unwrap_or(oid);
+        let known = defined.or_else(|| fixed.remove(procedure.signature().as_str()));
+        procedure.oid = known.or_else(|| unreleased.next()).unwrap_or_default();
         debug_assert!(
             procedure.supports_grants()
                 || procedure.extension().is_none_or(|extension| extension.definition().is_some())
@@ -228,56 +218,27 @@ impl BuiltinProc {
     }
 }
 
-/// Returns the OID of a type's input, output, receive or send function.
+/// Returns the OID of one of a type's functions, or 0 if it has none. `kind` is the type's `typtype`.
 pub fn io_function_oid(ty: SqlType, kind: &str, direction: Direction) -> u32 {
-    named(&io_name(ty, kind, direction)).first().map_or(0, |procedure| procedure.oid)
+    let is_of_extension = !ty.is_array() && Extension::providing_type(ty.oid).is_some();
+    let found = match type_functions::name(ty, kind, direction) {
+        Some(name) => named(name),
+        None if is_of_extension => named(&io_name(ty, direction)),
+        None => return 0,
+    };
+    found.first().map_or(0, |procedure| procedure.oid)
 }
 
-/// Returns PostgreSQL's name for a type's I/O function. Most older types have no underscore, as in `int4in`.
-fn io_name(ty: SqlType, kind: &str, direction: Direction) -> String {
+/// Returns the name of a function of an extension's type.
+fn io_name(ty: SqlType, direction: Direction) -> String {
     let word = match direction {
         Direction::In => "in",
         Direction::Out => "out",
         Direction::Receive => "recv",
         Direction::Send => "send",
+        Direction::ModifierIn => "typmod_in",
+        Direction::ModifierOut => "typmod_out",
     };
-    let stem = match (kind, ty.category()) {
-        (_, TypeCategory::Array) if !matches!(ty.oid, oids::INT2VECTOR) => "array",
-        ("e", _) => "enum",
-        ("d", _) => "domain",
-        ("c", _) => "record",
-        (_, TypeCategory::Range) => "range",
-        _ => ty.catalog_name(),
-    };
-    const APART: &[&str] = &[
-        "array",
-        "enum",
-        "domain",
-        "record",
-        "range",
-        "json",
-        "jsonb",
-        "jsonpath",
-        "date",
-        "time",
-        "timetz",
-        "timestamp",
-        "timestamptz",
-        "interval",
-        "numeric",
-        "uuid",
-        "inet",
-        "cidr",
-        "macaddr",
-        "macaddr8",
-        "bit",
-        "varbit",
-        "void",
-        "any",
-        "money",
-    ];
-    let stem = if stem == "money" { "cash" } else { stem };
-    let between =
-        if APART.contains(&stem) || stem == "cash" || extensions::defining(ty).is_some() { "_" } else { "" };
-    format!("{stem}{between}{word}")
+    let between = if extensions::defining(ty).is_some() { "_" } else { "" };
+    format!("{}{between}{word}", ty.catalog_name())
 }

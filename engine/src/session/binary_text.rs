@@ -50,7 +50,7 @@ impl Converter<'_> {
             }
             oids::TSVECTOR => self.lexemes()?,
             oids::TSQUERY => self.query()?,
-            oids::JSON | oids::REFCURSOR | oids::XML | oids::ACLITEM | oids::UNKNOWN => {
+            oids::JSON | oids::REFCURSOR | oids::XML | oids::ACLITEM | oids::CSTRING | oids::UNKNOWN => {
                 self.text(self.rest.len())?
             }
             _ if ty.is_string() || ty.is_enum() => self.text(self.rest.len())?,

@@ -59,7 +59,9 @@ struct TypeDescription {
 
 fn types(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let mut rows = Vec::new();
-    let has_io = ["typinput", "typoutput", "typreceive", "typsend"].iter().any(|column| seen.reads(column));
+    let has_io = ["typinput", "typoutput", "typreceive", "typsend", "typmodin", "typmodout"]
+        .iter()
+        .any(|column| seen.reads(column));
     let mut show = |shown: &TypeDescription, more: &[(&'static str, Datum)]| {
         let mut set = described(shown, has_io);
         set.extend(more.iter().cloned());
@@ -172,6 +174,8 @@ fn described(shown: &TypeDescription, has_io: bool) -> Vec<(&'static str, Datum)
         ("typoutput", io(Direction::Out)),
         ("typreceive", io(Direction::Receive)),
         ("typsend", io(Direction::Send)),
+        ("typmodin", io(Direction::ModifierIn)),
+        ("typmodout", io(Direction::ModifierOut)),
         ("typalign", char(align)),
         ("typstorage", char(if shown.kind == "c" { "x" } else { rows::toast_strategy(ty) })),
         ("typtypmod", Datum::Int4(-1)),

@@ -206,7 +206,9 @@ pub fn decode_binary(bytes: &[u8], ty: SqlType, f: &FormatContext<'_>) -> SqlRes
         oids::FLOAT4 => Datum::Float4(f32::from_be_bytes(fixed(bytes, ty)?)),
         oids::FLOAT8 => Datum::Float8(f64::from_be_bytes(fixed(bytes, ty)?)),
         oids::HSTORE => hstore::decode(bytes).map(Datum::text).ok_or_else(|| invalid_binary(ty))?,
-        oids::TEXT | oids::CITEXT | oids::REFCURSOR | oids::UNKNOWN => Datum::text(utf8(bytes)?),
+        oids::TEXT | oids::CITEXT | oids::REFCURSOR | oids::CSTRING | oids::UNKNOWN => {
+            Datum::text(utf8(bytes)?)
+        }
         oids::VARCHAR | oids::BPCHAR => coerce_length(Datum::text(utf8(bytes)?), ty, false)?,
         oids::JSON | oids::NAME | oids::XML | oids::ACLITEM | oids::PG_NODE_TREE => {
             decode_text(utf8(bytes)?, ty, f)?

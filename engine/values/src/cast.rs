@@ -117,6 +117,7 @@ pub fn context(from: SqlType, to: SqlType) -> Option<Context> {
         return context(from, to);
     }
     match (from.category(), to.category()) {
+        (TypeCategory::String, _) if t == oids::CSTRING => Some(C::Explicit),
         (_, TypeCategory::Pseudo) => None,
         (TypeCategory::Composite, TypeCategory::Composite) => None,
         (TypeCategory::String, TypeCategory::String) => {
@@ -166,6 +167,7 @@ pub fn cast(
             let stacked = Array::from_subarrays(to.element().unwrap_or(to), &array.items)?;
             return elements(&stacked, array.element, to, explicit, f);
         }
+        (Datum::Array(array), oids::OIDVECTOR) if explicit => return to_oidvector(array, from, f),
         (Datum::Array(array), _) if !to.is_string() => return elements(array, from, to, explicit, f),
         (Datum::Int2(_) | Datum::Int4(_) | Datum::Int8(_) | Datum::Oid(_), _) if !to.is_string() => {
             let n = value.as_i64().unwrap_or_default();
@@ -231,6 +233,16 @@ fn elements(
     };
     let items = array.items.iter().map(convert).collect::<SqlResult<_>>()?;
     Ok(Datum::array(Array { element: to.without_modifier(), dims: array.dims.clone(), items }))
+}
+
+/// Casts an array to `oidvector`. The result starts at subscript 0 like every other, so that equal lists are equal values.
+fn to_oidvector(array: &Array, from: SqlType, f: &FormatContext<'_>) -> SqlResult<Datum> {
+    if array.dims.len() > 1 || array.items.iter().any(Datum::is_null) {
+        return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, "array is not a valid oidvector"));
+    }
+    let mut vector = Array { element: array.element, dims: array.dims.clone(), items: array.items.clone() };
+    vector.dims.iter_mut().for_each(|dim| dim.lower = 0);
+    elements(&vector, from, SqlType::OIDVECTOR, true, f)
 }
 
 fn string_to_string(s: &Text, from: SqlType, to: SqlType) -> Datum {

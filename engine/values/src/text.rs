@@ -287,6 +287,7 @@ pub fn decode_text(text: &str, ty: SqlType, f: &FormatContext<'_>) -> SqlResult<
         }
         oids::HSTORE => Datum::text(hstore::text(&hstore::parse(text)?)),
         oids::TEXT | oids::CITEXT | oids::REFCURSOR | oids::PG_NODE_TREE | oids::UNKNOWN => Datum::text(text),
+        oids::CSTRING => Datum::text(text),
         oids::XML => xml::parse(text, f.styles.xml_option)?,
         oids::ACLITEM => Datum::text(f.catalog.normalize_acl_item(text)?),
         oids::VARCHAR | oids::BPCHAR => coerce_length(Datum::text(text), ty, false)?,

@@ -210,10 +210,12 @@ types! {
     REGCLASS = 2205 "regclass" "regclass" 4 Number false [2210];
     REGTYPE = 2206 "regtype" "regtype" 4 Number false [2211];
     RECORD = 2249 "record" "record" -1 Pseudo false [2287];
+    CSTRING = 2275 "cstring" "cstring" -2 Pseudo false [1263];
     ANY = 2276 "any" "\"any\"" 4 Pseudo false [0];
     ANYARRAY = 2277 "anyarray" "anyarray" -1 Pseudo false [0];
     VOID = 2278 "void" "void" 4 Pseudo false [0];
     TRIGGER = 2279 "trigger" "trigger" 4 Pseudo false [0];
+    INTERNAL = 2281 "internal" "internal" 8 Pseudo false [0];
     ANYELEMENT = 2283 "anyelement" "anyelement" 4 Pseudo false [0];
     ANYNONARRAY = 2776 "anynonarray" "anynonarray" 4 Pseudo false [0];
     UUID = 2950 "uuid" "uuid" 16 Other false [2951];
@@ -555,6 +557,13 @@ impl SqlType {
         matches!(self.oid, oids::OID | oids::XID | oids::CID) || self.is_oid_alias()
     }
 
+    /// Whether this is `cstring`, its array type or `internal`. They exist for the input and output functions of types,
+    /// and no stored definition may have them.
+    #[must_use]
+    pub fn is_for_type_functions(self) -> bool {
+        matches!(self.element().unwrap_or(self).oid, oids::CSTRING | oids::INTERNAL)
+    }
+
     /// Whether this is `pg_snapshot` or `txid_snapshot`.
     #[must_use]
     pub fn is_snapshot(self) -> bool {
@@ -698,6 +707,7 @@ impl SqlType {
             Some(element) => element.is_comparable(),
             None => {
                 let has_none = matches!(self.oid, oids::JSON | oids::JSONPATH | oids::REFCURSOR | oids::XML)
+                    || self.is_for_type_functions()
                     || self.is_snapshot()
                     || extensions::type_by_oid(self.oid).is_some_and(|(_, ty)| !ty.is_comparable);
                 !has_none && self.category() != TypeCategory::Geometric

@@ -113,6 +113,7 @@ impl Binder<'_> {
             return is_positional
                 && !is_recorded
                 && call.name.schema().is_none()
+                && !to.is_for_type_functions()
                 && cast::context(from, to).is_some()
                 && !candidates.iter().any(|one| one.base_oids().eq([from.oid]));
         };

@@ -214,6 +214,10 @@ pub fn view_columns(bound: &[Column], named: &[String]) -> SqlResult<Vec<ColumnI
             let message = format!("column \"{name}\" specified more than once");
             return Err(SqlError::new(sqlstate::DUPLICATE_COLUMN, message));
         }
+        if column.ty.is_for_type_functions() {
+            let message = format!("column \"{name}\" has pseudo-type {}", column.ty.name());
+            return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
+        }
         if column.ty.collation == Collation::INDETERMINATE {
             let message = format!("could not determine which collation to use for view column \"{name}\"");
             return Err(SqlError::new("42P22", message)

@@ -53,6 +53,7 @@ use crate::{Datum, FormatContext, RowShape, SqlResult, SqlType};
 pub use arrays::{ARRAY, SLICE, SUBSCRIPT};
 pub use extensions::{UNACCENT_DICTIONARY, is_extension_function};
 pub use json_reader::JsonReader;
+pub use send::send;
 
 /// The volatility category of a function (`pg_proc.provolatile`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -193,7 +194,6 @@ pub fn all() -> impl Iterator<Item = &'static Function<ScalarBody>> {
         ranges::ACCESSORS,
         ranges::BOOLEAN_OPERATORS,
         regexp::ALL,
-        send::ALL,
         snapshots::ALL,
         sql_json::ALL,
         acl::ALL,

@@ -484,6 +484,11 @@ impl Ddl<'_> {
 
     /// Creates a routine, or replaces the one with the same argument types. Returns its OID.
     pub(super) async fn define_routine(&mut self, new: RoutineInfo, or_replace: bool) -> SqlResult<u32> {
+        let mut types = new.parameters.iter().map(|parameter| parameter.of.ty).chain([new.result.ty]);
+        if let Some(ty) = types.find(|ty| ty.is_for_type_functions()) {
+            return Err(SqlError::unsupported(format!("a parameter or result of type {}", ty.name()))
+                .hint("Use text."));
+        }
         let view = self.view();
         let types = new.input_oids();
         let same =

@@ -216,7 +216,9 @@ impl Ddl<'_> {
                 let message = format!("column \"{name}\" specified more than once");
                 return Err(SqlError::new(sqlstate::DUPLICATE_COLUMN, message));
             }
-            if matches!(column.ty.element().unwrap_or(column.ty).oid, oids::RECORD | oids::VOID) {
+            if matches!(column.ty.element().unwrap_or(column.ty).oid, oids::RECORD | oids::VOID)
+                || column.ty.is_for_type_functions()
+            {
                 let message = format!("column \"{name}\" has pseudo-type {}", column.ty.name());
                 return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
             }

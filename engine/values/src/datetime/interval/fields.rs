@@ -55,6 +55,16 @@ impl IntervalFields {
         SqlType { typmod: (mask << 16) | digits, ..SqlType::INTERVAL }
     }
 
+    /// Returns the interval type with PostgreSQL's bit mask of fields, or `None` if SQL has no such combination.
+    #[must_use]
+    pub fn type_with_mask(mask: i64, digits: Option<u64>) -> Option<SqlType> {
+        if mask == i64::from(ALL_FIELDS) {
+            return Some(digits.map_or(SqlType::INTERVAL, |_| IntervalFields::interval_type(None, digits)));
+        }
+        let (_, fields) = NAMES.iter().find(|(own, _)| i64::from(*own) == mask)?;
+        Some(IntervalFields::interval_type(Some(fields), digits))
+    }
+
     /// Returns the modifier as it is written after `interval` in a type name.
     pub(crate) fn type_name_suffix(self) -> String {
         let fields = NAMES.iter().find(|(mask, _)| *mask == self.mask);
