@@ -57,6 +57,7 @@ mod assigned_constants;
 mod below_views;
 mod body;
 mod call;
+mod catalog_writes;
 mod client_result;
 mod coerce;
 mod collation;
@@ -171,7 +172,7 @@ pub use routine_step::needs_no_conversion;
 pub use rule::rule_variables;
 pub(crate) use rule::{ASSIGNMENT_CAST, RULE_AUTHOR_PREFIX, RULE_RETURNING_ALIAS, RULE_ROWS_ALIAS};
 use sextant_catalog::{
-    CatalogSnapshot, ObjectAddress, PG_CATALOG, Relation, TableInfo, TypeInfo, ViewInfo, identifiers, limits,
+    CatalogSnapshot, ObjectAddress, Relation, TableInfo, TypeInfo, ViewInfo, identifiers, limits,
 };
 pub use sextant_expr::SortKey;
 pub use sextant_expr::rel::{
@@ -697,18 +698,7 @@ pub fn find_relation(
     schema: Option<&str>,
     name: &str,
 ) -> SqlResult<Option<Relation>> {
-    if let Some(schema) = schema {
-        return Ok(ctx.schema_oid_by_name(view, schema)?.and_then(|n| view.find_relation(n, name)).cloned());
-    }
-    if let Some(found) = view.find_relation(PG_CATALOG, name) {
-        return Ok(Some(found.clone()));
-    }
-    for namespace in ctx.effective_search_path(view) {
-        if let Some(found) = view.find_relation(namespace, name) {
-            return Ok(Some(found.clone()));
-        }
-    }
-    Ok(None)
+    Ok(ctx.names_in(Some(view)).find_relation(schema, name)?.cloned())
 }
 
 pub fn undefined_table(name: &ast::ObjectName) -> SqlError {

@@ -406,6 +406,7 @@ impl Binder<'_> {
         verb: DmlKind,
         needs: PrivilegeSet,
     ) -> SqlResult<DmlTarget> {
+        self.refuse_catalog_write(name)?;
         let shown = alias.unwrap_or(name.name());
         if let Some(Relation::View(view)) = self.find_relation(name)? {
             let (through, way) = self.unfold_target(&view, (verb, needs), None)?;

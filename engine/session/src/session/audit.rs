@@ -152,6 +152,7 @@ fn class(statement: &Statement) -> Option<ChangeClass> {
         S::Grant(_) | S::AlterDefaultPrivileges(_) | S::DropOwned(_) | S::ReassignOwned(_) => true,
         S::SetOwner(_) | S::CreatePolicy(_) | S::AlterPolicy(_) | S::AlterSystem(_) => true,
         S::AlterDatabase(alter) => !matches!(alter.change, DatabaseChange::RefreshCollationVersion),
+        S::Update(update) => update.table.name.name() == "pg_database",
         S::Drop(drop) => drop.kind == Of::Policy,
         S::Rename(rename) => matches!(rename.kind, Of::Role | Of::Database | Of::Policy),
         S::AlterTable(alter) => alter.actions.iter().any(|action| {

@@ -17,6 +17,7 @@
 //! | `extension`, `extension_script`, `statistics`, `large_object` | extensions, their scripts, extended statistics, large objects |
 //! | `object`, `rename`, `comment` | RENAME, SET SCHEMA, COMMENT |
 //! | `drop`, `cascade`, `remove`, `missing` | DROP: its names, its dependents, their removal, IF EXISTS |
+//! | `catalog_update` | the updates of system catalogs that stand for DDL |
 //! | `redefine` | edits to the text of all stored definitions |
 //! | `pending_checks` | DDL on a table that has deferred constraint checks |
 //! | `steps` | statements that run as several transactions |
@@ -25,6 +26,7 @@
 //! Invariant: a relation is looked up again after its lock is granted, because the previous lock holder may have changed it.
 
 mod cascade;
+mod catalog_update;
 mod collation;
 mod comment;
 mod database;
@@ -66,6 +68,7 @@ mod view_options;
 use std::borrow::Cow;
 use std::sync::Arc;
 
+pub(crate) use catalog_update::CatalogUpdate;
 pub(crate) use database::{change_databases, rename_database};
 pub(crate) use index::concurrent::{create_concurrently, drop_concurrently};
 pub use index::reindex::{reindex, reindex_all, reindexes_partitions};
@@ -229,6 +232,7 @@ impl Ddl<'_> {
         self.db.catalog.set_creating_role(self.txn, self.ctx.role());
         let tag = match statement {
             Statement::CreateTableAs(create) => return self.create_table_as(create).await,
+            Statement::Update(update) => return Box::pin(self.update_catalog(update)).await,
             Statement::CreateTable(create) => self.create_table(create).await.map(|()| "CREATE TABLE"),
             Statement::CreateIndex(create) => self.create_index(create).await.map(|()| "CREATE INDEX"),
             Statement::CreateSequence(create) => {

@@ -400,7 +400,7 @@ impl Execution {
             };
             let given = DdlInput { statement: tree, source: &prepared.statement.source, params };
             self.tag = Box::pin(run_ddl(&self.db, &self.ctx, txn, given, &mut self.notices)).await?;
-            self.rows = self.tag.strip_prefix("SELECT ").and_then(|rows| rows.parse().ok()).unwrap_or(0);
+            self.rows = self.tag.split_once(' ').and_then(|(_, rows)| rows.parse().ok()).unwrap_or(0);
             return Ok(None);
         }
         if matches!(prepared.task, Task::Lock) {

@@ -116,6 +116,7 @@ impl PreparedPlan {
     /// Whether this is DDL, DO or LOCK, which leave PL/pgSQL's FOUND unchanged.
     pub(crate) fn is_utility(&self) -> bool {
         matches!(self.task, Task::Ddl | Task::Do(_) | Task::Lock)
+            && !matches!(self.kind, StatementKind::Update)
     }
 
     /// Returns the newest catalog snapshot in which the plan is known to be valid, for resolving names in

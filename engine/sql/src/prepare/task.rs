@@ -16,6 +16,7 @@ use sextant_session::{Column, SessionContext};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::rule_steps::RuleSteps;
+use crate::ddl::CatalogUpdate;
 use crate::routines::DoBlock;
 
 /// The work that executing a prepared statement performs.
@@ -78,6 +79,13 @@ pub(super) fn task(binder: &mut Binder<'_>, tree: &ast::Statement) -> SqlResult<
             (Task::Change(Box::new(ModifyTable::plan_insert(bound, rewrites))), columns)
         }
         ast::Statement::Update(update) => {
+            if let Some(update) = CatalogUpdate::of(update)
+                && binder.catalog_snapshot.is_superuser(binder.ctx.role())
+            {
+                // Bind the query only to infer its parameter types.
+                binder.bind_query(&update.query)?;
+                return Ok((Task::Ddl, Vec::new()));
+            }
             if let Some(bound) = binder.bind_instead_of_update(update)? {
                 return Ok(instead(bound, rewrites));
             }
