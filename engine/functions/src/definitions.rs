@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use sextant_catalog::shown_oids::stored_oid;
 use sextant_catalog::{
     CatalogSnapshot, CheckInfo, ConstraintTiming, DomainInfo, Exclusion, ExtendedStatistics, FIRST_USER_OID,
     ForeignAction, ForeignKeyInfo, IndexColumn, IndexExpr, IndexInfo, KeyClauses, Relation, TableInfo,
@@ -177,8 +178,9 @@ fn included(index: &IndexInfo, table: &TableInfo) -> String {
     }
 }
 
-/// Implements `pg_get_constraintdef`. A constraint backed by an index has the index's OID.
+/// Implements `pg_get_constraintdef`. A constraint backed by an index is stored under the index's OID.
 fn of_constraint(cx: &EvalCx<'_>, constraint: u32, pretty: bool) -> SqlResult<Datum> {
+    let constraint = stored_oid(constraint);
     cx.with_visible_catalog(|cx| {
         let view = cx.catalog_snapshot()?;
         if let Some(Relation::Index(index)) = view.relation(constraint)

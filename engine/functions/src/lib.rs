@@ -5,11 +5,13 @@
 //! | --- | --- |
 //! | `procedures`, `triggers` | the OIDs and signatures of the built-in functions |
 //! | `binder` | the interface to the binder, for functions such as `pg_get_viewdef` |
+//! | `attributes` | the columns of every kind of relation |
 //! | `common_type`, `defaults` | typing rules that the binder and the system views also use |
 //! | the others | one family of functions each |
 
 mod advisory;
 mod assign;
+mod attributes;
 mod binder;
 mod clock;
 mod common_type;
@@ -34,11 +36,13 @@ pub mod system;
 mod transactions;
 mod triggers;
 mod trigrams;
+mod type_functions;
 mod uuids;
 
 use std::collections::HashMap;
 
 pub use assign::{ASSIGN_ELEMENT, ASSIGN_MEMBER, ASSIGN_SLICE};
+pub use attributes::{SYSTEM_COLUMNS, derived_columns};
 pub use binder::{DefinitionBinder, DeparseScope, Style, UpdatableColumns, binder_of};
 pub use common_type::{common_type, privileges_as_text};
 pub use counters::live_tuples;
@@ -65,7 +69,8 @@ type WaitingFunction = functions::Function<WaitingBody>;
 
 /// The overloads of each function name, in declaration order.
 static BY_NAME: Lazy<HashMap<&'static str, Vec<Function>>> = Lazy::new(|| {
-    let values = functions::all().map(|f| f.with_body(FunctionImpl::Values(f.run)));
+    let of_types = type_functions::all().filter_map(type_functions::TypeFunction::callable);
+    let values = functions::all().copied().chain(of_types).map(|f| f.with_body(FunctionImpl::Values(f.run)));
     let session = system::ALL
         .iter()
         .chain(sequences::ALL)

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use sextant_catalog::shown_oids::stored_key;
 use sextant_catalog::{CatalogSnapshot, Language, ObjectAddress, ObjectIdentity, ObjectKey, quote_if_needed};
 use sextant_expr::{EvalCx, Expr};
 use sextant_resources::Lazy;
@@ -29,7 +30,7 @@ pub fn out_parameters(expr: &Expr) -> Option<Arc<RowShape>> {
 
 fn key(args: &[Datum]) -> ObjectKey {
     let number = |n: usize| args[n].as_i64().unwrap_or_default();
-    (number(0) as u32, number(1) as u32, number(2) as i32)
+    stored_key((number(0) as u32, number(1) as u32, number(2) as i32))
 }
 
 /// Returns the kind and name of a role, database or language. These are outside the dependency graph.

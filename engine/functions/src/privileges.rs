@@ -10,6 +10,7 @@ use sextant_session::{SessionContext, SessionState};
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, function, sqlstate};
 
 use super::SessionFunction;
+use super::attributes::{SYSTEM_COLUMNS, column_names, has_system_columns};
 
 fn text(datum: &Datum) -> &str {
     datum.as_str().unwrap_or_default()
@@ -112,7 +113,7 @@ fn named(cx: &EvalCx<'_>, ty: SqlType, object: &Datum) -> SqlResult<u32> {
 
 fn relation(cx: &EvalCx<'_>, view: &CatalogSnapshot, object: &Datum) -> SqlResult<Option<ObjectAddress>> {
     let oid = named(cx, SqlType::REGCLASS, object)?;
-    let is_there = view.relation(oid).is_some() || view.query_layer()?.relation_name(oid).is_some();
+    let is_there = view.relation(oid).is_some() || column_names(view, oid)?.is_some();
     Ok(is_there.then_some(ObjectAddress::Relation(oid, 0)))
 }
 
@@ -225,30 +226,22 @@ fn has_on_column(
     let role = role(cx, &view, of)?;
     let Some(on) = relation(cx, &view, table)? else { return Ok(Datum::Null) };
     let oid = on.object_key().1;
-    // A dropped column has no name.
-    let columns: Vec<Option<&str>> = match view.query_layer()?.relation_columns(oid) {
-        Some(columns) => columns.iter().map(|(name, _)| Some(*name)).collect(),
-        None => {
-            let columns = view.relation(oid).map_or(&[][..], Relation::columns);
-            columns.iter().map(|column| (!column.dropped).then_some(column.name.as_str())).collect()
-        }
-    };
-    let live = |n: &usize| columns.get(*n).is_some_and(Option::is_some);
-    let n = match column {
-        Datum::Text(name) => {
-            let found = columns.iter().position(|column| *column == Some(&**name));
-            Some(found.ok_or_else(|| {
-                let message =
-                    format!("column \"{name}\" of relation \"{}\" does not exist", view.kind_and_name(on).1);
-                SqlError::new(sqlstate::UNDEFINED_COLUMN, message)
-            })?)
-        }
-        number => number.as_i64().and_then(|n| usize::try_from(n - 1).ok()).filter(live),
+    let columns = column_names(&view, oid)?.unwrap_or_default();
+    let system = if has_system_columns(&view, oid) { &SYSTEM_COLUMNS[..] } else { &[] };
+    let own = (1_i32..).zip(&columns).filter_map(|(number, name)| Some((number, name.as_deref()?)));
+    let mut numbered = own.chain((1_i32..).zip(system).map(|(number, name)| (-number, *name)));
+    let found = match column {
+        Datum::Text(name) => Some(numbered.find(|(_, own)| *own == &**name).ok_or_else(|| {
+            let of = view.type_info(oid).map_or_else(|| view.kind_and_name(on).1, |info| info.name.clone());
+            let message = format!("column \"{name}\" of relation \"{of}\" does not exist");
+            SqlError::new(sqlstate::UNDEFINED_COLUMN, message)
+        })?),
+        number => numbered.find(|(own, _)| Some(i64::from(*own)) == number.as_i64()),
     };
     let wanted = parse_privilege_list(text(privileges), AclObjectKind::Column.all_privileges())?;
-    let Some(n) = n else { return Ok(Datum::Null) };
-    let own = ObjectAddress::Relation(oid, n as i32 + 1);
-    Ok(Datum::Bool(has(&view, role, on, wanted) || has(&view, role, own, wanted)))
+    let Some((number, _)) = found else { return Ok(Datum::Null) };
+    let own = ObjectAddress::Relation(oid, number);
+    Ok(Datum::Bool(has(&view, role, on, wanted) || number > 0 && has(&view, role, own, wanted)))
 }
 
 /// Whether a role has a privilege on a table or on any of its columns.

@@ -22,8 +22,9 @@ fn partition_root(cx: &EvalCx<'_>, relation: u32) -> SqlResult<Datum> {
         .map_or(Datum::Null, |root| Datum::Oid(*root)))
 }
 
-/// Implements `pg_get_ruledef`. A view's `_RETURN` rule has the view's OID.
+/// Implements `pg_get_ruledef`. A view's `_RETURN` rule is stored under the view's OID.
 fn rule(cx: &EvalCx<'_>, rule: u32, pretty: bool) -> SqlResult<Datum> {
+    let rule = sextant_catalog::shown_oids::stored_oid(rule);
     cx.with_visible_catalog(|cx| {
         let view = cx.catalog_snapshot()?;
         if let Some(routine) = view.routine(rule)

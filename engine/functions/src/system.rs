@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
+use sextant_catalog::shown_oids::{shown_key, stored_oid};
 use sextant_catalog::{
     CatalogSnapshot, EXTENSIONS, Extension, NameResolver, ObjectAddress, OperatorClass, PUBLIC_NAMESPACE,
     Strategy, operators,
@@ -128,11 +129,12 @@ fn described(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
         }
         "pg_type" => ObjectAddress::Type(oid),
         "pg_collation" => ObjectAddress::Collation(oid),
-        "pg_constraint" => ObjectAddress::Constraint(oid),
+        "pg_constraint" => ObjectAddress::Constraint(stored_oid(oid)),
         "pg_database" => ObjectAddress::Database(oid),
         "pg_authid" => ObjectAddress::Role(oid),
         "pg_policy" => ObjectAddress::Policy(oid),
-        "pg_proc" | "pg_operator" | "pg_cast" | "pg_rewrite" => ObjectAddress::Routine(oid),
+        "pg_proc" | "pg_operator" | "pg_cast" => ObjectAddress::Routine(oid),
+        "pg_rewrite" => ObjectAddress::Routine(stored_oid(oid)),
         "pg_trigger" => ObjectAddress::Trigger(oid),
         "pg_statistic_ext" => ObjectAddress::Statistics(oid),
         "pg_publication" => ObjectAddress::Publication(oid),
@@ -153,6 +155,16 @@ fn described(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
         _ => return Ok(Datum::Null),
     };
     Ok(comment(cx.visible_catalog()?.comment(on.object_key())))
+}
+
+/// Implements `obj_description` without the name of a catalog.
+fn described_in_any_catalog(cx: &EvalCx<'_>, oid: u32) -> SqlResult<Datum> {
+    let (view, stored) = (cx.visible_catalog()?, stored_oid(oid));
+    // The comment on a rule is stored like that on a routine.
+    let is_rule = view.routine(stored).is_some_and(|routine| routine.rule().is_some());
+    let found =
+        view.comments_on(stored).find(|(key, _)| key.2 == 0 && (is_rule || shown_key(**key).1 == oid));
+    Ok(comment(found.map(|(_, text)| text)))
 }
 
 /// Returns a role's name as the session sees it.
@@ -274,7 +286,7 @@ pub(super) static ALL: &[SessionFunction] = &[
         Ok(found(builtin.or_else(|| cx.name_resolver.type_is_visible(ty))))
     }),
     function!(stable "pg_tablespace_location", [OID] -> TEXT, |_, _| Ok(Datum::text(""))),
-    function!(stable "obj_description", [OID] -> TEXT, |cx, a| Ok(comment(cx.visible_catalog()?.comment_on(oid(&a[0]))))),
+    function!(stable "obj_description", [OID] -> TEXT, |cx, a| described_in_any_catalog(cx, oid(&a[0]))),
     function!(stable "obj_description", [OID, NAME] -> TEXT, |cx, a| described(cx, a)),
     function!(stable "shobj_description", [OID, NAME] -> TEXT, |cx, a| described(cx, a)),
     function!(stable "col_description", [OID, INT4] -> TEXT, |cx, a| {

@@ -1,5 +1,6 @@
 //! Transaction ID and snapshot functions.
 
+use sextant_catalog::row_versions;
 use sextant_expr::{EvalCx, Statement, Step, wait};
 use sextant_session::OpenDatabase;
 use sextant_tables::txn::{Outcome, RunningTransactions, Transaction};
@@ -86,12 +87,33 @@ async fn transaction_status(id: u64, db: &OpenDatabase, txn: &mut Transaction) -
     })
 }
 
+/// Returns the `xmin` or `cmin` of a row of the system catalog `a[0]`, given the row's key.
+fn catalog_row_writer(cx: &EvalCx<'_>, a: &[Datum], pick: fn(u32, u32) -> u32) -> Step<Datum> {
+    // The key is NULL in the null-extended row of an outer join.
+    if a.iter().any(Datum::is_null) {
+        return Ok(Datum::Null);
+    }
+    let (view, catalog, key) =
+        (cx.catalog_snapshot()?, a[0].as_i64().unwrap_or_default() as u32, a[1..].to_vec());
+    wait(move |host| {
+        let Statement { txn, snapshot, .. } = host.statement();
+        Box::pin(async move {
+            let (id, command) = row_versions::writer(&view, (&*txn, snapshot), catalog, key).await?;
+            Ok(Datum::Oid(pick(id, command)))
+        })
+    })
+}
+
 pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "age", [XID] -> INT4, |cx, a| Ok(age(&a[0], FIRST_ID, frozen_id(cx)?))),
     function!(stable "mxid_age", [XID] -> INT4, |_, a| Ok(age(&a[0], FIRST_MULTIXACT_ID, FIRST_MULTIXACT_ID))),
 ];
 
 pub(super) static WAITING: &[WaitingFunction] = &[
+    function!(stable "_xmin_of_catalog_row", variadic [OID, ANY] -> XID, |cx, a| catalog_row_writer(cx, a, |id, _| id)),
+    function!(stable "_cmin_of_catalog_row", variadic [OID, ANY] -> CID, |cx, a| {
+        catalog_row_writer(cx, a, |_, command| command)
+    }),
     function!(stable "pg_current_xact_id", [] -> XID8, |_, _| current_id(xid8_to_datum)),
     function!(stable "pg_current_xact_id_if_assigned", [] -> XID8, |_, _| id_if_assigned(xid8_to_datum)),
     function!(stable "pg_current_snapshot", [] -> PG_SNAPSHOT, |cx, _| running(cx)),

@@ -1,5 +1,6 @@
 //! The `pg_depend` catalog, which shows the dependency graph. `pg_dump` uses it to order objects.
 
+use sextant_catalog::shown_oids::shown_key;
 use sextant_catalog::{Dependency, ObjectId};
 use sextant_values::{Datum, SqlResult};
 
@@ -14,7 +15,7 @@ pub(super) const ALL: &[Definition] = &[(
 
 fn dependencies(_: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let columns = |object: ObjectId| {
-        let (class, oid, part) = object.object_key();
+        let (class, oid, part) = shown_key(object.object_key());
         [Datum::Oid(class), Datum::Oid(oid), Datum::Int4(part)]
     };
     let row = |edge: Dependency| {

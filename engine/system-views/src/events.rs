@@ -1,5 +1,6 @@
 //! The `pg_event_trigger` catalog, and the functions that report DDL commands and dropped objects to event triggers.
 
+use sextant_catalog::shown_oids::shown_key;
 use sextant_catalog::{CatalogEvent, EventObject, EventTrigger, ObjectAddress};
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType};
 
@@ -98,7 +99,7 @@ fn event<'a>(
 }
 
 fn of_object(object: &EventObject) -> [(&'static str, Datum); 6] {
-    let (class, oid, part) = object.object_key;
+    let (class, oid, part) = shown_key(object.object_key);
     // A change of privileges names only a type of object.
     let known = |value: Datum| if class == 0 { Datum::Null } else { value };
     [

@@ -10,6 +10,7 @@ use sextant_functions::{SYSTEM_TRIGGERS, with_literal_type};
 use sextant_values::functions::Volatility;
 use sextant_values::{Array, Datum, SqlResult, SqlType, oids};
 
+use super::relations::with_shown_oids;
 use super::{Definition, SystemRelation, SystemScanContext, char};
 
 pub(super) const ALL: &[Definition] = &[
@@ -110,7 +111,8 @@ fn triggers(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResul
         super::put(relation, &mut row, "tgparentid", Datum::Oid(parent));
         Ok(row)
     };
-    seen.triggers().map(one).collect()
+    let rows = seen.triggers().map(one).collect::<SqlResult<_>>()?;
+    Ok(with_shown_oids(relation, rows, &["tgconstraint"]))
 }
 
 fn procedures(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {

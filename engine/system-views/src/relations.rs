@@ -6,17 +6,18 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use sextant_catalog::rows::CatalogRow;
+use sextant_catalog::shown_oids::{shown_key, shown_oid};
 use sextant_catalog::stored_expr::to_stored;
 use sextant_catalog::{
-    CatalogSnapshot, EXTENSIONS, FIRST_USER_OID, IndexClauses, IndexInfo, ObjectAddress, ObjectKey,
-    OperatorClass, PG_CATALOG, PG_EXTENSION, PUBLIC_NAMESPACE, PartitionBound, Relation, TEMP_SCHEMA_PREFIX,
-    TableInfo, ViewInfo, attrdef_oid, from_stored_type, is_shared_class, operators, rows, stored_expr,
+    EXTENSIONS, FIRST_USER_OID, IndexClauses, IndexInfo, ObjectAddress, ObjectKey, OperatorClass, PG_CATALOG,
+    PG_EXTENSION, PUBLIC_NAMESPACE, PartitionBound, Relation, TEMP_SCHEMA_PREFIX, TableInfo, ViewInfo,
+    attrdef_oid, from_stored_type, is_shared_class, operators, rows,
 };
 use sextant_functions::{
-    FIRST_MULTIXACT_ID, PUBLIC_SCHEMA_COMMENT, binder_of, frozen_id, shown_default, with_literal_type,
+    FIRST_MULTIXACT_ID, PUBLIC_SCHEMA_COMMENT, binder_of, derived_columns, frozen_id, shown_default,
+    with_literal_type,
 };
 use sextant_resources::Lazy;
-use sextant_session::parse::implied_column_name;
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{Array, Datum, SqlResult, SqlType, to_text};
 
@@ -180,7 +181,7 @@ fn rules(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<V
     let mut rows = stored(relation, seen)?;
     if seen.reads("ev_action") {
         for row in &mut rows {
-            // The rule of a view has the view's OID.
+            // The rule of a view is stored under the view's OID.
             if let Datum::Oid(oid) = row[0]
                 && let Some(Relation::View(view)) = seen.view.relation(oid)
             {
@@ -200,7 +201,23 @@ fn rules(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<V
             ("is_instead", Datum::Bool(rule.instead)),
         ]));
     }
-    Ok(rows)
+    Ok(with_shown_oids(relation, rows, &["oid"]))
+}
+
+/// Replaces the stored OIDs of constraints or rules in `columns` by those that clients see.
+pub(super) fn with_shown_oids(
+    relation: &SystemRelation,
+    mut rows: Vec<Vec<Datum>>,
+    columns: &[&str],
+) -> Vec<Vec<Datum>> {
+    for n in columns.iter().filter_map(|column| relation.position(column)) {
+        for row in &mut rows {
+            if let Datum::Oid(oid) = &mut row[n] {
+                *oid = shown_oid(*oid);
+            }
+        }
+    }
+    rows
 }
 
 fn classes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
@@ -326,9 +343,6 @@ fn builtin_classes(relation: &SystemRelation) -> Vec<Vec<Datum>> {
     listed().map(row).collect()
 }
 
-const SEQUENCE_COLUMNS: [(&str, SqlType); 3] =
-    [("last_value", SqlType::INT8), ("log_cnt", SqlType::INT8), ("is_called", SqlType::BOOL)];
-
 fn attributes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let mut rows = stored(relation, seen)?;
     let place = |name: &str| relation.position(name).unwrap_or(0);
@@ -373,16 +387,10 @@ fn attributes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRes
     }
     // The columns of indexes and sequences are not stored.
     for of in seen.relations() {
-        let columns = match of {
-            Relation::Index(index)
-                if is_shown(index)
-                    && let Some(table) = seen.view.table(index.table) =>
-            {
-                index_columns(&seen.view, table, index)
-            }
-            Relation::Sequence(_) => SEQUENCE_COLUMNS.map(|(name, ty)| (name.to_owned(), ty)).to_vec(),
-            _ => continue,
-        };
+        if matches!(of, Relation::Index(index) if !is_shown(index)) {
+            continue;
+        }
+        let columns = derived_columns(&seen.view, of);
         for (n, (name, ty)) in columns.into_iter().enumerate() {
             let mut row = relation.row(&[
                 ("attrelid", Datum::Oid(of.oid())),
@@ -424,33 +432,6 @@ fn builtin_attributes(relation: &SystemRelation) -> Vec<Vec<Datum>> {
         }));
     }
     rows
-}
-
-/// Returns the name of the function or type that a stored expression refers to by OID.
-fn stored_object_name<'v>(view: &'v CatalogSnapshot, stored: &str) -> Option<&'v str> {
-    let oid = stored.parse().ok()?;
-    view.routine(oid).map(|routine| routine.name.as_str()).or_else(|| Some(&view.type_info(oid)?.name))
-}
-
-/// Returns the names and types of an index's columns. Expressions are named as they would be in a select list.
-fn index_columns(view: &CatalogSnapshot, table: &TableInfo, index: &IndexInfo) -> Vec<(String, SqlType)> {
-    let mut columns: Vec<(String, SqlType)> = Vec::new();
-    for part in index.columns_in_declared_order() {
-        let name = match part.expression() {
-            Some(formula) => stored_expr::parse_stored_expression(formula.text())
-                .ok()
-                .and_then(|tree| implied_column_name(&tree))
-                .map(|name| stored_object_name(view, &name).map_or(name.clone(), str::to_owned)),
-            None => part.column().map(|n| table.columns[n].name.clone()),
-        };
-        let name = name.unwrap_or_else(|| "expr".to_owned());
-        let numbered = (1..).map(|n| format!("{name}{n}"));
-        let mut names = std::iter::once(name.clone()).chain(numbered);
-        let free = names.find(|name| columns.iter().all(|(other, _)| other != name));
-        columns.push((free.unwrap_or(name), part.ty));
-    }
-    columns.extend(index.include.iter().map(|n| (table.columns[*n].name.clone(), table.columns[*n].ty)));
-    columns
 }
 
 /// Computes `pg_attrdef`: column defaults and generation expressions. Identity columns have no row, and a string literal gets a
@@ -556,7 +537,7 @@ fn constraints(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRe
             put(relation, row, "conkey", Datum::array(Array::from_items(SqlType::INT2, numbers)));
         }
     }
-    Ok(rows)
+    Ok(with_shown_oids(relation, rows, &["oid", "conparentid"]))
 }
 
 /// Returns the columns that a CHECK constraint refers to, or `None` if the table has no CHECK with this OID.
@@ -685,7 +666,7 @@ fn comments(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResul
     };
     let row = |((class, oid, part), text): (&ObjectKey, &Arc<str>)| {
         let class = if *class == ROUTINES { table_of(*oid) } else { *class };
-        commented(relation, (&(class, *oid, *part), text))
+        commented(relation, (&shown_key((class, *oid, *part)), text))
     };
     let own = seen.comments().filter(|(place, _)| !is_shared_class(place.0));
     let mut rows: Vec<Vec<Datum>> = own.map(row).collect();

@@ -1,6 +1,7 @@
 //! Binds system columns such as `ctid` and `xmin`. Clients use `xmin` to detect that a row has been modified.
 
-use sextant_catalog::{FIRST_USER_OID, Relation};
+use sextant_catalog::query_layer::FIRST_SYSTEM_VIEW_OID;
+use sextant_catalog::{FIRST_USER_OID, Relation, row_versions};
 use sextant_expr::Expr;
 use sextant_values::cast::Context;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
@@ -8,7 +9,7 @@ use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 use super::locking::{is_id, is_table};
 use super::{Binder, Scope, TypedExpr};
 
-pub(super) const NAMES: [&str; 6] = ["ctid", "tableoid", "xmin", "xmax", "cmin", "cmax"];
+pub(super) const NAMES: [&str; 6] = sextant_functions::SYSTEM_COLUMNS;
 
 /// Whether `name` is the name of a system column, which no table column may use.
 pub fn is_system_column(name: &str) -> bool {
@@ -102,7 +103,9 @@ impl Binder<'_> {
                 (None, None) => None,
             };
         }
-        let place = scope.hidden(table, is_id)?;
+        let Some(place) = scope.hidden(table, is_id) else {
+            return self.catalog_version_column((table?, name), scope);
+        };
         let of = match scope.hidden(table, is_table) {
             Some(n) => match self.coerce(scope.column_ref(n), SqlType::OID, Context::Explicit) {
                 Ok(typed) => typed,
@@ -116,6 +119,39 @@ impl Binder<'_> {
             "cmin" | "cmax" => Some(self.call("_cmin_of_row", vec![of, scope.column_ref(place)])),
             _ => constant(Datum::Oid(0), SqlType::XID),
         }
+    }
+
+    /// Binds `xmin`, `xmax`, `cmin` or `cmax` of a system catalog. Its rows are computed, so they have no `ctid`.
+    fn catalog_version_column(
+        &mut self,
+        (table, name): (&str, &str),
+        scope: &Scope,
+    ) -> Option<SqlResult<TypedExpr>> {
+        let is_its = |c: &super::ScopeColumn| {
+            c.table_alias == table && c.attnum > 0 && (1..FIRST_SYSTEM_VIEW_OID).contains(&c.item_oid)
+        };
+        let first = scope.columns.iter().position(is_its).filter(|_| name != "ctid")?;
+        if name == "xmax" {
+            let when = (Expr::IsNull(true, Box::new(Expr::Column(first))), Expr::Const(Datum::Oid(0)));
+            return Some(Ok(TypedExpr::new(
+                Expr::Case(vec![when], Box::new(Expr::Const(Datum::Null))),
+                SqlType::XID,
+            )));
+        }
+        let catalog = scope.columns[first].item_oid;
+        let columns = self.catalog_snapshot.query_layer().ok()?.relation_columns(catalog).unwrap_or_default();
+        // The query may have given the columns other names.
+        let place = |key: &&str| {
+            let number = columns.iter().position(|(name, _)| name == key)? as i16 + 1;
+            scope.columns.iter().position(|c| is_its(c) && c.attnum == number)
+        };
+        let mut key: Vec<usize> = row_versions::key_columns(catalog).iter().map_while(place).collect();
+        if key.is_empty() {
+            key.push(first);
+        }
+        let catalog = TypedExpr::constant(Datum::Oid(catalog), SqlType::OID);
+        let args = std::iter::once(catalog).chain(key.into_iter().map(|n| scope.column_ref(n))).collect();
+        Some(self.call(if name == "xmin" { "_xmin_of_catalog_row" } else { "_cmin_of_catalog_row" }, args))
     }
 
     /// Binds `tableoid` for an inserted row. For a partitioned table, this is the partition that the row is routed to.

@@ -1,6 +1,7 @@
 //! Key lookups for system relations. Each function maps a key value to the OIDs of the catalog objects
 //! (sources) whose rows may have that value.
 
+use sextant_catalog::shown_oids::{stored_key, stored_oid};
 use sextant_catalog::{
     CAST_ROUTINE_NAME, CatalogSnapshot, EXTENSIONS, Extension, ObjectId, OperatorClass, PG_CATALOG,
     PG_EXTENSION, Relation, operators,
@@ -67,14 +68,15 @@ impl Finder<'_> {
 
     /// Returns the relation that an object of the system catalog `class` belongs to.
     fn owner(&self, class: &str, oid: u32) -> Vec<u32> {
-        let object = crate::find(None, class).and_then(|class| self.view.object_by_key((class.oid, oid, 0)));
+        let object = crate::find(None, class)
+            .and_then(|class| self.view.object_by_key(stored_key((class.oid, oid, 0))));
         object.map(ObjectId::base_oid).into_iter().collect()
     }
 
     /// Returns the objects with this OID, in the object classes that the query's scope column allows.
     fn objects(&self, oid: u32) -> Vec<ObjectId> {
         let classes = self.scope.unwrap_or(&ObjectId::CLASSES);
-        classes.iter().filter_map(|class| self.view.object_by_key((*class, oid, 0))).collect()
+        classes.iter().filter_map(|class| self.view.object_by_key(stored_key((*class, oid, 0)))).collect()
     }
 }
 
@@ -142,10 +144,11 @@ pub(super) fn index_users(finder: &Finder<'_>, oid: u32) -> Found {
 }
 
 pub(super) fn constraint_owner(finder: &Finder<'_>, oid: u32) -> Found {
+    let oid = stored_oid(oid);
     if finder.view.relation(oid).is_some() {
         return Some(vec![oid]);
     }
-    // The constraint of a constraint trigger has the trigger's OID.
+    // The constraint of a constraint trigger is stored under the trigger's OID.
     Some([Vec::from_iter(finder.view.constraint_owner(oid)), trigger_owner(finder, oid)?].concat())
 }
 
@@ -156,6 +159,10 @@ pub(super) fn constraint_owners_named(finder: &Finder<'_>, name: &NamePattern) -
     };
     let owners = finder.view.owners_of_constraints_named(name.whole()?).into_iter().filter(is_in_scope);
     Some(owners.chain(finder.relations_named(name)).chain(trigger_owners_named(finder, name)?).collect())
+}
+
+pub(super) fn commented_object(_: &Finder<'_>, oid: u32) -> Found {
+    Some(vec![stored_oid(oid)])
 }
 
 pub(super) fn default_owner(finder: &Finder<'_>, oid: u32) -> Found {

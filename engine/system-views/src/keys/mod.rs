@@ -135,7 +135,7 @@ fn definitions(relation: &str) -> (f64, Vec<KeyDefinition>) {
         "pg_namespace" => (0.0, vec![source("oid", 1), name("nspname", Rows(1), find::schemas_named)]),
         "pg_inherits" => (0.25, vec![source("inhrelid", 1), oid("inhparent", Rows(5), find::children)]),
         "pg_partitioned_table" => (0.1, vec![source("partrelid", 1)]),
-        "pg_description" | "pg_shdescription" => (0.5, vec![source("objoid", 2)]),
+        "pg_description" | "pg_shdescription" => (0.5, vec![oid("objoid", Rows(2), find::commented_object)]),
         "pg_depend" => (
             5.0,
             vec![
