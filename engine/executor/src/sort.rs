@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
 use sextant_expr::row_codec::{decode_row_into, encode_row};
-use sextant_expr::{EvalCx, SortKey};
+use sextant_expr::{EvalCx, Expr, SortKey};
 use sextant_planner::Plan;
 use sextant_session::session::debug_switches::ExecutionPathSwitch;
 use sextant_tables::spill::{SortedReader, Sorter};
@@ -78,10 +78,11 @@ impl SortNode {
             InOrder::Many(sorted) => {
                 let mut bytes = 0;
                 out.reserve(BATCH);
-                while out.len() < BATCH
-                    && bytes < BATCH_BYTES
-                    && let Some((_, row)) = sorted.next_encoded().await?
-                {
+                while out.len() < BATCH && bytes < BATCH_BYTES {
+                    if sorted.needs_read() {
+                        Box::pin(sorted.read()).await?;
+                    }
+                    let Some((_, row)) = sorted.next_buffered()? else { break };
                     bytes += row.len();
                     out.push_with(|data| decode_row_into(row, data).map(|()| true))?;
                 }
@@ -114,7 +115,9 @@ impl SortNode {
             for n in 0..batch.len() {
                 yield_between_rows!(pace);
                 key.clear();
-                put_sort_key(&self.keys, batch.row(n), &eval, cx, &mut key).await?;
+                if !put_column_keys(&self.keys, batch.row(n), &mut key) {
+                    put_sort_key(&self.keys, batch.row(n), &eval, cx, &mut key).await?;
+                }
                 let is_full = match &mut taking {
                     ActiveSorter::Few(few) => {
                         !few.discards(&key) && !few.push(key.clone(), batch.take_row(n))
@@ -164,6 +167,19 @@ impl SortNode {
             }
         }
     }
+}
+
+/// Like [`put_sort_key`] for an empty `out`, if all keys are columns. Otherwise it leaves `out` empty and returns false.
+#[inline]
+fn put_column_keys(keys: &[SortKey], row: &[Datum], out: &mut Vec<u8>) -> bool {
+    for key in keys {
+        let Expr::Column(n) = key.expr else {
+            out.clear();
+            return false;
+        };
+        key::encode(&row[n], key.ty, key.order, out);
+    }
+    true
 }
 
 /// Appends the encoded sort keys of a row to `out`.

@@ -25,8 +25,21 @@ fn damaged() -> SqlError {
 /// Appends an encoded row. Each column is a tag byte followed by the value, and strings are prefixed with their length.
 pub fn encode_row(row: &[Datum], out: &mut Vec<u8>) {
     for datum in row {
-        put(datum, out);
+        match datum {
+            Datum::Null => out.push(0),
+            Datum::Int4(n) => out.extend_from_slice(&tagged::<4, 5>(3, n.to_le_bytes())),
+            Datum::Int8(n) => out.extend_from_slice(&tagged::<8, 9>(4, n.to_le_bytes())),
+            _ => put(datum, out),
+        }
     }
+}
+
+/// Returns a tag followed by a value, so that both are appended at once.
+#[inline(always)]
+fn tagged<const VALUE: usize, const BOTH: usize>(kind: u8, value: [u8; VALUE]) -> [u8; BOTH] {
+    let mut both = [kind; BOTH];
+    both[1..].copy_from_slice(&value);
+    both
 }
 
 fn put(datum: &Datum, out: &mut Vec<u8>) {

@@ -121,6 +121,7 @@ impl YieldCheck {
     /// Whether the loop should stop so that its caller can yield. Call this before each step. The first call returns false, so the
     /// loop always makes progress.
     #[must_use]
+    #[inline]
     pub fn should_yield(&mut self) -> bool {
         let done = self.steps;
         self.steps = done.wrapping_add(1);

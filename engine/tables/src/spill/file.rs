@@ -3,6 +3,7 @@
 
 use std::fs::File;
 use std::io;
+use std::ops::Range;
 use std::os::fd::AsRawFd;
 use std::os::unix::fs::FileExt;
 use std::sync::Arc;
@@ -190,6 +191,7 @@ pub(super) fn read_cached(file: &File, into: &mut [u8], at: u64) -> bool {
 }
 
 /// Returns the record at offset `at` of a block, and advances `at` past it.
+#[inline]
 pub(super) fn take_record<'b>(block: &'b [u8], at: &mut usize) -> SqlResult<&'b [u8]> {
     let damaged = || SqlError::corrupt("a temporary file is corrupt");
     let rest = block.get(*at..).ok_or_else(damaged)?;
@@ -264,15 +266,43 @@ impl RunReader {
 
     /// Returns the next record, or `None` at the end of the run.
     pub async fn next(&mut self) -> SqlResult<Option<&[u8]>> {
-        if self.at == self.buffer.len() {
-            let Some(block) = self.run.blocks.get(self.next).copied() else {
-                return Ok(None);
-            };
-            self.buffer = self.file.read(block, std::mem::take(&mut self.buffer)).await?;
-            self.next += 1;
-            self.at = 0;
+        if self.needs_read() {
+            Box::pin(self.read()).await?;
         }
-        take_record(&self.buffer, &mut self.at).map(Some)
+        Ok(self.advance()?.map(|place| &self.buffer[place]))
+    }
+
+    /// Whether the next record is in a block that has not been read.
+    #[inline]
+    pub(super) fn needs_read(&self) -> bool {
+        self.at == self.buffer.len() && self.next < self.run.blocks.len()
+    }
+
+    /// Reads the next block, if the next record is in it.
+    pub(super) async fn read(&mut self) -> SqlResult<()> {
+        if self.needs_read() {
+            self.at = 0;
+            self.buffer =
+                self.file.read(self.run.blocks[self.next], std::mem::take(&mut self.buffer)).await?;
+            self.next += 1;
+        }
+        Ok(())
+    }
+
+    /// Returns the place of the next record in [`RunReader::block`], or `None` at the end of the block.
+    #[inline]
+    pub(super) fn advance(&mut self) -> SqlResult<Option<Range<usize>>> {
+        if self.at == self.buffer.len() {
+            return Ok(None);
+        }
+        let len = take_record(&self.buffer, &mut self.at)?.len();
+        Ok(Some(self.at - len..self.at))
+    }
+
+    /// Returns the block that was read last.
+    #[inline]
+    pub(super) fn block(&self) -> &[u8] {
+        &self.buffer
     }
 }
 

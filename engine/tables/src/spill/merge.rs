@@ -1,8 +1,11 @@
 //! The multi-way merge of a sort's runs.
 
+use std::ops::Range;
+
 use sextant_values::SqlResult;
 
-use super::records::{Prefix, split};
+use super::key_sort::prefix;
+use super::records::split;
 use super::{Budget, Run, RunReader, SpillFile};
 
 /// A merge of sorted runs. Of records with equal keys, that of the earliest run comes first.
@@ -18,22 +21,31 @@ pub(super) struct Merge {
 /// A run and its current record.
 struct Input {
     reader: RunReader,
-    record: Vec<u8>,
-    prefix: Prefix,
+    /// The place of the record in the reader's block.
+    place: Range<usize>,
+    /// The first bytes of the key, which decide most comparisons.
+    prefix: u128,
 }
 
 impl Input {
-    /// Reads the next record. Returns false at the end of the run.
-    async fn advance(&mut self) -> SqlResult<bool> {
-        let Some(record) = self.reader.next().await? else { return Ok(false) };
-        self.prefix = Prefix::of(split(record)?.0);
-        self.record.clear();
-        self.record.extend_from_slice(record);
+    /// Moves to the next record, whose block must have been read. Returns false at the end of the run.
+    #[inline]
+    fn advance(&mut self) -> SqlResult<bool> {
+        let Some(place) = self.reader.advance()? else { return Ok(false) };
+        self.place = place;
+        let (key, payload) = split(self.record())?;
+        let start = self.place.end - payload.len() - key.len();
+        self.prefix = prefix(&self.reader.block()[start..], key.len());
         Ok(true)
     }
 
+    #[inline]
+    fn record(&self) -> &[u8] {
+        &self.reader.block()[self.place.clone()]
+    }
+
     fn key(&self) -> &[u8] {
-        split(&self.record).map_or(&[], |(key, _)| key)
+        split(self.record()).map_or(&[], |(key, _)| key)
     }
 }
 
@@ -43,9 +55,9 @@ impl Merge {
         budget.charge(runs.len() * budget.block_size());
         let mut inputs = Vec::with_capacity(runs.len());
         for run in runs {
-            let mut input =
-                Input { reader: file.reader(run.clone()), record: Vec::new(), prefix: Prefix::default() };
-            if input.advance().await? {
+            let mut input = Input { reader: file.reader(run.clone()), place: 0..0, prefix: 0 };
+            input.reader.read().await?;
+            if input.advance()? {
                 inputs.push(input);
             }
         }
@@ -58,15 +70,37 @@ impl Merge {
     /// Returns the next record in key order, or `None` at the end.
     #[inline]
     pub(super) async fn next(&mut self) -> SqlResult<Option<&[u8]>> {
+        if self.needs_read() {
+            Box::pin(self.read()).await?;
+        }
+        self.next_buffered()
+    }
+
+    /// Whether the record that was returned last has used up its block.
+    #[inline]
+    pub(super) fn needs_read(&self) -> bool {
+        self.is_first_taken && self.heap.first().is_some_and(|first| self.inputs[*first].reader.needs_read())
+    }
+
+    /// Reads the block that [`Merge::next_buffered`] needs.
+    pub(super) async fn read(&mut self) -> SqlResult<()> {
+        match self.heap.first() {
+            Some(first) if self.is_first_taken => self.inputs[*first].reader.read().await,
+            _ => Ok(()),
+        }
+    }
+
+    /// Like [`Merge::next`], for a caller that has checked [`Merge::needs_read`].
+    pub(super) fn next_buffered(&mut self) -> SqlResult<Option<&[u8]>> {
         if std::mem::replace(&mut self.is_first_taken, true)
             && let Some(first) = self.heap.first().copied()
         {
-            if !self.inputs[first].advance().await? {
+            if !self.inputs[first].advance()? {
                 self.heap.swap_remove(0);
             }
             self.sift_down(0);
         }
-        Ok(self.heap.first().map(|first| self.inputs[*first].record.as_slice()))
+        Ok(self.heap.first().map(|first| self.inputs[*first].record()))
     }
 
     /// Whether the record of the input at position `a` of the heap comes before that at `b`.

@@ -6,7 +6,7 @@
 //! | `cipher` | encryption of temporary files |
 //! | `file` | runs of records in one file, written once and read sequentially |
 //! | `page_file`, `disk_space` | the evicted pages of temporary tables, and their space on the disk |
-//! | `sorter`, `records`, `merge` | external merge sort, its entries in memory, and the merge of its runs |
+//! | `sorter`, `records`, `key_sort`, `merge` | external merge sort, its entries in memory, their sort, and the merge of its runs |
 //! | `set` | a set of keys that can spill to disk |
 //!
 //! Invariant: an operator's memory use is limited to its [`Budget`] plus the blocks of the runs that it reads
@@ -15,6 +15,7 @@
 mod cipher;
 mod disk_space;
 mod file;
+mod key_sort;
 mod merge;
 mod page_file;
 mod records;
@@ -239,6 +240,7 @@ impl Budget {
     }
 
     /// Charges `bytes` of memory to the budget.
+    #[inline]
     pub fn charge(&mut self, bytes: usize) {
         self.held += bytes;
         self.eager = self.eager.map(|taken| taken + bytes);
@@ -252,6 +254,7 @@ impl Budget {
 
     /// Whether the memory limit has been reached.
     #[must_use]
+    #[inline]
     pub fn is_full(&self) -> bool {
         self.held >= self.limit || self.eager.is_some_and(|taken| self.held > taken / 4)
     }
@@ -270,6 +273,7 @@ impl Budget {
 
     /// Returns the memory limit, in bytes.
     #[must_use]
+    #[inline]
     pub fn limit(&self) -> usize {
         self.limit
     }

@@ -111,6 +111,7 @@ impl<P: Payload> Sorter<P> {
         };
         let (mut writer, mut at) = (file.writer(), 0);
         while let Some(record) = self.records.get(at) {
+            self.records.warm(at);
             at += 1;
             if writer.push(|out| out.extend_from_slice(record)) {
                 writer.flush().await?;
@@ -176,12 +177,37 @@ impl<P: Payload> SortedReader<P> {
     /// Like [`SortedReader::next`], with the payload in its serialized form.
     #[inline]
     pub async fn next_encoded(&mut self) -> SqlResult<Option<(&[u8], &[u8])>> {
+        if self.needs_read() {
+            Box::pin(self.read()).await?;
+        }
+        self.next_buffered()
+    }
+
+    /// Whether [`SortedReader::read`] must precede the next call of [`SortedReader::next_buffered`].
+    #[inline]
+    #[must_use]
+    pub fn needs_read(&self) -> bool {
+        matches!(&self.0, Source::Merge(merge) if merge.needs_read())
+    }
+
+    /// Reads the block that the next entry depends on.
+    pub async fn read(&mut self) -> SqlResult<()> {
+        match &mut self.0 {
+            Source::Memory(..) => Ok(()),
+            Source::Merge(merge) => merge.read().await,
+        }
+    }
+
+    /// Like [`SortedReader::next_encoded`], for a caller that has checked [`SortedReader::needs_read`].
+    #[inline]
+    pub fn next_buffered(&mut self) -> SqlResult<Option<(&[u8], &[u8])>> {
         let record = match &mut self.0 {
             Source::Memory(records, at) => {
+                records.warm(*at);
                 *at += 1;
                 records.get(*at - 1)
             }
-            Source::Merge(merge) => merge.next().await?,
+            Source::Merge(merge) => merge.next_buffered()?,
         };
         record.map(split).transpose()
     }
