@@ -1,10 +1,8 @@
 //! Duplicate elimination for SELECT DISTINCT and UNION. Each row is returned when it first occurs. Once the hash set is full,
 //! unseen rows spill to partitions, which are processed last. An input that can be vectorized is grouped by an aggregation instead.
 
-use std::collections::HashSet;
 use std::sync::Arc;
 
-use foldhash::fast::RandomState;
 use sextant_catalog::RowBatch;
 use sextant_expr::Expr;
 use sextant_planner::{Aggregation, Plan};
@@ -16,16 +14,14 @@ use super::aggregate::AggregateNode;
 use super::node::{Node, put_row_key};
 use super::spill::{LEVELS, Partitions, Source, SpilledRun, hash_budget, hash_budget_at};
 use super::vectorized::{VectorAggregation, tree};
+use crate::key_index::KeyIndex;
 use crate::rescan::Rescan;
-
-/// The memory overhead of a hash set entry, in bytes.
-const OVERHEAD: usize = 48;
 
 /// The executor node for hash-based duplicate elimination.
 pub struct DistinctNode {
     source: Source,
     types: Arc<Vec<SqlType>>,
-    seen: HashSet<Box<[u8]>, RandomState>,
+    seen: KeyIndex,
     key: Vec<u8>,
     budget: Option<Budget>,
     level: u32,
@@ -51,7 +47,7 @@ impl DistinctNode {
         DistinctNode {
             source: Source::Node(Box::new(input)),
             types,
-            seen: HashSet::default(),
+            seen: KeyIndex::default(),
             key: Vec::new(),
             budget: None,
             level: 0,
@@ -106,7 +102,11 @@ impl DistinctNode {
             self.width = batch.width();
             let mut fresh = Vec::with_capacity(batch.len());
             for row in batch.rows() {
-                fresh.push(self.is_fresh(row, cx).await?);
+                let (is_fresh, full) = self.admit(row, cx)?;
+                fresh.push(is_fresh);
+                if let (Some(n), Some(partitions)) = (full, &mut self.partitions) {
+                    Box::pin(partitions.flush(n)).await?;
+                }
             }
             let mut fresh = fresh.into_iter();
             batch.retain(|_| SqlResult::Ok(fresh.next() == Some(true)))?;
@@ -116,30 +116,20 @@ impl DistinctNode {
         }
     }
 
-    /// Whether a row occurs for the first time and must be returned now. An unseen row that does not fit in the hash set spills to
-    /// a partition instead.
-    async fn is_fresh(&mut self, row: &[Datum], cx: &ExecCx<'_>) -> SqlResult<bool> {
+    /// Returns whether a row occurs for the first time and must be returned now. An unseen row that does not fit in the hash set
+    /// spills to a partition instead, whose number is also returned if it must be flushed.
+    #[inline]
+    fn admit(&mut self, row: &[Datum], cx: &ExecCx<'_>) -> SqlResult<(bool, Option<usize>)> {
         put_row_key(row, &self.types, &mut self.key);
         let key = self.key.as_slice();
+        let Err(missing) = self.seen.find(key) else { return Ok((false, None)) };
         let budget = self.budget.get_or_insert_with(|| hash_budget(cx));
         if !budget.is_full() || self.level >= LEVELS {
-            let first = !self.seen.contains(key) && self.seen.insert(key.into());
-            if first {
-                budget.charge(key.len() + OVERHEAD);
-            }
-            return Ok(first);
+            self.seen.add(key, missing);
+            budget.charge(KeyIndex::size_of(key));
+            return Ok((true, None));
         }
-        if self.seen.contains(key) {
-            return Ok(false);
-        }
-        let partitions = match &mut self.partitions {
-            Some(partitions) => partitions,
-            None => self.partitions.insert(Partitions::new(budget, self.level)?),
-        };
-        if let Some(n) = partitions.push(key, row) {
-            partitions.flush(n).await?;
-        }
-        Ok(false)
+        Ok((false, Partitions::started(&mut self.partitions, budget, self.level)?.push(key, row)))
     }
 
     /// Starts a pass over the next spilled partition. Returns false if none is left.
@@ -147,7 +137,7 @@ impl DistinctNode {
         if let Some(partitions) = self.partitions.take() {
             self.stored.extend(partitions.finish().await?.into_iter().filter(|stored| stored.rows() > 0));
         }
-        self.seen.clear();
+        self.seen = KeyIndex::default();
         let next = self.stored.pop();
         let fresh = hash_budget_at(cx, next.as_ref().map_or(0, |stored| stored.level));
         if let Some(stored) = &next {

@@ -104,15 +104,16 @@ pub(super) async fn distinct_on(
     let eval = cx.eval_context();
     while let Some(mut batch) = input.next_boxed(cx).await? {
         let (mut is_first, mut pace) = (Vec::with_capacity(batch.len()), YieldCheck::default());
+        let mut bytes = Vec::new();
         for row in batch.rows() {
             yield_between_rows!(pace);
-            let mut bytes = Vec::new();
+            bytes.clear();
             for (expr, ty) in keys {
                 let value = evaluate!(cx, &eval, expr, row);
                 key::encode(&value, *ty, KeyOrder::default(), &mut bytes);
             }
             is_first.push(last.as_ref() != Some(&bytes));
-            *last = Some(bytes);
+            std::mem::swap(last.get_or_insert_default(), &mut bytes);
         }
         let mut is_first = is_first.into_iter();
         batch.retain(|_| SqlResult::Ok(is_first.next() == Some(true)))?;

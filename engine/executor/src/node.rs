@@ -557,14 +557,8 @@ async fn appended(
     Ok(None)
 }
 
-/// Encodes a row as a key for finding duplicates.
-pub(super) fn row_key(row: &[Datum], types: &[SqlType]) -> Vec<u8> {
-    let mut key = Vec::with_capacity(16);
-    put_row_key(row, types, &mut key);
-    key
-}
-
 /// Encodes a row as a key for finding duplicates, replacing the contents of `key`.
+#[inline]
 pub(super) fn put_row_key(row: &[Datum], types: &[SqlType], key: &mut Vec<u8>) {
     key.clear();
     for (datum, ty) in row.iter().zip(types) {

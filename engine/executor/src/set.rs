@@ -2,22 +2,17 @@
 //! full, rows of both sides that are not in it spill to partitions, and each pair of partitions is processed later in the same
 //! way.
 
-use std::collections::HashMap;
-use std::collections::hash_map::Entry;
 use std::sync::Arc;
 
-use foldhash::fast::RandomState;
 use sextant_catalog::RowBatch;
 use sextant_expr::rel::SetOperation;
 use sextant_tables::spill::Budget;
 use sextant_values::{SqlResult, SqlType};
 
 use super::ExecCx;
-use super::node::{Node, row_key};
+use super::node::{Node, put_row_key};
 use super::spill::{LEVELS, Partitions, Source, SpilledRun, hash_budget_at, partition_of};
-
-/// The memory overhead of a hash table entry, in bytes.
-const OVERHEAD: usize = 56;
+use crate::key_index::{KeyIndex, Missing};
 
 /// The executor node for INTERSECT and EXCEPT.
 pub struct SetOpNode {
@@ -77,11 +72,12 @@ struct Pass {
     operation: Operation,
     level: u32,
     left: Source,
-    /// The number of unmatched occurrences of each right row. This pass handles a left row only if the row is in this map or the
-    /// map still has room for it.
-    counts: HashMap<Vec<u8>, u64, RandomState>,
+    /// The distinct right rows. This pass handles a left row only if the row is in this table or the table still has room for it.
+    rows: KeyIndex,
+    /// The number of unmatched occurrences of each of `rows`.
+    counts: Vec<u64>,
     budget: Budget,
-    /// The partitions of right rows that did not fit in `counts`.
+    /// The partitions of right rows that did not fit in `rows`.
     right: Vec<SpilledRun>,
     /// The partitions of left rows that must wait for a later pass.
     waiting: Option<Partitions>,
@@ -101,7 +97,8 @@ impl Pass {
             operation: operation.clone(),
             level,
             left: left.source(width, budget.block_size()),
-            counts: HashMap::default(),
+            rows: KeyIndex::default(),
+            counts: Vec::new(),
             right: Vec::new(),
             waiting: None,
             budget,
@@ -118,20 +115,15 @@ impl Pass {
     }
 
     async fn count_all(&mut self, batch: &RowBatch, uncounted: &mut Option<Partitions>) -> SqlResult<()> {
+        let mut key = Vec::new();
         for row in batch.rows() {
-            let is_full = self.is_full();
-            match self.counts.entry(row_key(row, &self.operation.types)) {
-                Entry::Occupied(mut count) => *count.get_mut() += 1,
-                Entry::Vacant(slot) if !is_full => {
-                    self.budget.charge(slot.key().len() + OVERHEAD);
-                    slot.insert(1);
-                }
-                Entry::Vacant(slot) => {
-                    let partitions = match uncounted {
-                        Some(partitions) => partitions,
-                        None => uncounted.insert(Partitions::new(&self.budget, self.level)?),
-                    };
-                    if let Some(n) = partitions.push(slot.key(), row) {
+            put_row_key(row, &self.operation.types, &mut key);
+            match self.rows.find(&key) {
+                Ok(n) => self.counts[n] += 1,
+                Err(missing) if !self.is_full() => self.remember(&key, missing, 1),
+                Err(_) => {
+                    let partitions = Partitions::started(uncounted, &self.budget, self.level)?;
+                    if let Some(n) = partitions.push(&key, row) {
                         partitions.flush(n).await?;
                     }
                 }
@@ -140,24 +132,27 @@ impl Pass {
         Ok(())
     }
 
+    fn remember(&mut self, key: &[u8], missing: Missing, count: u64) {
+        self.budget.charge(KeyIndex::size_of(key) + size_of::<u64>());
+        self.rows.add(key, missing);
+        self.counts.push(count);
+    }
+
     fn is_full(&self) -> bool {
         self.budget.is_full() && self.level < LEVELS
     }
 
-    async fn judge_all(&mut self, batch: RowBatch) -> SqlResult<RowBatch> {
-        let mut kept = RowBatch::new(batch.width());
-        for row in batch.into_rows() {
-            let key = row_key(&row, &self.operation.types);
+    async fn judge_all(&mut self, mut batch: RowBatch) -> SqlResult<RowBatch> {
+        let (mut kept, mut key) = (RowBatch::new(batch.width()), Vec::new());
+        for n in 0..batch.len() {
+            put_row_key(batch.row(n), &self.operation.types, &mut key);
             match self.judge(&key) {
-                Verdict::Keep => kept.push(row),
+                Verdict::Keep => batch.move_row(n, &mut kept),
                 Verdict::Drop => {}
                 Verdict::Wait => {
-                    let partitions = match &mut self.waiting {
-                        Some(partitions) => partitions,
-                        None => self.waiting.insert(Partitions::new(&self.budget, self.level)?),
-                    };
-                    if let Some(n) = partitions.push(&key, &row) {
-                        partitions.flush(n).await?;
+                    let partitions = Partitions::started(&mut self.waiting, &self.budget, self.level)?;
+                    if let Some(full) = partitions.push(&key, batch.row(n)) {
+                        partitions.flush(full).await?;
                     }
                 }
             }
@@ -168,18 +163,16 @@ impl Pass {
     fn judge(&mut self, key: &[u8]) -> Verdict {
         let Operation { intersect, all, .. } = self.operation;
         let keep = |it: bool| if it { Verdict::Keep } else { Verdict::Drop };
-        if let Some(left) = self.counts.get_mut(key) {
-            let is_matched = *left > 0;
-            if all {
-                *left -= u64::from(is_matched);
-                return keep(intersect == is_matched);
+        let missing = match self.rows.find(key) {
+            Ok(n) => {
+                let is_matched = self.counts[n] > 0;
+                // Without ALL, INTERSECT returns a matched row only once, and EXCEPT never returns it.
+                self.counts[n] = if all { self.counts[n].saturating_sub(1) } else { 0 };
+                return keep(if all { intersect == is_matched } else { intersect && is_matched });
             }
-            // Without ALL, INTERSECT returns a matched row only once, and EXCEPT never returns it.
-            *left = 0;
-            return keep(intersect && is_matched);
-        }
-        let n = partition_of(self.level, key);
-        if self.right.get(n).is_some_and(|right| right.rows() > 0) {
+            Err(missing) => missing,
+        };
+        if !self.right.is_empty() && self.right[partition_of(self.level, key)].rows() > 0 {
             return Verdict::Wait;
         }
         if intersect || all {
@@ -189,15 +182,14 @@ impl Pass {
         if self.is_full() {
             return Verdict::Wait;
         }
-        self.budget.charge(key.len() + OVERHEAD);
-        self.counts.insert(key.to_vec(), 0);
+        self.remember(key, missing, 0);
         Verdict::Keep
     }
 
     /// Ends the pass and returns the pairs of partitions that remain to be processed.
     async fn finish(self) -> SqlResult<Vec<(Rows, Rows)>> {
         let Some(waiting) = self.waiting else { return Ok(Vec::new()) };
-        drop(self.counts);
+        drop((self.rows, self.counts));
         let mut right = self.right.into_iter();
         let mut later = Vec::new();
         for left in waiting.finish().await? {

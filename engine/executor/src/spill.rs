@@ -73,8 +73,15 @@ pub(crate) fn is_queue_full(bytes: usize, ctx: &SessionContext) -> bool {
 pub(super) struct Row(pub(super) Vec<Datum>);
 
 /// Returns the approximate memory size of a row, in bytes.
+#[inline]
 pub(super) fn row_size(row: &[Datum]) -> usize {
-    size_of::<Vec<Datum>>() + size_of_val(row) + row.iter().map(|datum| datum.heap_bytes()).sum::<usize>()
+    size_of::<Vec<Datum>>() + size_of_val(row) + heap_size(row)
+}
+
+/// Returns the memory that some values own, in bytes.
+#[inline]
+pub(super) fn heap_size(values: &[Datum]) -> usize {
+    values.iter().filter(|value| !value.is_plain()).map(Datum::heap_bytes).sum()
 }
 
 impl Payload for Row {
@@ -119,6 +126,18 @@ impl Partitions {
         let file = budget.create_file()?;
         let writers = (0..PARTITIONS).map(|_| file.writer()).collect();
         Ok(Partitions { file, level, writers })
+    }
+
+    /// Returns the partitions in `place`, which are created at the first call.
+    pub(super) fn started<'p>(
+        place: &'p mut Option<Partitions>,
+        budget: &Budget,
+        level: u32,
+    ) -> SqlResult<&'p mut Partitions> {
+        match place {
+            Some(partitions) => Ok(partitions),
+            None => Ok(place.insert(Partitions::new(budget, level)?)),
+        }
     }
 
     /// Adds a row to the partition for its key. Returns the partition's number if it must now be flushed.
@@ -198,6 +217,16 @@ impl SpilledRun {
 
     pub(super) fn read(&self, width: usize, batch: usize) -> SpilledRowReader {
         SpilledRowReader { reader: self.file.reader(self.run.clone()), width, batch }
+    }
+
+    /// Reads all rows into one batch.
+    pub(super) async fn read_all(&self, width: usize) -> SqlResult<RowBatch> {
+        let (mut out, mut reader) = (RowBatch::new(width), self.file.reader(self.run.clone()));
+        out.reserve(self.rows() as usize);
+        while let Some(record) = reader.next().await? {
+            out.push_with(|row| decode_row_into(record, row).map(|()| true))?;
+        }
+        Ok(out)
     }
 }
 

@@ -7,11 +7,10 @@ use sextant_expr::aggregates::PartialAggregate;
 use sextant_planner::Aggregation;
 use sextant_tables::yielding;
 use sextant_tables::yielding::YieldCheck;
-use sextant_values::key::KeyOrder;
-use sextant_values::{Datum, SqlResult, key};
+use sextant_values::{Datum, SqlResult};
 
-use super::Pass;
 use super::slot::state_cx;
+use super::{Pass, put_group_key};
 use crate::ExecCx;
 use crate::node::{BATCH, Node};
 use crate::vectorized::{Cutoff, MergedGroups, VectorAggregation, run_ahead, run_needed_subqueries, tree};
@@ -96,12 +95,14 @@ impl Pass {
 
     /// Takes over a vectorized group, even if that exceeds the memory budget, because the group is in memory already.
     fn join(&mut self, groups: &MergedGroups, group: usize, eval: &EvalCx<'_>) -> SqlResult<()> {
-        let (mut keys, mut bytes) = (Vec::new(), Vec::new());
-        for (n, (_, ty)) in self.plan.group_keys.iter().enumerate() {
-            keys.push(groups.key(group, n)?);
-            key::encode(&keys[n], *ty, KeyOrder::default(), &mut bytes);
-        }
-        let own = if keys.is_empty() { 0 } else { self.add_group(bytes, keys) };
+        let keys = (0..self.plan.group_keys.len()).map(|n| groups.key(group, n));
+        let keys = keys.collect::<SqlResult<Vec<_>>>()?;
+        put_group_key(&keys, &self.plan, &mut self.key);
+        let own = match self.by_key.find(&self.key) {
+            _ if keys.is_empty() => 0,
+            Ok(own) => own,
+            Err(missing) => self.add_group(keys, missing),
+        };
         for (n, (slot, call)) in self.groups[own].slots.iter_mut().zip(&self.plan.calls).enumerate() {
             if let Some(part) = groups.partial(group, n)? {
                 slot.state.join(part, &state_cx(call, eval))?;

@@ -4,32 +4,31 @@
 
 mod folded;
 mod slot;
+mod sorted;
 pub(crate) mod user_defined;
 
-use std::collections::HashMap;
 use std::sync::Arc;
 
-use foldhash::fast::RandomState;
 use sextant_catalog::RowBatch;
-use sextant_expr::EvalCx;
 use sextant_expr::rel::AggregateCall;
-use sextant_expr::row_codec::{decode_row_into, encode_row};
+use sextant_expr::{EvalCx, Expr};
 use sextant_planner::{Aggregation, Plan};
-use sextant_tables::spill::{Budget, Sorter};
-use sextant_tables::yielding;
+use sextant_tables::spill::Budget;
 use sextant_tables::yielding::YieldCheck;
 use sextant_values::key::KeyOrder;
 use sextant_values::{Datum, SqlError, SqlResult, key};
 
 use self::folded::VectorizedGroups;
-use self::slot::{DistinctCheck, OVERHEAD, Slot, is_sorted, put_sort_key};
-pub(super) use self::slot::{accepts, compute_args, plain_args, state_cx, with_args};
+use self::slot::{STATE_BYTES, Slot, compute_args, is_sorted, put_args, put_slot_number};
+pub(super) use self::slot::{accepts, plain_args, state_cx, with_args};
+use self::sorted::SortedInputs;
 use self::user_defined::RunAggregate;
 use super::ExecCx;
 use super::eval::{evaluate, yield_between_rows};
 use super::node::{BATCH, Node};
-use super::spill::{LEVELS, Partitions, Row, SpilledRowReader, SpilledRun, hash_budget_at, row_size};
+use super::spill::{LEVELS, Partitions, SpilledRowReader, SpilledRun, hash_budget_at, row_size};
 use super::vectorized::{Cutoff, tree};
+use crate::key_index::{KeyIndex, Missing};
 use crate::rescan::Rescan;
 
 /// The executor node for hash aggregation.
@@ -202,53 +201,70 @@ struct Pass {
     budget: Budget,
     level: u32,
     groups: Vec<Group>,
-    by_key: HashMap<Vec<u8>, usize, RandomState>,
-    /// The grouping keys of the current row.
-    keys: Vec<Datum>,
-    /// The encoding of `keys`.
+    /// The encoded keys of `groups`, with the same numbers. It is empty without GROUP BY.
+    by_key: KeyIndex,
+    /// The grouping keys of the current row that are not plain columns.
+    computed: Vec<Datum>,
+    /// The encoded grouping keys of the current row.
     key: Vec<u8>,
     partitions: Option<Partitions>,
-    /// Sorts aggregate arguments by group, call and sort key.
-    sorter: Sorter<Row>,
+    /// The slots and arguments seen so far, for the DISTINCT aggregates whose input order does not matter.
+    seen: KeyIndex,
+    /// The buffer for a key of `seen`.
+    seen_key: Vec<u8>,
+    sorted: SortedInputs,
 }
 
 impl Pass {
     /// Creates a pass. The first pass starts with the groups that exist even when the input is empty, such as
     /// the single group of a query without GROUP BY.
     fn new(plan: Arc<Aggregation>, budget: Budget, is_first: bool) -> Pass {
-        let (mut groups, mut by_key) = (Vec::new(), HashMap::default());
+        let (mut groups, mut by_key, mut key) = (Vec::new(), KeyIndex::default(), Vec::new());
         for keys in plan.empty_input_groups.iter().filter(|_| is_first) {
-            let mut bytes = Vec::new();
-            for (value, (_, ty)) in keys.iter().zip(&plan.group_keys) {
-                key::encode(value, *ty, KeyOrder::default(), &mut bytes);
+            put_group_key(keys, &plan, &mut key);
+            if plan.group_keys.is_empty() || by_key.insert(&key) {
+                groups.push(Group::new(keys.clone(), &plan.calls));
             }
-            if !plan.group_keys.is_empty() {
-                by_key.insert(bytes, groups.len());
-            }
-            groups.push(Group::new(keys.clone(), &plan.calls));
         }
-        let sorter = Sorter::new(budget.empty_with_same_limit(), usize::MAX);
-        let (keys, key, partitions) = (Vec::new(), Vec::new(), None);
-        Pass { plan, budget, level: 0, groups, by_key, keys, key, partitions, sorter }
+        Pass {
+            sorted: SortedInputs::new(&plan.calls, budget.empty_with_same_limit()),
+            plan,
+            budget,
+            level: 0,
+            groups,
+            by_key,
+            computed: Vec::new(),
+            key,
+            partitions: None,
+            seen: KeyIndex::default(),
+            seen_key: Vec::new(),
+        }
     }
 
     async fn take(&mut self, batch: &RowBatch, cx: &mut ExecCx<'_>) -> SqlResult<()> {
         let (plan, eval) = (self.plan.clone(), cx.eval_context());
-        let (mut pace, mut buffer, mut key) = (YieldCheck::default(), Vec::new(), Vec::new());
+        let (mut pace, mut buffer) = (YieldCheck::default(), Vec::new());
         for row in batch.rows() {
             yield_between_rows!(pace);
-            self.keys.clear();
+            self.computed.clear();
             self.key.clear();
             for (expr, ty) in &plan.group_keys {
+                if let Expr::Column(n) = expr {
+                    key::encode(&row[*n], *ty, KeyOrder::default(), &mut self.key);
+                    continue;
+                }
                 let value = evaluate!(cx, &eval, expr, row);
                 key::encode(&value, *ty, KeyOrder::default(), &mut self.key);
-                self.keys.push(value.into_owned());
+                self.computed.push(value.into_owned());
             }
-            let Some(group) = self.current_group() else {
+            let Some(group) = self.group_of(row) else {
                 self.spill(row).await?;
                 continue;
             };
             for (n, call) in plan.calls.iter().enumerate() {
+                if self.sorted.source_of(n) != n {
+                    continue;
+                }
                 let only;
                 let args = match plain_args(call, row) {
                     None if call.filter.is_none() && call.args.len() == 1 => {
@@ -269,11 +285,7 @@ impl Pass {
                         }
                     }
                     Remaining::Sort => {
-                        put_slot_number(group * plan.calls.len() + n, &mut key)?;
-                        put_sort_key(call, args, row, &eval, cx, &mut key).await?;
-                        if self.sorter.push_with(&key, |out| encode_row(args, out)) {
-                            Box::pin(self.sorter.prune_or_spill()).await?;
-                        }
+                        self.sorted.push((group, n, plan.calls.as_slice()), (args, row), &eval, cx).await?
                     }
                 }
             }
@@ -283,10 +295,7 @@ impl Pass {
 
     /// Writes the current row to the partition of its key.
     async fn spill(&mut self, row: &[Datum]) -> SqlResult<()> {
-        let partitions = match &mut self.partitions {
-            Some(partitions) => partitions,
-            None => self.partitions.insert(Partitions::new(&self.budget, self.level)?),
-        };
+        let partitions = Partitions::started(&mut self.partitions, &self.budget, self.level)?;
         if let Some(full) = partitions.push(&self.key, row) {
             Box::pin(partitions.flush(full)).await?;
         }
@@ -294,29 +303,34 @@ impl Pass {
     }
 
     /// Returns the index of the current row's group, or `None` if the group is new and does not fit in memory.
-    fn current_group(&mut self) -> Option<usize> {
-        let Pass { plan, keys, key, .. } = self;
-        if plan.group_keys.is_empty() {
+    #[inline]
+    fn group_of(&mut self, row: &[Datum]) -> Option<usize> {
+        if self.plan.group_keys.is_empty() {
             return Some(0);
         }
-        if let Some(n) = self.by_key.get(key) {
-            return Some(*n);
-        }
+        let missing = match self.by_key.find(&self.key) {
+            Ok(n) => return Some(n),
+            Err(missing) => missing,
+        };
         if self.budget.is_full() && self.level < LEVELS && !self.groups.is_empty() {
             return None;
         }
-        let (key, keys) = (key.clone(), keys.split_off(0));
-        Some(self.add_group(key, keys))
+        let mut computed = self.computed.iter_mut().map(std::mem::take);
+        let keys = self.plan.group_keys.iter().map(|(expr, _)| match expr {
+            Expr::Column(n) => row[*n].clone(),
+            _ => computed.next().unwrap_or_default(),
+        });
+        let keys = keys.collect();
+        Some(self.add_group(keys, missing))
     }
 
-    /// Adds a group, charges it to the memory budget and returns its number. `key` is the encoding of `keys`.
-    fn add_group(&mut self, key: Vec<u8>, keys: Vec<Datum>) -> usize {
+    /// Adds the group whose encoded keys are in `self.key`, charges it to the memory budget and returns its number.
+    fn add_group(&mut self, keys: Vec<Datum>, missing: Missing) -> usize {
         let calls = &self.plan.calls;
-        self.budget
-            .charge(key.len() + row_size(&keys) + calls.len() * (size_of::<Slot>() + OVERHEAD) + OVERHEAD);
+        let slots = size_of::<Vec<Slot>>() + calls.len() * (size_of::<Slot>() + STATE_BYTES);
+        self.budget.charge(KeyIndex::size_of(&self.key) + row_size(&keys) + slots);
         self.groups.push(Group::new(keys, calls));
-        self.by_key.insert(key, self.groups.len() - 1);
-        self.groups.len() - 1
+        self.by_key.add(&self.key, missing)
     }
 
     /// Adds the arguments of call `n` to a group, as far as that needs no waiting.
@@ -333,79 +347,43 @@ impl Pass {
             slot.sorted += 1;
             return Ok(Remaining::Sort);
         }
-        Ok(match slot.check_distinct(call, args, !self.budget.is_full()) {
-            DistinctCheck::Accepted(_) if call.user_defined.is_some() => Remaining::Transition,
-            DistinctCheck::Accepted(taken) => {
-                self.budget.charge(taken + slot.state.add(args, &state_cx(call, eval))?);
-                Remaining::Nothing
+        if call.distinct {
+            put_slot_number(group * self.plan.calls.len() + n, &mut self.seen_key)?;
+            put_args(call, args, &mut self.seen_key);
+            let Err(missing) = self.seen.find(&self.seen_key) else { return Ok(Remaining::Nothing) };
+            if self.budget.is_full() {
+                // There is no memory to remember the arguments, so the sort removes their duplicates.
+                return Ok(Remaining::Sort);
             }
-            DistinctCheck::Seen => Remaining::Nothing,
-            DistinctCheck::Deferred => Remaining::Sort,
-        })
-    }
-
-    /// Passes each ordered-set aggregate its direct arguments and the number of sorted rows that will follow.
-    async fn announce(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<()> {
-        if !self.plan.calls.iter().any(AggregateCall::is_ordered_set) {
-            return Ok(());
+            self.seen.add(&self.seen_key, missing);
+            self.budget.charge(KeyIndex::size_of(&self.seen_key));
         }
-        for Group { keys, slots } in &mut self.groups {
-            for (slot, call) in slots.iter_mut().zip(&self.plan.calls) {
-                if !call.is_ordered_set() {
-                    continue;
-                }
-                let direct = cx.values(&call.direct_args, keys).await?;
-                slot.state.expect(&direct, slot.sorted, &state_cx(call, &cx.eval_context()))?;
-            }
+        if call.user_defined.is_some() {
+            return Ok(Remaining::Transition);
         }
-        Ok(())
+        self.budget.charge(slot.state.add(args, &state_cx(call, eval))?);
+        Ok(Remaining::Nothing)
     }
 
     /// Feeds the sorted arguments to their aggregates, then returns the in-memory groups and the spilled partitions.
-    async fn finish(mut self, cx: &mut ExecCx<'_>) -> SqlResult<(Vec<Group>, Vec<SpilledRun>)> {
-        self.announce(cx).await?;
-        if !self.sorter.is_empty() {
-            let (mut sorted, mut last) = (Box::pin(self.sorter.finish()).await?, Vec::new());
-            let mut args = Vec::new();
-            while let Some((key, encoded)) = sorted.next_encoded().await? {
-                yielding::yield_if_due_amortized().await;
-                let damaged =
-                    || SqlError::internal("could not find the group that an aggregate's arguments belong to");
-                let slot = u32::from_be_bytes(*key.first_chunk().ok_or_else(damaged)?) as usize;
-                let (group, n) = (slot / self.plan.calls.len(), slot % self.plan.calls.len());
-                let call = self.plan.calls.get(n).ok_or_else(damaged)?;
-                if call.distinct {
-                    if key == last.as_slice() {
-                        continue;
-                    }
-                    key.clone_into(&mut last);
-                }
-                args.clear();
-                decode_row_into(encoded, &mut args)?;
-                let slot = self.groups.get_mut(group).and_then(|group| group.slots.get_mut(n));
-                let slot = slot.ok_or_else(damaged)?;
-                match &call.user_defined {
-                    Some(made) => {
-                        let folded = slot.state.folded().ok_or_else(damaged)?;
-                        Box::pin(folded.take(made.active_functions(), &args, cx)).await?;
-                    }
-                    None => _ = slot.state.add(&args, &state_cx(call, &cx.eval_context()))?,
-                }
-            }
+    async fn finish(self, cx: &mut ExecCx<'_>) -> SqlResult<(Vec<Group>, Vec<SpilledRun>)> {
+        let Pass { plan, mut groups, partitions, mut sorted, .. } = self;
+        sorted.announce(&mut groups, &plan.calls, cx).await?;
+        if !sorted.is_empty() {
+            Box::pin(sorted.feed(&mut groups, &plan.calls, cx)).await?;
         }
-        let stored = match self.partitions {
+        let stored = match partitions {
             Some(partitions) => Box::pin(partitions.finish()).await?,
             None => Vec::new(),
         };
-        Ok((self.groups, stored))
+        Ok((groups, stored))
     }
 }
 
-/// Starts a sort key with the number of a call's slot among those of all groups, so that the slot's inputs sort together.
-fn put_slot_number(slot: usize, key: &mut Vec<u8>) -> SqlResult<()> {
-    let slot = u32::try_from(slot)
-        .map_err(|_| SqlError::internal("an aggregation has too many groups in memory"))?;
-    key.clear();
-    key.extend_from_slice(&slot.to_be_bytes());
-    Ok(())
+/// Replaces the contents of `out` with the encoded keys of a group.
+fn put_group_key(keys: &[Datum], plan: &Aggregation, out: &mut Vec<u8>) {
+    out.clear();
+    for (value, (_, ty)) in keys.iter().zip(&plan.group_keys) {
+        key::encode(value, *ty, KeyOrder::default(), out);
+    }
 }

@@ -101,6 +101,12 @@ impl TransitionState for Percentile {
         Ok(())
     }
 
+    fn skip(&mut self) -> bool {
+        let is_skipped = !self.picked.contains_key(&self.taken);
+        self.taken += u64::from(is_skipped);
+        is_skipped
+    }
+
     fn add(&mut self, args: &[Datum], _: &AggregateContext<'_>) -> SqlResult<usize> {
         if let (Some(place), Some(value)) = (self.picked.get_mut(&self.taken), args.first()) {
             *place = value.clone();
