@@ -112,8 +112,9 @@ pub(super) fn project(cx: &PlannerContext, input: Rel, mut exprs: Vec<Expr>, req
         }
     }
     below.order = request.order.below_projection(&exprs);
-    let input = build_remapped(cx, input, below);
+    let mut input = build_remapped(cx, input, below);
     exprs.iter_mut().for_each(|expr| input.remap(expr));
+    window::drop_unread_columns(&mut input.plan, &mut exprs);
     Plan::Project(Box::new(input.plan), Arc::new(exprs))
 }
 

@@ -48,6 +48,73 @@ pub(super) fn build(cx: &PlannerContext, input: Rel, mut windowing: WindowGroup,
     Plan::Window(Box::new(super::build(cx, input, inner)), Arc::new(windowing))
 }
 
+/// Makes the windows and sorts at the top of `plan` carry only the columns that they or the expressions `above` read.
+pub(super) fn drop_unread_columns(plan: &mut Plan, above: &mut [Expr]) {
+    let (mut read, mut has_window, mut source) = (Vec::new(), false, &*plan);
+    while let Plan::Filter(input, _) | Plan::Sort(input, _) | Plan::Window(input, _) = source {
+        has_window |= matches!(source, Plan::Window(..));
+        source = input;
+    }
+    let width = match source {
+        _ if !has_window => return,
+        Plan::Scan(scan) => scan.width(),
+        Plan::Project(_, exprs) => exprs.len(),
+        Plan::Join(_, _, join) if !join.kind.outputs_left_only() => join.left_width + join.right_width,
+        _ => return,
+    };
+    above.iter().for_each(|expr| expr.collect_columns(&mut read));
+    visit_expressions(plan, &mut |expr| expr.collect_columns(&mut read));
+    read.retain(|n| *n < width);
+    read.sort_unstable();
+    read.dedup();
+    // A projection costs about as much as carrying one more column.
+    if read.len() + 1 >= width {
+        return;
+    }
+    let place =
+        |n: usize| if n < width { read.partition_point(|kept| *kept < n) } else { n - width + read.len() };
+    above.iter_mut().for_each(|expr| expr.shift_columns(&place));
+    let source = visit_expressions(plan, &mut |expr| expr.shift_columns(&place));
+    *source = match std::mem::replace(source, Plan::One) {
+        Plan::Project(input, exprs)
+            if (0..width)
+                .all(|n| matches!(exprs[n], Expr::Column(_) | Expr::Const(_)) || read.contains(&n)) =>
+        {
+            Plan::Project(input, Arc::new(read.iter().map(|n| exprs[*n].clone()).collect()))
+        }
+        other => Plan::Project(Box::new(other), Arc::new(read.iter().map(|n| Expr::Column(*n)).collect())),
+    };
+}
+
+/// Visits all that the filters, sorts and windows at the top of `plan` read from their input, and returns the plan below them.
+fn visit_expressions<'p>(plan: &'p mut Plan, visit: &mut dyn FnMut(&mut Expr)) -> &'p mut Plan {
+    match plan {
+        Plan::Filter(input, condition) => {
+            visit(Arc::make_mut(condition));
+            visit_expressions(input, visit)
+        }
+        Plan::Sort(input, keys) => {
+            Arc::make_mut(keys).iter_mut().for_each(|key| visit(&mut key.expr));
+            visit_expressions(input, visit)
+        }
+        Plan::Window(input, group) => {
+            let WindowGroup { partition_by, order_by, calls, .. } = Arc::make_mut(group);
+            let partition = partition_by.iter_mut().map(|(n, _)| n);
+            for n in partition.chain(order_by.iter_mut().map(|(n, _)| n)) {
+                let mut column = Expr::Column(*n);
+                visit(&mut column);
+                if let Expr::Column(moved) = column {
+                    *n = moved;
+                }
+            }
+            order_by.iter_mut().for_each(|(n, key)| key.expr = Expr::Column(*n));
+            calls.iter_mut().flat_map(|(call, _)| call.exprs_mut()).for_each(&mut *visit);
+            visit_expressions(input, visit)
+        }
+        other => other,
+    }
+}
+
 /// Whether the first rows can be returned before the end of their partition has been read.
 fn is_streaming(windowing: &WindowGroup) -> bool {
     windowing.calls.iter().all(|(call, frame)| {

@@ -3,11 +3,13 @@
 
 use std::borrow::Cow;
 
+use sextant_expr::EvalCx;
 use sextant_expr::rel::{Frame, FrameEdge, FrameOffset, RangeOffsetExprs};
 use sextant_parser::ast::{FrameExclusion, FrameUnits};
 use sextant_values::{Datum, SqlError, SqlResult, USECS_PER_DAY, sqlstate};
 
 use super::partition::Partition;
+use super::pause::Step;
 use crate::ExecCx;
 
 /// The evaluated offsets of a frame's start and end.
@@ -65,7 +67,7 @@ pub(super) struct FrameBounds {
     cursors: [Cursor; 2],
 }
 
-/// The position of a search for a frame bound: a row, and the number of the peer group that starts there.
+/// The position of a search for a frame bound: a row, and the number of its peer group.
 #[derive(Default, Clone, Copy)]
 struct Cursor {
     row: usize,
@@ -81,6 +83,11 @@ impl FrameBounds {
         searched.map(|(_, cursor)| cursor.row).min().unwrap_or(usize::MAX)
     }
 
+    /// Whether the frame has an EXCLUDE clause.
+    pub(super) fn has_exclusion(&self) -> bool {
+        self.excluded[0].0 != usize::MAX
+    }
+
     /// Returns the row ranges of the frame that remain after EXCLUDE, in order.
     pub(super) fn parts(&self) -> [(usize, usize); 3] {
         let [first, second] = self.excluded;
@@ -89,47 +96,46 @@ impl FrameBounds {
     }
 
     /// Finds the frame of the current row.
-    pub(super) async fn find(
+    pub(super) fn find(
         &mut self,
         frame: &Frame,
         offsets: &Offsets,
         rows: &mut Partition,
-        cx: &mut ExecCx<'_>,
-    ) -> SqlResult<()> {
-        self.start = self.edge(frame, false, &offsets.0[0], rows, cx).await?;
-        self.end = self.edge(frame, true, &offsets.0[1], rows, cx).await?.max(self.start);
+        eval: &EvalCx<'_>,
+    ) -> Step<()> {
+        self.start = self.edge(frame, false, &offsets.0[0], rows, eval)?;
+        self.end = self.edge(frame, true, &offsets.0[1], rows, eval)?.max(self.start);
         let at = rows.at;
         self.excluded = match frame.exclude {
             FrameExclusion::NoOthers => [(usize::MAX, usize::MAX); 2],
             FrameExclusion::CurrentRow => [(at, at + 1), (usize::MAX, usize::MAX)],
-            FrameExclusion::Group => {
-                [(rows.group_start, rows.group_end(cx).await?), (usize::MAX, usize::MAX)]
-            }
-            FrameExclusion::Ties => [(rows.group_start, at), (at + 1, rows.group_end(cx).await?)],
+            FrameExclusion::Group => [(rows.group_start, rows.group_end()?), (usize::MAX, usize::MAX)],
+            FrameExclusion::Ties => [(rows.group_start, at), (at + 1, rows.group_end()?)],
         };
         Ok(())
     }
 
-    async fn edge(
+    #[inline(always)]
+    fn edge(
         &mut self,
         frame: &Frame,
         is_end: bool,
         offset: &Datum,
         rows: &mut Partition,
-        cx: &mut ExecCx<'_>,
-    ) -> SqlResult<usize> {
+        eval: &EvalCx<'_>,
+    ) -> Step<usize> {
         let edge = if is_end { &frame.end } else { &frame.start };
         let (behind, by_rows) = (usize::from(is_end), frame.units == FrameUnits::Rows);
         let of = match edge {
-            FrameEdge::Unbounded if is_end => return rows.count(cx).await,
+            FrameEdge::Unbounded if is_end => return rows.count(),
             FrameEdge::Unbounded => return Ok(0),
             FrameEdge::CurrentRow if by_rows => return Ok(rows.at + behind),
-            FrameEdge::CurrentRow if is_end => return rows.group_end(cx).await,
+            FrameEdge::CurrentRow if is_end => return rows.group_end(),
             FrameEdge::CurrentRow => return Ok(rows.group_start),
             FrameEdge::Offset(of) => of,
         };
         if let Some(distance) = &of.range_exprs {
-            return self.by_distance((of, distance), is_end, offset, rows, cx).await;
+            return self.by_distance((of, distance), is_end, offset, rows, eval);
         }
         let count = offset.as_i64().and_then(|n| usize::try_from(n).ok()).unwrap_or(usize::MAX);
         let moved = |from: usize| match of.is_preceding {
@@ -141,35 +147,35 @@ impl FrameBounds {
         if by_rows {
             let row = moved(rows.at);
             return match row.checked_sub(1) {
-                Some(last) if !rows.reaches(last, cx).await? => rows.count(cx).await,
+                Some(last) if !rows.reaches(last)? => rows.count(),
                 _ => Ok(row),
             };
         }
         let wanted = moved(rows.group);
-        let mut cursor = self.cursors[behind];
-        while cursor.group < wanted && rows.reaches(cursor.row, cx).await? {
-            cursor = Cursor { row: rows.next_group(cursor.row, cx).await?, group: cursor.group + 1 };
+        let cursor = &mut self.cursors[behind];
+        while cursor.group < wanted && rows.reaches(cursor.row)? {
+            cursor.group += usize::from(!rows.is_peer_of_previous(cursor.row + 1)?);
+            cursor.row += 1;
         }
-        self.cursors[behind] = cursor;
         Ok(cursor.row)
     }
 
     /// Finds a RANGE bound with an offset: the first row within the distance or, for the frame's end, the first row beyond it.
-    async fn by_distance(
+    fn by_distance(
         &mut self,
         (of, distance): (&FrameOffset, &RangeOffsetExprs),
         is_end: bool,
         offset: &Datum,
         rows: &mut Partition,
-        cx: &mut ExecCx<'_>,
-    ) -> SqlResult<usize> {
+        eval: &EvalCx<'_>,
+    ) -> Step<usize> {
         let Some((column, order)) = rows.distance_column() else { return Ok(0) };
         // NaN sorts after all other values, so it is never within a RANGE offset of them.
         let is_nan_within = is_end == order.descending;
-        let value = rows.current().await?[column].clone();
+        let value = rows.row(rows.at)?[column].clone();
         let limit = {
             let pair = [value, offset.clone()];
-            let limit = match distance.boundary.eval(&pair, &cx.eval_context()).map(Cow::into_owned) {
+            let limit = match distance.boundary.eval(&pair, eval).map(Cow::into_owned) {
                 Ok(limit) => Limit::At(limit),
                 // The bound overflowed, so it lies beyond all values of the type.
                 Err(error)
@@ -180,7 +186,7 @@ impl FrameBounds {
                 {
                     Limit::Beyond(is_end != of.is_preceding)
                 }
-                Err(error) => return Err(error),
+                Err(error) => return Err(error.into()),
             };
             match limit {
                 _ if pair[0].is_null() => Limit::Null,
@@ -193,9 +199,9 @@ impl FrameBounds {
                 other => other,
             }
         };
-        let mut row = self.cursors[usize::from(is_end)].row;
-        while rows.reaches(row, cx).await? {
-            let value = rows.row(row).await?[column].clone();
+        let cursor = &mut self.cursors[usize::from(is_end)];
+        while rows.reaches(cursor.row)? {
+            let value = rows.row(cursor.row)?[column].clone();
             let (is_null, current_is_null) = (value.is_null(), matches!(limit, Limit::Null));
             let is_within = match &limit {
                 // A NULL is within range only of other NULLs. The sort order determines whether NULLs lie before or after the
@@ -206,9 +212,7 @@ impl FrameBounds {
                     (true, true) => is_null || !current_is_null,
                     (true, false) => !is_null || current_is_null,
                 },
-                Limit::At(limit) => {
-                    distance.in_range_test.is_true(&[value, limit.clone()], &cx.eval_context())?
-                }
+                Limit::At(limit) => distance.in_range_test.is_true(&[value, limit.clone()], eval)?,
                 Limit::Beyond(_) if is_nan(&value) => is_nan_within,
                 Limit::Beyond(within) => *within,
                 Limit::Null => false,
@@ -217,10 +221,9 @@ impl FrameBounds {
             if is_within != is_end {
                 break;
             }
-            row += 1;
+            cursor.row += 1;
         }
-        self.cursors[usize::from(is_end)].row = row;
-        Ok(row)
+        Ok(cursor.row)
     }
 }
 

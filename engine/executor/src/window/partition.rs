@@ -1,29 +1,31 @@
 //! Reads the rows of a window partition and finds its peer groups, which are rows that are equal in the window order.
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
 use sextant_expr::aggregates::WindowFunction;
 use sextant_expr::rel::{WindowCall, WindowGroup};
 use sextant_parser::ast::{FrameExclusion, FrameUnits};
-use sextant_tables::yielding;
 use sextant_values::key::KeyOrder;
 use sextant_values::{Datum, SqlResult, SqlType, compare_nulls_last};
 
+use super::pause::{Pause, Step};
 use super::rows::PartitionBuffer;
 use crate::ExecCx;
 use crate::limit::RowLimit;
 use crate::node::Node;
 use crate::spill::budget;
 
-/// The number of rows beyond the needed one that a partition takes from its input at once.
-const ROWS_AHEAD: usize = 128;
-
 /// The rows of the current window partition, and the current position in it.
 pub(super) struct Partition {
     plan: Arc<WindowGroup>,
     pub(super) input: Node,
     batch: RowBatch,
+    /// How each row of `batch` relates to the row before it.
+    marks: Vec<Mark>,
+    /// A copy of the last row of `batch`.
+    last_row: Option<Vec<Datum>>,
     /// The number of rows of `batch` that have been moved into a partition.
     taken: usize,
     /// Whether the consumer may stop early, so that rows are taken only when they are needed.
@@ -32,31 +34,70 @@ pub(super) struct Partition {
     has_peer_groups: bool,
     /// Whether the input is exhausted.
     is_over: bool,
-    rows: Option<PartitionBuffer>,
+    /// The buffer, once the input has returned a row.
+    pub(super) buffer: Option<PartitionBuffer>,
+    /// The number of rows of the partition read so far.
+    len: usize,
+    /// For each of them, whether it is a peer of the row before it. The flags are kept only with `has_peer_groups`.
+    peers: Flags,
     /// Whether all rows of the current partition have been read.
     is_whole: bool,
-    /// The PARTITION BY values of the current partition.
-    key: Vec<Datum>,
     /// The position of the current row in the partition.
     pub(super) at: usize,
     /// The first row of the current peer group.
     pub(super) group_start: usize,
     /// The number of the current peer group.
     pub(super) group: usize,
-    /// The ORDER BY values of the current peer group.
-    group_key: Vec<Datum>,
-    /// The position after the last row of the current peer group, once it is known.
-    group_end: Option<usize>,
+    /// The position at which the search for the end of a peer group stopped.
+    peers_end: usize,
 }
 
-/// Replaces the contents of `out` with some columns of a row.
-fn put_values(row: &[Datum], columns: impl Iterator<Item = usize>, out: &mut Vec<Datum>) {
-    out.clear();
-    out.extend(columns.map(|n| row[n].clone()));
+/// How a row relates to the row before it.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Mark {
+    Peer,
+    StartsGroup,
+    StartsPartition,
 }
 
-fn is_same(row: &[Datum], columns: impl Iterator<Item = (usize, SqlType)>, key: &[Datum]) -> bool {
-    columns.zip(key).all(|((n, ty), value)| compare_nulls_last(&row[n], value, ty).is_eq())
+/// A list of flags from which the first can be discarded.
+#[derive(Default)]
+struct Flags {
+    words: VecDeque<u64>,
+    /// The number of words that have been discarded.
+    discarded: usize,
+}
+
+impl Flags {
+    /// Appends a flag to a list of `len` flags.
+    #[inline]
+    fn push(&mut self, len: usize, flag: bool) {
+        match self.words.back_mut() {
+            Some(word) if !len.is_multiple_of(64) => *word |= u64::from(flag) << (len % 64),
+            _ => self.words.push_back(u64::from(flag)),
+        }
+    }
+
+    #[inline]
+    fn get(&self, n: usize) -> bool {
+        let word = self.words.get((n / 64).wrapping_sub(self.discarded));
+        word.is_some_and(|word| (word >> (n % 64)) & 1 == 1)
+    }
+
+    fn forget_before(&mut self, n: usize) {
+        while self.discarded < n / 64 && self.words.pop_front().is_some() {
+            self.discarded += 1;
+        }
+    }
+}
+
+#[inline]
+fn is_same(one: &[Datum], other: &[Datum], mut columns: impl Iterator<Item = (usize, SqlType)>) -> bool {
+    columns.all(|(n, ty)| match (&one[n], &other[n]) {
+        // Identical strings are equal in every collation.
+        (Datum::Text(a), Datum::Text(b)) if a == b => true,
+        (a, b) => compare_nulls_last(a, b, ty).is_eq(),
+    })
 }
 
 /// Whether a window call depends on which rows are peers.
@@ -77,17 +118,19 @@ impl Partition {
             plan,
             input,
             batch: RowBatch::new(0),
+            marks: Vec::new(),
+            last_row: None,
             taken: 0,
             is_on_demand: false,
             is_over: false,
-            rows: None,
+            buffer: None,
+            len: 0,
+            peers: Flags::default(),
             is_whole: true,
-            key: Vec::new(),
             at: 0,
             group_start: 0,
             group: 0,
-            group_key: Vec::new(),
-            group_end: None,
+            peers_end: 0,
         }
     }
 
@@ -106,144 +149,132 @@ impl Partition {
         self.taken + usize::from(self.is_whole) >= self.batch.len() && !self.is_over
     }
 
-    /// Ensures that the batch has a row that is not taken yet. Returns false at the end of the input.
-    async fn fill(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<bool> {
-        while self.taken == self.batch.len() && !self.is_over {
-            match self.input.next_boxed(cx).await? {
-                Some(batch) => (self.batch, self.taken) = (batch, 0),
-                None => self.is_over = true,
-            }
-        }
-        Ok(self.taken < self.batch.len())
+    /// Returns the number of rows from the current one on that need no further input.
+    pub(super) fn rows_at_hand(&self) -> usize {
+        self.len - self.at + self.batch.len() - self.taken
     }
 
-    /// Starts the next partition. Returns false if there is none.
-    pub(super) async fn begin(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<bool> {
-        if !self.fill(cx).await? {
-            return Ok(false);
+    /// Does the work of [`Pause::Input`].
+    pub(super) async fn read_batch(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<()> {
+        let Some(batch) = self.input.next_boxed(cx).await? else {
+            self.is_over = true;
+            return Ok(());
+        };
+        let (plan, mut before) = (&*self.plan, self.last_row.as_deref());
+        self.marks.clear();
+        for row in batch.rows() {
+            let order = plan.order_by.iter().map(|(n, by)| (*n, by.ty));
+            self.marks.push(match before.replace(row) {
+                Some(previous) if is_same(previous, row, plan.partition_by.iter().copied()) => {
+                    if self.has_peer_groups && is_same(previous, row, order) {
+                        Mark::Peer
+                    } else {
+                        Mark::StartsGroup
+                    }
+                }
+                _ => Mark::StartsPartition,
+            });
         }
-        let first = self.batch.row(self.taken);
-        put_values(first, self.plan.partition_by.iter().map(|(n, _)| *n), &mut self.key);
-        put_values(first, self.plan.order_by.iter().map(|(n, _)| *n), &mut self.group_key);
-        (self.at, self.group, self.group_start, self.group_end) = (0, 0, 0, None);
-        self.is_whole = false;
-        self.rows.get_or_insert_with(|| PartitionBuffer::new(first.len(), budget(cx))).clear();
-        self.reaches(0, cx).await
+        self.last_row = before.map(<[Datum]>::to_vec);
+        self.buffer.get_or_insert_with(|| PartitionBuffer::new(batch.width(), budget(cx)));
+        (self.batch, self.taken) = (batch, 0);
+        Ok(())
     }
 
-    /// Returns the number of rows of the partition read so far.
-    fn len(&self) -> usize {
-        self.rows.as_ref().map_or(0, PartitionBuffer::len)
+    /// Starts the next partition, none of whose rows is read yet. Returns false if there is none.
+    pub(super) fn begin(&mut self) -> Step<bool> {
+        if self.taken == self.batch.len() {
+            return if self.is_over { Ok(false) } else { Err(Pause::Input) };
+        }
+        (self.at, self.group, self.group_start, self.peers_end) = (0, 0, 0, 0);
+        (self.len, self.is_whole, self.peers.discarded) = (0, false, 0);
+        self.peers.words.clear();
+        if let Some(buffer) = &mut self.buffer {
+            buffer.clear();
+        }
+        Ok(true)
     }
 
     /// Whether the partition has a row at position `n`. Reads more input if necessary.
     #[inline]
-    pub(super) async fn reaches(&mut self, n: usize, cx: &mut ExecCx<'_>) -> SqlResult<bool> {
-        if n >= self.len() && !self.is_whole {
-            Box::pin(self.read_up_to(n, cx)).await?;
+    pub(super) fn reaches(&mut self, n: usize) -> Step<bool> {
+        if n >= self.len && !self.is_whole {
+            self.read_up_to(n)?;
         }
-        Ok(n < self.len())
+        Ok(n < self.len)
     }
 
     /// Moves rows into the partition until it has row `n` or ends. Unless they are wanted on demand, so do some more of the same batch.
-    async fn read_up_to(&mut self, n: usize, cx: &mut ExecCx<'_>) -> SqlResult<()> {
-        let last = if self.is_on_demand { n } else { n.saturating_add(ROWS_AHEAD) };
-        while self.len() <= n || self.len() <= last && self.taken < self.batch.len() {
-            yielding::yield_if_due_amortized().await;
-            let has_row = self.taken < self.batch.len() || self.fill(cx).await?;
-            let is_first = self.len() == 0;
-            let is_own = has_row
-                && (is_first
-                    || is_same(
-                        self.batch.row(self.taken),
-                        self.plan.partition_by.iter().copied(),
-                        &self.key,
-                    ));
-            let Some(rows) = self.rows.as_mut().filter(|_| is_own) else {
-                self.is_whole = true;
-                break;
+    #[inline(never)]
+    fn read_up_to(&mut self, n: usize) -> Step<()> {
+        let Some(buffer) = &mut self.buffer else { return Ok(()) };
+        let last = if self.is_on_demand { n } else { n.saturating_add(buffer.rows_ahead()) };
+        while self.len <= n || self.len <= last && self.taken < self.batch.len() && !buffer.is_crowded() {
+            let mark = match self.marks.get(self.taken) {
+                None if !self.is_over => return Err(Pause::Input),
+                Some(mark) if *mark != Mark::StartsPartition || self.len == 0 => *mark,
+                _ => {
+                    self.is_whole = true;
+                    break;
+                }
             };
-            self.taken += 1;
-            if rows.push(&mut self.batch, self.taken - 1) {
-                rows.make_room().await?;
+            if self.has_peer_groups {
+                self.peers.push(self.len, mark == Mark::Peer);
             }
-            if rows.len() > n && rows.is_crowded() {
-                break;
+            (self.len, self.taken) = (self.len + 1, self.taken + 1);
+            if buffer.push(&mut self.batch, self.taken - 1) {
+                return Err(Pause::Spill);
             }
         }
         Ok(())
     }
 
     /// Reads the whole partition and returns its row count.
-    pub(super) async fn count(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<usize> {
-        self.reaches(usize::MAX, cx).await?;
-        Ok(self.len())
+    #[inline]
+    pub(super) fn count(&mut self) -> Step<usize> {
+        self.reaches(usize::MAX)?;
+        Ok(self.len)
     }
 
     /// Returns the row at position `n`, which must already have been read.
     #[inline]
-    pub(super) async fn row(&mut self, n: usize) -> SqlResult<&[Datum]> {
-        row_of(&mut self.rows, n).await
-    }
-
-    pub(super) async fn current(&mut self) -> SqlResult<&[Datum]> {
-        self.row(self.at).await
+    pub(super) fn row(&self, n: usize) -> Step<&[Datum]> {
+        match self.buffer.as_ref().and_then(|buffer| buffer.get(n)) {
+            Some(row) => Ok(row),
+            None => Err(Pause::Load(n)),
+        }
     }
 
     /// Advances to the next row. Returns false at the end of the partition.
-    pub(super) async fn step(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<bool> {
-        let next = self.at + 1;
-        if self.rows.is_none() || !self.reaches(next, cx).await? {
+    #[inline]
+    pub(super) fn step(&mut self) -> Step<bool> {
+        if !self.reaches(self.at + 1)? {
             return Ok(false);
         }
-        self.at = next;
-        let is_peer = match self.group_end {
-            _ if !self.has_peer_groups => true,
-            Some(end) => next < end,
-            None => self.is_in_order_at(next).await?,
-        };
-        if !is_peer {
-            let row = row_of(&mut self.rows, next).await?;
-            put_values(row, self.plan.order_by.iter().map(|(n, _)| *n), &mut self.group_key);
-            (self.group, self.group_start, self.group_end) = (self.group + 1, next, None);
+        self.at += 1;
+        if self.has_peer_groups && !self.peers.get(self.at) {
+            (self.group, self.group_start) = (self.group + 1, self.at);
         }
         Ok(true)
     }
 
-    /// Whether row `n` belongs to the current peer group.
-    async fn is_in_order_at(&mut self, n: usize) -> SqlResult<bool> {
-        Ok(is_same(row_of(&mut self.rows, n).await?, order_columns(&self.plan), &self.group_key))
+    /// Whether the partition has a row at position `n` that is a peer of the row before it.
+    #[inline]
+    pub(super) fn is_peer_of_previous(&mut self, n: usize) -> Step<bool> {
+        Ok(self.reaches(n)? && self.peers.get(n))
     }
 
     /// Returns the position after the current row's last peer.
-    pub(super) async fn group_end(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<usize> {
-        if let Some(end) = self.group_end {
-            return Ok(end);
+    #[inline]
+    pub(super) fn group_end(&mut self) -> Step<usize> {
+        if self.plan.order_by.is_empty() {
+            return self.count();
         }
-        let end = match self.plan.order_by.is_empty() {
-            true => self.count(cx).await?,
-            false => {
-                let mut end = self.at + 1;
-                while self.reaches(end, cx).await? && self.is_in_order_at(end).await? {
-                    end += 1;
-                }
-                end
-            }
-        };
-        self.group_end = Some(end);
-        Ok(end)
-    }
-
-    /// Returns the first row of the peer group that follows the group of `row`.
-    pub(super) async fn next_group(&mut self, row: usize, cx: &mut ExecCx<'_>) -> SqlResult<usize> {
-        let plan = self.plan.clone();
-        let mut key = Vec::new();
-        put_values(self.row(row).await?, plan.order_by.iter().map(|(n, _)| *n), &mut key);
-        let mut next = row + 1;
-        while self.reaches(next, cx).await? && is_same(self.row(next).await?, order_columns(&plan), &key) {
-            next += 1;
+        self.peers_end = self.peers_end.max(self.at + 1);
+        while self.is_peer_of_previous(self.peers_end)? {
+            self.peers_end += 1;
         }
-        Ok(next)
+        Ok(self.peers_end)
     }
 
     /// Returns the ORDER BY column to which RANGE offsets apply, and its sort order.
@@ -253,22 +284,10 @@ impl Partition {
 
     /// Discards the rows before position `n`, but never the current row.
     pub(super) fn forget_before(&mut self, n: usize) {
-        let at = self.at;
-        if let Some(rows) = &mut self.rows {
-            rows.forget_before(n.min(at));
+        let n = n.min(self.at);
+        self.peers.forget_before(n);
+        if let Some(buffer) = &mut self.buffer {
+            buffer.forget_before(n);
         }
     }
-}
-
-#[inline]
-async fn row_of(rows: &mut Option<PartitionBuffer>, n: usize) -> SqlResult<&[Datum]> {
-    let Some(rows) = rows else { return Ok(&[]) };
-    if rows.has_spilled() {
-        Box::pin(rows.load(n)).await?;
-    }
-    rows.get(n)
-}
-
-fn order_columns(plan: &WindowGroup) -> impl Iterator<Item = (usize, SqlType)> + '_ {
-    plan.order_by.iter().map(|(n, by)| (*n, by.ty))
 }

@@ -9,21 +9,27 @@ use sextant_values::{Datum, SqlError, SqlResult};
 
 use crate::spill::{SpilledRun, row_size, store};
 
-/// The maximum number of rows in a chunk.
-const CHUNK: usize = 128;
-/// The number of spilled chunks cached in memory. Window calls read at several positions of a partition at once, and this usually
-/// allows one chunk per position.
-const READ_MAX: usize = 6;
+/// The maximum size of a chunk, in bytes. A chunk is written to disk as a unit.
+const CHUNK_BYTES: usize = 256 << 10;
+/// The maximum number of rows that a partition takes from its input before they are needed.
+const ROWS_AHEAD: usize = 128;
+/// The least and the greatest number of spilled chunks cached in memory. Window calls read at several positions of a partition at
+/// once, and this usually allows one chunk per position.
+const READ_CHUNKS: (usize, usize) = (6, 32);
 
 /// The buffered rows of a window partition.
-pub(crate) struct PartitionBuffer {
+pub(super) struct PartitionBuffer {
     width: usize,
     /// The chunks, in row order and without gaps.
     chunks: VecDeque<Chunk>,
     len: usize,
+    /// The size at which a chunk ends, in bytes.
+    chunk_bytes: usize,
+    /// The binary logarithm of the number of rows at which a chunk ends. It follows from the size of the first row.
+    shift: u32,
     budget: Budget,
     file: Option<SpillFile>,
-    /// The cache of spilled chunks, keyed by their first row. The most recently used chunk is first.
+    /// The cache of spilled chunks, keyed by their first row. The chunk that was read last is first.
     read: VecDeque<(usize, RowBatch)>,
 }
 
@@ -44,12 +50,13 @@ enum Held {
 impl PartitionBuffer {
     pub(super) fn new(width: usize, budget: Budget) -> PartitionBuffer {
         let (chunks, read) = (VecDeque::new(), VecDeque::new());
-        PartitionBuffer { width, chunks, len: 0, budget, file: None, read }
+        let chunk_bytes = (budget.limit() / 8).clamp(1, CHUNK_BYTES);
+        PartitionBuffer { width, chunks, len: 0, chunk_bytes, shift: 0, budget, file: None, read }
     }
 
-    /// Returns the number of rows added, including discarded ones.
-    pub(super) fn len(&self) -> usize {
-        self.len
+    /// Returns the number of rows that may be added before they are needed.
+    pub(super) fn rows_ahead(&self) -> usize {
+        ROWS_AHEAD.min(1 << self.shift)
     }
 
     /// Removes all rows, for the next partition. The memory of one chunk is kept.
@@ -68,9 +75,14 @@ impl PartitionBuffer {
     }
 
     /// Moves row `n` of a batch into the buffer. Returns true if [`PartitionBuffer::make_room`] must be called.
+    #[inline]
     pub(super) fn push(&mut self, batch: &mut RowBatch, n: usize) -> bool {
-        let (bytes, most) = (row_size(batch.row(n)), self.budget.limit() / 8);
-        let has_room = |chunk: &Chunk| chunk.len < CHUNK && chunk.bytes < most;
+        let bytes = row_size(batch.row(n));
+        if self.len == 0 {
+            self.shift = (self.chunk_bytes / 2 / bytes).max(1).ilog2();
+        }
+        let (most_rows, most_bytes) = (1usize << self.shift, self.chunk_bytes);
+        let has_room = |chunk: &Chunk| chunk.len < most_rows && chunk.bytes < most_bytes;
         if self.budget.is_full() || !self.chunks.back().is_some_and(has_room) {
             let mut rows = RowBatch::new(self.width);
             rows.reserve(self.chunks.back().map_or(0, |chunk| chunk.len));
@@ -106,50 +118,44 @@ impl PartitionBuffer {
     #[inline]
     fn chunk_of(&self, n: usize) -> Option<&Chunk> {
         // Unless the rows are long, all chunks but the last are full.
-        let guess = self.chunks.get(n.checked_sub(self.chunks.front()?.start)? / CHUNK);
+        let guess = self.chunks.get(n.checked_sub(self.chunks.front()?.start)? >> self.shift);
         if let Some(chunk) = guess.filter(|chunk| (chunk.start..chunk.start + chunk.len).contains(&n)) {
             return Some(chunk);
         }
         let behind = self.chunks.partition_point(|chunk| chunk.start <= n);
-        self.chunks.get(behind.checked_sub(1)?)
+        self.chunks.get(behind.checked_sub(1)?).filter(|chunk| n < chunk.start + chunk.len)
     }
 
     /// Whether so much memory is in use that no row should be added before it is needed.
-    pub(super) fn is_crowded(&self) -> bool {
-        self.has_spilled() || self.chunks.back().is_some_and(|last| last.bytes > self.budget.limit() / 16)
-    }
-
     #[inline]
-    pub(super) fn has_spilled(&self) -> bool {
-        self.file.is_some()
+    pub(super) fn is_crowded(&self) -> bool {
+        self.chunks.back().is_some_and(|last| last.bytes > self.budget.limit() / 16)
     }
 
-    /// Loads row `n` from disk if necessary, so that [`PartitionBuffer::get`] can return it.
+    /// Reads the chunk of row `n` from disk, so that [`PartitionBuffer::get`] can return the row.
     pub(super) async fn load(&mut self, n: usize) -> SqlResult<()> {
-        let Some(Chunk { start, rows: Held::Disk(stored), .. }) = self.chunk_of(n) else { return Ok(()) };
-        let start = *start;
-        if let Some(at) = self.read.iter().position(|(first, _)| *first == start) {
-            self.read.swap(0, at);
-            return Ok(());
+        let Some(Chunk { start, len, rows: Held::Disk(stored), .. }) = self.chunk_of(n) else {
+            return Err(lost());
+        };
+        let (start, rows) = (*start, stored.read_all(self.width).await?);
+        if rows.len() != *len {
+            return Err(lost());
         }
-        // A chunk is smaller than a batch, so one read returns all of it.
-        let rows = stored.read(self.width, usize::MAX).next().await?;
-        self.read.push_front((start, rows.ok_or_else(lost)?));
-        self.read.truncate(READ_MAX);
+        self.read.push_front((start, rows));
+        self.read
+            .truncate((self.budget.limit() / 4 * 3 / self.chunk_bytes).clamp(READ_CHUNKS.0, READ_CHUNKS.1));
         Ok(())
     }
 
-    /// Returns row `n`, which must have been loaded.
+    /// Returns row `n`, or `None` if it is not in memory.
     #[inline]
-    pub(super) fn get(&self, n: usize) -> SqlResult<&[Datum]> {
-        let chunk = self.chunk_of(n).filter(|chunk| n - chunk.start < chunk.len).ok_or_else(lost)?;
-        match &chunk.rows {
-            Held::Memory(rows) => Ok(rows.row(n - chunk.start)),
-            Held::Disk(_) => {
-                let read = self.read.iter().find(|(start, _)| *start == chunk.start).ok_or_else(lost)?;
-                Ok(read.1.row(n - chunk.start))
-            }
-        }
+    pub(super) fn get(&self, n: usize) -> Option<&[Datum]> {
+        let chunk = self.chunk_of(n)?;
+        let rows = match &chunk.rows {
+            Held::Memory(rows) => rows,
+            Held::Disk(_) => &self.read.iter().find(|(start, _)| *start == chunk.start)?.1,
+        };
+        Some(rows.row(n - chunk.start))
     }
 
     /// Discards the chunks that lie entirely before row `n`.
@@ -161,6 +167,6 @@ impl PartitionBuffer {
     }
 }
 
-fn lost() -> SqlError {
+pub(super) fn lost() -> SqlError {
     SqlError::internal("a row of the window partition is missing from its buffer")
 }

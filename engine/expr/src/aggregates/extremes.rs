@@ -1,6 +1,8 @@
 //! The `min` and `max` aggregates.
 
-use sextant_values::{Datum, SqlResult, compare, function, oids};
+use std::collections::VecDeque;
+
+use sextant_values::{Datum, SqlResult, SqlType, compare, function, oids};
 
 use super::{Aggregate, AggregateContext, TransitionState, any_order};
 
@@ -27,6 +29,14 @@ pub fn is_greatest(aggregate: &Aggregate) -> Option<bool> {
     }
 }
 
+/// Whether `value` takes the place of an earlier one. As in PostgreSQL, the last of equal values wins, such as 1.00 after 1.0. For
+/// `char(n)` the first one does.
+#[inline]
+fn replaces(value: &Datum, earlier: &Datum, ty: SqlType, greatest: bool) -> bool {
+    compare(value, earlier, ty)
+        .is_none_or(|order| if order.is_eq() { ty.oid != oids::BPCHAR } else { order.is_gt() == greatest })
+}
+
 struct Best {
     greatest: bool,
     value: Datum,
@@ -41,11 +51,7 @@ impl Best {
 impl TransitionState for Best {
     fn add(&mut self, args: &[Datum], cx: &AggregateContext<'_>) -> SqlResult<usize> {
         let (Some(value), Some(ty)) = (args.first(), cx.types.first()) else { return Ok(0) };
-        // As in PostgreSQL, the last of equal values wins, such as 1.00 after 1.0. For `char(n)` the first one does.
-        let is_better = compare(value, &self.value, *ty).is_none_or(|order| {
-            if order.is_eq() { ty.oid != oids::BPCHAR } else { order.is_gt() == self.greatest }
-        });
-        if !is_better {
+        if !replaces(value, &self.value, *ty, self.greatest) {
             return Ok(0);
         }
         let kept = value.heap_bytes().saturating_sub(self.value.heap_bytes());
@@ -55,5 +61,65 @@ impl TransitionState for Best {
 
     fn result(&self, _: &AggregateContext<'_>) -> SqlResult<Datum> {
         Ok(self.value.clone())
+    }
+}
+
+/// Returns a state of `min` or `max` from which rows can be removed, or `None` for any other aggregate.
+pub fn moving_extreme(aggregate: &Aggregate) -> Option<Box<dyn TransitionState>> {
+    Some(Box::new(Candidates { greatest: is_greatest(aggregate)?, ..Candidates::default() }))
+}
+
+/// The memory that the values of [`Candidates`] may take, in bytes.
+const CANDIDATE_BYTES: usize = 256 << 10;
+
+/// The values that become the result as earlier rows are removed.
+#[derive(Default)]
+struct Candidates {
+    greatest: bool,
+    /// The values that no later one replaces, each with the number of its row. The first is the result.
+    values: VecDeque<(u64, Datum)>,
+    bytes: usize,
+    /// Whether the last candidates were left out for lack of memory.
+    is_cut: bool,
+    added: u64,
+    removed: u64,
+}
+
+fn candidate_bytes(value: &Datum) -> usize {
+    size_of::<(u64, Datum)>() + value.estimated_bytes()
+}
+
+impl TransitionState for Candidates {
+    fn add(&mut self, args: &[Datum], cx: &AggregateContext<'_>) -> SqlResult<usize> {
+        let (Some(value), Some(ty)) = (args.first(), cx.types.first()) else { return Ok(0) };
+        while let Some((_, last)) = self.values.back()
+            && replaces(value, last, *ty, self.greatest)
+        {
+            // The value also replaces all that were left out after this one.
+            (self.bytes, self.is_cut) = (self.bytes - candidate_bytes(last), false);
+            self.values.pop_back();
+        }
+        self.is_cut |= self.bytes >= CANDIDATE_BYTES;
+        if !self.is_cut {
+            self.bytes += candidate_bytes(value);
+            self.values.push_back((self.added, value.clone()));
+        }
+        self.added += 1;
+        Ok(0)
+    }
+
+    fn remove(&mut self, _: &[Datum], _: &AggregateContext<'_>) -> SqlResult<bool> {
+        if let Some((row, first)) = self.values.front()
+            && *row == self.removed
+        {
+            self.bytes -= candidate_bytes(first);
+            self.values.pop_front();
+        }
+        self.removed += 1;
+        Ok(!(self.is_cut && self.values.is_empty()))
+    }
+
+    fn result(&self, _: &AggregateContext<'_>) -> SqlResult<Datum> {
+        Ok(self.values.front().map_or(Datum::Null, |(_, value)| value.clone()))
     }
 }
