@@ -1,28 +1,29 @@
 //! Executes WITH RECURSIVE. The non-recursive term fills the first working table. The recursive term then runs once per working
 //! table, and its output becomes the next one, until that is empty.
 
-use std::collections::HashSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use foldhash::fast::RandomState;
 use sextant_catalog::RowBatch;
 use sextant_expr::rel::WorkingTable;
 use sextant_planner::{Instrumentation, Plan, RecursiveUnion};
 use sextant_tables::spill::Budget;
 use sextant_tables::yielding;
+use sextant_tables::yielding::YieldCheck;
 use sextant_values::{SqlError, SqlResult};
 
 use super::ExecCx;
 use super::node::{BATCH, BATCH_BYTES, Node, put_row_key};
 use super::spill::{SpilledRowReader, SpilledRun, Spool, budget, hash_budget, row_size};
 use crate::dependence::Dependence;
+use crate::key_index::KeyIndex;
 use crate::postponed_error::BatchStart;
+use crate::recursive_inline::{InlineTerm, Stopped};
 use crate::rescan::{RepeatedTree, Rescan};
 use crate::vectorized::{run_ahead, tree};
 
-/// The memory overhead of a hash set entry, in bytes.
-const OVERHEAD: usize = 48;
+/// For a consumer that may stop early, iterations without nodes end once their rows have this many bytes.
+const ON_DEMAND_BYTES: usize = 16 << 10;
 
 /// The rows of a recursive CTE's working table.
 pub(crate) struct WorkingRows {
@@ -68,6 +69,16 @@ impl Collected {
         Ok(())
     }
 
+    /// Puts `batch` in place of the only batch, which has been removed.
+    fn replace(&mut self, batch: RowBatch) {
+        let bytes = bytes_of(&batch);
+        if let Some(budget) = &mut self.budget {
+            budget.release(std::mem::replace(&mut self.bytes, bytes));
+            budget.charge(bytes);
+        }
+        self.batches.extend((!batch.is_empty()).then_some(batch));
+    }
+
     /// Takes the rows that were added since the last call, if there are any.
     async fn finish(&mut self) -> SqlResult<Option<WorkingRows>> {
         static NUMBERS: AtomicU64 = AtomicU64::new(1);
@@ -96,6 +107,8 @@ pub struct RecursiveNode {
     watch: Option<Instrumentation>,
     /// Whether the recursive term has no effects, so that it may run before its rows are needed.
     is_pure: bool,
+    /// The recursive term, if it can run without nodes.
+    inline: Option<InlineTerm>,
     is_on_demand: bool,
     run: Run,
 }
@@ -106,9 +119,11 @@ struct Run {
     /// The working table of the current iteration, or `None` while the non-recursive term runs.
     working: Option<Arc<WorkingRows>>,
     next: Collected,
+    /// Whether the term that ran last has returned all its rows.
+    is_term_over: bool,
     is_over: bool,
     /// For UNION without ALL, the encoded rows seen so far.
-    seen: HashSet<Box<[u8]>, RandomState>,
+    seen: KeyIndex,
     key: Vec<u8>,
     budget: Option<Budget>,
     /// The number of rows returned so far.
@@ -124,10 +139,14 @@ impl RecursiveNode {
         recursion: Arc<RecursiveUnion>,
         watch: Option<&Instrumentation>,
     ) -> RecursiveNode {
+        let is_pure = Dependence::of(&step) < Dependence::Anything;
+        // EXPLAIN ANALYZE counts the rows of each node.
+        let inline = InlineTerm::of(&step, &recursion.working_table).filter(|_| is_pure && watch.is_none());
         RecursiveNode {
             recursion,
             base,
-            is_pure: Dependence::of(&step) < Dependence::Anything,
+            is_pure,
+            inline,
             step,
             tree: RepeatedTree::default(),
             watch: watch.cloned(),
@@ -197,11 +216,22 @@ impl RecursiveNode {
 
     /// Returns the next rows of either term, and adds them to the next working table.
     async fn next_new_rows(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
-        while let Some(running) = self.running() {
+        while !self.run.is_over {
             yielding::yield_if_due_amortized().await;
+            if let Some(error) = &self.run.postponed {
+                return Err(error.clone());
+            }
+            if self.run.is_term_over {
+                match self.iterate_inline(cx)? {
+                    Some(rows) if !rows.is_empty() => return Ok(Some(rows)),
+                    Some(_) => continue,
+                    None => self.start_iteration(cx).await?,
+                }
+            }
+            let Some(running) = self.running() else { break };
             let found = if running.is_exhausted() { None } else { running.next_batch(cx).await? };
             let Some(mut batch) = found else {
-                self.start_iteration(cx).await?;
+                self.run.is_term_over = true;
                 continue;
             };
             self.keep_new(&mut batch, cx)?;
@@ -213,6 +243,47 @@ impl RecursiveNode {
         Ok(None)
     }
 
+    /// Runs some iterations without nodes and returns their rows, or `None` if the next iteration needs the nodes.
+    fn iterate_inline(&mut self, cx: &ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
+        let next = &mut self.run.next;
+        let is_small = next.spool.is_none() && next.batches.len() == 1;
+        let Some(mut term) = self.inline.take_if(|_| is_small) else { return Ok(None) };
+        let mut working = next.batches.pop().unwrap_or_default();
+        let (mut out, mut fresh) = (RowBatch::new(working.width()), RowBatch::new(working.width()));
+        let (eval, mut pace, mut bytes) = (cx.eval_context(), YieldCheck::default(), 0);
+        let (wanted, most) = (
+            self.run.returned.clamp(1, BATCH),
+            if self.is_on_demand { ON_DEMAND_BYTES } else { BATCH_BYTES },
+        );
+        let mut outcome = Ok(());
+        while outcome.is_ok()
+            && !working.is_empty()
+            && out.len() < wanted
+            && bytes < most
+            && !pace.should_yield()
+        {
+            fresh.truncate(0);
+            outcome = term.run(&working, &eval, &mut fresh);
+            if matches!(outcome, Err(Stopped::Waiting | Stopped::TooLong)) {
+                break;
+            }
+            self.keep_new(&mut fresh, cx)?;
+            bytes += bytes_of(&fresh);
+            fresh.rows().for_each(|row| out.push(row.iter().cloned()));
+            std::mem::swap(&mut working, &mut fresh);
+        }
+        self.inline = Some(term);
+        self.run.next.replace(working);
+        match outcome {
+            Err(Stopped::Failed(error)) => {
+                self.run.postponed = Some(BatchStart::now(cx).postpone(error, &out, cx)?)
+            }
+            Err(_) if out.is_empty() => return Ok(None),
+            _ => {}
+        }
+        Ok(Some(out))
+    }
+
     /// Starts the recursive term for the rows that the previous term has returned, if there are any.
     async fn start_iteration(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<()> {
         let Some(working) = self.run.next.finish().await?.map(Arc::new) else {
@@ -220,6 +291,7 @@ impl RecursiveNode {
             return Ok(());
         };
         cx.subplan_cache()?.set_working(&self.recursion.working_table, working.clone());
+        self.run.is_term_over = false;
         let is_first = self.run.working.replace(working).is_none();
         let (watch, reads_ahead) = (self.watch.as_ref(), self.reads_ahead());
         self.tree.expect_rescans(&self.step, watch);
@@ -239,9 +311,9 @@ impl RecursiveNode {
         let budget = budget.get_or_insert_with(|| hash_budget(cx));
         batch.retain(|row| {
             put_row_key(row, types, key);
-            let is_new = !seen.contains(&key[..]) && seen.insert(key[..].into());
+            let is_new = seen.insert(key);
             if is_new {
-                budget.charge(key.len() + OVERHEAD);
+                budget.charge(KeyIndex::size_of(key));
             }
             SqlResult::Ok(is_new)
         })
