@@ -14,6 +14,7 @@
 //! | `json` | json_agg and related aggregates |
 //! | `ranges` | range_agg, range_intersect_agg |
 //! | `vectors` | sum and avg of vectors |
+//! | `two_stage` | the aggregates that combine the results of smaller groups |
 //! | `user_defined` | user-defined aggregates |
 //! | `window` | window functions that are not aggregates |
 //!
@@ -31,6 +32,7 @@ mod percentiles;
 mod ranges;
 mod regression;
 mod sums;
+mod two_stage;
 mod user_defined;
 mod vectors;
 mod window;
@@ -39,11 +41,12 @@ use std::collections::HashMap;
 use std::ops::Deref;
 
 pub use deviation::Moments;
-pub use extremes::is_greatest;
+pub use extremes::{is_greatest, moving_extreme};
 use sextant_resources::Lazy;
 use sextant_values::functions::resolve::{OverloadError, ResolvedBuiltin, resolve};
 use sextant_values::functions::{CallContext, Function};
 use sextant_values::{Datum, Numeric, SqlError, SqlResult, SqlType};
+pub use two_stage::in_two_stages;
 pub use user_defined::{USER_DEFINED_AGGREGATE, UserAggregateState};
 pub use window::WindowFunction;
 
@@ -64,6 +67,12 @@ pub trait TransitionState: Send + Sync {
     /// Prepares an ordered-set aggregate before its first row, with the direct arguments and the number of input rows.
     fn expect(&mut self, _direct: &[Datum], _rows: u64, _cx: &AggregateContext<'_>) -> SqlResult<()> {
         Ok(())
+    }
+
+    /// Takes the next row of a sorted input without its arguments, if the result does not depend on them. Otherwise it returns false,
+    /// and the row must be added.
+    fn skip(&mut self) -> bool {
+        false
     }
 
     /// Merges the partial result of a batch of rows into this state.

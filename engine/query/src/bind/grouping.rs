@@ -1,10 +1,12 @@
 //! Binds GROUP BY, including GROUPING SETS, ROLLUP and CUBE, and checks that the query uses only grouped or aggregated columns.
 //!
 //! With several grouping sets, the input is cross-joined with the set numbers, and the set number becomes an extra key. A key is
-//! NULL in each set that does not group by it.
+//! NULL in each set that does not group by it. If the aggregates allow it, the input is first grouped by all keys, which can be
+//! vectorized and usually leaves few rows to join.
 
 use std::borrow::Cow;
 
+use sextant_expr::aggregates::in_two_stages;
 use sextant_expr::rel::{AggregateCall, JoinKind, Rel};
 use sextant_expr::{Call, Expr};
 use sextant_parser::ast;
@@ -379,6 +381,15 @@ impl Grouping {
             let mut group = vec![Datum::Null; keys.len()];
             group.extend(several.then(|| number(n)));
             always.push(group);
+        }
+        if several
+            && !keys.is_empty()
+            && !keys.iter().any(|(key, _)| key.is_volatile())
+            && let Some([first, second]) = in_two_stages(&calls, keys.len())
+        {
+            let grouped = keys.iter().enumerate().map(|(n, (_, ty))| (Expr::Column(n), *ty)).collect();
+            input = Rel::Aggregate { input: Box::new(input), keys, calls: first, always: Vec::new() };
+            (keys, calls) = (grouped, second);
         }
         if several {
             let set = Expr::Column(input.width());
