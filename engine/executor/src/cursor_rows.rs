@@ -117,6 +117,14 @@ impl CursorRows {
         (place + 1 < *len).then(|| rows.take_row(place))
     }
 
+    /// Returns the batch that holds the row at a zero-based position, and the row's position in it, if that batch is in memory.
+    #[must_use]
+    pub fn batch_in_memory(&self, n: u64) -> Option<(&RowBatch, usize)> {
+        let at = self.chunks.partition_point(|chunk| chunk.first <= n).checked_sub(1)?;
+        let Chunk { first, rows: Place::Memory(rows), .. } = &self.chunks[at] else { return None };
+        (n < self.count).then(|| (rows, (n - first) as usize))
+    }
+
     /// Returns the row at a zero-based position, or `None` if it has not been added yet or was discarded.
     pub async fn get(&mut self, n: u64) -> SqlResult<Option<&[Datum]>> {
         let at = self.chunks.partition_point(|chunk| chunk.first <= n);
@@ -126,7 +134,7 @@ impl CursorRows {
         if let Place::Disk(stored) = &chunk.rows
             && self.read.as_ref().is_none_or(|(read, _)| *read != at)
         {
-            self.read = Some((at, Box::pin(read(stored, (chunk.width, chunk.len))).await?));
+            self.read = Some((at, Box::pin(stored.read_all(chunk.width)).await?));
         }
         Ok(match (&chunk.rows, &self.read) {
             (Place::Memory(rows), _) => Some(rows.row(place)),
@@ -134,14 +142,4 @@ impl CursorRows {
             (Place::Disk(_), None) => None,
         })
     }
-}
-
-async fn read(stored: &SpilledRun, (width, len): (usize, usize)) -> SqlResult<RowBatch> {
-    let (mut all, mut rows) = (RowBatch::new(width), stored.read(width, usize::MAX));
-    while all.len() < len
-        && let Some(some) = rows.next().await?
-    {
-        some.into_rows().for_each(|row| all.push(row));
-    }
-    Ok(all)
 }

@@ -3,9 +3,9 @@
 use bytes::{BufMut, BytesMut};
 use sextant_sql::{Column, CopyEncoding, CopyFormat, CopySpec, StatementKind};
 use sextant_tables::stats::progress::{self, Command};
-use sextant_values::{Datum, FormatContext, SqlError, SqlResult, sqlstate, to_text};
+use sextant_values::{Datum, FormatContext, SqlError, SqlResult, encode_text, oids, sqlstate};
 
-use super::copy::encoding::encode;
+use super::copy::encoding::{encode, utf8};
 use super::copy::{Format, write_header, write_trailer};
 use super::encoding::try_message;
 use super::portal::{Portal, Progress};
@@ -85,6 +85,8 @@ struct Writer<'a> {
     forced: Vec<bool>,
     /// Whether the binary header is still to be written. As in PostgreSQL, it shares a message with the first row or the trailer.
     header_due: bool,
+    /// The text of the value that is being written.
+    field: BytesMut,
     line: String,
     bytes: Vec<u8>,
 }
@@ -105,6 +107,7 @@ impl Writer<'_> {
             columns,
             forced: columns.iter().map(is_forced).collect(),
             header_due: is_binary,
+            field: BytesMut::new(),
             line: String::new(),
             bytes: Vec::new(),
         })
@@ -121,17 +124,22 @@ impl Writer<'_> {
             let (columns, how) = (self.columns, (formatting, self.encoding));
             return self.binary(out, |out| put_values(out, row, columns, &Formats::Binary, how));
         }
-        let text = |(datum, column): (&Datum, &Column)| {
-            (!datum.is_null()).then(|| to_text(datum, column.ty, formatting))
-        };
-        let texts: Vec<Option<String>> = row.iter().zip(self.columns).map(text).collect();
-        let is_alone = texts.len() == 1;
-        let fields = texts.iter().zip(&self.forced).map(|(text, forced)| {
-            let text = text.as_deref();
+        let is_alone = row.len().min(self.columns.len()) == 1;
+        for (n, (datum, column)) in row.iter().zip(self.columns).enumerate() {
+            let text = match datum {
+                Datum::Null => None,
+                Datum::Text(text) if column.ty.oid != oids::XML => Some(text.as_str()),
+                _ => {
+                    self.field.clear();
+                    encode_text(datum, column.ty, formatting, &mut self.field);
+                    Some(utf8(&self.field)?)
+                }
+            };
             // Quote a lone `\.`, which would otherwise read as the end-of-data marker.
-            (text, *forced || is_alone && text == Some("\\."))
-        });
-        self.format.write(fields, &mut self.line);
+            let is_forced = self.forced[n] || is_alone && text == Some("\\.");
+            self.format.write_field(n, (text, is_forced), &mut self.line);
+        }
+        self.line.push('\n');
         self.send(out)
     }
 

@@ -276,6 +276,16 @@ impl Session {
                 break;
             }
             cursor.at += 1;
+            let wanted = count.map_or(u64::MAX, |count| count - reader.count);
+            if let Some((batch, first)) = cursor.rows.batch_in_memory(cursor.at) {
+                let end =
+                    batch.len().min(first.saturating_add(usize::try_from(wanted).unwrap_or(usize::MAX)));
+                if !reader.is_move {
+                    self.write_rows((first..end).map(|n| batch.row(n)), reader, wire)?;
+                }
+                reader.count += (end - first) as u64;
+                cursor.at += (end - first) as u64;
+            }
         }
         Ok(())
     }
@@ -337,18 +347,25 @@ impl Session {
         let Some(row) = cursor.rows.get(n).await? else { return Ok(false) };
         reader.count += 1;
         if !reader.is_move {
-            self.write_row(row, reader, wire)?;
+            self.write_rows(std::iter::once(row), reader, wire)?;
         }
         Ok(true)
     }
 
-    fn write_row(&self, row: &[Datum], reader: &Reader<'_>, wire: &mut Wire) -> SqlResult<()> {
+    fn write_rows<'r>(
+        &self,
+        mut all: impl Iterator<Item = &'r [Datum]>,
+        reader: &Reader<'_>,
+        wire: &mut Wire,
+    ) -> SqlResult<()> {
         let Some(plan) = &reader.portal.plan else { return Ok(()) };
         let view = plan.catalog_snapshot();
         let names = NameResolver::new(Some(&view), &self.context.session().search_path);
         let formatting = FormatContext { styles: &self.derived.styles, catalog: &names, began: self.began() };
         let (columns, how) = (reader.portal.columns(), (&formatting, self.derived.encoding));
-        rows::write(&mut wire.out, &row[..columns.len()], columns, reader.formats, how)
+        all.try_for_each(|row| {
+            rows::write(&mut wire.out, &row[..columns.len()], columns, reader.formats, how)
+        })
     }
 
     /// Pulls the next batch of rows from the query. Returns false if there are no more.

@@ -109,20 +109,23 @@ impl Format {
 
     /// Writes one line. Each field comes with a flag that forces quoting.
     pub(super) fn write<'f>(&self, fields: impl Iterator<Item = (Option<&'f str>, bool)>, out: &mut String) {
-        for (n, (field, forced)) in fields.enumerate() {
-            if n > 0 {
-                out.push(char::from(self.delimiter));
-            }
-            match (field, self.layout) {
-                (None, _) => out.push_str(&self.null),
-                (Some(text), Layout::Text) => text::write(out, text, self.delimiter),
-                (Some(text), Layout::Csv { quote, escape }) => {
-                    let syntax = csv::Syntax { delimiter: self.delimiter, quote, escape };
-                    csv::write(out, text, syntax, &self.null, forced);
-                }
+        fields.enumerate().for_each(|(n, field)| self.write_field(n, field, out));
+        out.push('\n');
+    }
+
+    /// Writes field `n` of a line.
+    pub(super) fn write_field(&self, n: usize, (field, forced): (Option<&str>, bool), out: &mut String) {
+        if n > 0 {
+            out.push(char::from(self.delimiter));
+        }
+        match (field, self.layout) {
+            (None, _) => out.push_str(&self.null),
+            (Some(text), Layout::Text) => text::write(out, text, self.delimiter),
+            (Some(text), Layout::Csv { quote, escape }) => {
+                let syntax = csv::Syntax { delimiter: self.delimiter, quote, escape };
+                csv::write(out, text, syntax, &self.null, forced);
             }
         }
-        out.push('\n');
     }
 }
 

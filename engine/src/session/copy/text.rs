@@ -101,6 +101,9 @@ fn number(digits: &[u8], digits_max: usize, radix: u32) -> Escape {
 
 /// Writes one field with its special characters escaped.
 pub(super) fn write(out: &mut String, text: &str, delimiter: u8) {
+    if text.bytes().all(|byte| byte >= b' ' && byte != b'\\' && byte != delimiter) {
+        return out.push_str(text);
+    }
     for c in text.chars() {
         match c {
             '\\' => out.push_str("\\\\"),
