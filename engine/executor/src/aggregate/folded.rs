@@ -61,23 +61,36 @@ impl VectorizedGroups {
     }
 }
 
+/// Aggregates the rows of a pipeline over a sequential scan. See [`VectorAggregation::run`] for the result.
+async fn fold_scan(
+    plan: &Aggregation,
+    input: &mut Node,
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<Option<(MergedGroups, bool)>> {
+    run_needed_subqueries(input, Some(plan), cx).await?;
+    let compiled = tree::pipeline(input, cx).and_then(|(pipeline, given)| {
+        VectorAggregation::new(&pipeline, &given, plan, &cx.eval_context()).zip(Some(pipeline))
+    });
+    match compiled {
+        Some((program, pipeline)) => program.run(pipeline, input, cx).await,
+        None => run_ahead(input, cx).await.map(|()| None),
+    }
+}
+
 impl Pass {
-    /// Aggregates the input on the vectorized path. Returns `None` if this pass must take the rows that `input` still has.
+    /// Aggregates the input on the vectorized path. Returns `None` if this pass must take the rows that `input` still has. The flags
+    /// say whether to try the input's sequential scan, and then whatever else produces its rows.
     pub(super) async fn fold(
         &mut self,
         input: &mut Node,
+        (tries_scan, tries_stream): (bool, bool),
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<Option<VectorizedGroups>> {
-        run_needed_subqueries(input, Some(&*self.plan), cx).await?;
-        let compiled = tree::pipeline(input, cx).and_then(|(pipeline, given)| {
-            VectorAggregation::new(&pipeline, &given, &self.plan, &cx.eval_context()).zip(Some(pipeline))
-        });
-        let Some((program, pipeline)) = compiled else {
-            return run_ahead(input, cx).await.map(|()| None);
-        };
-        let Some((mut groups, is_complete)) = program.run(pipeline, input, cx).await? else {
-            return Ok(None);
-        };
+        let mut folded = if tries_scan { Box::pin(fold_scan(&self.plan, input, cx)).await? } else { None };
+        if folded.is_none() && tries_stream {
+            folded = VectorAggregation::run_on_stream(&self.plan, input, cx).await?;
+        }
+        let Some((mut groups, is_complete)) = folded else { return Ok(None) };
         if is_complete {
             return Ok(Some(VectorizedGroups { groups, cutoff: Cutoff::default() }));
         }

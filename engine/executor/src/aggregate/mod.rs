@@ -27,7 +27,7 @@ use super::ExecCx;
 use super::eval::{evaluate, yield_between_rows};
 use super::node::{BATCH, Node};
 use super::spill::{LEVELS, Partitions, SpilledRowReader, SpilledRun, hash_budget_at, row_size};
-use super::vectorized::{Cutoff, tree};
+use super::vectorized::{Cutoff, may_stream, tree};
 use crate::key_index::{KeyIndex, Missing};
 use crate::rescan::Rescan;
 
@@ -138,8 +138,12 @@ impl AggregateNode {
             let level = self.stored.last().map_or(0, |stored| stored.level);
             let mut pass = Pass::new(self.plan.clone(), hash_budget_at(cx, level), self.input.is_some());
             if let Some(mut input) = self.input.take() {
-                if tree::is_worthwhile(&mut input, cx).await?
-                    && let Some(groups) = Box::pin(pass.fold(&mut input, cx)).await?
+                // An aggregation that is rescanned usually has few rows in each run.
+                let tries_stream = self.spent_input.is_none() && may_stream(&input, cx);
+                let tries_scan = tree::is_worthwhile(&mut input, cx).await?;
+                if (tries_scan || tries_stream)
+                    && let Some(groups) =
+                        Box::pin(pass.fold(&mut input, (tries_scan, tries_stream), cx)).await?
                 {
                     self.vectorized = Some(Box::new(groups));
                     self.retire(input);

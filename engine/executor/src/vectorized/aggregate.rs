@@ -13,21 +13,25 @@ use sextant_tables::spill::Budget;
 use sextant_tables::yielding;
 use sextant_values::SqlResult;
 
-use super::build::build_hash_tables;
+use super::build::{build_hash_tables, build_stream_tables};
 use super::calls::{Call, CallInput, Operation};
 use super::code::Typed;
+use super::compile::Compiler;
 use super::drive::{Driven, Sink, drive};
 use super::eval::Chunk;
 use super::groups::{Groups, is_full};
 use super::keys::{COLUMNS_MAX, Keys, group_of_pair};
 use super::parallel::{Parallelism, ROWS_PER_WORKER};
-use super::{MergedGroups, Pipeline, ROWS, VectorResult, tree};
+use super::{MergedGroups, Pipeline, ROWS, VectorResult, stream, tree};
 use crate::ExecCx;
 use crate::node::Node;
 use crate::spill::hash_budget;
 
 /// After a fallback, the row executor reads all of a table with at most this many rows, so that they keep their order.
 const SMALL_ROWS: u64 = 4 * ROWS as u64;
+
+/// A group takes about this many times more memory in the row executor, which takes the groups of a stream over when they are many.
+const ROW_GROUP_FACTOR: usize = 4;
 
 /// The compiled grouping keys and calls of an aggregation.
 #[derive(Clone)]
@@ -45,12 +49,15 @@ impl VectorAggregation {
         plan: &Aggregation,
         eval: &EvalCx<'_>,
     ) -> Option<VectorAggregation> {
+        VectorAggregation::compile(pipeline.compiler(eval), given, plan)
+    }
+
+    fn compile(compiler: Compiler<'_>, given: &[Expr], plan: &Aggregation) -> Option<VectorAggregation> {
         if plan.group_keys.len() > COLUMNS_MAX
             || plan.empty_input_groups.len() != usize::from(plan.group_keys.is_empty())
         {
             return None;
         }
-        let compiler = pipeline.compiler(eval);
         let keys = plan.group_keys.iter().map(|(key, ty)| {
             let mut key = key.clone();
             key.substitute_columns(given);
@@ -100,6 +107,45 @@ impl VectorAggregation {
         }
         tree::record(nodes, building.plus(work), &stage_rows.before(None), workers.count());
         Ok(Some((MergedGroups::new(self, sinks, &workers, budget).await?, is_complete)))
+    }
+
+    /// Like [`VectorAggregation::run`], for an `input` that no sequential scan feeds. Its rows can be read only once, so the
+    /// aggregation must be one that the row executor can continue.
+    pub(crate) async fn run_on_stream(
+        plan: &Aggregation,
+        input: &mut Node,
+        cx: &mut ExecCx<'_>,
+    ) -> SqlResult<Option<(MergedGroups, bool)>> {
+        let is_suitable = plan.group_keys.iter().all(|(key, _)| stream::is_plain(key))
+            && plan.calls.iter().all(|call| {
+                !call.distinct && call.user_defined.is_none() && call.exprs().all(stream::is_plain)
+            });
+        if !is_suitable {
+            return Ok(None);
+        }
+        let (stages, opening) = Work::of(stream::open(input, cx)).await;
+        let Some(mut stages) = stages? else { return Ok(None) };
+        let program = {
+            let eval = cx.eval_context();
+            tree::add_stages(input, &mut stages, &eval)
+                .and_then(|given| VectorAggregation::compile(stages.compiler(&eval), &given, plan))
+        };
+        let Some(program) = program else { return Ok(None) };
+        let budget = hash_budget(cx).divided_by(ROW_GROUP_FACTOR);
+        let mut sink = PartialAggregation::new(&program, budget.empty_with_same_limit(), true);
+        if !sink.can_be_continued() {
+            return Ok(None);
+        }
+        let (nodes, mut counts) = (tree::statistics(input), Vec::new());
+        let (stages, building) = Work::of(build_stream_tables(stages, input, cx)).await;
+        let Some(stages) = stages? else { return Ok(None) };
+        let (is_complete, work) = Work::of(stream::drain(input, &stages, (&mut sink, &mut counts), cx)).await;
+        let (is_complete, workers) = (is_complete?, Parallelism::NONE.reserve());
+        if !is_complete {
+            tree::restore_stages(stages, input);
+        }
+        tree::record(nodes, opening.plus(building).plus(work), &counts, workers.count());
+        Ok(Some((MergedGroups::new(program, vec![sink], &workers, budget).await?, is_complete)))
     }
 }
 

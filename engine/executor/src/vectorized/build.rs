@@ -7,6 +7,7 @@ use sextant_volume_interface::BoxFuture;
 
 use super::gather::{gather, outputs};
 use super::parallel::Parallelism;
+use super::stages::Stages;
 use super::tree::LoadedBuildRows;
 use super::{Pipeline, tree};
 use crate::ExecCx;
@@ -25,8 +26,7 @@ pub(super) async fn build_hash_tables(
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<Option<Pipeline>> {
     for above in (0..pipeline.join_count()).rev() {
-        let lost = || SqlError::internal("could not find the inputs of a vectorized join");
-        let (left, right) = tree::sides_of(node, above).ok_or_else(lost)?;
+        let (left, right) = tree::sides_of(node, above).ok_or_else(lost_inputs)?;
         pipeline = match choose_method(pipeline, left, cx).await? {
             Method::Hash(pipeline) => pipeline,
             Method::Lookups(unused) => {
@@ -34,17 +34,57 @@ pub(super) async fn build_hash_tables(
                 return Ok(None);
             }
         };
-        let mut input = std::mem::replace(right, Node::One(true));
-        run_ahead(&mut input, cx).await?;
-        if let (false, first) = read(&mut pipeline, &mut input, cx).await? {
-            let held = pipeline.next_unbuilt_join().map(|joining| joining.take_table()).unwrap_or_default();
-            *right = LoadedBuildRows::node(held, first, Some(input));
+        let budgets = match Parallelism::of(pipeline.scan.table.store.max_stored_rows().await?, cx) {
+            Parallelism::UpTo(workers) => SHARED_BUDGETS_MAX.min(workers + 1),
+            Parallelism::Forced => 1,
+        };
+        if !build_next_table(&mut pipeline.stages, right, budgets, cx).await? {
             tree::restore(pipeline, node);
             return Ok(None);
         }
-        pipeline.finish_build();
     }
     Ok(Some(pipeline))
+}
+
+/// Like [`build_hash_tables`], for stages above a source that is not a sequential scan. Their joins are known to hash.
+pub(super) async fn build_stream_tables(
+    mut stages: Stages,
+    node: &mut Node,
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<Option<Stages>> {
+    for above in (0..stages.join_count()).rev() {
+        let (_, right) = tree::sides_of(node, above).ok_or_else(lost_inputs)?;
+        // The row executor does not read the left rows of a join that can match nothing.
+        if !build_next_table(&mut stages, right, 1, cx).await? || stages.has_empty_join() {
+            tree::restore_stages(stages, node);
+            return Ok(None);
+        }
+    }
+    Ok(Some(stages))
+}
+
+fn lost_inputs() -> SqlError {
+    SqlError::internal("could not find the inputs of a vectorized join")
+}
+
+/// Builds the next hash table from `right`, within `budgets` times the memory budget. Returns false if that fails. `right` then
+/// returns all its rows again.
+async fn build_next_table(
+    stages: &mut Stages,
+    right: &mut Node,
+    budgets: usize,
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<bool> {
+    let mut input = right.detach();
+    run_ahead(&mut input, cx).await?;
+    let limit = hash_budget(cx).limit().saturating_mul(budgets).min(sextant_resources::operator_limit());
+    if let (false, first) = read(stages, &mut input, limit, cx).await? {
+        let held = stages.next_unbuilt_join().map(|joining| joining.take_table()).unwrap_or_default();
+        *right = LoadedBuildRows::node(held, first, Some(input));
+        return Ok(false);
+    }
+    stages.finish_build();
+    Ok(true)
 }
 
 /// How a join finds its right rows.
@@ -56,7 +96,7 @@ enum Method {
 
 /// Chooses the method for the next join by the number of its `left` rows.
 async fn choose_method(mut pipeline: Pipeline, left: &mut Node, cx: &ExecCx<'_>) -> SqlResult<Method> {
-    let next = pipeline.next_unbuilt_join().map(|next| (next.join.clone(), next.left.clone()));
+    let next = pipeline.stages.next_unbuilt_join().map(|next| (next.join.clone(), next.left.clone()));
     let Some((join, given)) = next else { return Ok(Method::Hash(pipeline)) };
     let few = match &join.index_lookup {
         Some(lookup) if lookup.always_uses_lookup => return Ok(Method::Lookups(Some(pipeline))),
@@ -120,17 +160,13 @@ async fn can_share_filter(node: &mut Node, cx: &ExecCx<'_>) -> SqlResult<bool> {
 /// Loads a right input into its hash table. Returns false if the rows do not fit or are unsupported, together with any rows that
 /// were read but not stored.
 async fn read(
-    pipeline: &mut Pipeline,
+    stages: &mut Stages,
     input: &mut Node,
+    limit: usize,
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<(bool, Option<RowBatch>)> {
-    let budgets = match Parallelism::of(pipeline.scan.table.store.max_stored_rows().await?, cx) {
-        Parallelism::UpTo(workers) => SHARED_BUDGETS_MAX.min(workers + 1),
-        Parallelism::Forced => 1,
-    };
-    let limit = hash_budget(cx).limit().saturating_mul(budgets).min(sextant_resources::operator_limit());
     while let Some(mut batch) = input.next_boxed(cx).await? {
-        let Some(joining) = pipeline.next_unbuilt_join() else { return Ok((false, Some(batch))) };
+        let Some(joining) = stages.next_unbuilt_join() else { return Ok((false, Some(batch))) };
         let eval = cx.eval_context();
         let held = batch.rows().take_while(|row| joining.push(row, &eval).is_ok()).count();
         if held < batch.len() {

@@ -2,9 +2,11 @@
 
 use std::cell::OnceCell;
 
+use sextant_catalog::RowBatch;
 use sextant_values::{Datum, SqlType, oids};
 
 use super::decimal::Decimals;
+use super::join_table::PipelineColumn;
 use super::load::bare;
 use super::vector::{Values, Vector, VectorKind, int_of};
 use super::{RowFallback, VectorResult};
@@ -23,6 +25,33 @@ impl TextArena {
     }
 }
 
+/// A batch of the row executor, with the types of its columns.
+#[derive(Clone, Copy)]
+pub(super) struct DecodedRows<'a> {
+    pub(super) batch: &'a RowBatch,
+    pub(super) columns: &'a [PipelineColumn],
+}
+
+impl DecodedRows<'_> {
+    /// Loads one column of the rows at the positions `picked`.
+    pub(super) fn load<'t>(
+        self,
+        (column, kind): (usize, VectorKind),
+        picked: &[u32],
+        texts: &'t TextArena,
+    ) -> VectorResult<Vector<'t>> {
+        let Some(PipelineColumn::Used(ty)) = self.columns.get(column) else { return Err(RowFallback) };
+        let mut values = Vec::with_capacity(picked.len());
+        for row in picked {
+            match self.batch.row(*row as usize).get(column) {
+                Some(Datum::Large(_)) if kind != VectorKind::NullFlagOnly => return Err(RowFallback),
+                value => values.push(value.ok_or(RowFallback)?.clone()),
+            }
+        }
+        vector_of(values, *ty, kind, texts)
+    }
+}
+
 /// Converts values of type `ty` to a vector in the representation `kind`.
 pub(super) fn vector_of(
     values: Vec<Datum>,
@@ -30,6 +59,8 @@ pub(super) fn vector_of(
     kind: VectorKind,
     texts: &TextArena,
 ) -> VectorResult<Vector<'_>> {
+    // Only regular stored rows can lend the bytes of their documents.
+    let kind = if (ty.oid, kind) == (oids::JSONB, VectorKind::Text) { VectorKind::Datum } else { kind };
     let has_null = values.iter().any(Datum::is_null);
     let nulls = if has_null { values.iter().map(Datum::is_null).collect() } else { Vec::new() };
     let values = match kind {

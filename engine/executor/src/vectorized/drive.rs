@@ -27,7 +27,7 @@ const ODD_MAX: usize = 4;
 /// Beyond `ODD_MAX`, vectorization ends once more than one in this many chunks has fallen back.
 const ODD_SHARE: usize = 8;
 /// The number of rows in a worker's first chunk. Chunks grow while they fit in a time slice, because scalar code may be slow.
-const FIRST_ROWS: usize = 32;
+pub(super) const FIRST_ROWS: usize = 32;
 
 /// The consumer of one worker's chunks.
 pub(super) trait Sink: Send + 'static {
@@ -129,7 +129,12 @@ pub(super) async fn drive<S: Sink>(
     Ok(Driven { pipeline: shared.pipeline, sinks, gaps, stage_rows })
 }
 
-fn add_counts(totals: &mut Vec<u64>, counts: &[u64]) {
+/// Returns the number of rows for the chunk that follows one of at most `rows` rows, which started at `began`.
+pub(super) fn next_chunk_rows(rows: usize, began: Instant) -> usize {
+    if began.elapsed() > yielding::TIME_SLICE { rows.div_ceil(2) } else { ROWS.min(2 * rows) }
+}
+
+pub(super) fn add_counts(totals: &mut Vec<u64>, counts: &[u64]) {
     totals.resize(totals.len().max(counts.len()), 0);
     totals.iter_mut().zip(counts).for_each(|(total, count)| *total += count);
 }
@@ -237,8 +242,7 @@ impl<S: Sink> Worker<S> {
                 shared.stops.store(true, Relaxed);
             }
         }
-        let is_slow = began.elapsed() > yielding::TIME_SLICE;
-        self.chunk_rows = if is_slow { self.chunk_rows.div_ceil(2) } else { ROWS.min(2 * self.chunk_rows) };
+        self.chunk_rows = next_chunk_rows(self.chunk_rows, began);
         end
     }
 }

@@ -1,6 +1,7 @@
 //! Evaluates compiled expressions over a chunk of rows.
 
 use std::borrow::Cow;
+use std::ops::Range;
 
 use sextant_tables::table::RowId;
 
@@ -8,6 +9,7 @@ use super::calculate::calculate;
 use super::choose::choose;
 use super::code::VectorExpr;
 use super::compare::{compare, is_text};
+use super::datums::{DecodedRows, TextArena};
 use super::decimal::Decimals;
 use super::join_table::ColumnarJoinTable;
 use super::load::Rows;
@@ -17,11 +19,25 @@ use super::{RowFallback, VectorResult};
 /// The rows of a batch that have passed the filters so far, and the columns loaded for them.
 #[derive(Clone)]
 pub(super) struct Chunk<'a> {
-    pub(super) rows: Rows<'a>,
+    pub(super) rows: ChunkRows<'a>,
     /// The positions of these rows in the batch.
     pub(super) picked: Vec<u32>,
     columns: Vec<(usize, VectorKind, Vector<'a>)>,
     joined: Vec<Joined<'a>>,
+}
+
+/// The batch from which a chunk takes its rows.
+#[derive(Clone, Copy)]
+pub(super) struct ChunkRows<'a> {
+    batch: Batch<'a>,
+    /// Holds the texts that vectors cannot borrow from the batch.
+    pub(super) texts: &'a TextArena,
+}
+
+#[derive(Clone, Copy)]
+enum Batch<'a> {
+    Stored(Rows<'a>),
+    Decoded(DecodedRows<'a>),
 }
 
 /// The right rows that a join matched to the rows of a chunk.
@@ -38,15 +54,33 @@ impl<'a> Chunk<'a> {
     /// Creates a chunk of at most `most` rows of a batch, starting at position `from`.
     pub(super) fn new(rows: Rows<'a>, from: usize, most: usize) -> Chunk<'a> {
         let end = rows.batch.len().min(from + most);
-        Chunk { rows, picked: (from as u32..end as u32).collect(), columns: Vec::new(), joined: Vec::new() }
+        Chunk::of(ChunkRows { batch: Batch::Stored(rows), texts: rows.texts }, from..end)
+    }
+
+    /// Creates a chunk of some rows that another executor node has produced.
+    pub(super) fn of_decoded(
+        rows: DecodedRows<'a>,
+        texts: &'a TextArena,
+        positions: Range<usize>,
+    ) -> Chunk<'a> {
+        Chunk::of(ChunkRows { batch: Batch::Decoded(rows), texts }, positions)
+    }
+
+    fn of(rows: ChunkRows<'a>, positions: Range<usize>) -> Chunk<'a> {
+        let picked = (positions.start as u32..positions.end as u32).collect();
+        Chunk { rows, picked, columns: Vec::new(), joined: Vec::new() }
     }
 
     pub(super) fn len(&self) -> usize {
         self.picked.len()
     }
 
+    /// Returns the id of the table row from which row `n` comes. A decoded row has only its position in the batch.
     pub(super) fn row_id(&self, n: usize) -> RowId {
-        self.rows.batch.get(self.picked[n] as usize).0
+        match self.rows.batch {
+            Batch::Stored(rows) => rows.batch.get(self.picked[n] as usize).0,
+            Batch::Decoded(_) => RowId(self.picked[n].into()),
+        }
     }
 
     /// Loads the columns that `code` reads, unless they are already loaded.
@@ -62,7 +96,10 @@ impl<'a> Chunk<'a> {
         for (n, kind) in missing {
             let vector = match self.joined.iter().rfind(|joined| joined.first <= n) {
                 Some(joined) => joined.held.gather(n - joined.first, &joined.rows)?,
-                None => self.rows.load(n, kind, &self.picked)?,
+                None => match self.rows.batch {
+                    Batch::Stored(rows) => rows.load(n, kind, &self.picked)?,
+                    Batch::Decoded(rows) => rows.load((n, kind), &self.picked, self.rows.texts)?,
+                },
             };
             self.columns.push((n, kind, vector));
         }

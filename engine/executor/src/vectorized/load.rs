@@ -35,10 +35,7 @@ impl<'a> Rows<'a> {
             other => other.map_err(|_| RowFallback),
         };
         let values = picked.iter().map(decode).collect::<VectorResult<_>>()?;
-        let ty = self.layout.column_type(column);
-        // Only regular rows can lend the bytes of their documents.
-        let kind = if (ty.oid, kind) == (oids::JSONB, VectorKind::Text) { VectorKind::Datum } else { kind };
-        vector_of(values, ty, kind, self.texts)
+        vector_of(values, self.layout.column_type(column), kind, self.texts)
     }
 
     /// Returns `None` if the general decoder is needed.

@@ -24,7 +24,8 @@
 //! | `groups`, `codec` | tables of groups, which can be merged and spilled |
 //! | `join_table`, `build`, `probe` | the hash table of a join, filling it, and probing it |
 //! | `lookup_plan`, `lookup_slice`, `lookups` | the index lookups of a join, in batches |
-//! | `pipeline` | a scan with filters and joins |
+//! | `pipeline`, `stages` | a sequential scan, and the filters and joins above it |
+//! | `stream` | the rows of any other node as the source of such stages |
 //! | `tree` | converting a tree of executor nodes to a pipeline |
 //! | `subqueries` | running the subqueries whose results a pipeline needs |
 //! | `parallel`, `drive` | parallel workers, and running a pipeline on them |
@@ -67,6 +68,8 @@ mod probe;
 mod pushdown;
 mod scalar;
 mod semantics;
+mod stages;
+mod stream;
 mod subqueries;
 mod sums;
 mod top_n;
@@ -84,6 +87,7 @@ pub(super) use merge::MergedGroups;
 pub use parallel::set_max_processors;
 pub(super) use pipeline::Pipeline;
 pub(super) use pushdown::{count_omitted_rows, storage_pushdown};
+pub(super) use stream::may_stream;
 pub(super) use subqueries::run_needed_subqueries;
 pub(super) use top_n::{Cutoff, preselect_top_rows};
 

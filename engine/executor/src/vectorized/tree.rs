@@ -5,18 +5,19 @@
 use std::sync::Arc;
 
 use sextant_catalog::{RowBatch, TableInfo};
-use sextant_expr::Expr;
+use sextant_expr::{EvalCx, Expr};
 use sextant_planner::{NodeCounter, NodeStatistics, Scan, Work};
 use sextant_session::session::debug_switches::ExecutionPathSwitch;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType};
 
+use super::stages::Stages;
 use super::{ColumnarJoinTable, Pipeline, PipelineColumn};
 use crate::ExecCx;
 use crate::node::{BATCH, Node};
 use crate::spill::hash_budget;
 
 /// The minimum table size for vectorization, in rows. The row executor reads smaller tables as fast.
-const ROWS_MIN: u64 = 500;
+pub(super) const ROWS_MIN: u64 = 500;
 /// The smallest memory budget of a worker, in bytes. With less, the groups of a single chunk may not fit.
 pub(super) const MEMORY_MIN: usize = 1 << 20;
 /// Under a tighter limit on an operator, in bytes, the vectors of a chunk of long texts could exceed the limit of the statement.
@@ -56,12 +57,17 @@ impl LoadedBuildRows {
 /// Builds a pipeline for an unstarted node tree. Also returns the tree's output as expressions over the pipeline's columns. No
 /// right rows are read yet.
 pub(crate) fn pipeline(node: &Node, cx: &ExecCx<'_>) -> Option<(Pipeline, Vec<Expr>)> {
+    let Some(Node::Scan(scanner)) = spine(node).last() else { return None };
+    let eval = cx.eval_context();
+    let mut pipeline = Pipeline::new(&scanner.vectorizable_scan(cx)?, &eval)?;
+    let given = add_stages(node, &mut pipeline.stages, &eval)?;
+    Some((pipeline, given))
+}
+
+/// Adds the nodes of a tree's left spine to `stages`, which has the columns of the spine's last node. Returns the tree's output as
+/// expressions over the columns of the stages.
+pub(super) fn add_stages(node: &Node, stages: &mut Stages, eval: &EvalCx<'_>) -> Option<Vec<Expr>> {
     match node.bare() {
-        Node::Scan(scanner) => {
-            let scan = scanner.vectorizable_scan(cx)?;
-            let pipeline = Pipeline::new(&scan, &cx.eval_context())?;
-            Some((pipeline, (0..scan.table.columns.len()).map(Expr::Column).collect()))
-        }
         Node::Project(projection) => {
             let (input, exprs) = projection.fresh()?;
             // Do not vectorize volatile expressions: a pipeline skips unread columns and would lose their
@@ -69,24 +75,22 @@ pub(crate) fn pipeline(node: &Node, cx: &ExecCx<'_>) -> Option<(Pipeline, Vec<Ex
             if exprs.iter().any(Expr::is_volatile) {
                 return None;
             }
-            let (pipeline, given) = pipeline(input, cx)?;
+            let given = add_stages(input, stages, eval)?;
             let mut exprs = exprs.as_ref().clone();
             exprs.iter_mut().for_each(|expr| expr.substitute_columns(&given));
-            Some((pipeline, exprs))
+            Some(exprs)
         }
         Node::Filter(input, condition) => {
-            let (mut pipeline, given) = pipeline(input, cx)?;
-            pipeline.filter(condition, &given, &cx.eval_context())?;
-            Some((pipeline, given))
+            let given = add_stages(input, stages, eval)?;
+            stages.filter(condition, &given, eval).map(|()| given)
         }
         Node::Join(join) => {
             let (join, left, right) = join.unstarted_inputs()?;
             let right = types(right, join.right_width);
-            let (mut pipeline, given) = pipeline(left, cx)?;
-            let given = pipeline.join(join, given, &right, &cx.eval_context())?;
-            Some((pipeline, given))
+            let given = add_stages(left, stages, eval)?;
+            stages.join(join, given, &right, eval)
         }
-        _ => None,
+        _ => Some((0..stages.columns.len()).map(Expr::Column).collect()),
     }
 }
 
@@ -98,7 +102,7 @@ fn types(node: &Node, width: usize) -> Vec<PipelineColumn> {
 }
 
 /// Returns the types of a node's leading output columns, as far as they are known.
-fn known_types(node: &Node) -> Option<Vec<PipelineColumn>> {
+pub(super) fn known_types(node: &Node) -> Option<Vec<PipelineColumn>> {
     match node.bare() {
         Node::Scan(scanner) => Some(scan_types(scanner.scan())),
         Node::Project(projection) => {
@@ -189,6 +193,23 @@ fn below(node: &Node) -> Option<&Node> {
     }
 }
 
+/// Returns the next node on the left spine.
+pub(super) fn below_mut(node: &mut Node) -> Option<&mut Node> {
+    below(node.bare())?;
+    match node.bare_mut() {
+        Node::Project(projection) => Some(projection.input_mut()),
+        Node::Filter(input, _) => Some(input),
+        Node::Join(join) => join.sides_mut().map(|(left, _)| left),
+        _ => None,
+    }
+}
+
+/// Returns the last node on a tree's left spine.
+pub(super) fn end_of_spine(node: &mut Node) -> Option<&mut Node> {
+    let depth = spine(node).count();
+    (1..depth).try_fold(node, |node, _| below_mut(node))
+}
+
 /// Returns the inputs of the join that has `above` joins above it on the left spine.
 pub(super) fn sides_of(node: &mut Node, above: usize) -> Option<(&mut Node, &mut Node)> {
     match node.bare_mut() {
@@ -204,7 +225,11 @@ pub(super) fn sides_of(node: &mut Node, above: usize) -> Option<(&mut Node, &mut
 
 /// Puts the loaded right rows back into the node tree, so that the row executor can continue.
 pub(crate) fn restore(pipeline: Pipeline, node: &mut Node) {
-    let (joins, held) = pipeline.into_join_tables();
+    restore_stages(pipeline.stages, node);
+}
+
+pub(super) fn restore_stages(stages: Stages, node: &mut Node) {
+    let (joins, held) = stages.into_join_tables();
     for (n, held) in held.into_iter().enumerate() {
         if let Some((_, right)) = sides_of(node, joins - 1 - n) {
             *right = LoadedBuildRows::node(held, None, None);
