@@ -1,6 +1,7 @@
 //! Runs a pipeline over its table, and passes the chunks to one sink for each worker. Workers claim ranges of row ids on demand, so
 //! faster workers process more of them. The ranges of the chunks that fall back are collected for the row executor.
 
+use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicU64};
@@ -208,41 +209,63 @@ impl<S: Sink> Worker<S> {
             });
             // A batch ends with a whole leaf, and should still fit in one chunk.
             if !scan.next_rows(&pipeline.scan.table.store, batch, ROWS * 3 / 4).await? {
+                self.count_omitted_rows(scan, end);
                 return Ok(());
             }
-            add_counts(&mut self.counts, &[scan.take_omitted_rows() as u64]);
+            if batch.is_empty() {
+                self.count_omitted_rows(scan, end);
+            }
             let mut at = 0;
             while let Some(first) = batch.id(at) {
+                self.count_omitted_rows(scan, first);
                 if shared.stops.load(Relaxed) || !self.sink.make_room(shared.has_gaps.load(Relaxed)).await? {
                     shared.stops.store(true, Relaxed);
                     self.gaps.push((first, end));
                     return Ok(());
                 }
-                at = self.step(shared, batch, at);
+                let chunk = at..batch.len().min(at + self.chunk_rows);
+                let after = RowId(batch.get(chunk.end - 1).0.0 + 1);
+                at = chunk.end;
+                if !self.step(shared, batch, chunk) {
+                    // The row executor counts the rows that storage omits in a gap.
+                    scan.take_omitted_rows_before(after);
+                    if !self.add_gap(shared, (first, after), end) {
+                        return Ok(());
+                    }
+                }
                 yielding::yield_if_due().await;
             }
         }
     }
 
-    /// Processes the chunk that starts at position `from`, and returns its end.
-    fn step(&mut self, shared: &Shared, batch: &RowBatch, from: usize) -> usize {
+    /// Counts the rows before `end` that storage has filtered out as removed by the scan's filter.
+    fn count_omitted_rows(&mut self, scan: &mut TableScan, end: RowId) {
+        add_counts(&mut self.counts, &[scan.take_omitted_rows_before(end) as u64]);
+    }
+
+    /// Leaves the rows of a chunk to the row executor. Returns false if it also leaves all further rows up to `end`.
+    fn add_gap(&mut self, shared: &Shared, (first, after): (RowId, RowId), end: RowId) -> bool {
+        // Stop if many chunks would be processed twice, first here and then by the row executor.
+        let goes_on = self.gaps.len() < ODD_MAX.max(self.chunks / ODD_SHARE) && self.sink.allows_gaps();
+        self.gaps.push((first, if goes_on { after } else { end }));
+        shared.has_gaps.store(true, Relaxed);
+        shared.stops.fetch_or(!goes_on, Relaxed);
+        goes_on
+    }
+
+    /// Processes the rows at these positions of a batch. Returns false if they fall back.
+    fn step(&mut self, shared: &Shared, batch: &RowBatch, positions: Range<usize>) -> bool {
         #[cfg(feature = "testing")]
         super::counters::VECTORIZED_BATCHES.set(super::counters::VECTORIZED_BATCHES.get() + 1);
-        let (began, end) = (Instant::now(), batch.len().min(from + self.chunk_rows));
-        let (texts, mut counts) = (TextArena::default(), Vec::new());
-        let chunk = shared.pipeline.chunk((batch, &texts), from..end, &mut counts);
-        self.chunks += 1;
-        if chunk.and_then(|chunk| if chunk.len() == 0 { Ok(()) } else { self.sink.take(chunk) }).is_ok() {
+        let (began, texts, mut counts) = (Instant::now(), TextArena::default(), Vec::new());
+        let chunk = shared.pipeline.chunk((batch, &texts), positions, &mut counts);
+        let is_taken =
+            chunk.and_then(|chunk| if chunk.len() == 0 { Ok(()) } else { self.sink.take(chunk) }).is_ok();
+        if is_taken {
             add_counts(&mut self.counts, &counts);
-        } else {
-            self.gaps.push((batch.get(from).0, RowId(batch.get(end - 1).0.0 + 1)));
-            shared.has_gaps.store(true, Relaxed);
-            // Stop if many chunks would be processed twice, first here and then by the row executor.
-            if self.gaps.len() > ODD_MAX.max(self.chunks / ODD_SHARE) || !self.sink.allows_gaps() {
-                shared.stops.store(true, Relaxed);
-            }
         }
+        self.chunks += 1;
         self.chunk_rows = next_chunk_rows(self.chunk_rows, began);
-        end
+        is_taken
     }
 }

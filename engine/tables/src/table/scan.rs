@@ -36,7 +36,8 @@ pub struct TableScan {
     is_told: bool,
     /// A selection of all rows, if the scan counts those that storage nodes filter out.
     all_rows: Option<Arc<Selection>>,
-    omitted_rows: usize,
+    /// The ids of those rows, until they are counted.
+    omitted_rows: Vec<RowId>,
 }
 
 /// Caches whether the snapshot sees the last committed transaction that the scan encountered. Adjacent rows
@@ -77,7 +78,7 @@ impl TableScan {
             selecting: None,
             is_told: false,
             all_rows: None,
-            omitted_rows: 0,
+            omitted_rows: Vec::new(),
         }
     }
 
@@ -136,7 +137,14 @@ impl TableScan {
 
     /// Returns the number of rows that [`TableScan::count_omitted_rows`] has counted since the last call.
     pub fn take_omitted_rows(&mut self) -> usize {
-        std::mem::take(&mut self.omitted_rows)
+        self.take_omitted_rows_before(RowId(u64::MAX))
+    }
+
+    /// Like [`TableScan::take_omitted_rows`], for only the rows whose ids are below `end`.
+    pub fn take_omitted_rows_before(&mut self, end: RowId) -> usize {
+        let count = self.omitted_rows.partition_point(|row| *row < end);
+        self.omitted_rows.drain(..count);
+        count
     }
 
     /// Reads the visible rows of the next leaf into `out`. Returns false at the end; earlier batches may be empty.
@@ -209,11 +217,15 @@ impl TableScan {
         let unpacked = excerpt.unpack(&selecting.selection, arena, enter);
         unpacked.map_err(|_| StorageError::Corrupt { page: table.tree.root, what })?;
         if let Some((page, selection)) = unfiltered.zip(self.all_rows.as_deref()) {
-            let mut rows = 0_usize;
-            let counted =
-                page.unpack(selection, &mut Vec::new(), |row, _| rows += usize::from(ours.contains(&row)));
+            let mut returned = before;
+            let counted = page.unpack(selection, &mut Vec::new(), |row, _| {
+                if out.id(returned) == Some(RowId(row)) {
+                    returned += 1;
+                } else if ours.contains(&row) {
+                    self.omitted_rows.push(RowId(row));
+                }
+            });
             counted.map_err(|_| StorageError::Corrupt { page: table.tree.root, what })?;
-            self.omitted_rows += rows.saturating_sub(out.len() - before);
         }
         table.stats.table.count_block(false);
         let next = excerpt.ids.end;
