@@ -17,13 +17,16 @@ use super::code::Typed;
 use super::drive::{Driven, Sink, drive};
 use super::eval::Chunk;
 use super::parallel::Parallelism;
-use super::{Pipeline, RowFallback, VectorResult, tree};
+use super::{Pipeline, ROWS, RowFallback, VectorResult, tree};
 use crate::ExecCx;
 use crate::node::Node;
 use crate::spill::{hash_budget, row_size};
 
 /// A resumed pipeline pauses after this many bytes of rows, so that they are still in the CPU cache for the consumer.
 const RESUMED_BYTES: usize = 2 << 20;
+
+/// A chunk whose rows take more bytes than this falls back, because a join has multiplied them.
+const CHUNK_BYTES_MAX: usize = 6 << 20;
 
 /// The output columns of a pipeline, with `None` for those that are always NULL.
 pub(super) type Outputs = Arc<[Option<Typed>]>;
@@ -173,8 +176,8 @@ impl Sink for RowSink {
     fn take(&mut self, chunk: Chunk<'_>) -> VectorResult<()> {
         let (id, len) = (chunk.row_id(0), chunk.len());
         match (self.room > 0).then(|| rows_of(chunk, &self.outputs)) {
-            Some(Ok(batch)) => {
-                self.room = self.room.saturating_sub(batch.rows().map(row_size).sum());
+            Some(Ok((batch, bytes))) => {
+                self.room = self.room.saturating_sub(bytes);
                 self.batches.push((id, batch));
             }
             _ if self.most.is_none() => return Err(RowFallback),
@@ -193,14 +196,15 @@ impl Sink for RowSink {
     }
 }
 
-fn rows_of<'a>(mut chunk: Chunk<'a>, outputs: &'a [Option<Typed>]) -> VectorResult<RowBatch> {
+/// Returns the output rows of a chunk, and their size in bytes.
+fn rows_of<'a>(mut chunk: Chunk<'a>, outputs: &'a [Option<Typed>]) -> VectorResult<(RowBatch, usize)> {
     outputs.iter().flatten().try_for_each(|output| chunk.load(&output.code))?;
     let vectors = outputs
         .iter()
         .map(|output| output.as_ref().map(|output| Ok((output.code.eval(&chunk)?, output.ty))).transpose());
     let vectors = vectors.collect::<VectorResult<Vec<_>>>()?;
-    let mut batch = RowBatch::new(outputs.len());
-    batch.reserve(chunk.len());
+    let (mut batch, mut bytes) = (RowBatch::new(outputs.len()), 0);
+    batch.reserve(chunk.len().min(ROWS));
     for n in 0..chunk.len() {
         batch.push_with(|row| {
             for vector in &vectors {
@@ -208,6 +212,10 @@ fn rows_of<'a>(mut chunk: Chunk<'a>, outputs: &'a [Option<Typed>]) -> VectorResu
             }
             VectorResult::Ok(true)
         })?;
+        bytes += row_size(batch.row(n));
+        if bytes > CHUNK_BYTES_MAX {
+            return Err(RowFallback);
+        }
     }
-    Ok(batch)
+    Ok((batch, bytes))
 }
