@@ -7,6 +7,16 @@ use sextant_values::{Datum, FormatContext, SqlType, to_text};
 use super::Expr;
 
 impl Expr {
+    /// Like [`Expr::to_text`], for an expression of type `ty`. A constant does not tell by itself that it is a `tid`.
+    pub fn to_text_as(&self, ty: SqlType, names: &dyn Fn(usize) -> String) -> String {
+        match self {
+            Expr::Const(tid @ Datum::Int8(_)) if ty.oid == SqlType::TID.oid => {
+                sextant_parser::quote_literal(&to_text(tid, ty, &FormatContext::default()))
+            }
+            _ => self.to_text(names),
+        }
+    }
+
     /// Formats the expression as text, using `names` to name its columns.
     pub fn to_text(&self, names: &dyn Fn(usize) -> String) -> String {
         let list =
@@ -25,12 +35,16 @@ impl Expr {
             Expr::Subquery(n) => format!("${}sub", n),
             Expr::Unary(f, a) => format!("({}{})", f.name, a.to_text(names)),
             Expr::Binary(f, ab) => format!("({} {} {})", ab.0.to_text(names), f.name, ab.1.to_text(names)),
-            Expr::Compare(op, _, ab) => {
-                format!("({} {} {})", ab.0.to_text(names), op.symbol(), ab.1.to_text(names))
+            Expr::Compare(op, ty, ab) => {
+                format!("({} {} {})", ab.0.to_text_as(*ty, names), op.symbol(), ab.1.to_text_as(*ty, names))
             }
-            Expr::Distinct(not, _, ab) => {
+            Expr::Distinct(not, ty, ab) => {
                 let not = if *not { "NOT " } else { "" };
-                format!("({} IS {not}DISTINCT FROM {})", ab.0.to_text(names), ab.1.to_text(names))
+                format!(
+                    "({} IS {not}DISTINCT FROM {})",
+                    ab.0.to_text_as(*ty, names),
+                    ab.1.to_text_as(*ty, names)
+                )
             }
             Expr::And(parts) => format!("({})", list(parts, " AND ")),
             Expr::Or(parts) => format!("({})", list(parts, " OR ")),
@@ -42,9 +56,10 @@ impl Expr {
                 let not = if *not { "NOT " } else { "" };
                 format!("({} IS {not}{})", a.to_text(names), if *wanted { "TRUE" } else { "FALSE" })
             }
-            Expr::In(a, items, _, not) => {
+            Expr::In(a, items, ty, not) => {
                 let not = if *not { "NOT " } else { "" };
-                format!("({} {not}IN ({}))", a.to_text(names), list(items, ", "))
+                let items: Vec<String> = items.iter().map(|item| item.to_text_as(*ty, names)).collect();
+                format!("({} {not}IN ({}))", a.to_text_as(*ty, names), items.join(", "))
             }
             Expr::InSubquery(a, n, _, not) => {
                 let not = if *not { "NOT " } else { "" };

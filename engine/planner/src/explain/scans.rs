@@ -3,7 +3,7 @@
 use sextant_catalog::KeySource;
 use sextant_expr::Expr;
 use sextant_expr::immutable::index_expr_tree;
-use sextant_values::{FormatContext, SqlType, to_text};
+use sextant_values::SqlType;
 
 use super::{ExplainOutput, Name, Value};
 use crate::{AccessPath, Bounds, IndexAccess, KeyValues, MethodAccess, NodeCounter, Scan};
@@ -97,8 +97,9 @@ pub(super) fn explain_scan(scan: &Scan, place: usize, depth: usize, shown: &mut 
             shown.recheck(place);
         }
     }
+    let tid_text = |value: &Expr| value.to_text_as(SqlType::TID, &names);
     if let AccessPath::RowIds(ids) = path {
-        let condition = key_values_text("ctid", ids, &names).unwrap_or_default();
+        let condition = key_values_text("ctid", ids, &tid_text).unwrap_or_default();
         shown.detail("TID Cond", Value::Text(format!("({condition})")));
     } else if let AccessPath::RowIdRange(range) = &scan.access {
         shown.detail("TID Cond", Value::Text(format!("({})", range_text("ctid", range, &tid_text))));
@@ -159,29 +160,20 @@ fn column_text(access: &IndexAccess, n: usize, names: &dyn Fn(usize) -> String) 
     }
 }
 
-fn key_values_text(column: &str, values: &KeyValues, names: &dyn Fn(usize) -> String) -> Option<String> {
+fn key_values_text(column: &str, values: &KeyValues, text: &dyn Fn(&Expr) -> String) -> Option<String> {
     Some(match values {
         KeyValues::Values(values) => {
-            let values: Vec<String> = values.iter().map(|v| v.to_text(names)).collect();
+            let values: Vec<String> = values.iter().map(text).collect();
             match &values[..] {
                 [one] => format!("{column} = {one}"),
                 many => format!("{column} IN ({})", many.join(", ")),
             }
         }
-        KeyValues::Elements(array) => format!("{column} = ANY ({})", array.to_text(names)),
+        KeyValues::Elements(array) => format!("{column} = ANY ({})", text(array)),
         KeyValues::Subquery(subquery) => format!("{column} IN (SubPlan {subquery})"),
         KeyValues::Null => format!("{column} IS NULL"),
         KeyValues::Each => return None,
     })
-}
-
-fn tid_text(value: &Expr) -> String {
-    match value {
-        Expr::Const(tid) if !tid.is_null() => {
-            format!("'{}'", to_text(tid, SqlType::TID, &FormatContext::default()))
-        }
-        other => other.to_text(&|_| String::new()),
-    }
 }
 
 fn range_text(column: &str, bounds: &Bounds, text: &dyn Fn(&Expr) -> String) -> String {
@@ -203,12 +195,11 @@ fn condition(access: &IndexAccess, names: &dyn Fn(usize) -> String) -> String {
         return ways.collect::<Vec<_>>().join(" OR ");
     }
     let column = |n: usize| column_text(access, n, names);
+    let text = |value: &Expr| value.to_text(names);
     let fixed = access.equality_prefix.iter().enumerate();
     let mut parts: Vec<String> =
-        fixed.filter_map(|(n, values)| key_values_text(&column(n), values, names)).collect();
-    let behind = |bounds: &Bounds| {
-        range_text(&column(access.equality_prefix.len()), bounds, &|value| value.to_text(names))
-    };
+        fixed.filter_map(|(n, values)| key_values_text(&column(n), values, &text)).collect();
+    let behind = |bounds: &Bounds| range_text(&column(access.equality_prefix.len()), bounds, &text);
     match &access.next_column_ranges[..] {
         [] => {}
         [one] => parts.push(behind(one)),
