@@ -9,6 +9,8 @@
 //! | [`archive_key_flags`] | options for the archive encryption key |
 //! | [`cluster_file`] | `cluster.json`, where commands look up a development cluster |
 //! | [`certs`] | `sextant certs`: creates cluster certificates |
+//! | [`deploy`] | `sextant deploy plan`: each host's files from a list of hosts |
+//! | [`doctor`] | `sextant doctor`: checks a host's disks, clock, limits and peers |
 //! | [`status`] | `sextant status`: cluster overview |
 //! | [`health`] | `sextant health`: problems and remedies |
 //! | [`top`] | `sextant top`: live activity |
@@ -57,7 +59,9 @@ mod change_key;
 mod check;
 mod cluster_file;
 mod config;
+mod deploy;
 mod dev;
+mod doctor;
 mod events;
 mod health;
 mod history;
@@ -104,6 +108,10 @@ struct Cli {
 #[expect(clippy::large_enum_variant, reason = "each process has one value")]
 enum Verb {
     Dev(dev::Dev),
+    /// Prepare the hosts of a cluster from one file
+    #[command(subcommand)]
+    Deploy(deploy::Verb),
+    Doctor(doctor::Doctor),
     Status(status::Status),
     Health(health::Health),
     Top(top::Top),
@@ -229,6 +237,14 @@ fn main() -> ExitCode {
         Verb::Health(health) => on(Builder::new_current_thread(), |runtime| {
             match runtime.block_on(health::run(health)) {
                 // The command has already printed the reason.
+                Ok(false) => ExitCode::FAILURE,
+                outcome => report(outcome.map(drop)),
+            }
+        }),
+        Verb::Deploy(verb) => report(deploy::run(verb)),
+        Verb::Doctor(doctor) => on(Builder::new_current_thread(), |runtime| {
+            match runtime.block_on(doctor::run(doctor)) {
+                // The report lists the findings.
                 Ok(false) => ExitCode::FAILURE,
                 outcome => report(outcome.map(drop)),
             }

@@ -6,6 +6,7 @@
 //! Invariants: keys are readable only by their owner. Nothing is overwritten without `--renew`, and never by a certificate that
 //! peers would reject.
 
+use std::collections::BTreeSet;
 use std::fmt::{Display, Formatter};
 use std::fs::DirBuilder;
 use std::os::unix::fs::DirBuilderExt;
@@ -28,7 +29,7 @@ mod make;
 const DEFAULT_DIR: &str = "./sextant-certs";
 /// File name of the CA's private key.
 const AUTHORITY_KEY: &str = "ca.key";
-/// `sextant dev` renews a certificate at startup if it expires within this time.
+/// `sextant dev` and `sextant deploy plan` renew a certificate if it expires within this time.
 const RENEW_BEFORE: Duration = Duration::from_secs(30 * 86_400);
 const AUTHORITY_DAYS: u16 = 3650;
 const DAYS: u16 = 365;
@@ -159,23 +160,33 @@ pub(crate) fn run(verb: Verb) -> Result<(), Box<dyn std::error::Error>> {
 
 /// Returns the folder of one certificate shared by all local processes, creating or renewing it under `dir` if needed.
 pub(crate) fn ensure_local_certificate(dir: &Path) -> Result<PathBuf, CertsError> {
-    const NAME: &str = "all";
+    ensure_certificate(dir, "all", vec!["localhost".to_owned(), "127.0.0.1".to_owned()])
+}
+
+/// Returns the folder of the certificate `name` for `hosts`. The CA in `dir` and the certificate are created
+/// if they are missing, and renewed if they expire soon. The CA keeps its key.
+pub(crate) fn ensure_certificate(dir: &Path, name: &str, hosts: Vec<String>) -> Result<PathBuf, CertsError> {
     let now = SystemTime::now();
-    let lasts = |path: PathBuf| {
-        let ends =
-            pem::load_certificates(&path).ok().and_then(|found| pem::certificate_expiry(found.first()?));
-        ends.is_some_and(|ends| ends > now + RENEW_BEFORE)
+    let first = |path: &Path| pem::load_certificates(path).ok()?.into_iter().next();
+    let lasts = |path: &Path| {
+        first(path)
+            .and_then(|found| pem::certificate_expiry(&found))
+            .is_some_and(|ends| ends > now + RENEW_BEFORE)
     };
     let authority = dir.join(cluster_transport::CA_FILE);
-    let is_renewed = !lasts(authority.clone());
-    if is_renewed {
+    if !lasts(&authority) {
         init(dir, AUTHORITY_DAYS, authority.exists(), now)?;
     }
-    let made = dir.join(NAME);
+    let made = dir.join(name);
     let certificate = made.join(cluster_transport::CERTIFICATE_FILE);
-    if is_renewed || !lasts(certificate.clone()) || cluster_transport::check_certificates(&made).is_err() {
-        let hosts = vec!["localhost".to_owned(), "127.0.0.1".to_owned()];
-        issue(dir, NAME, hosts, DAYS, certificate.exists(), now)?;
+    let wanted = hosts.iter().cloned().chain([cluster_transport::CERTIFICATE_DNS_NAME.to_owned()]);
+    let names = first(&certificate).map(|found| pem::subject_alt_names(&found)).unwrap_or_default();
+    let is_current = lasts(&certificate)
+        && BTreeSet::from_iter(names) == BTreeSet::from_iter(wanted)
+        && pem::read(&made.join(cluster_transport::CA_FILE)).ok() == pem::read(&authority).ok()
+        && cluster_transport::check_certificates(&made).is_ok();
+    if !is_current {
+        issue(dir, name, hosts, DAYS, certificate.exists(), now)?;
     }
     Ok(made)
 }

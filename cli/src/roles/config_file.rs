@@ -11,6 +11,7 @@ use sextant_control::archive_key::ArchiveKeys;
 use sextant_node::config::{self, ConfigError};
 
 use super::tls::Tls;
+use super::{Role, controller, engine, meta, router, segment};
 use crate::logs::Logs;
 
 /// Configuration keys that every role has in addition to its own options.
@@ -31,6 +32,41 @@ pub(super) fn from_file<T: Args + DeserializeOwned + Default>(path: Option<&Path
     config::load::<Tls>(path)?;
     config::load::<ArchiveKeys>(path)?;
     config::load(path)
+}
+
+/// Checks that a role accepts the keys and values of a file.
+pub(crate) fn check_file(role: Role, path: &Path) -> Result<(), ConfigError> {
+    let path = Some(path);
+    match role {
+        Role::Meta => from_file::<meta::Options>(path).map(drop),
+        Role::Segment => from_file::<segment::Options>(path).map(drop),
+        Role::Engine => from_file::<engine::Options>(path).map(drop),
+        Role::Router => from_file::<router::Options>(path).map(drop),
+        Role::Controller => from_file::<controller::Options>(path).map(drop),
+    }
+}
+
+/// Checks a document in which each table that is named after a configuration file holds keys of that file.
+pub(crate) fn check_sections(text: &str) -> Result<(), toml::de::Error> {
+    #[derive(Deserialize)]
+    #[expect(dead_code, reason = "reading the fields is the check")]
+    struct Sections<M, S = M, E = M, R = M, C = M> {
+        meta: Option<M>,
+        segment: Option<S>,
+        engine: Option<E>,
+        endpoint: Option<E>,
+        router: Option<R>,
+        controller: Option<C>,
+    }
+    type Keys<M, S, E, R, C> = Sections<KnownKeys<M>, KnownKeys<S>, KnownKeys<E>, KnownKeys<R>, KnownKeys<C>>;
+    type AllKeys =
+        Keys<meta::Options, segment::Options, engine::Options, router::Options, controller::Options>;
+    type AllValues =
+        Sections<meta::Options, segment::Options, engine::Options, router::Options, controller::Options>;
+    toml::from_str::<AllKeys>(text)?;
+    toml::from_str::<Sections<Logs>>(text)?;
+    toml::from_str::<Sections<ArchiveKeys>>(text)?;
+    toml::from_str::<AllValues>(text).map(drop)
 }
 
 /// A key of the role with the options `T`.
@@ -72,7 +108,6 @@ impl<'de, T: Args> Visitor<'de> for KnownKeys<T> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::roles::{controller, engine, meta, router, segment};
 
     fn refusal<T: Args + DeserializeOwned + Default>(line: &str) -> String {
         let file = tempfile::NamedTempFile::new().expect("a file");

@@ -15,6 +15,8 @@ use sextant_node::pem::TlsError;
 use sextant_node::{build_info, exit, logging, open_files, shutdown};
 use sextant_segment_store::NodeError;
 
+pub(crate) use self::config_file::{check_file, check_sections};
+pub(crate) use self::role::Role;
 use crate::address::{Address, LookupError};
 
 mod config_file;
@@ -25,6 +27,7 @@ mod endpoint;
 pub(crate) mod engine;
 pub(crate) mod meta;
 mod password;
+mod role;
 pub(crate) mod router;
 pub(crate) mod segment;
 pub(crate) mod settings;

@@ -6,6 +6,7 @@
 //! | [`architecture`], [`configuration_page`], [`dashboards`] | the layers of the crates; the manual's configuration keys; dashboards and alerts |
 //! | [`dropping`] | dropping a volume frees its storage and stops its engine |
 //! | [`dev`] | starting, stopping and restarting with `sextant dev` |
+//! | [`deploying`] | `sextant deploy plan`, the installation of its files, and `sextant doctor` |
 //! | [`status`] | the output of `sextant status` |
 //! | [`health`], [`disasters`] | findings while every process runs; the commands of the manual's page on disasters |
 //! | [`faults`] | SIGKILL of a zone, of the engine, of everything; a paused engine is fenced |
@@ -70,6 +71,7 @@ mod configuration;
 mod configuration_page;
 mod copied_folders;
 mod dashboards;
+mod deploying;
 mod dev;
 mod disasters;
 mod disk_faults;

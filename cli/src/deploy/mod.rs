@@ -1,0 +1,120 @@
+//! `sextant deploy plan`: turns a list of hosts into each host's configuration, certificates and units.
+//!
+//! | module | purpose |
+//! | --- | --- |
+//! | [`spec`], [`names`] | read and check the operator's file |
+//! | [`layout`] | gives hosts their zone numbers, roles, member IDs and data folders |
+//! | [`survival`] | computes which failures a layout survives |
+//! | [`steps`] | lists what a running cluster needs to reach a changed layout |
+//! | [`render`] | produces the text of a host's files |
+//! | [`folder`] | keeps the plan's folder: the secrets, the last layout and the hosts' files |
+//! | [`report`] | the command's output |
+//!
+//! Only this module and `folder` do I/O.
+//!
+//! Invariants: a later plan keeps the certificate authority, the secrets, and the identity of every host that
+//! is still listed. A file that is refused changes nothing.
+
+use std::fs::File;
+use std::io::{self, Read};
+use std::path::{Path, PathBuf};
+
+use clap::{Args, Subcommand};
+use sextant_node::pem::TlsError;
+
+use self::folder::PlanFolder;
+use self::report::Report;
+use self::spec::Spec;
+use crate::certs::CertsError;
+use crate::target::Output;
+
+mod folder;
+mod layout;
+mod names;
+pub(crate) mod render;
+mod report;
+mod spec;
+mod steps;
+mod survival;
+#[cfg(test)]
+mod tests;
+
+/// The largest file of hosts.
+const FILE_BYTES_MAX: u64 = 1 << 20;
+
+/// Subcommands of `sextant deploy`.
+#[derive(Debug, Subcommand)]
+pub(crate) enum Verb {
+    /// Write each host's configuration, certificates and systemd units from a list of hosts, and show which
+    /// failures the cluster survives. Run it again after changing the list; secrets and identities are kept
+    Plan(Plan),
+}
+
+/// Options of `plan`.
+#[derive(Debug, Args)]
+pub(crate) struct Plan {
+    /// TOML file with the keys `archive` and `hosts`. Each host has a `name`, an `address` and a `zone`
+    #[arg(value_name = "FILE")]
+    file: PathBuf,
+    /// Folder of the plan; created if missing. It holds the cluster's secrets, and later plans need it
+    #[arg(long, value_name = "DIR", default_value = "./sextant-plan")]
+    dir: PathBuf,
+    /// Show the layout and the failures that it survives, and write nothing
+    #[arg(long)]
+    dry_run: bool,
+    /// Output format
+    #[arg(long, value_enum, default_value_t = Output::Text)]
+    output: Output,
+}
+
+/// A failure to plan.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum DeployError {
+    #[error("{path}: {reason}\nNothing was written")]
+    Refused { path: PathBuf, reason: String },
+    #[error("cannot read {path}: {source}")]
+    Read { path: PathBuf, source: io::Error },
+    #[error("cannot write {path}: {source}. Run the command again when that is corrected")]
+    Write { path: PathBuf, source: io::Error },
+    #[error(
+        "{path} is missing, but a cluster was planned with it, and its hosts would not accept a new one. \
+         Restore it. For a new cluster, give an empty folder with --dir"
+    )]
+    Lost { path: PathBuf },
+    #[error("another `sextant deploy plan` is writing to {path}. Wait until it has finished")]
+    Busy { path: PathBuf },
+    #[error("cannot generate a secret: {0}")]
+    Random(getrandom::Error),
+    #[error(transparent)]
+    Certs(#[from] CertsError),
+    #[error(transparent)]
+    Tls(#[from] TlsError),
+}
+
+/// Runs `sextant deploy`.
+pub(crate) fn run(Verb::Plan(plan): Verb) -> Result<(), Box<dyn std::error::Error>> {
+    Ok(plan.output.print(&make(&plan)?)?)
+}
+
+fn make(Plan { file, dir, dry_run, .. }: &Plan) -> Result<Report, DeployError> {
+    let refused = |reason| DeployError::Refused { path: file.clone(), reason };
+    let look_up = |name: &str| sextant_node::names::resolve(&format!("{name}:0")).map(|found| found.ip());
+    let spec = Spec::parse(&read(file)?, &look_up).map_err(refused)?;
+    let mut folder = PlanFolder::open(dir)?;
+    let before = folder.last_layout()?;
+    let layout = layout::assign(&spec.hosts, before.as_ref()).map_err(refused)?;
+    let changes = if *dry_run { None } else { Some(folder.write(&spec, &layout, before.as_ref())?) };
+    Ok(Report::new(dir, &spec, (before.as_ref(), &layout), changes.as_deref()))
+}
+
+fn read(path: &Path) -> Result<Vec<u8>, DeployError> {
+    let mut bytes = Vec::new();
+    File::open(path)
+        .and_then(|file| file.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes))
+        .map_err(|source| DeployError::Read { path: path.to_owned(), source })?;
+    if bytes.len() as u64 > FILE_BYTES_MAX {
+        let reason = "it is larger than 1 MiB, so it is not a list of hosts".to_owned();
+        return Err(DeployError::Refused { path: path.to_owned(), reason });
+    }
+    Ok(bytes)
+}

@@ -1,0 +1,167 @@
+//! The output of `sextant deploy plan`: the layout, the failures that it survives, and what to do next.
+
+use std::fmt::{self, Display, Formatter};
+use std::net::SocketAddr;
+use std::path::Path;
+
+use serde::Serialize;
+use sextant_node::cluster_transport::CA_FILE;
+
+use super::folder::{CERTS_DIR, HOSTS_DIR};
+use super::layout::{Host, Layout};
+use super::render::{self, ARCHIVE_ENV_FILE, CONFIG_DIR, HBA_FILE, PASSWORD_FILE};
+use super::spec::Spec;
+use super::steps;
+use super::survival::{self, Survival};
+use crate::roles::Role;
+use crate::table::{Table, or_dash, printable};
+
+#[derive(Debug, Serialize)]
+pub(super) struct Report {
+    dir: String,
+    /// False after `--dry-run`.
+    is_written: bool,
+    hosts: Vec<Host>,
+    survival: Vec<Survival>,
+    zones_without_spare: Vec<String>,
+    /// The value of `--meta` for the administration commands.
+    meta: String,
+    url: String,
+    steps: Vec<String>,
+}
+
+impl Report {
+    /// Describes a plan. `changes` has the changed files of each host, if the plan was written.
+    pub(super) fn new(
+        dir: &Path,
+        spec: &Spec,
+        (before, layout): (Option<&Layout>, &Layout),
+        changes: Option<&[Vec<String>]>,
+    ) -> Report {
+        let dir = dir.display().to_string();
+        let members =
+            layout.members().into_values().map(|host| SocketAddr::new(host.ip, Role::META_PORT).to_string());
+        let changed: Vec<(&Host, &Vec<String>)> = layout
+            .hosts
+            .iter()
+            .zip(changes.unwrap_or_default())
+            .filter(|(_, files)| !files.is_empty())
+            .collect();
+        let mut steps = match (before, spec.archive_folder()) {
+            (Some(before), _) => steps::before_installing(before, layout),
+            (None, Some(folder)) => vec![format!(
+                "Mount one shared file system at {folder} on all hosts, writable by the user sextant"
+            )],
+            (None, None) => vec![format!(
+                "Unless the hosts have credentials for the archive, put them in {dir}/{ARCHIVE_ENV_FILE} \
+                 and plan again"
+            )],
+        };
+        if !changed.is_empty() {
+            let names = Vec::from_iter(changed.iter().map(|(host, _)| host.name.as_str())).join(", ");
+            steps.push(format!(
+                "Copy {dir}/{HOSTS_DIR}/NAME to its host, and run its `install` as root: {names}"
+            ));
+        }
+        if let Some(before) = before {
+            steps.extend(steps::after_installing(before, layout));
+            steps.extend(
+                changed.iter().filter_map(|&(host, files)| restart(before.host(&host.name)?, host, files)),
+            );
+        }
+        Report {
+            is_written: changes.is_some(),
+            hosts: layout.hosts.clone(),
+            survival: survival::compute(layout),
+            zones_without_spare: survival::zones_without_spare(layout),
+            meta: Vec::from_iter(members).join(","),
+            url: render::client_url(spec, layout),
+            steps,
+            dir,
+        }
+    }
+
+    fn write_survival(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        let mut table = Table::new(["LOSS OF", "COPIES LEFT", "COMMITS", "METADATA", "SERVICE, AT WORST"]);
+        for one in &self.survival {
+            let example = match one.example.len() {
+                1..=4 => format!(" (without {})", one.example.join(", ")),
+                _ => String::new(),
+            };
+            table.row([
+                one.failure.to_owned(),
+                format!("{} of 6", one.copies),
+                if one.keeps_commits { "all kept" } else { "may be lost" }.to_owned(),
+                if one.keeps_metadata_majority { "majority" } else { "no majority" }.to_owned(),
+                format!("{}{example}", one.service),
+            ]);
+        }
+        writeln!(f, "{table}")?;
+        writeln!(f, "If commits may be lost, the archive has all but those of the last minute.")?;
+        match self.zones_without_spare.as_slice() {
+            [] => writeln!(f, "The copies of a lost host are rebuilt on the other hosts of its zone."),
+            zones => writeln!(
+                f,
+                "In these zones, a lost host's copies are rebuilt only when a host is added: {}.",
+                zones.join(", ")
+            ),
+        }
+    }
+}
+
+/// Returns the step that makes a host's running services use its changed files.
+fn restart(was: &Host, host: &Host, changed: &[String]) -> Option<String> {
+    let mut roles = match was.ip == host.ip {
+        true => render::roles_to_restart(host, changed),
+        false => host.roles.iter().copied().collect(),
+    };
+    roles.retain(|role| was.runs(*role));
+    if roles.is_empty() {
+        let has_new_rules = was.runs(Role::Engine) && changed.contains(&format!("etc/{HBA_FILE}"));
+        return has_new_rules.then(|| format!("On {}, run `systemctl reload sextant-engine`", host.name));
+    }
+    let units = Vec::from_iter(roles.iter().map(|role| format!("sextant-{role}"))).join(" ");
+    Some(format!(
+        "On {}, run `systemctl restart {units}`, and wait until `sextant health` finds no problem",
+        host.name
+    ))
+}
+
+impl Display for Report {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        let mut table = Table::new(["HOST", "ADDRESS", "ZONE", "AZ", "MEMBER", "STORAGE NODES", "ROLES"]);
+        for host in &self.hosts {
+            table.row([
+                host.name.to_string(),
+                host.ip.to_string(),
+                host.zone.clone(),
+                host.az.to_string(),
+                or_dash(host.member),
+                host.drives.len().to_string(),
+                Vec::from_iter(host.roles.iter().map(|role| role.name())).join(", "),
+            ]);
+        }
+        writeln!(f, "{table}")?;
+        self.write_survival(f)?;
+        let dir = printable(&self.dir);
+        match (self.is_written, self.steps.is_empty()) {
+            (false, _) => writeln!(f, "\nNothing was written.")?,
+            (true, true) => writeln!(f, "\nNothing has changed in {dir}.")?,
+            (true, false) => {
+                writeln!(f, "\nWrote {dir}. Keep it secret and keep a copy, because later plans need it.")?
+            }
+        }
+        for (number, step) in (1..).zip(&self.steps) {
+            writeln!(f, "  {number}. {}", printable(step))?;
+        }
+        if self.is_written {
+            writeln!(f, "\nhealth    sextant health --meta {} --tls-dir {CONFIG_DIR}/tls", self.meta)?;
+            writeln!(f, "clients   {}?sslmode=verify-full", self.url)?;
+            writeln!(
+                f,
+                "CA        {dir}/{CERTS_DIR}/{CA_FILE}, for sslrootcert\npassword  {dir}/{PASSWORD_FILE}"
+            )?;
+        }
+        Ok(())
+    }
+}

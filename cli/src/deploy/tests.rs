@@ -1,0 +1,189 @@
+//! Tests of the path from a file's text to its layout, the failures that it survives and the steps of a
+//! change.
+
+use std::io;
+use std::net::IpAddr;
+
+use super::layout::{self, Layout};
+use super::render::{Cluster, Shared};
+use super::spec::Spec;
+use super::steps;
+use super::survival::{self, Service};
+use crate::roles::Role;
+
+const THREE: &str = r#"archive = "s3://bucket/sextant"
+hosts = [
+  { name = "db1", address = "10.0.0.1", zone = "a" },
+  { name = "db2", address = "10.0.0.2", zone = "b" },
+  { name = "db3", address = "10.0.0.3", zone = "c" },
+]
+"#;
+
+fn look_up(name: &str) -> io::Result<IpAddr> {
+    match name {
+        "db1" | "db1.example.com" => Ok([10, 0, 0, 1].into()),
+        "debian" => Ok([127, 0, 1, 1].into()),
+        _ => Err(io::Error::other("no such name")),
+    }
+}
+
+fn plan(text: &str, before: Option<&Layout>) -> Result<Layout, String> {
+    layout::assign(&Spec::parse(text.as_bytes(), &look_up)?.hosts, before)
+}
+
+/// Returns a file with `count` hosts in each zone, of which the first are those of [`THREE`].
+fn hosts_per_zone(count: usize) -> String {
+    let host = |n: usize| {
+        format!("{{ name = \"db{n}\", address = \"10.0.0.{n}\", zone = \"{}\" }},\n", ["c", "a", "b"][n % 3])
+    };
+    format!("archive = \"/srv/archive\"\nhosts = [\n{}]\n", (1..=3 * count).map(host).collect::<String>())
+}
+
+fn summary(layout: &Layout) -> Vec<String> {
+    let host = |host: &layout::Host| {
+        let roles = Vec::from_iter(host.roles.iter().map(|role| role.name())).join(" ");
+        format!("{} az{} m{} d{} {roles}", host.name, host.az, host.member.unwrap_or(0), host.drives.len())
+    };
+    layout.hosts.iter().map(host).collect()
+}
+
+#[test]
+fn a_file_means_the_same_however_it_is_saved() {
+    let clean = Spec::parse(THREE.as_bytes(), &look_up).expect("valid");
+    let windows = format!("\u{feff}{}", THREE.replace('\n', "\r\n"));
+    let saved = [
+        windows.clone().into_bytes(),
+        windows.encode_utf16().flat_map(u16::to_le_bytes).collect(),
+        windows.encode_utf16().flat_map(u16::to_be_bytes).collect(),
+        THREE.replace('\n', "\r").into_bytes(),
+        THREE.replace("db1", " DB1").replace("\"a\"", "'A '").replace("0.2\"", "0.2 \"").into_bytes(),
+        THREE.replace("10.0.0.3", "[::ffff:10.0.0.3]").trim_end().into(),
+    ];
+    for bytes in saved {
+        assert_eq!(Spec::parse(&bytes, &look_up).as_ref(), Ok(&clean), "{}", String::from_utf8_lossy(&bytes));
+    }
+    let refusal = Spec::parse(b"\n# M\xfcnchen", &look_up).expect_err("Latin-1");
+    assert!(refusal.contains("line 2 is not valid UTF-8"), "{refusal}");
+}
+
+#[test]
+fn a_mistake_is_named() {
+    let zone = "zone = \"c\"";
+    let with = |more: &str| format!("{zone}, {more}");
+    let mistakes = [
+        ("address = \"10.0.0.2\"", "adress = \"10.0.0.2\"".to_owned(), "unknown field `adress`"),
+        ("archive =", "archiv =".to_owned(), "unknown field `archiv`"),
+        ("archive =", "# archive =".to_owned(), "`archive` is missing"),
+        ("s3://", "s3://key:secret@".to_owned(), "must not contain credentials"),
+        ("s3://bucket", "backups".to_owned(), "not the absolute path"),
+        ("\"db2\"", "\u{201c}db2\u{201d}".to_owned(), "typographic quotation mark"),
+        ("db2", "DB1".to_owned(), "lines 3 and 4: both are named db1"),
+        ("db2", "../db2".to_owned(), "not a valid name"),
+        ("10.0.0.2", "db1.example.com.".to_owned(), "both have the address 10.0.0.1"),
+        ("10.0.0.2", "10.0.0.2:5432".to_owned(), "has a port"),
+        ("10.0.0.2", "10.0.0.2/24".to_owned(), "is a network"),
+        ("10.0.0.2", "10.0.2".to_owned(), "not a valid IPv4 address"),
+        ("10.0.0.2", "10.0.0.02".to_owned(), "not a valid IPv4 address"),
+        ("10.0.0.2", "0.0.0.0".to_owned(), "0.0.0.0 is not an address"),
+        ("10.0.0.2", "fd00::2".to_owned(), "IPv4 for all hosts"),
+        ("10.0.0.2", "debian".to_owned(), "loopback"),
+        ("10.0.0.2", "db9".to_owned(), "db9 cannot be looked up"),
+        (zone, "zone = \"b\"".to_owned(), "has 2: a (db1), b (db2, db3)"),
+        (zone, with(zone), "duplicate key"),
+        (zone, with("roles = [\"sql\"]"), "unknown variant `sql`"),
+        (zone, with("roles = [\"meta\"]"), "zone c has no host with the role \"segment\""),
+        (zone, with("drives = [\"/mnt/a\"]"), "second folder"),
+        (zone, with("drives = [\"/mnt/a\", \"/mnt/a/\"]"), "a folder of its own"),
+        (zone, with("drives = [\"/mnt/a\", \"/mnt/%h\"]"), "contains '%'"),
+        (zone, with("archive = \"/srv/a\""), "Move it to the top"),
+        ("]\n", "]\n[engine]\ncache_byte = 1\n".to_owned(), "unknown field `cache_byte`"),
+        ("]\n", "]\n[engine]\ncache_bytes = \"1 GB\"\n".to_owned(), "line 8"),
+        ("]\n", "]\n[segment]\naz = 1\n".to_owned(), "`az` in [segment]"),
+    ];
+    for (right, wrong, cause) in mistakes {
+        let refusal = plan(&THREE.replace(right, &wrong), None).expect_err(&wrong);
+        assert!(refusal.contains(cause) && !refusal.contains("secret"), "{wrong}: {refusal}");
+    }
+}
+
+#[test]
+fn roles_are_spread_over_a_zone() {
+    let first_zone = |count| summary(&plan(&hosts_per_zone(count), None).expect("valid"))[..count].to_vec();
+    assert_eq!(first_zone(1), ["db1 az0 m1 d2 meta segment engine router"]);
+    assert_eq!(first_zone(2), ["db1 az0 m1 d1 meta segment router", "db4 az0 m0 d1 segment engine"]);
+    assert_eq!(
+        first_zone(3),
+        ["db1 az0 m1 d1 meta segment", "db4 az0 m0 d1 segment engine", "db7 az0 m0 d1 segment router"]
+    );
+}
+
+#[test]
+fn survival_follows_from_the_placement() {
+    use Service::{Continues, NoEngine, NoMetadataMajority, NoReadQuorum, NoWriteQuorum};
+    let effects = |text: &str| {
+        let all = survival::compute(&plan(text, None).expect("valid"));
+        Vec::from_iter(all.iter().map(|one| (one.copies, one.keeps_commits, one.service)))
+    };
+    let (node, zone) = ((5, true, Continues), (4, true, Continues));
+    let (read_only, lost) = ((3, true, NoWriteQuorum), (2, false, NoReadQuorum));
+    assert_eq!(effects(THREE), [node, zone, zone, lost, read_only, lost, lost]);
+    let two_members = (4, true, NoMetadataMajority);
+    assert_eq!(effects(&hosts_per_zone(3)), [node, node, zone, two_members, read_only, read_only, lost]);
+
+    let storage = |zone: &str| format!("{zone}, roles = [\"meta\", \"storage\"]");
+    let one_engine = THREE.replace("\"b\"", &storage("\"b\"")).replace("\"c\"", &storage("\"c\""));
+    let one_host = survival::compute(&plan(&one_engine, None).expect("valid")).remove(1);
+    assert_eq!((one_host.service, one_host.example), (NoEngine, vec!["db1".to_owned()]));
+
+    let lacking =
+        |count| survival::zones_without_spare(&plan(&hosts_per_zone(count), None).expect("valid")).len();
+    assert_eq!([1, 2, 3].map(lacking), [3, 3, 0]);
+}
+
+#[test]
+fn hosts_keep_their_identities() {
+    let three = plan(THREE, None).expect("valid");
+    let nine = plan(&hosts_per_zone(3), Some(&three)).expect("valid");
+    assert!(three.hosts.iter().all(|host| nine.host(&host.name) == Some(host)));
+    assert_eq!(summary(&nine)[1], "db4 az0 m0 d1 segment");
+    assert!(steps::after_installing(&three, &nine).is_empty());
+
+    let renamed = plan(&THREE.replace("\"a\"", "\"z\""), Some(&three)).expect("valid");
+    assert_eq!(summary(&renamed), summary(&three));
+    let moved = hosts_per_zone(3).replace("4\", zone = \"a\"", "4\", zone = \"b\"");
+    assert!(plan(&moved, Some(&nine)).expect_err("moved").contains("cannot change its zone"));
+}
+
+#[test]
+fn a_member_id_is_never_used_again() {
+    let first = plan(THREE, None).expect("valid");
+    let second = plan(&THREE.replace("db3", "db4"), Some(&first)).expect("valid");
+    assert_eq!(summary(&second)[2], "db4 az2 m4 d2 meta segment engine router");
+    assert_eq!(steps::after_installing(&first, &second)[0], "Run `sextant meta replace 3 4=10.0.0.3:5451`");
+    assert_eq!(plan(THREE, Some(&second)).expect("valid").hosts[2].member, Some(5));
+    let refusal = plan(&THREE.replace("db3", "db4").replace("db2", "db5"), Some(&first)).expect_err("two");
+    assert!(refusal.contains("[db2, db3]"), "{refusal}");
+}
+
+#[test]
+fn drives_and_settings_reach_the_files() {
+    let text = THREE
+        .replace("s3://bucket", "/srv")
+        .replace("zone = \"a\"", "zone = \"a\", drives = [\"/mnt/a/\", \"/var/lib/sextant/b\"]")
+        + "[engine]\ntemp_dir = \"/mnt/tmp\"\nprocessors_max = 1.5\n";
+    let spec = Spec::parse(text.as_bytes(), &look_up).expect("valid");
+    let layout = layout::assign(&spec.hosts, None).expect("valid");
+    let files = Cluster { spec: &spec, layout: &layout, shared: &Shared::default() }.files(&layout.hosts[0]);
+    for (file, line) in [
+        ("systemd/sextant-segment.service", "StateDirectory=sextant/b"),
+        ("systemd/sextant-segment.service", "ReadWritePaths=-/mnt/a"),
+        ("systemd/sextant-segment.service", "ReadWritePaths=-/srv/sextant"),
+        ("systemd/sextant-engine.service", "ReadWritePaths=-/mnt/tmp"),
+        ("etc/segment.toml", "drive = [\"/var/lib/sextant/b\"]"),
+        ("etc/engine.toml", "temp_dir = \"/mnt/tmp\""),
+        ("etc/engine.toml", "processors_max = 1.5"),
+    ] {
+        assert!(files[file].lines().any(|found| found == line), "{line}: {}", files[file]);
+    }
+    assert!(!files.contains_key("etc/archive.env") && !layout.hosts[0].runs(Role::Controller));
+}
