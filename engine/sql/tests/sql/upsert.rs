@@ -114,6 +114,91 @@ async fn many_that_count_at_once_lose_nothing() {
     assert_eq!(c.sql("select count(*), sum(n) from t where id >= 0 and tag >= 'k'").await, "5|480");
 }
 
+/// A batch that waits holds no key of a later row, so the transaction that it waits for can go on in the same order.
+#[tokio::test]
+async fn a_waiting_batch_holds_no_later_key() {
+    let (mut a, b) = table().await;
+    a.sql("insert into t values (5, null, 0), (70, null, 0)").await;
+    a.begin(Isolation::ReadCommitted);
+    a.sql("update t set n = 10 where id = 5").await;
+    let upsert = "insert into t select k, null, 1 from generate_series(1, 100) k \
+                  on conflict (id) do update set n = t.n + 1";
+    let (mut b, result) = behind(b, upsert, async {
+        a.run(&["insert into t values (50, null, 20)", "delete from t where id = 70"]).await;
+        a.commit().await;
+    })
+    .await;
+    assert_eq!(result.unwrap(), "INSERT 0 100");
+    assert_eq!(b.sql("select id, n from t where n <> 1 order by id").await, "5|11\n50|21");
+}
+
+/// The lookups of a batch precede its wait for a row lock, and are outdated after it.
+#[tokio::test]
+async fn a_batch_notices_what_changed_after_its_lookups() {
+    let (mut a, b) = table().await;
+    a.sql("insert into t values (5, null, 0), (70, null, 0), (80, null, 0)").await;
+    a.begin(Isolation::ReadCommitted);
+    a.sql("select 1 from t where id = 5 for update").await;
+    let upsert = "insert into t select k, null, 1 from generate_series(1, 100) k \
+                  on conflict (id) do update set n = t.n + 1";
+    let (mut b, result) = behind(b, upsert, async {
+        a.run(&["insert into t values (50, null, 20)", "delete from t where id = 70"]).await;
+        a.sql("update t set id = 90, n = 30 where id = 80").await;
+        a.commit().await;
+    })
+    .await;
+    assert_eq!(result.unwrap(), "INSERT 0 100");
+    assert_eq!(b.sql("select id, n from t where n <> 1 order by id").await, "50|21\n90|31");
+    assert_eq!(b.sql("select count(*), count(distinct id) from t").await, "100|100");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn batches_in_the_same_order_do_not_deadlock() {
+    let mut c = fresh().await;
+    c.sql("create table t (id int primary key, n int)").await;
+    let mut tasks = Vec::new();
+    for _ in 0..4 {
+        let mut client = Client::new(&c.db);
+        tasks.push(tokio::spawn(async move {
+            for round in 0..10 {
+                let sql = format!(
+                    "insert into t select {round} * 100 + k, 1 from generate_series(1, 100) k \
+                     on conflict (id) do update set n = t.n + 1"
+                );
+                assert_eq!(client.sql(&sql).await, "INSERT 0 100");
+            }
+        }));
+    }
+    for task in tasks {
+        task.await.unwrap();
+    }
+    assert_eq!(c.sql("select count(*), min(n), max(n) from t").await, "1000|4|4");
+}
+
+#[tokio::test]
+async fn long_statements_write_many_rows_in_each_mini_transaction() {
+    let store = prepared_store();
+    let mut c = open(&store).await;
+    c.run(&["create table t (id int primary key, n int, tags int[])", "create index on t using gin (tags)"])
+        .await;
+    c.begin(Isolation::ReadCommitted);
+    for sql in [
+        "insert into t select k, 1, array[k % 10, 10 + k % 7] from generate_series(1, 2000) k",
+        "insert into t select k, 1, '{1}' from generate_series(1001, 3000) k on conflict do nothing",
+        "insert into t select k, 1, '{1}' from generate_series(2001, 4000) k on conflict (id) do update set n = 2",
+        "update t set n = 3, tags[1] = 20 where id <= 2000 returning id",
+        "merge into t using generate_series(3001, 5000) k on id = k \
+         when matched then update set n = 4 when not matched then insert values (k, 1, '{2}')",
+        "update t set id = -id where id <= 2000",
+    ] {
+        let before = store.batches().len();
+        c.sql(sql).await;
+        let written = store.batches().len() - before;
+        assert!(written < 400, "{written} mini-transactions for the 2000 rows of: {sql}");
+    }
+    c.commit().await;
+}
+
 #[tokio::test]
 async fn merge_judges_a_changed_row_again() {
     let (mut a, b) = table().await;
