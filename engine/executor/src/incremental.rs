@@ -18,6 +18,9 @@ use super::node::{BATCH, Node};
 use super::sort::{SortNode, put_sort_key};
 use crate::limit::RowLimit;
 
+/// Once a sort has returned this many rows, it takes several small groups at a time.
+const MERGE_GROUPS_AFTER: usize = 4 * BATCH;
+
 /// The executor node for [`Plan::Incremental`].
 pub struct IncrementalNode {
     operator: Operator,
@@ -26,6 +29,8 @@ pub struct IncrementalNode {
     running: Option<Node>,
     /// Whether this sorts the rows of an approximate search.
     is_reordering: bool,
+    /// The number of rows returned so far.
+    returned: usize,
 }
 
 enum Operator {
@@ -51,7 +56,7 @@ struct Input {
     batch: RowBatch,
     /// The number of rows of `batch` that have been read.
     taken: usize,
-    /// The number of further rows that belong to the first group whatever their keys.
+    /// The number of further rows that belong to the current group whatever their keys.
     unordered: usize,
 }
 
@@ -86,6 +91,7 @@ impl IncrementalNode {
             input: InputSlot(Arc::new(Mutex::new(Some(input)))),
             running: None,
             is_reordering,
+            returned: 0,
         })
     }
 
@@ -111,6 +117,7 @@ impl IncrementalNode {
             if let Some(running) = &mut self.running
                 && let Some(batch) = running.next_of_at_most(cx, keep).await?
             {
+                self.returned += batch.len();
                 return Ok(Some(batch));
             }
             self.running = None;
@@ -119,6 +126,9 @@ impl IncrementalNode {
             if !input.fill(cx).await? {
                 self.input.replace(Some(input));
                 return Ok(None);
+            }
+            if matches!(self.operator, Operator::Sort(_)) && self.returned >= MERGE_GROUPS_AFTER {
+                input.unordered = input.unordered.max(keep.unwrap_or(0).min(BATCH));
             }
             let rows = Node::Group(Box::new(GroupReader {
                 input: Some(input),
@@ -160,11 +170,11 @@ impl GroupReader {
             put_sort_key(&input.keys, row, &eval, cx, &mut key).await?;
             if input.unordered > 0 {
                 input.unordered -= 1;
-                self.group = Some(key.clone());
+                key.clone_into(self.group.get_or_insert_default());
             } else if *self.group.get_or_insert_with(|| key.clone()) != key {
                 break;
             }
-            out.push(row.iter().cloned());
+            input.batch.move_row(input.taken, &mut out);
             input.taken += 1;
         }
         if out.is_empty() {
