@@ -16,11 +16,11 @@
 //! | `functions`, `used_columns` | set-returning functions; the columns of their results that are read |
 //! | `join`, `apply` | joins; LATERAL joins |
 //! | `aggregate`, `window` | aggregation; window functions |
-//! | `distinct`, `set` | duplicate elimination; set operations |
+//! | `distinct`, `set`, `key_index` | duplicate elimination; set operations; their hash table |
 //! | `sort`, `small_sort`, `ties` | sorting; sorting of small inputs; `FETCH ... WITH TIES` |
 //! | `incremental`, `merge_append` | sorting and grouping of presorted rows; merging of sorted inputs |
 //! | `pruned_append` | partitions that are pruned at run time |
-//! | `cte`, `recursive` | shared CTEs; recursive CTEs |
+//! | `cte`, `recursive`, `recursive_inline` | shared CTEs; recursive CTEs; those that need no nodes |
 //! | `rescan`, `dependence` | running a tree again, and what its rows depend on |
 //! | `subquery`, `subplan_cache` | uncorrelated subqueries; cached results of correlated subqueries |
 //! | `lock`, `row_mark_copy` | row locking above joins and sorts, with EvalPlanQual rechecks |

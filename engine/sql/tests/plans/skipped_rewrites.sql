@@ -50,7 +50,7 @@ explain (costs off) select o.id from orders o left join parcels p on p.of_order 
 
 explain (costs off) select id from (select id, row_number() over (order by id desc) as n from orders) x where n <= 3;
 --> Filter
--->   Filter: (#8 <= 3)
+-->   Filter: (#2 <= 3)
 -->   ->  WindowAgg
 -->         ->  Index Only Scan Backward using orders_pkey on orders
 
@@ -97,6 +97,6 @@ set sextant.debug_skip_rewrites = '';
 -- A window function that reads later rows prevents the limit.
 explain (costs off) select id, total from (select id, row_number() over (order by id) as n, lead(id) over (order by id) as total from orders) x where n <= 3;
 --> Filter
--->   Filter: (#8 <= 3)
+-->   Filter: (#2 <= 3)
 -->   ->  WindowAgg
 -->         ->  Index Only Scan using orders_pkey on orders
