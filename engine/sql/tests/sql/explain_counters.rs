@@ -61,6 +61,31 @@ async fn every_execution_path_counts_the_same_removed_rows() {
 }
 
 #[tokio::test]
+async fn rows_that_storage_omits_count_once_when_a_chunk_falls_back() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create table n as select g % 10 as k, case when g in (4003, 9993) then 'NaN' else 1.0 end as v \
+         from generate_series(1, 10000) g",
+        "set sextant.debug_storage_filters = force",
+    ])
+    .await;
+    for parallel in ["off", "force"] {
+        c.sql(&format!("set sextant.debug_parallel = {parallel}")).await;
+        for sql in ["select sum(v) from n where k = 3", "select v from n where k = 3 and v > 0 order by v"] {
+            assert_lines(&mut c, sql, &["Rows Removed by Filter: 9000"]).await;
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_tid_constant_is_shown_as_a_tid() {
+    let mut c = tables().await;
+    let plan = analyzed(&mut c, "select id from t where ctid <> '(1,2)'").await;
+    assert!(plan.contains("<> '(1,2)')"), "{plan}");
+    assert_lines(&mut c, "select id from t where ctid = '(1,2)'", &["TID Cond: (ctid = '(1,2)')"]).await;
+}
+
+#[tokio::test]
 async fn only_the_structured_formats_report_that_no_row_was_removed() {
     let mut c = tables().await;
     let sql = "select * from t where k >= 0";

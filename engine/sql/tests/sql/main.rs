@@ -3,6 +3,7 @@
 mod alter;
 mod analyze;
 mod auto_explain;
+mod batched_lookups;
 mod blocks;
 mod branches;
 mod catalog_changes;

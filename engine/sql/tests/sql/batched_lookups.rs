@@ -1,0 +1,145 @@
+//! Tests that index lookups in batches, and the vectorized operators above them, return what the row executor returns.
+
+use super::*;
+
+const PATHS: [&str; 3] = ["debug_vectorized = auto", "debug_vectorized = force", "debug_parallel = force"];
+
+/// Creates 300 rows in `l`, of which some have equal, NULL or unmatched keys, and 20,000 in `r`, with 20 for each `k`.
+async fn tables() -> Client {
+    let mut c = fresh().await;
+    c.run(&[
+        "create table l as select n as id, nullif(n * 7 % 250 * 5, 35)::bigint as k, 'name ' || n * 3 as s \
+         from generate_series(1, 300) n",
+        "insert into l values (301, 5000000000, null)",
+        "create table r (id int primary key, k int, v int, s text, price numeric(8, 2), tag char(5))",
+        "insert into r select n, n % 1000, n / 1000, 'Name ' || n, n % 97 * 0.25, 't' || n % 3 \
+         from generate_series(1, 20000) n",
+        "create index on r (k, v)",
+        "create index on r (lower(s))",
+        "analyze",
+    ])
+    .await;
+    c
+}
+
+const QUERIES: [&str; 12] = [
+    "select l.id, r.id, r.s from l join r on r.k = l.k",
+    "select l.id, r.s from l join r on r.id = l.k",
+    "select l.id, r.v from l join r on r.k = l.k",
+    "select l.id, r.id from l join r on lower(r.s) = l.s",
+    "select l.id, r.price from l left join r on r.k = l.k and r.id % 7 = l.id % 9",
+    "select l.id, r.s from l left join r on r.k = l.k and r.v = 3",
+    "select id from l where exists (select from r where r.k = l.k)",
+    "select id from l where exists (select from r where r.k = l.k and r.id > l.id * 100)",
+    "select id from l where not exists (select from r where r.k = l.k and r.id > l.id * 100)",
+    "select l.id, x.s from l, lateral (select s from r where r.k = l.k and price > 20) x",
+    "select r.tag, count(*), sum(r.price * l.id), max(r.s) from l join r on r.k = l.k group by 1",
+    "select t.name, avg(r.price) from l join r on r.k = l.k \
+     left join (values (1, 'one'), (2, 'two')) t (v, name) on t.v = r.v group by 1",
+];
+
+async fn sorted_rows(c: &mut Client, sql: &str) -> Vec<String> {
+    let mut rows: Vec<String> = c.sql(sql).await.lines().map(str::to_owned).collect();
+    rows.sort();
+    rows
+}
+
+async fn assert_same_rows(c: &mut Client, queries: &[&str]) {
+    c.sql("set enable_hashjoin = off").await;
+    for sql in queries {
+        c.run(&["set sextant.debug_parallel = auto", "set sextant.debug_vectorized = off"]).await;
+        let wanted = sorted_rows(c, sql).await;
+        assert!(!wanted.is_empty(), "{sql}");
+        for path in PATHS {
+            c.sql(&format!("set sextant.{path}")).await;
+            assert!(sorted_rows(c, sql).await == wanted, "{path}: {sql}");
+        }
+    }
+}
+
+async fn analyzed(c: &mut Client, sql: &str) -> String {
+    c.sql(&format!("explain (analyze, costs off, timing off, summary off) {sql}")).await
+}
+
+#[tokio::test]
+async fn batches_find_the_same_rows_with_stale_entries_and_visibility_maps() {
+    let mut c = tables().await;
+    assert_same_rows(&mut c, &QUERIES).await;
+    c.sql("vacuum r").await;
+    assert_same_rows(&mut c, &QUERIES).await;
+    let mut old = Client::new(&c.db);
+    old.sql("set enable_hashjoin = off").await;
+    old.begin(Isolation::RepeatableRead);
+    let before = sorted_rows(&mut old, QUERIES[0]).await;
+    c.run(&[
+        "update r set v = v + 1 where id % 3 = 0",
+        "update r set k = k + 5, s = 'Name ' || id + 3 where id % 4 = 0",
+        "delete from r where id % 11 = 0 or id < 1000 and id % 2 = 1",
+    ])
+    .await;
+    assert_same_rows(&mut c, &QUERIES).await;
+    assert!(sorted_rows(&mut old, QUERIES[0]).await == before);
+}
+
+#[tokio::test]
+async fn the_row_executor_takes_over_at_a_large_value_a_frequent_key_or_an_error() {
+    let mut c = tables().await;
+    c.sql("insert into r select n, 700, 50, 'x', 'NaN', 'x' from generate_series(30001, 35000) n").await;
+    assert_same_rows(&mut c, &QUERIES).await;
+    c.run(&[
+        "delete from r where id > 30000",
+        "drop index r_lower_idx",
+        "update r set s = (select string_agg(md5(n::text), '') from generate_series(1, 1000) n) where id = 700",
+    ])
+    .await;
+    assert_same_rows(&mut c, &[QUERIES[0], QUERIES[1], QUERIES[10]]).await;
+    for path in PATHS {
+        c.sql(&format!("set sextant.{path}")).await;
+        let sql = "select count(*) from l join r on r.k = l.k and r.id / (l.id - 200) <> 7";
+        assert_eq!(c.err(sql).await.sqlstate, "22012", "{path}");
+    }
+}
+
+#[tokio::test]
+async fn batches_keep_the_order_of_the_left_rows_and_count_like_single_lookups() {
+    let mut c = tables().await;
+    // An adaptive join collects its left rows first, so the slices do not depend on timing.
+    let sql = "select l.id, r.id from l left join r on r.k = l.k and r.price > 10";
+    c.sql("set sextant.debug_vectorized = off").await;
+    let (rows, plan) = (c.sql(sql).await, analyzed(&mut c, sql).await);
+    assert!(plan.contains("loops=301") && !plan.contains("Vectorized"), "{plan}");
+    c.run(&["set sextant.debug_vectorized = auto", "set sextant.debug_parallel = force"]).await;
+    assert!(c.sql(sql).await == rows);
+    let batched = analyzed(&mut c, sql).await;
+    assert!(batched.contains("Vectorized: true") && batched.contains("Workers Launched: 2"), "{batched}");
+    assert!(plan.lines().all(|line| batched.lines().any(|other| other == line)), "{plan}\n{batched}");
+}
+
+#[tokio::test]
+async fn hash_joins_above_lookups_and_index_scans_are_vectorized() {
+    let mut c = tables().await;
+    let names = "(values (1, 'one'), (2, 'two')) t (v, name)";
+    for from in ["l join r on r.k = l.k and l.id <= 45", "(select * from r where id between 1000 and 3000) r"]
+    {
+        let sql = format!("select name, sum(price) from {from} left join {names} on t.v = r.v group by 1");
+        let plan = analyzed(&mut c, &sql).await;
+        let lines: Vec<&str> = plan.lines().map(str::trim).collect();
+        let join = lines.iter().position(|line| line.contains("Hash Left Join")).expect(&plan);
+        let mut details = lines[join + 1..].iter().take_while(|line| !line.starts_with("->"));
+        assert!(plan.contains("Index Scan") && details.any(|line| *line == "Vectorized: true"), "{plan}");
+    }
+}
+
+#[tokio::test]
+async fn aggregates_over_any_node_agree_with_the_row_executor() {
+    let mut c = tables().await;
+    let union = "(select k, price, tag, s from r union all select 1, 'NaN', 'x', null) u";
+    let queries = [
+        "select tag, count(*), sum(price), min(s) from r where id between 100 and 3000 group by 1".to_owned(),
+        format!("select tag, tag = 't1', length(tag), sum(price), count(s) from {union} group by 1"),
+        format!("select k % 5, avg(k) filter (where tag > 't0 '), max(tag) from {union} group by 1"),
+        "select n % 40000, count(*) from generate_series(1, 90000) n group by 1".to_owned(),
+        "select sum(n::float8 / 7), sum(n), bool_and(n > 0) from generate_series(1, 5000) n".to_owned(),
+    ];
+    assert_same_rows(&mut c, &queries.each_ref().map(String::as_str)).await;
+}
