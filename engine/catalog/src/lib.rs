@@ -58,6 +58,7 @@ use std::sync::{Arc, OnceLock};
 
 pub use broken::{BrokenDefinition, DefinitionId};
 pub use cache_slot::CacheSlot;
+pub use change::system_settings::SystemSettings;
 pub use change::{NewColumn, NewForeignKey, NewIndex, NewSequence, NewTable, is_template, routines, rows};
 pub use dependency::{DeletionPlan, Dependency, DependencyKind, ObjectId, ObjectIdentity, attrdef_oid};
 pub use event::{CatalogEvent, EventObject};

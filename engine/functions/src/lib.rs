@@ -95,6 +95,7 @@ static BY_NAME: Lazy<HashMap<&'static str, Vec<Function>>> = Lazy::new(|| {
     let waiting =
         [sequences::WAITING, clock::WAITING, large_objects::WAITING, transactions::WAITING, session::WAITING];
     let waiting = waiting.into_iter().flatten().chain(advisory::WAITING.iter().flatten());
+    let waiting = waiting.chain(server::WAITING);
     let waiting = waiting.map(|f| f.with_body(FunctionImpl::Waiting(f.run)));
     let mut by_name: HashMap<_, Vec<Function>> = HashMap::new();
     for f in values.chain(session.map(|f| f.with_body(FunctionImpl::Session(f.run)))).chain(waiting) {

@@ -2,12 +2,12 @@
 
 use std::net::SocketAddr;
 
-use sextant_expr::EvalCx;
+use sextant_expr::{EvalCx, Statement, Step, wait};
 use sextant_session::SessionState;
 use sextant_values::functions::Function;
 use sextant_values::{Datum, FormatContext, SqlResult, SqlType, decode_text, function};
 
-use super::SessionFunction;
+use super::{SessionFunction, WaitingFunction};
 
 /// Returns this session's entry in the list of all sessions.
 fn own(cx: &EvalCx<'_>) -> Option<SessionState> {
@@ -24,16 +24,31 @@ fn port(of: Option<SocketAddr>) -> SqlResult<Datum> {
     Ok(of.map_or(Datum::Null, |of| Datum::Int4(i32::from(of.port()))))
 }
 
+fn reload(cx: &EvalCx<'_>) -> Step<Datum> {
+    super::privileges::require_execute(cx, "pg_reload_conf")?;
+    wait(move |host| {
+        let Statement { db, ctx, .. } = host.statement();
+        Box::pin(async move {
+            // This engine comes first, so that it reloads even while the volume refuses writes.
+            let has_server = ctx.sessions().inspect(|sessions| sessions.request_reload()).is_some();
+            db.announce_settings_reload(ctx).await?;
+            Ok(Datum::Bool(has_server))
+        })
+    })
+}
+
+pub(super) static WAITING: &[WaitingFunction] =
+    &[function!(volatile "pg_reload_conf", [] -> BOOL, |cx, _| reload(cx))];
+
 pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "inet_client_addr", [] -> INET, |cx, _| address(own(cx).and_then(|own| own.client))),
     function!(stable "inet_client_port", [] -> INT4, |cx, _| port(own(cx).and_then(|own| own.client))),
     function!(stable "inet_server_addr", [] -> INET, |cx, _| address(cx.ctx.session().server)),
     function!(stable "inet_server_port", [] -> INT4, |cx, _| port(cx.ctx.session().server)),
     function!(stable "pg_postmaster_start_time", [] -> TIMESTAMPTZ, |cx, _| Ok(Datum::TimestampTz(cx.db()?.started))),
-    function!(stable "pg_conf_load_time", [] -> TIMESTAMPTZ, |cx, _| Ok(Datum::TimestampTz(cx.db()?.started))),
-    function!(volatile "pg_reload_conf", [] -> BOOL, |cx, _| {
-        super::privileges::require_execute(cx, "pg_reload_conf")?;
-        Ok(Datum::Bool(cx.ctx.sessions().inspect(|sessions| sessions.request_reload()).is_some()))
+    function!(stable "pg_conf_load_time", [] -> TIMESTAMPTZ, |cx, _| {
+        let reloaded = cx.ctx.sessions().and_then(|sessions| sessions.last_reload());
+        Ok(Datum::TimestampTz(reloaded.unwrap_or(cx.db()?.started)))
     }),
     function!(volatile "current_query", [] -> TEXT, |cx, _| {
         let query = cx.ctx.sessions().and_then(|all| all.query(cx.ctx.session().backend_pid));

@@ -80,6 +80,9 @@ pub trait Host: Send + Sync {
     /// Moves the other sessions of the current thread to a new thread.
     fn hand_over_thread(&self);
 
+    /// Reports the size of a temporary file that has been closed. It may be called while a call unwinds.
+    fn temp_file_closed(&self, _bytes: usize) {}
+
     /// Like [`Host::hand_over_thread`], but returns false if the sessions may not have moved. It is then called again later.
     fn try_hand_over_thread(&self) -> bool {
         self.hand_over_thread();
@@ -380,6 +383,7 @@ impl Drop for TempFileUsage {
     fn drop(&mut self) {
         if let Some(account) = &self.account {
             account.temp_file_bytes.fetch_sub(*self.bytes.get_mut(), Relaxed);
+            account.host.temp_file_closed(*self.bytes.get_mut());
         }
     }
 }

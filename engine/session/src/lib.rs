@@ -26,6 +26,9 @@ pub use session::audit::{AuditTrail, AuditedChange, ChangeClass, failure_outcome
 pub use session::host_rules::{HostRule, HostRuleColumns};
 pub use session::privileges::{check_connect_privilege, checkpoint};
 pub use session::roles::{Identity, LoginInfo, lookup_login, resolve_identity};
+pub use session::server_interfaces::{
+    SYSTEM_SETTINGS_FILE, ServerLog, SessionTimes, SettingSource, StoredSetting,
+};
 pub use session::transaction_timer::TransactionTimer;
 pub use session::{
     CursorInfo, NotifyChannels, PreparedInfo, PreparedStatements, RowLocation, SessionContext, SessionInfo,

@@ -164,6 +164,13 @@ pub enum StatementKind {
         /// Whether this is SET LOCAL, which lasts until the transaction ends.
         local: bool,
     },
+    /// ALTER SYSTEM (session).
+    AlterSystem {
+        /// The setting, or `None` for RESET ALL.
+        name: Option<String>,
+        /// The new value, or `None` for RESET and DEFAULT.
+        value: Option<String>,
+    },
     /// SHOW name (session); `all` for SHOW ALL.
     Show(String),
     /// RESET name, or RESET ALL for `None` (session).
@@ -265,6 +272,7 @@ impl StatementKind {
             StatementKind::DetachConcurrently => Some("ALTER TABLE ... DETACH CONCURRENTLY"),
             StatementKind::CreateDatabase => Some("CREATE DATABASE"),
             StatementKind::DropDatabase => Some("DROP DATABASE"),
+            StatementKind::AlterSystem { .. } => Some("ALTER SYSTEM"),
             StatementKind::Reindex(spec) => spec.non_transactional_command_name(),
             _ => None,
         }

@@ -77,6 +77,7 @@ pub use sextant_session::{
     TransactionModes, TransactionTimer, VacuumOptions, VacuumSpec, audited_failure, check_connect_privilege,
     checkpoint, lookup_login, parse, parse_with_backslashes, resolve_identity,
 };
+pub use sextant_session::{ServerLog, SessionTimes, SettingSource, StoredSetting};
 pub use vacuum::{vacuum, vacuum_with_options};
 
 // Names that release 0.2.0 exported.

@@ -157,9 +157,11 @@ impl Authenticator {
         *self.tls.write() = tls.map(Arc::new);
     }
 
-    /// Makes [`Authenticator::watch_files`] reload all files.
+    /// Makes [`Authenticator::watch_files`] reload all files, if there are any.
     pub(crate) fn request_reload(&self) {
-        self.reload_request.notify_one();
+        if self.files != AuthFilePaths::default() {
+            self.reload_request.notify_one();
+        }
     }
 
     /// Reloads all files on SIGHUP or on request, and the certificates whenever they change. Never returns.

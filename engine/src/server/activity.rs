@@ -8,10 +8,12 @@ use std::time::{Duration, Instant};
 use parking_lot::Mutex;
 use serde::Serialize;
 use sextant_pages::wait_events::WaitSlot;
-use sextant_sql::TlsInfo;
+use sextant_sql::{SessionTimes, TlsInfo};
 use sextant_tables::stats::progress::ProgressSlot;
 use sextant_tables::stats::{DatabaseCounter, DatabaseStats};
 use sextant_tables::txn::LockOwner;
+
+use super::wall_clock::WallClock;
 
 /// The maximum number of characters shown of a statement.
 const QUERY_CHARS_MAX: usize = 1024;
@@ -35,8 +37,12 @@ struct Now {
     state: State,
     /// When the current state was entered.
     since: Instant,
-    /// When the current transaction block began.
+    /// When the most recent statement began, once it has ended.
+    last_query_start: Option<Instant>,
+    /// When the current transaction began, unless that is `since` or none is open.
     block_since: Option<Instant>,
+    /// Whether the transaction block had failed when the session last became idle.
+    is_aborted: bool,
     /// The number of locks held while idle in a transaction.
     locks: usize,
     /// The running statement, or the most recent one.
@@ -117,7 +123,9 @@ impl Default for Activity {
             began,
             state: State::Idle,
             since: began,
+            last_query_start: None,
             block_since: None,
+            is_aborted: false,
             locks: 0,
             query: None,
             application: None,
@@ -129,6 +137,29 @@ impl Default for Activity {
             stats: OnceLock::new(),
             progress: ProgressSlot::default(),
             waits: WaitSlot::default(),
+        }
+    }
+}
+
+impl Now {
+    fn transaction_start(&self) -> Option<Instant> {
+        self.block_since.or((self.state == State::Active).then_some(self.since))
+    }
+
+    fn show(&self, pid: i32, client: &Client, at: Instant) -> SessionActivity {
+        let age = |since: Instant| at.saturating_duration_since(since).as_secs_f64();
+        SessionActivity {
+            pid,
+            user: client.user.clone(),
+            database: client.database.clone(),
+            application: self.application.as_ref().unwrap_or(&client.application).clone(),
+            client: self.pooled_client.or(client.addr),
+            connected_s: age(self.began),
+            state: self.state,
+            state_s: age(self.since),
+            transaction_s: self.transaction_start().map(age),
+            locks: self.locks,
+            query: self.query.as_ref().map(|query| query.chars().take(QUERY_CHARS_MAX).collect()),
         }
     }
 }
@@ -180,7 +211,7 @@ impl Activity {
     /// Records that the session now belongs to another client.
     pub(crate) fn switch_client(&self, address: Option<SocketAddr>) {
         let mut now = self.now.lock();
-        (now.pooled_client, now.query) = (address, None);
+        (now.pooled_client, now.query, now.last_query_start) = (address, None, None);
     }
 
     pub(crate) fn pooled_client(&self) -> Option<SocketAddr> {
@@ -190,8 +221,24 @@ impl Activity {
     /// Marks the session as running `query`.
     pub fn mark_running(&self, query: &Arc<str>) {
         let mut now = self.now.lock();
-        now.query = Some(Arc::clone(query));
+        if !now.query.as_ref().is_some_and(|known| Arc::ptr_eq(known, query)) {
+            now.query = Some(Arc::clone(query));
+        }
+        if now.state == State::Active && now.block_since.is_none() {
+            now.block_since = Some(now.since);
+        }
         self.change_state(&mut now, State::Active);
+    }
+
+    /// Records the end of a transaction block, so that one that begins in the same request has its own age.
+    pub(crate) fn end_block(&self) {
+        self.now.lock().block_since = None;
+    }
+
+    /// Returns the running statement.
+    pub(crate) fn running_query(&self) -> Option<Arc<str>> {
+        let now = self.now.lock();
+        now.query.clone().filter(|_| now.state == State::Active)
     }
 
     /// Returns the running statement, or the most recent one.
@@ -203,33 +250,50 @@ impl Activity {
     /// Marks the session as idle. `locks_in_block` is the number of locks that its transaction block holds, or `None` outside a
     /// block.
     pub fn mark_idle(&self, locks_in_block: Option<usize>) {
+        self.mark_waiting(locks_in_block, false);
+    }
+
+    /// Like [`Activity::mark_idle`], and records whether the transaction block has failed.
+    pub(crate) fn mark_waiting(&self, locks_in_block: Option<usize>, is_aborted: bool) {
         let mut now = self.now.lock();
-        self.change_state(
-            &mut now,
-            if locks_in_block.is_some() { State::IdleInTransaction } else { State::Idle },
-        );
-        now.locks = locks_in_block.unwrap_or(0);
-        now.block_since = locks_in_block.and(now.block_since).or(locks_in_block.map(|_| now.since));
+        if now.state == State::Active {
+            now.last_query_start = Some(now.since);
+        }
+        let Some(locks) = locks_in_block else {
+            (now.locks, now.block_since) = (0, None);
+            return self.change_state(&mut now, State::Idle);
+        };
+        let began = now.transaction_start();
+        self.change_state(&mut now, State::IdleInTransaction);
+        (now.locks, now.block_since, now.is_aborted) = (locks, began.or(Some(now.since)), is_aborted);
     }
 
     /// Returns a snapshot of the session, with ages measured at `at`.
     pub(super) fn show(&self, pid: i32, client: &Client, at: Instant) -> SessionActivity {
+        self.now.lock().show(pid, client, at)
+    }
+
+    /// Like [`Activity::show`], with the state and the times of `pg_stat_activity`.
+    pub(super) fn show_in_sql(
+        &self,
+        pid: i32,
+        client: &Client,
+        at: Instant,
+        clock: WallClock,
+    ) -> (SessionActivity, &'static str, SessionTimes) {
         let now = self.now.lock();
-        let age = |since: Instant| at.saturating_duration_since(since).as_secs_f64();
-        let statement = (now.state == State::Active).then_some(now.since);
-        SessionActivity {
-            pid,
-            user: client.user.clone(),
-            database: client.database.clone(),
-            application: now.application.as_ref().unwrap_or(&client.application).clone(),
-            client: now.pooled_client.or(client.addr),
-            connected_s: age(now.began),
-            state: now.state,
-            state_s: age(now.since),
-            transaction_s: now.block_since.or(statement).map(age),
-            locks: now.locks,
-            query: now.query.as_ref().map(|query| query.chars().take(QUERY_CHARS_MAX).collect()),
-        }
+        let query_start = if now.state == State::Active { Some(now.since) } else { now.last_query_start };
+        let times = SessionTimes {
+            backend_start: clock.time_of(now.began),
+            xact_start: now.transaction_start().map(|start| clock.time_of(start)),
+            query_start: query_start.map(|start| clock.time_of(start)),
+            state_change: clock.time_of(now.since),
+        };
+        let state = match now.state {
+            State::IdleInTransaction if now.is_aborted => "idle in transaction (aborted)",
+            state => state.name(),
+        };
+        (now.show(pid, client, at), state, times)
     }
 
     /// Returns how long the session has been idle in a transaction that holds locks, and the age of its transaction.
@@ -237,8 +301,7 @@ impl Activity {
         let now = self.now.lock();
         let age = |since: Instant| at.saturating_duration_since(since);
         let holds = now.state == State::IdleInTransaction && now.locks > 0;
-        let statement = (now.state == State::Active).then_some(now.since);
-        (holds.then(|| age(now.since)), now.block_since.or(statement).map(age))
+        (holds.then(|| age(now.since)), now.transaction_start().map(age))
     }
 }
 

@@ -22,7 +22,10 @@ use super::{Server, metrics, startup};
 use crate::audit::SessionAudit;
 use crate::auth::grant::Grantor;
 use crate::auth::{Authenticated, LoginRequest, key_handoff};
-use crate::session::{Failure, Flow, Session, TerminationReason, accounted, codes, printable_ascii, report};
+use crate::session::{
+    Failure, Flow, Refusal, Session, TerminationReason, accounted, codes, log_refusal, printable_ascii,
+    report,
+};
 use crate::wire::{Frame, Wire, WireError, backend};
 
 /// The maximum message size before authentication, which limits the memory that an unauthenticated client can use.
@@ -110,6 +113,10 @@ pub(super) async fn refuse(stream: TcpStream, peer: SocketAddr) {
     metrics::STARTUPS.with_label_values(&["refused"]).inc();
 }
 
+fn refusal(parameters: &Parameters, client: SocketAddr, is_audited: bool) -> Refusal<'_> {
+    Refusal { user: &parameters.user, database: &parameters.database, client, is_audited }
+}
+
 /// Authenticates the client. Returns `None` if it was rejected or disconnected.
 async fn log_in(
     mut wire: Wire,
@@ -141,6 +148,7 @@ async fn log_in(
         }
         Ok(None) => "gone",
         Err(failure) => {
+            log_refusal(&server.settings, &refusal(parameters, peer, true), &failure);
             end(wire, peer, failure).await;
             "refused"
         }
@@ -185,7 +193,9 @@ async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, parameters: Pa
         Ok(opened) => opened,
         Err(error) => {
             metrics::STARTUPS.with_label_values(&["refused"]).inc();
-            end(wire, peer, Failure::Fatal(error)).await;
+            let failure = Failure::Fatal(error);
+            log_refusal(&server.settings, &refusal(&parameters, peer, false), &failure);
+            end(wire, peer, failure).await;
             return;
         }
     };
@@ -212,6 +222,7 @@ async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, parameters: Pa
     }
     session.start_outcome_reports(wants_outcomes, &mut wire.out).await;
     if let Err(failure) = session.apply_initial_as_of(&mut wire).await {
+        log_refusal(&server.settings, &refusal(&parameters, peer, false), &failure);
         end(wire, peer, failure).await;
         return;
     }
@@ -232,6 +243,7 @@ pub(super) async fn run_to_end(
     ticket: &Ticket,
 ) {
     session.configure_connection(&mut wire);
+    session.log_start();
     let account = session.account();
     let conversation = waits::track_wait_times(ticket.activity.progress.scope(converse(
         &mut session,
@@ -243,6 +255,7 @@ pub(super) async fn run_to_end(
     let result = accounted(account, statement::with_statement_ids(conversation)).await;
     session.close();
     let result = result.map_err(|failure| session.report_session_end(failure, &mut wire.out));
+    session.log_end(result.as_ref().err());
     session.drop_temporary_tables().await;
     drop(database);
     count(&mut wire);
@@ -282,13 +295,12 @@ pub(super) fn open(
         Arc::clone(&server.hub),
     );
     session.set_activity(Arc::clone(&ticket.activity));
+    session.set_client_address(ticket.address);
     session.set_session_registry(Arc::<Registry>::clone(&ticket.registry));
     if let Some(time_travel) = server.time_travel.get() {
         session.enable_time_travel(Arc::clone(time_travel));
     }
-    if let Some(limit) = server.limits.log_min_duration {
-        session.apply_server_default("log_min_duration_statement", &format!("{}ms", limit.as_millis()))?;
-    }
+    session.follow_system_settings(&server.settings);
     session.set_server_setting("max_connections", &server.limits.connections_max.to_string());
     session.set_server_setting("superuser_reserved_connections", &server.limits.reserved.to_string());
     if server.authenticator.tls().is_some() {

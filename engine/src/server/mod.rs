@@ -15,6 +15,7 @@ mod polling;
 mod registry;
 mod startup;
 mod threads;
+mod wall_clock;
 mod workers;
 
 use std::sync::atomic::AtomicU64;
@@ -36,7 +37,7 @@ pub(crate) use workers::WorkerSession;
 
 use crate::auth::Authenticator;
 use crate::auth::grant::GrantSecret;
-use crate::session::{NotificationHub, TerminationReason};
+use crate::session::{NotificationHub, SettingsLoader, TerminationReason};
 use crate::time_travel::TimeTravel;
 
 /// The number of connections accepted beyond the session limit, so that cancel requests can reach a full
@@ -81,6 +82,7 @@ pub struct Server {
     /// The database that the engine opened first. It provides the roles and opens the other databases.
     database: Arc<Database>,
     registry: Arc<Registry>,
+    settings: Arc<SettingsLoader>,
     /// The shared state for LISTEN and NOTIFY.
     hub: Arc<NotificationHub>,
     authenticator: Arc<Authenticator>,
@@ -124,12 +126,22 @@ impl Server {
         database: Arc<Database>,
         limits: Limits,
     ) -> std::io::Result<Arc<Server>> {
-        let registry = Registry::new(limits.connections_max, limits.reserved, Arc::clone(&authenticator));
+        let slow =
+            |limit: Duration| ("log_min_duration_statement".to_owned(), format!("{}ms", limit.as_millis()));
+        let configured = limits.log_min_duration.map(slow).into_iter().collect();
+        let settings = Arc::new(SettingsLoader::new(&database, configured));
+        let registry = Registry::new(
+            limits.connections_max,
+            limits.reserved,
+            Arc::clone(&authenticator),
+            Arc::clone(&settings),
+        );
         let threads = Threads::start()?;
         let places_all = limits.connections_max.saturating_add(STARTUPS_EXTRA).min(Semaphore::MAX_PERMITS);
         Ok(Arc::new(Server {
             database,
             registry,
+            settings,
             hub: Arc::default(),
             waits: Mutex::default(),
             authenticator,
@@ -238,11 +250,13 @@ impl Server {
         self.registry.activity()
     }
 
-    /// Keeps the session metrics up to date, and warns if the port accepts unauthenticated remote clients. Never returns.
+    /// Keeps the session metrics and the settings of ALTER SYSTEM up to date, and warns if the port accepts
+    /// unauthenticated remote clients. Never returns.
     pub async fn run_metrics_loop(&self) {
         let mut reported = None;
         loop {
             self.registry.measure();
+            self.settings.follow_writer();
             let open = self.is_open_to_all();
             if let Some(why) = open.as_ref().filter(|_| open != reported) {
                 tracing::warn!(

@@ -3,13 +3,14 @@
 use std::collections::BTreeMap;
 use std::collections::hash_map::RandomState;
 use std::hash::BuildHasher;
+use std::net::SocketAddr;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 use sextant_pages::wait_events::WaitEvent;
 use sextant_sql::load_history::{LoadHistory, LoadPeriod, Wait};
-use sextant_sql::{HostRule, LoginInfo, SessionState, Sessions};
+use sextant_sql::{HostRule, LoginInfo, SessionState, SessionTimes, Sessions, StoredSetting};
 use sextant_tables::txn::LockOwner;
 use sextant_values::SqlError;
 use tokio::sync::Notify;
@@ -17,8 +18,9 @@ use tokio::sync::Notify;
 use super::activity::{Activity, Client, SessionActivity, State};
 use super::load_sampler::SampledSession;
 use super::metrics;
+use super::wall_clock::WallClock;
 use crate::auth::Authenticator;
-use crate::session::{Interrupt, TerminationReason, codes};
+use crate::session::{Interrupt, SettingsLoader, TerminationReason, codes};
 
 struct Entry {
     secret: i32,
@@ -51,6 +53,7 @@ pub(super) struct Registry {
     emptied: Notify,
     /// The authenticator, which provides the rows of `pg_hba_file_rules`.
     authenticator: Arc<Authenticator>,
+    settings: Arc<SettingsLoader>,
     load_history: OnceLock<Arc<Mutex<LoadHistory>>>,
 }
 
@@ -62,10 +65,14 @@ impl std::fmt::Debug for Registry {
 
 impl Sessions for Registry {
     fn all(&self) -> Vec<SessionState> {
-        let now = Instant::now();
+        self.all_with_times().into_iter().map(|(session, _)| session).collect()
+    }
+
+    fn all_with_times(&self) -> Vec<(SessionState, SessionTimes)> {
+        let (now, clock) = (Instant::now(), WallClock::current());
         let state = |(pid, entry): (&i32, &Entry)| {
-            let shown = entry.activity.show(*pid, &entry.client, now);
-            SessionState {
+            let (shown, state, times) = entry.activity.show_in_sql(*pid, &entry.client, now, clock);
+            let session = SessionState {
                 owner: entry.activity.owner(),
                 progress: entry.activity.progress.get(),
                 pid: shown.pid,
@@ -76,10 +83,11 @@ impl Sessions for Registry {
                 encryption: entry.client.encryption.clone(),
                 connected_s: shown.connected_s,
                 transaction_s: shown.transaction_s,
-                state: shown.state.name(),
+                state,
                 state_s: shown.state_s,
                 query: shown.query,
-            }
+            };
+            (session, times)
         };
         self.inner.lock().sessions.iter().map(state).collect()
     }
@@ -118,7 +126,16 @@ impl Sessions for Registry {
     }
 
     fn request_reload(&self) {
+        self.settings.reload();
         self.authenticator.request_reload();
+    }
+
+    fn last_reload(&self) -> Option<i64> {
+        self.settings.last_reload()
+    }
+
+    fn stored_settings(&self) -> Vec<StoredSetting> {
+        self.settings.describe_stored()
     }
 }
 
@@ -133,11 +150,18 @@ pub(super) struct Ticket {
     pub(super) interrupt: Arc<Interrupt>,
     /// The activity record that the session updates.
     pub(super) activity: Arc<Activity>,
+    /// The client's address, or `None` for a session without a client.
+    pub(super) address: Option<SocketAddr>,
 }
 
 impl Registry {
     /// Creates a registry for `limit` sessions, of which `reserved` are for superusers.
-    pub(super) fn new(limit: usize, reserved: usize, authenticator: Arc<Authenticator>) -> Arc<Registry> {
+    pub(super) fn new(
+        limit: usize,
+        reserved: usize,
+        authenticator: Arc<Authenticator>,
+        settings: Arc<SettingsLoader>,
+    ) -> Arc<Registry> {
         Arc::new(Registry {
             inner: Mutex::default(),
             secrets: RandomState::new(),
@@ -145,6 +169,7 @@ impl Registry {
             reserved,
             emptied: Notify::new(),
             authenticator,
+            settings,
             load_history: OnceLock::new(),
         })
     }
@@ -189,12 +214,12 @@ impl Registry {
         if let Some(end) = inner.end {
             interrupt.terminate(end);
         }
-        let activity = Arc::<Activity>::default();
+        let (activity, address) = (Arc::<Activity>::default(), client.addr);
         let entry =
             Entry { secret, interrupt: Arc::clone(&interrupt), activity: Arc::clone(&activity), client };
         inner.sessions.insert(process, entry);
         metrics::CONNECTIONS.set(inner.sessions.len() as i64);
-        Ok(Ticket { registry: Arc::clone(self), process, secret, interrupt, activity })
+        Ok(Ticket { registry: Arc::clone(self), process, secret, interrupt, activity, address })
     }
 
     /// Cancels the current statement of `process` if `secret` matches.
@@ -336,7 +361,7 @@ mod tests {
 
     #[test]
     fn the_limit_holds_and_places_come_back() {
-        let registry = Registry::new(2, 3, Authenticator::without_rules_or_tls());
+        let registry = Registry::new(2, 3, Authenticator::without_rules_or_tls(), Arc::default());
         let admit = || registry.admit(Client::default(), &login("", true, None));
         let one = admit().unwrap();
         let two = admit().unwrap();
@@ -348,7 +373,7 @@ mod tests {
 
     #[test]
     fn the_last_places_are_for_superusers_and_a_role_has_its_own_limit() {
-        let registry = Registry::new(5, 2, Authenticator::without_rules_or_tls());
+        let registry = Registry::new(5, 2, Authenticator::without_rules_or_tls(), Arc::default());
         let admit = |user: &str, limit| {
             let admitted = registry.admit(client(user), &login(user, user == "root", limit));
             admitted.map_err(|error| error.message.clone())
@@ -363,7 +388,7 @@ mod tests {
 
     #[test]
     fn only_the_right_secret_cancels() {
-        let registry = Registry::new(1, 0, Authenticator::without_rules_or_tls());
+        let registry = Registry::new(1, 0, Authenticator::without_rules_or_tls(), Arc::default());
         let ticket = registry.admit(Client::default(), &login("", true, None)).unwrap();
         assert!(!registry.cancel(ticket.process, ticket.secret ^ 1));
         assert!(ticket.interrupt.pending_error().is_none());

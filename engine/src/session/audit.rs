@@ -2,6 +2,7 @@
 
 use sextant_sql::{AuditedChange, ChangeClass, StatementKind, audited_failure};
 
+use super::log::LoggedStatement;
 use super::portal::Statement;
 use super::run::Tag;
 use super::{Failure, Session};
@@ -12,6 +13,7 @@ impl Session {
         use StatementKind as K;
         let (class, command) = match statement.kind() {
             K::RenameDatabase { .. } => (ChangeClass::Role, "ALTER DATABASE"),
+            K::AlterSystem { .. } => (ChangeClass::Role, "ALTER SYSTEM"),
             K::CreateDatabase => (ChangeClass::Ddl, "CREATE DATABASE"),
             K::DropDatabase => (ChangeClass::Ddl, "DROP DATABASE"),
             K::CreateIndexConcurrently => (ChangeClass::Ddl, "CREATE INDEX"),
@@ -26,7 +28,11 @@ impl Session {
             Err(Failure::Sql(error) | Failure::Fatal(error)) => audited_failure(error),
             Err(_) => "the client disconnected".to_owned(),
         };
-        let text = statement.parsed.as_ref().map(|parsed| parsed.text.to_string()).unwrap_or_default();
+        let text = statement.parsed.as_ref().map_or("", |parsed| &*parsed.text);
+        let text = match statement.kind() {
+            K::AlterSystem { .. } => LoggedStatement::new(text, true).text,
+            _ => text.to_owned(),
+        };
         trail.note(AuditedChange { class, command: command.to_owned(), text, role: None, outcome });
     }
 }

@@ -404,7 +404,7 @@ impl Session {
         if wrote {
             metrics::COMMIT.observe(started.elapsed().as_secs_f64());
         }
-        self.stopwatch.count(Part::Commit, self.stopwatch.limit.map(|_| started));
+        self.stopwatch.count(Part::Commit, self.stopwatch.is_on().then_some(started));
         let lsn = result?;
         self.stopwatch.committed(lsn);
         self.context.record_commit(lsn);
@@ -451,6 +451,9 @@ impl Session {
         self.statements.follow_routines();
         self.portals.end_transaction(committed);
         self.mailbox.rollback_to(0);
+        if self.block.is_explicit() {
+            self.activity.end_block();
+        }
         if self.block.state != State::Idle {
             self.settings.lock().end_transaction(committed);
             self.db

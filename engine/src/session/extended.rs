@@ -14,7 +14,7 @@ use super::portal::{Portal, Progress, Statement};
 use super::rows::Formats;
 use super::run::{DerivedSettings, PortalOutcome};
 use super::simple::complete;
-use super::{Failure, Session, codes, metrics, rows};
+use super::{Attempt, Failure, Session, codes, metrics, rows};
 use crate::wire::frontend::{Bind, FrontendMessage, Target};
 use crate::wire::{Wire, backend};
 
@@ -55,7 +55,7 @@ impl Session {
         // The client may have paused for longer than the last statement's timeout.
         self.restart_statement_timeout();
         if let Err(error) = self.finish_implicit(wire).await {
-            self.send_error(&error, wire)?;
+            self.send_error(&error, Attempt::Running, wire)?;
         }
         self.finish(wire).await
     }

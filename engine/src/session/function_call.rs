@@ -8,7 +8,7 @@ use sextant_sql::catalog::NameResolver;
 use sextant_values::{Datum, FormatContext, SqlError, SqlType};
 
 use super::encoding::{put_value, try_message};
-use super::{Failure, Session, codes};
+use super::{Attempt, Failure, Session, codes};
 use crate::wire::Wire;
 use crate::wire::frontend::{Bind, FunctionCall};
 
@@ -20,7 +20,7 @@ impl Session {
     ) -> Result<(), Failure> {
         self.begin_request();
         match self.call_function(call, wire).await {
-            Err(Failure::Sql(error)) => self.send_error(&error, wire)?,
+            Err(Failure::Sql(error)) => self.send_error(&error, Attempt::Running, wire)?,
             other => other?,
         }
         self.finish(wire).await

@@ -15,7 +15,6 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
-use parking_lot::Mutex;
 use sextant_pages::wait_events::WaitEvent;
 use sextant_redo::Lsn;
 use sextant_resources::Account;
@@ -121,7 +120,7 @@ impl Guard {
         store: Arc<dyn LogStore>,
         cancel_trap: Arc<CancelTrap>,
     ) -> Guard {
-        let host = Arc::new(SessionHost { interrupt: interrupt.clone(), deadlines: Mutex::default() });
+        let host = Arc::new(SessionHost::new(interrupt.clone()));
         Guard {
             interrupt,
             account: Account::new(host.clone()),
@@ -136,6 +135,10 @@ impl Guard {
 
     pub(super) fn interrupt(&self) -> &Arc<Interrupt> {
         &self.interrupt
+    }
+
+    pub(super) fn host(&self) -> &SessionHost {
+        &self.host
     }
 
     pub(super) fn account(&self) -> &Arc<Account> {

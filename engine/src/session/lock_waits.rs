@@ -6,10 +6,8 @@ use std::sync::Arc;
 use sextant_sql::{Database, Sessions};
 use sextant_tables::txn::{LockOwner, LockTimeouts, LockWaitReporter, SessionLocks};
 
-use super::Session;
 use super::settings::SharedSettings;
-use super::slow::QUERY_CHARS_MAX;
-use crate::server::activity::Activity;
+use super::{Session, SessionLog};
 
 /// Creates a session's identity in the lock table of `db`.
 pub(super) fn new_session_locks(db: &Database, settings: &Arc<SharedSettings>) -> Arc<SessionLocks> {
@@ -28,7 +26,7 @@ pub(super) fn new_session_locks(db: &Database, settings: &Arc<SharedSettings>) -
 struct Reporter {
     sessions: Arc<dyn Sessions>,
     settings: Arc<SharedSettings>,
-    activity: Arc<Activity>,
+    log: Arc<SessionLog>,
 }
 
 impl LockWaitReporter for Reporter {
@@ -41,17 +39,15 @@ impl LockWaitReporter for Reporter {
     }
 
     fn log(&self, message: &str, blockers: &[i32]) {
-        let query: Option<String> =
-            self.activity.query().map(|query| query.chars().take(QUERY_CHARS_MAX).collect());
-        tracing::info!(blocked_by = ?blockers, query, "{message}");
+        self.log.lock_wait(message, blockers);
     }
 }
 
 impl Session {
     /// Starts to describe deadlocks and long waits with the process IDs of `sessions`.
     pub(super) fn report_lock_waits(&mut self, sessions: Arc<dyn Sessions>) {
-        let (settings, activity) = (self.settings.clone(), self.activity.clone());
-        self.wait_reporter = Some(Arc::new(Reporter { sessions, settings, activity }));
+        let (settings, log) = (self.settings.clone(), self.log.clone());
+        self.wait_reporter = Some(Arc::new(Reporter { sessions, settings, log }));
         self.publish_lock_owner();
     }
 

@@ -14,7 +14,8 @@
 //! | `plans` | the plan cache, keyed by statement text |
 //! | `guard`, `interrupt`, `resources` | timeouts, cancellation and memory limits |
 //! | `report`, `codes`, `metrics` | errors, SQLSTATEs, counters |
-//! | `slow`, `audit` | the slow statement log and auditing |
+//! | `log`, `slow`, `audit` | the server log, the times of slow statements, and auditing |
+//! | `alter_system` | ALTER SYSTEM |
 //! | `lock_waits` | the time limits and the log of lock waits |
 //! | `consistency` | waits for commits before reading on a replica |
 //! | `replica_start` | starts queries on a replica |
@@ -29,6 +30,7 @@
 //! or with an error that says its outcome is unknown. After an error in the extended protocol, messages are skipped until Sync.
 //! Data that can be streamed is never buffered in full.
 
+mod alter_system;
 mod audit;
 mod background;
 mod binary_text;
@@ -46,6 +48,7 @@ mod function_call;
 mod guard;
 mod interrupt;
 mod lock_waits;
+mod log;
 mod metrics;
 mod outcomes;
 mod plans;
@@ -77,6 +80,8 @@ use channels::Mailbox;
 pub use channels::NotificationHub;
 use guard::Guard;
 pub use interrupt::{Interrupt, TerminationReason};
+use log::{Attempt, SessionLog, StatementLog};
+pub(crate) use log::{Refusal, log_refusal};
 pub(crate) use metrics::register as register_metrics;
 use plans::Plans;
 use portal::{Portals, Statements};
@@ -85,9 +90,9 @@ pub(crate) use resources::accounted;
 use routed::Routed;
 use run::DerivedSettings;
 use settings::SharedSettings;
-pub(crate) use settings::printable_ascii;
 pub use settings::{SERVER_VERSION, Settings};
-use sextant_sql::{AuditTrail, CopyEncoding, Database, LoginInfo, SessionContext, Sessions};
+pub(crate) use settings::{SettingsLoader, printable_ascii};
+use sextant_sql::{AuditTrail, CopyEncoding, Database, LoginInfo, SessionContext, Sessions, SettingSource};
 use sextant_tables::stats::DatabaseCounter;
 use sextant_tables::txn::{LockWaitReporter, Transaction};
 use sextant_values::{SqlError, SqlResult, sqlstate};
@@ -133,6 +138,11 @@ pub struct Session {
     activity: Arc<Activity>,
     wait_reporter: Option<Arc<dyn LockWaitReporter>>,
     stopwatch: Stopwatch,
+    log: Arc<SessionLog>,
+    /// Present while a setting asks to log statements.
+    statement_log: Option<Box<StatementLog>>,
+    /// Whether the keepalive or encoding settings have changed since the connection was configured.
+    has_stale_connection: bool,
     /// The time travel state (`sextant.as_of`).
     travel: Travel,
     /// The state last reported to a router, if one requested reports.
@@ -171,6 +181,8 @@ impl Session {
             settings.lock().set_server_setting("in_hot_standby", "on");
         }
         context.set_settings(settings.clone());
+        let log = Arc::new(SessionLog::new(settings.clone(), process, user, database));
+        context.set_server_log(log.clone());
         let derived = DerivedSettings::of(&settings.lock());
         let mailbox = Arc::new(Mailbox::new(hub, db.catalog.view(None).current_database_oid(), process));
         context.set_channels(mailbox.clone());
@@ -191,6 +203,9 @@ impl Session {
             activity: Arc::default(),
             wait_reporter: None,
             stopwatch: Stopwatch::default(),
+            log,
+            statement_log: None,
+            has_stale_connection: false,
             travel: Travel::default(),
             routed: None,
             outcomes: None,
@@ -223,12 +238,15 @@ impl Session {
         settings.set_server_setting("session_authorization", &login.name);
         settings.set_server_setting("is_superuser", if login.superuser { "on" } else { "off" });
         drop(settings);
+        let view = self.catalog_snapshot();
         for (name, value) in &login.settings {
             // The privilege for a superuser-only setting was checked when it was stored.
-            let applied = match self.context.is_superuser_only(name) {
-                true => self.apply_server_default(name, value),
-                false => self.apply_startup_setting(name, value),
+            let allowed = match self.context.is_superuser_only(name) {
+                true => Ok(()),
+                false => self.check_role_setting(name, value),
             };
+            let source = login.setting_source(&view, name);
+            let applied = allowed.and_then(|()| self.settings.lock().apply_initial(name, value, source));
             // A stored setting may have become invalid. The session then starts without it.
             if let Err(error) = applied {
                 tracing::warn!(role = login.name, setting = name, %error, "ignoring an invalid role setting");
@@ -290,12 +308,12 @@ impl Session {
     /// 42704, 22023 or 55P02, in which case the session is refused.
     pub fn apply_startup_setting(&mut self, name: &str, value: &str) -> SqlResult<()> {
         self.check_role_setting(name, value)?;
-        self.apply_server_default(name, value)
+        self.settings.lock().apply_startup_setting(name, value)
     }
 
     /// Sets the initial value of a setting without checking the privileges of the session's role.
     pub(crate) fn apply_server_default(&mut self, name: &str, value: &str) -> SqlResult<()> {
-        self.settings.lock().apply_startup_setting(name, value)
+        self.settings.lock().apply_initial(name, value, SettingSource::Override)
     }
 
     /// Warns a client whose user name is no role that it is a superuser.
@@ -324,6 +342,8 @@ impl Session {
     /// Writes the messages that follow authentication: the reported settings and the first ReadyForQuery.
     pub fn write_startup_response(&mut self, out: &mut BytesMut) {
         self.refresh();
+        // The caller configures the connection before the first message.
+        self.has_stale_connection = false;
         self.start_router_reports();
         self.ready(out);
     }
@@ -397,16 +417,12 @@ impl Session {
     /// # Errors
     /// A failure that ends the connection. Statement errors are sent to the client instead.
     pub async fn handle(&mut self, frame: Frame, wire: &mut Wire) -> Result<Flow, Failure> {
-        let (start, is_last) = (self.stopwatch.start(), matches!(frame.tag, b'Q' | b'S'));
+        if self.settings.is_watched() {
+            return Box::pin(self.handle_logged(frame, wire)).await;
+        }
+        let is_last = matches!(frame.tag, b'Q' | b'S');
         let flow = self.answer(frame, wire).await?;
-        if start.is_some() {
-            self.stopwatch.handled(start);
-            if is_last {
-                let query = self.activity.query();
-                let store = self.db.txns.pool().store();
-                self.stopwatch.ready(self.context.session().backend_pid, query.as_deref(), &**store);
-            }
-        } else if is_last {
+        if is_last {
             sextant_node::statement::reset_id();
         }
         Ok(flow)
@@ -447,24 +463,34 @@ impl Session {
             FrontendMessage::CopyData(_) | FrontendMessage::CopyDone | FrontendMessage::CopyFail(_) => {}
             _ if self.skipping => {}
             FrontendMessage::Flush => wire.flush().await?,
-            message => self.extended_step(message, wire).await?,
+            message => self.extended_step(message, &frame, wire).await?,
         }
         Ok(Flow::Continue)
     }
 
-    async fn extended_step(&mut self, message: FrontendMessage<'_>, wire: &mut Wire) -> Result<(), Failure> {
+    async fn extended_step(
+        &mut self,
+        message: FrontendMessage<'_>,
+        frame: &Frame,
+        wire: &mut Wire,
+    ) -> Result<(), Failure> {
         self.in_cycle = true;
         self.begin_request();
         match self.extended(message, wire).await {
-            Err(Failure::Sql(error)) => self.fail_pipeline(&error, wire).await,
+            Err(Failure::Sql(error)) => self.fail_pipeline(&error, Attempt::Message(frame), wire).await,
             other => other,
         }
     }
 
     /// Reports an error, and skips the messages up to the next Sync.
-    async fn fail_pipeline(&mut self, error: &SqlError, wire: &mut Wire) -> Result<(), Failure> {
+    async fn fail_pipeline(
+        &mut self,
+        error: &SqlError,
+        attempt: Attempt<'_>,
+        wire: &mut Wire,
+    ) -> Result<(), Failure> {
         self.skipping = true;
-        self.send_error(error, wire)?;
+        self.send_error(error, attempt, wire)?;
         // Send the error now, because a client that uses Flush instead of Sync is waiting for it.
         Ok(wire.flush().await?)
     }
@@ -474,7 +500,9 @@ impl Session {
         let mut portal = self.portals.take("")?;
         self.restart_statement_timeout();
         if let Err(error) = self.open_portal(&mut portal, wire).await {
-            return self.fail_pipeline(&error, wire).await;
+            let text = portal.statement.parsed.as_ref().map(|parsed| Arc::clone(parsed.shown_source()));
+            let attempt = text.as_deref().map_or(Attempt::Unknown, Attempt::Text);
+            return self.fail_pipeline(&error, attempt, wire).await;
         }
         self.portals.put("", portal);
         Ok(())
@@ -505,7 +533,7 @@ impl Session {
 
     async fn refuse_frame(&mut self, tag: u8, error: &SqlError, wire: &mut Wire) -> Result<Flow, Failure> {
         if !self.skipping {
-            self.send_error(error, wire)?;
+            self.send_error(error, Attempt::Unknown, wire)?;
             self.skipping = !matches!(tag, b'Q' | b'F');
         }
         if tag == b'S' || !self.skipping {
@@ -514,8 +542,8 @@ impl Session {
         Ok(Flow::Continue)
     }
 
-    /// Sends the error to the client and fails the transaction.
-    fn send_error(&mut self, error: &SqlError, wire: &mut Wire) -> Result<(), Failure> {
+    /// Logs the error, sends it to the client and fails the transaction.
+    fn send_error(&mut self, error: &SqlError, attempt: Attempt<'_>, wire: &mut Wire) -> Result<(), Failure> {
         // A deferred trigger may have raised notices before it failed the commit.
         self.send_pending_notices(wire);
         self.fail();
@@ -536,6 +564,7 @@ impl Session {
         let is_unknown = error.sqlstate == codes::TRANSACTION_RESOLUTION_UNKNOWN;
         let end = self.guard.ended().filter(|end| !end.can_finish_statement() && !is_unknown);
         if end != Some(TerminationReason::Terminate) {
+            self.log_error("ERROR", error, attempt);
             report::write_error(&mut wire.out, "ERROR", error);
         }
         end.map_or(Ok(()), |end| Err(Failure::Fatal(end.error())))
@@ -556,13 +585,10 @@ impl Session {
     /// Writes ReadyForQuery and flushes the response.
     async fn finish(&mut self, wire: &mut Wire) -> Result<(), Failure> {
         (self.skipping, self.in_cycle) = (false, false);
-        let before = (self.derived.keepalive, self.derived.encoding);
         self.refresh();
-        if self.derived.keepalive != before.0 {
-            wire.set_keepalive(&self.derived.keepalive);
-        }
-        if self.derived.encoding != before.1 {
-            self.recode(wire);
+        if self.has_stale_connection {
+            self.has_stale_connection = false;
+            self.configure_connection(wire);
         }
         self.send_pending_notices(wire);
         if self.can_send_notifications() && self.mailbox.part_count() > 0 {
@@ -572,7 +598,7 @@ impl Session {
         self.await_reportable_ids().await;
         self.ready(&mut wire.out);
         // Update the activity before the flush, because the client may immediately query it from another session.
-        self.activity.mark_idle(self.transaction_lock_count());
+        self.activity.mark_waiting(self.transaction_lock_count(), self.block.state == block::State::Failed);
         let start = self.stopwatch.start();
         wire.flush().await?;
         self.stopwatch.count(Part::Client, start);

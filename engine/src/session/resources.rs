@@ -25,9 +25,39 @@ const BYTES_PER_LOCK_OR_CHANNEL: usize = 512;
 pub(super) struct SessionHost {
     pub(super) interrupt: Arc<Interrupt>,
     pub(super) deadlines: Mutex<Deadlines>,
+    closed_files: Mutex<ClosedFiles>,
+}
+
+/// The sizes of the temporary files that `log_temp_files` has yet to log.
+#[derive(Default)]
+struct ClosedFiles {
+    bytes_min: Option<usize>,
+    sizes: Vec<usize>,
+}
+
+impl SessionHost {
+    pub(super) fn new(interrupt: Arc<Interrupt>) -> SessionHost {
+        SessionHost { interrupt, deadlines: Mutex::default(), closed_files: Mutex::default() }
+    }
+
+    /// Records the temporary files of at least `bytes_min` from now on, or none.
+    pub(super) fn record_files_from(&self, bytes_min: Option<usize>) {
+        self.closed_files.lock().bytes_min = bytes_min;
+    }
+
+    pub(super) fn take_closed_files(&self) -> Vec<usize> {
+        std::mem::take(&mut self.closed_files.lock().sizes)
+    }
 }
 
 impl Host for SessionHost {
+    fn temp_file_closed(&self, bytes: usize) {
+        let mut closed = self.closed_files.lock();
+        if closed.bytes_min.is_some_and(|least| bytes >= least) {
+            closed.sizes.push(bytes);
+        }
+    }
+
     fn is_interrupted(&self) -> bool {
         self.interrupt.pending_error().is_some() || self.deadlines.lock().have_passed()
     }
@@ -120,7 +150,7 @@ mod tests {
         // No thread is free until `release` is dropped.
         let (release, held) = mpsc::channel::<()>();
         runtime.spawn_blocking(move || held.recv());
-        let host = SessionHost { interrupt: Arc::default(), deadlines: Mutex::default() };
+        let host = SessionHost::new(Arc::default());
         let busy = runtime.spawn(accounted(Account::new(Arc::new(host)), async move {
             let has_run = Arc::<AtomicBool>::default();
             let neighbour = has_run.clone();

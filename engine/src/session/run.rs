@@ -16,7 +16,7 @@ use super::consistency::Consistency;
 use super::guard::Client;
 use super::portal::{Portal, Progress, Running, Statement};
 use super::slow::Part;
-use super::{Failure, Session, metrics, report, rows};
+use super::{Failure, Session, StatementLog, metrics, report, rows};
 use crate::wire::{Keepalive, Wire};
 
 /// A command tag: `INSERT 0 1`.
@@ -85,6 +85,7 @@ impl DerivedSettings {
     /// Writes the notices that a running statement has queued, and returns whether it wrote any.
     pub(super) fn write_queued_notices(&self, context: &SessionContext, wire: &mut Wire) -> bool {
         let notices = context.take_notices();
+        notices.iter().for_each(|notice| log_notice(context, notice.severity, &notice.fields));
         notices.iter().filter(|notice| self.write_notice(notice.severity, &notice.fields, wire)).count() > 0
     }
 
@@ -112,15 +113,25 @@ impl Session {
     /// Recomputes the derived settings if any setting has changed.
     pub(crate) fn refresh(&mut self) {
         self.context.changed_settings().settle();
-        let settings = self.settings.lock();
-        if settings.generation() == self.settings_in_context {
-            return;
+        if self.settings.lock().generation() != self.settings_in_context {
+            self.derive_settings();
         }
+    }
+
+    #[cold]
+    fn derive_settings(&mut self) {
+        let mut settings = self.settings.lock();
+        settings.apply_reload(self.pooled.is_some());
         self.settings_in_context = settings.generation();
-        self.derived = DerivedSettings::of(&settings);
+        let before = std::mem::replace(&mut self.derived, DerivedSettings::of(&settings));
+        self.has_stale_connection |=
+            before.keepalive != self.derived.keepalive || before.encoding != self.derived.encoding;
         self.guard.account().set_limits(super::resources::limits(&settings));
         self.activity.set_application(settings.get("application_name"));
-        self.stopwatch.limit = settings.duration_threshold("log_min_duration_statement");
+        let temp_file_bytes = StatementLog::update(&mut self.statement_log, &settings);
+        self.guard.host().record_files_from(temp_file_bytes);
+        self.stopwatch.switch(self.statement_log.is_some());
+        self.settings.set_watched(self.statement_log.is_some());
         if self.block.txn.is_some() && settings.get("transaction_read_only") == "on" {
             // A function may have set `transaction_read_only`, so copy that setting to the transaction block.
             self.block.read_only = Some(true);
@@ -404,7 +415,15 @@ impl Session {
 
     /// Sends a notice if `client_min_messages` allows its severity. INFO is always sent.
     pub(super) fn notify(&self, severity: &str, notice: &SqlError, wire: &mut Wire) {
+        log_notice(&self.context, severity, notice);
         self.derived.write_notice(severity, notice, wire);
+    }
+}
+
+/// Offers a notice to the server log. One with a context comes from RAISE, which has done so already.
+fn log_notice(context: &SessionContext, severity: &str, notice: &SqlError) {
+    if let Some(log) = context.server_log().filter(|_| notice.context.is_none()) {
+        log.notice(severity, notice, None);
     }
 }
 

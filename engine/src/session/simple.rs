@@ -11,7 +11,7 @@ use super::block::{State, in_failed_block};
 use super::portal::{Portal, Statement};
 use super::rows::Formats;
 use super::run::{PortalOutcome, Tag};
-use super::{Failure, Session, metrics, rows};
+use super::{Attempt, Failure, Session, metrics, rows};
 use crate::wire::{Wire, backend};
 
 impl Session {
@@ -22,7 +22,7 @@ impl Session {
         self.portals.remove("");
         self.begin_request();
         match self.run_string(sql, wire).await {
-            Err(Failure::Sql(error)) => self.send_error(&error, wire)?,
+            Err(Failure::Sql(error)) => self.send_error(&error, Attempt::Text(sql), wire)?,
             other => other?,
         }
         metrics::SIMPLE.observe(started.elapsed().as_secs_f64());
@@ -37,11 +37,17 @@ impl Session {
             && !self.waits_for_commits()
         {
             self.announce(&statement);
+            if self.statement_log.is_some() {
+                self.log_query(sql, statement.parsed.as_slice());
+            }
             if self.lock_cached(&statement, wire).await? {
                 return self.run_one(&statement, true, wire).await;
             }
         }
         let parsed = self.derived.parse(sql)?;
+        if self.statement_log.is_some() {
+            self.log_query(sql, &parsed);
+        }
         let (count, is_masked) = (parsed.len(), parsed.iter().any(ParsedStatement::is_masked));
         if count == 0 {
             self.finish_implicit(wire).await?;
@@ -55,7 +61,9 @@ impl Session {
             }
             self.refuse_in_failed(&one.kind)?;
             self.await_commits(&one.kind, wire).await?;
-            self.activity.mark_running(if is_masked { &one.text } else { &one.source });
+            if n == 0 || is_masked {
+                self.activity.mark_running(if is_masked { &one.text } else { &one.source });
+            }
             let statement = self.statement_of(one, Box::new([])).await?;
             if let (1, Some(_)) = (count, &statement.plan) {
                 self.plans.put(sql, &statement);

@@ -28,8 +28,7 @@ pub(super) enum Part {
 /// The timings collected since the last ReadyForQuery.
 #[derive(Debug, Default)]
 pub(super) struct Stopwatch {
-    /// Statements that take at least this long are logged. `None` disables measuring.
-    pub(super) limit: Option<Duration>,
+    is_on: bool,
     /// The LSN of the last commit.
     committed: Lsn,
     busy: Duration,
@@ -38,9 +37,20 @@ pub(super) struct Stopwatch {
 }
 
 impl Stopwatch {
+    pub(super) fn is_on(&self) -> bool {
+        self.is_on
+    }
+
+    /// Turns measuring on or off.
+    pub(super) fn switch(&mut self, is_on: bool) {
+        if is_on != self.is_on {
+            *self = Stopwatch { is_on, ..Stopwatch::default() };
+        }
+    }
+
     /// Returns the current time, or `None` if measuring is disabled.
     pub(super) fn start(&self) -> Option<Instant> {
-        self.limit.map(|_| Instant::now())
+        self.is_on.then(Instant::now)
     }
 
     /// Adds the time since `start` to `part`.
@@ -52,38 +62,40 @@ impl Stopwatch {
 
     /// Records the LSN of a durable commit.
     pub(super) fn committed(&mut self, lsn: Lsn) {
-        if self.limit.is_some() {
+        if self.is_on {
             self.committed = self.committed.max(lsn);
         }
     }
 
+    /// Returns the time at which a message begins. The first one since ReadyForQuery starts the timings.
+    pub(super) fn begin_message(&mut self) -> Instant {
+        if self.busy.is_zero() {
+            self.reset();
+            self.waited = waits::session_wait_times();
+        }
+        Instant::now()
+    }
+
     /// Adds the time spent handling a message.
-    pub(super) fn handled(&mut self, start: Option<Instant>) {
-        if let Some(start) = start {
-            self.busy += start.elapsed();
-        }
+    pub(super) fn handled(&mut self, duration: Duration) {
+        self.busy += duration;
     }
 
-    /// Called after ReadyForQuery: logs the statement if it was slow, and resets the timings.
-    pub(super) fn ready(&mut self, pid: i32, query: Option<&str>, store: &dyn LogStore) {
-        let Some(limit) = self.limit else { return statement::reset_id() };
-        if self.busy >= limit
-            && let Some(query) = query
-        {
-            self.log(pid, query, store);
-        }
-        statement::reset_id();
-        (self.busy, self.parts, self.waited) =
-            (Duration::ZERO, Default::default(), waits::session_wait_times());
-        self.committed = Lsn::ZERO;
+    pub(super) fn busy(&self) -> Duration {
+        self.busy
     }
 
-    fn log(&self, pid: i32, query: &str, store: &dyn LogStore) {
+    /// Forgets the timings, after ReadyForQuery.
+    pub(super) fn reset(&mut self) {
+        *self = Stopwatch { is_on: self.is_on, ..Stopwatch::default() };
+    }
+
+    /// Logs the timings of a slow statement, whose text is already masked and shortened.
+    pub(super) fn log(&self, pid: i32, query: &str, parameters: Option<&str>, store: &dyn LogStore) {
         let ms = |time: Duration| (time.as_secs_f64() * 10_000.0).round() / 10.0;
         let [plan, commit, client] = self.parts;
         let waited = waits::session_wait_times().since(self.waited);
         let rest = self.busy.saturating_sub(plan + commit + client + waited.pages + waited.locks);
-        let query: String = query.chars().take(QUERY_CHARS_MAX).collect();
         tracing::info!(
             statement = statement::current_id().map(tracing::field::display),
             pid,
@@ -96,6 +108,7 @@ impl Stopwatch {
             run_ms = ms(rest),
             batches = store.batches_with(self.committed).map(tracing::field::display),
             query,
+            parameters,
             "slow statement"
         );
     }
@@ -103,21 +116,19 @@ impl Stopwatch {
 
 #[cfg(test)]
 mod tests {
-    use sextant_volume::memory::MemoryStore;
-
     use super::*;
 
     #[test]
     fn nothing_is_measured_while_it_is_off() {
         let mut watch = Stopwatch::default();
         assert!(watch.start().is_none());
-        watch.limit = Some(Duration::from_secs(1));
-        let start = watch.start();
+        watch.switch(true);
+        let (message, start) = (watch.begin_message(), watch.start());
         std::thread::sleep(Duration::from_millis(2));
         watch.count(Part::Commit, start);
-        watch.handled(start);
+        watch.handled(message.elapsed());
         assert!(watch.busy >= watch.parts[Part::Commit as usize] && watch.busy >= Duration::from_millis(2));
-        watch.ready(7, None, &*MemoryStore::new());
+        watch.reset();
         assert_eq!((watch.busy, watch.parts), (Duration::ZERO, [Duration::ZERO; 3]));
     }
 }

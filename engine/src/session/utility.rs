@@ -107,6 +107,9 @@ impl Session {
                 Ok(self.reset(None)?)
             }
             K::Reset(name) => Ok(self.reset(name.as_deref())?),
+            K::AlterSystem { name, value } => {
+                self.alter_system(name.as_deref(), value.as_deref(), wire).await
+            }
             K::Show(name) => Ok(self.show(name, portal, describe, wire)?),
             K::Discard(what) => self.discard(what, wire).await,
             K::Prepare { name, types, statement } => self.prepare_named(name, types, statement, portal).await,

@@ -1,9 +1,11 @@
 //! System relations for databases, sessions, settings and access methods.
 
 use sextant_catalog::rows::BOOTSTRAP_OWNER;
-use sextant_catalog::{AccessMethod, DatabaseInfo, ObjectAddress};
+use sextant_catalog::{AccessMethod, DatabaseInfo, ObjectAddress, ROLE_PG_READ_ALL_SETTINGS};
 use sextant_functions::{FIRST_MULTIXACT_ID, frozen_id};
-use sextant_session::{CursorInfo, PreparedInfo, SessionState, SettingInfo};
+use sextant_session::{
+    CursorInfo, PreparedInfo, SYSTEM_SETTINGS_FILE, SessionState, SessionTimes, SettingInfo, SettingSource,
+};
 use sextant_values::{
     Array, Datum, FormatContext, Interval, SqlResult, SqlType, TimeZone, decode_text, now_micros,
 };
@@ -177,11 +179,9 @@ fn databases(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResu
 }
 
 fn sessions(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
-    let now = now_micros();
-    let ago = |seconds: f64| Datum::TimestampTz(now - (seconds * 1e6) as i64);
     let txns = &seen.cx.db()?.txns;
-    let awaited = txns.awaited_objects();
-    let row = |session: SessionState| {
+    let (awaited, writing) = (txns.awaited_objects(), txns.writing_sessions());
+    let row = |(session, times): (SessionState, SessionTimes)| {
         let role = seen.cx.ctx.role_oid_by_name(&seen.view, &session.user).unwrap_or(BOOTSTRAP_OWNER);
         let (address, port) = match session.client {
             Some(addr) => {
@@ -190,7 +190,9 @@ fn sessions(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResul
             }
             None => (Datum::Null, -1),
         };
+        let transaction = session.owner.and_then(|owner| writing.get(&owner));
         let mut known = vec![
+            ("backend_xid", transaction.map_or(Datum::Null, |id| Datum::Oid(id.0 as u32))),
             (
                 "datid",
                 seen.cx
@@ -222,14 +224,13 @@ fn sessions(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResul
             }
             _ => seen.cx.ctx.sessions().and_then(|sessions| sessions.wait_event(session.pid)),
         };
-        let open = session.transaction_s.map_or(Datum::Null, ago);
         known.extend([
             ("client_addr", address),
             ("client_port", Datum::Int4(port)),
-            ("backend_start", ago(session.connected_s)),
-            ("xact_start", open),
-            ("query_start", if is_active { ago(session.state_s) } else { Datum::Null }),
-            ("state_change", ago(session.state_s)),
+            ("backend_start", Datum::TimestampTz(times.backend_start)),
+            ("xact_start", times.xact_start.map_or(Datum::Null, Datum::TimestampTz)),
+            ("query_start", times.query_start.map_or(Datum::Null, Datum::TimestampTz)),
+            ("state_change", Datum::TimestampTz(times.state_change)),
             ("wait_event_type", wait.map_or(Datum::Null, |(kind, _)| Datum::text(kind))),
             ("wait_event", wait.map_or(Datum::Null, |(_, event)| Datum::text(event))),
             ("state", Datum::text(session.state)),
@@ -239,12 +240,22 @@ fn sessions(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResul
         ]);
         Ok(relation.row(&known))
     };
-    seen.cx.ctx.sessions().map_or(Ok(Vec::new()), |sessions| sessions.all().into_iter().map(row).collect())
+    let all = seen.cx.ctx.sessions().map(|sessions| sessions.all_with_times()).unwrap_or_default();
+    all.into_iter().map(row).collect()
 }
 
 fn settings(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let text = |text: Option<&str>| text.map_or(Datum::Null, Datum::text);
+    let ctx = seen.cx.ctx;
+    let shows_files = seen.view.has_privs_of(ctx.role(), ROLE_PG_READ_ALL_SETTINGS);
     let row = |info: SettingInfo| {
+        let source = ctx.settings().map(|settings| settings.source(info.name)).unwrap_or_default();
+        let (file, line) = match source {
+            SettingSource::System(line) if shows_files => {
+                (Datum::text(SYSTEM_SETTINGS_FILE), Datum::Int4(line))
+            }
+            _ => (Datum::Null, Datum::Null),
+        };
         let words = info.words.iter().map(|word| Datum::text(*word)).collect();
         relation.row(&[
             ("name", Datum::text(info.name)),
@@ -254,7 +265,9 @@ fn settings(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResul
             ("short_desc", Datum::text(info.about)),
             ("context", Datum::text(info.context)),
             ("vartype", Datum::text(info.kind)),
-            ("source", Datum::text(if info.value == info.default { "default" } else { "session" })),
+            ("source", Datum::text(source.name())),
+            ("sourcefile", file),
+            ("sourceline", line),
             ("min_val", text(info.min.as_deref())),
             ("max_val", text(info.max.as_deref())),
             (
@@ -269,7 +282,6 @@ fn settings(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResul
             ("reset_val", Datum::text(info.reset_value.as_str())),
         ])
     };
-    let ctx = seen.cx.ctx;
     let all = ctx.settings().map(|settings| settings.all()).unwrap_or_default();
     Ok(all
         .into_iter()

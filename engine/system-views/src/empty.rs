@@ -58,11 +58,6 @@ pub(super) const ALL: &[(u32, &str, &str)] = &[
          most_common_elem_freqs _float4, elem_count_histogram _float4",
     ),
     (
-        12_110,
-        "pg_file_settings",
-        "sourcefile text, sourceline int4, seqno int4, name text, setting text, applied bool, error text",
-    ),
-    (
         12_118,
         "pg_ident_file_mappings",
         "line_number int4, map_name text, sys_name text, pg_username text, error text",

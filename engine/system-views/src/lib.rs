@@ -20,7 +20,7 @@
 //! | `cluster` | databases, sessions, settings |
 //! | `load_history` | what sessions were doing during the last day |
 //! | `connections` | connection encryption |
-//! | `host_rules` | client authentication rules |
+//! | `host_rules`, `file_settings` | client authentication rules, and the settings of ALTER SYSTEM |
 //! | `roles`, `policies` | roles and row security policies |
 //! | `ownership` | ownership and privileges |
 //! | `replication` | replicas, replication slots and their lag |
@@ -42,6 +42,7 @@ mod dependencies;
 mod empty;
 mod events;
 mod extensions;
+mod file_settings;
 mod host_rules;
 mod joint_statistics;
 pub(crate) mod keys;
@@ -133,6 +134,7 @@ static ALL: Lazy<BTreeMap<&'static str, SystemRelation>> = Lazy::new(|| {
         publications::ALL,
         subscriptions::ALL,
         host_rules::ALL,
+        file_settings::ALL,
         events::ALL,
     ];
     let defined = defined.into_iter().flatten().copied();

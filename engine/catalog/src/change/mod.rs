@@ -15,6 +15,7 @@ mod policies;
 mod roles;
 pub mod routines;
 pub mod rows;
+pub(crate) mod system_settings;
 mod types;
 mod views;
 

@@ -386,6 +386,7 @@ impl CatalogSnapshot {
 
     /// Returns the session defaults of all roles and databases.
     pub fn all_role_settings(&self) -> impl Iterator<Item = (RoleSettingsKey, &[String])> {
-        self.roles.settings.iter().map(|(place, all)| (*place, all.as_slice()))
+        let rows = self.roles.settings.iter().map(|(place, all)| (*place, all.as_slice()));
+        rows.filter(|(place, _)| !crate::change::system_settings::is_system_settings_key(*place))
     }
 }

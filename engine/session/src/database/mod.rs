@@ -5,6 +5,7 @@ mod prepared;
 mod properties;
 pub mod sessions;
 pub mod statement_stats;
+mod system_settings;
 
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};

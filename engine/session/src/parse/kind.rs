@@ -267,6 +267,10 @@ fn utility_kind(tree: &Statement) -> SqlResult<Kind> {
             value: setting_value(&set.name, &set.value)?,
             local: set.local,
         },
+        Statement::AlterSystem(None) => Kind::AlterSystem { name: None, value: None },
+        Statement::AlterSystem(Some(set)) => {
+            Kind::AlterSystem { name: Some(set.name.clone()), value: setting_value(&set.name, &set.value)? }
+        }
         Statement::Reset(name) => Kind::Reset(name.clone()),
         Statement::Show(name) => Kind::Show(name.clone().unwrap_or_else(|| "all".to_owned())),
         Statement::Discard(target) => Kind::Discard(

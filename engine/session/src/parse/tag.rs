@@ -91,7 +91,6 @@ pub(super) fn of(statement: &Statement) -> String {
         S::PrepareTransaction(_) => "PREPARE TRANSACTION",
         S::CommitPrepared(_) => "COMMIT PREPARED",
         S::RollbackPrepared(_) => "ROLLBACK PREPARED",
-        S::AlterSystem(_) => "ALTER SYSTEM",
         S::Checkpoint => "CHECKPOINT",
         S::Load(_) => "LOAD",
         S::Do(_) => "DO",

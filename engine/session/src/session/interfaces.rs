@@ -11,11 +11,11 @@ use sextant_tables::txn::{LockOwner, Transaction};
 use sextant_values::SqlResult;
 use sextant_volume_interface::BoxFuture;
 
-use crate::Identity;
 use crate::load_history::{LoadPeriod, Wait};
 use crate::session::host_rules::HostRule;
 use crate::session::roles;
 use crate::statement::CursorOptions;
+use crate::{Identity, SessionTimes, SettingSource, StoredSetting};
 
 /// The settings of a session, for functions and relations that read or change them.
 pub trait SessionSettings: std::fmt::Debug + Send + Sync {
@@ -53,6 +53,11 @@ pub trait SessionSettings: std::fmt::Debug + Send + Sync {
 
     /// Returns the settings that SHOW ALL and `pg_settings` list, sorted by name.
     fn all(&self) -> Vec<SettingInfo>;
+
+    /// Returns where a setting has its current value from.
+    fn source(&self, _name: &str) -> SettingSource {
+        SettingSource::Default
+    }
 
     /// Whether only superusers may change a setting.
     fn is_superuser_only(&self, name: &str) -> bool {
@@ -141,8 +146,35 @@ pub trait Sessions: std::fmt::Debug + Send + Sync {
     /// Returns the host-based authentication rules.
     fn host_rules(&self) -> Vec<HostRule>;
 
-    /// Asks the engine to reload its authentication rules and certificates, as SIGHUP does.
+    /// Makes the engine apply the settings of ALTER SYSTEM, and asks it to reload its authentication rules
+    /// and certificates.
     fn request_reload(&self);
+
+    /// Returns when the engine last applied the settings of ALTER SYSTEM, unless that was at its start.
+    fn last_reload(&self) -> Option<i64> {
+        None
+    }
+
+    /// Returns the settings that ALTER SYSTEM has stored, whether or not they have been applied yet.
+    fn stored_settings(&self) -> Vec<StoredSetting> {
+        Vec::new()
+    }
+
+    /// Like [`Sessions::all`], with times that stay the same from one call to the next.
+    fn all_with_times(&self) -> Vec<(SessionState, SessionTimes)> {
+        let now = sextant_values::now_micros();
+        let ago = |seconds: f64| now - (seconds * 1e6) as i64;
+        let with_times = |session: SessionState| {
+            let times = SessionTimes {
+                backend_start: ago(session.connected_s),
+                xact_start: session.transaction_s.map(ago),
+                query_start: (session.state == "active").then(|| ago(session.state_s)),
+                state_change: ago(session.state_s),
+            };
+            (session, times)
+        };
+        self.all().into_iter().map(with_times).collect()
+    }
 }
 
 /// A session's row in `pg_stat_activity`. Times are in seconds before now.

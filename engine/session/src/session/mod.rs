@@ -16,6 +16,7 @@ pub mod random;
 pub(crate) mod roles;
 pub mod routine_context;
 mod sequences;
+pub(crate) mod server_interfaces;
 pub mod transaction_timer;
 
 use std::collections::BTreeMap;
@@ -136,6 +137,7 @@ struct SharedSessionState {
     channels: OnceLock<Arc<dyn NotifyChannels>>,
     /// The destination of audit records for catalog changes.
     audit: OnceLock<Arc<dyn AuditTrail>>,
+    log: OnceLock<Arc<dyn server_interfaces::ServerLog>>,
     /// The LSN of the session's last commit.
     last_commit: AtomicU64,
     /// The session's advisory locks. Unset outside a client session.
@@ -235,6 +237,7 @@ impl SessionContext {
                 is_seeded: AtomicBool::default(),
                 channels: OnceLock::new(),
                 audit: OnceLock::new(),
+                log: OnceLock::new(),
                 last_commit: AtomicU64::default(),
                 locks: OnceLock::new(),
                 notices: notices::NoticeQueue::default(),

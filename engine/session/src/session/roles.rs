@@ -11,7 +11,7 @@ use sextant_tables::txn::Transaction;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::changed_settings::{PATH, routine_search_path};
-use crate::{OpenDatabase, SessionContext};
+use crate::{OpenDatabase, SessionContext, SettingSource};
 
 /// The setting that turns triggers, rules and foreign keys off.
 pub(super) const REPLICATION_ROLE: &str = "session_replication_role";
@@ -148,6 +148,18 @@ impl LoginInfo {
     #[must_use]
     pub fn identity(&self) -> Identity {
         Identity { role: self.role, superuser: self.superuser }
+    }
+
+    /// Returns the scope that gives a new session in the database of `view` its value of a setting.
+    #[must_use]
+    pub fn setting_source(&self, view: &CatalogSnapshot, name: &str) -> SettingSource {
+        use SettingSource::{Database, DatabaseUser, Global, User};
+        let places = settings_places(view.current_database_oid(), self.role);
+        let is_it = |stored: &String| stored.split_once('=').is_some_and(|(known, _)| known == name);
+        let scopes = places.into_iter().zip([Global, Database, User, DatabaseUser]);
+        let mut scopes = scopes.filter(|((_, role), _)| *role == 0 || self.is_role);
+        // A session that a router has moved keeps settings that may no longer be stored.
+        scopes.rfind(|(place, _)| view.role_settings(*place).iter().any(is_it)).map_or(User, |(_, of)| of)
     }
 
     /// Checks that the role is allowed to log in.

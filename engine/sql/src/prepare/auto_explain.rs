@@ -48,14 +48,13 @@ impl PlanLog {
         });
         let Ok(lines) = lines else { return };
         let plan: String = lines.join("\n").chars().take(PLAN_CHARS_MAX).collect();
-        let query: String = query.chars().take(QUERY_CHARS_MAX).collect();
         let duration_ms = format_millis(duration);
         if self.settings.is_notice {
+            let query: String = query.chars().take(QUERY_CHARS_MAX).collect();
             let message = format!("duration: {duration_ms} ms  plan:\nQuery Text: {query}\n{plan}");
             ctx.queue_notice(Notice::new(message));
-        } else {
-            let statement = sextant_volume_interface::statement::current_id().map(tracing::field::display);
-            tracing::info!(statement, %duration_ms, query, plan, "plan of a slow statement");
+        } else if let Some(log) = ctx.server_log() {
+            log.plan(&duration_ms, query, &plan);
         }
     }
 }

@@ -12,9 +12,6 @@ use sextant_values::SqlResult;
 
 use super::runner::Runner;
 
-/// A message is cut off at this length in the log.
-const LOGGED_BYTES_MAX: usize = 16 << 10;
-
 /// The instruction at which a call last needed its transaction.
 pub(super) struct Position {
     code: Arc<Code>,
@@ -70,12 +67,16 @@ impl Runner<'_> {
         if self.ctx.computes_key() {
             return Ok(());
         }
-        if is_logged(severity, &self.ctx) {
-            let text = &fields.message[..fields.message.floor_char_boundary(LOGGED_BYTES_MAX)];
-            tracing::info!(severity, routine = ?self.code.name, text = ?text, "a routine raised a message");
+        let log = self.ctx.server_log().filter(|_| is_logged(severity, &self.ctx));
+        let is_wanted = self.ctx.wants_notice(severity);
+        if log.is_none() && !is_wanted {
+            return Ok(());
         }
-        if self.ctx.wants_notice(severity) {
-            let fields = fields.context(self.instance.progress.call_stack.describe());
+        let fields = fields.context(self.instance.progress.call_stack.describe());
+        if let Some(log) = log {
+            log.notice(severity, &fields, Some(&*self.code.name));
+        }
+        if is_wanted {
             self.ctx.queue_notice(Notice { severity, fields });
             self.ctx.wait_for_notice_room().await;
         }

@@ -76,6 +76,7 @@ impl Session {
         }
         self.check_may_replicate()?;
         self.activity.mark_running(&text.into());
+        self.log_replication_command(text);
         // As in PostgreSQL, `statement_timeout` does not apply.
         self.guard.start((None, None), self.derived.client_check);
         let pid = self.context.session().backend_pid;

@@ -5,28 +5,34 @@
 //! | `table` | every setting with its type, range and default |
 //! | `value`, `number` | validate values and format them as PostgreSQL does |
 //! | `shared` | access to the settings from SQL functions |
+//! | `system`, `reload` | the values of ALTER SYSTEM, and how they reach the sessions |
 //! | `routed` | reports changed settings to a router |
 //!
 //! Invariants: SET is undone when its transaction rolls back, and SET LOCAL when its transaction ends. Values are validated before
 //! they are stored. An unknown name is an error (42704), except that setting a name with a dot creates a custom setting.
 
 mod number;
+mod reload;
 mod routed;
 mod shared;
+mod system;
 mod table;
 #[cfg(test)]
 mod tests;
 mod value;
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
-use sextant_sql::{Identity, SettingInfo, TransactionModes};
+use sextant_sql::{Identity, SettingInfo, SettingSource, TransactionModes};
 use sextant_values::{FormatSettings, SqlError, SqlResult, sqlstate};
 
+pub(crate) use reload::SettingsLoader;
 pub(super) use routed::ReportedSettings;
 pub(super) use shared::SharedSettings;
+use system::SystemValues;
 pub use table::SERVER_VERSION;
 use table::{Context, Kind, Setting, TABLE, Unit};
 pub(crate) use value::printable_ascii;
@@ -58,12 +64,26 @@ impl Key {
     }
 }
 
+/// A setting's value at some time.
+#[derive(Debug, Clone)]
+struct State {
+    value: Value,
+    /// Whether the value comes from SET, so that a reload leaves it alone.
+    is_set: bool,
+}
+
 /// The values to restore for a setting when the transaction ends.
 #[derive(Debug, Clone)]
 struct Saved {
-    before: Value,
+    before: State,
     /// The value from SET (not SET LOCAL), which persists after a commit.
-    committed: Option<Value>,
+    committed: Option<State>,
+}
+
+impl Saved {
+    fn states(&mut self) -> impl Iterator<Item = &mut State> {
+        std::iter::once(&mut self.before).chain(self.committed.as_mut())
+    }
 }
 
 /// A change in the current transaction, with the setting's previous state.
@@ -71,7 +91,7 @@ struct Saved {
 struct Change {
     key: Key,
     is_local: bool,
-    value: Value,
+    before: State,
     saved: Option<Saved>,
 }
 
@@ -82,6 +102,13 @@ pub struct Settings {
     values: BTreeMap<Key, Value>,
     /// The values that RESET restores instead of the defaults, such as those from the startup packet.
     at_start: BTreeMap<Key, Value>,
+    /// Where the values in `at_start` come from.
+    sources: BTreeMap<Key, SettingSource>,
+    /// The settings whose current values come from SET.
+    set_in_session: BTreeSet<Key>,
+    /// The values for all sessions, and newer ones that this session has yet to apply.
+    system: Arc<SystemValues>,
+    reloaded: Option<Arc<SystemValues>>,
     saved: BTreeMap<Key, Saved>,
     /// The undo log for savepoints.
     log: Vec<Change>,
@@ -196,7 +223,7 @@ impl Settings {
                 if let Some(role) = follows("role") {
                     let value = if is_reset { self.value_at_start(&role) } else { Cow::Borrowed("none") };
                     if self.value(&role) != value {
-                        self.change(&role, value, local);
+                        self.change(&role, State { value, is_set: !is_reset }, local);
                     }
                 }
             }
@@ -206,7 +233,7 @@ impl Settings {
         let superuser = self.identities().is_none_or(|(_, role)| role.superuser);
         let superuser = if superuser { "on" } else { "off" };
         if let Some(key) = follows("is_superuser").filter(|key| self.value(key) != superuser) {
-            self.change(&key, Cow::Borrowed(superuser), local);
+            self.change(&key, State { value: Cow::Borrowed(superuser), is_set: false }, local);
         }
     }
 
@@ -229,10 +256,16 @@ impl Settings {
     /// # Errors
     /// 42704, 42602, 22023, 55P02.
     pub fn apply_startup_setting(&mut self, name: &str, value: &str) -> SqlResult<()> {
+        self.apply_initial(name, value, SettingSource::Client)
+    }
+
+    /// Like [`Settings::apply_startup_setting`], for a value from any source.
+    pub(super) fn apply_initial(&mut self, name: &str, value: &str, source: SettingSource) -> SqlResult<()> {
         let key = key(name)?;
         key.setting().map_or(Ok(()), |setting| check_context(setting, name, true))?;
         let value = self.spelled(&key, name, value)?;
         self.put(&key, value.clone());
+        self.sources.insert(key.clone(), source);
         self.at_start.insert(key, value);
         if let Some((_, role)) = self.identities() {
             self.set_server_setting("is_superuser", if role.superuser { "on" } else { "off" });
@@ -246,6 +279,7 @@ impl Settings {
         if let Some(at) = table::find(name) {
             let value: Value = Cow::Owned(value.to_owned());
             self.put(&Key::Known(at), value.clone());
+            self.sources.insert(Key::Known(at), SettingSource::Override);
             self.at_start.insert(Key::Known(at), value);
         }
     }
@@ -253,7 +287,8 @@ impl Settings {
     /// Sets a built-in setting non-transactionally, so that the value survives a rollback. RESET still resets it.
     pub fn set_non_transactional(&mut self, name: &str, value: &str) {
         if let Some(at) = table::find(name) {
-            self.put(&Key::Known(at), Cow::Owned(value.to_owned()));
+            let is_set = self.value_at_start(&Key::Known(at)) != value;
+            self.restore(&Key::Known(at), State { value: Cow::Owned(value.to_owned()), is_set });
         }
     }
 
@@ -277,31 +312,37 @@ impl Settings {
             Some(value) => self.spelled(&key, name, value)?,
             None => self.value_at_start(&key),
         };
-        self.change(&key, new, local);
+        self.change(&key, State { value: new, is_set: value.is_some() }, local);
         self.follow_identity(&key, value.is_none(), local);
         Ok(())
     }
 
-    fn change(&mut self, key: &Key, value: Value, local: bool) {
-        let now: Value = Cow::Owned(self.value(key).to_owned());
+    fn change(&mut self, key: &Key, state: State, local: bool) {
+        let is_set = self.set_in_session.contains(key);
+        let now = State { value: Cow::Owned(self.value(key).to_owned()), is_set };
         let saved = self.saved.get(key).cloned();
-        self.log.push(Change { key: key.clone(), is_local: local, value: now.clone(), saved });
+        self.log.push(Change { key: key.clone(), is_local: local, before: now.clone(), saved });
         let saved = self.saved.entry(key.clone()).or_insert(Saved { before: now, committed: None });
         if !local {
-            saved.committed = Some(value.clone());
+            saved.committed = Some(state.clone());
         }
+        self.restore(key, state);
+    }
+
+    fn restore(&mut self, key: &Key, State { value, is_set }: State) {
+        match is_set {
+            true => self.set_in_session.insert(key.clone()),
+            false => self.set_in_session.remove(key),
+        };
         self.put(key, value);
     }
 
     /// Resets all settings, for RESET ALL and DISCARD ALL.
     pub fn reset_all(&mut self) {
         let kept = |key: &Key| key.setting().is_some_and(|setting| !setting.reset_by_all);
-        let set: Vec<Key> = self.values.keys().filter(|key| !kept(key)).cloned().collect();
+        let set: Vec<Key> = self.set_in_session.iter().filter(|key| !kept(key)).cloned().collect();
         for key in set {
-            let value = self.value_at_start(&key);
-            if self.value(&key) != value {
-                self.change(&key, value, false);
-            }
+            self.change(&key, State { value: self.value_at_start(&key), is_set: false }, false);
         }
     }
 
@@ -309,11 +350,23 @@ impl Settings {
     pub fn end_transaction(&mut self, committed: bool) {
         self.log.clear();
         for (key, saved) in std::mem::take(&mut self.saved) {
-            let value = match saved.committed {
-                Some(value) if committed => value,
+            let state = match saved.committed {
+                Some(state) if committed => state,
                 _ => saved.before,
             };
-            self.put(&key, value);
+            self.restore(&key, state);
+        }
+    }
+
+    /// Returns where a setting has its current value from.
+    fn source(&self, name: &str) -> SettingSource {
+        let Ok(key) = key(name) else { return SettingSource::Default };
+        match self.sources.get(&key).copied() {
+            _ if self.set_in_session.contains(&key) => SettingSource::Session,
+            None | Some(SettingSource::Override) if self.value(&key) == key.default() => {
+                SettingSource::Default
+            }
+            source => source.unwrap_or(SettingSource::Override),
         }
     }
 
@@ -332,13 +385,13 @@ impl Settings {
     /// Undoes the changes made since [`Settings::savepoint_mark`] returned `mark`.
     pub fn rollback_to(&mut self, mark: usize) {
         while self.log.len() > mark
-            && let Some(Change { key, value, saved, .. }) = self.log.pop()
+            && let Some(Change { key, before, saved, .. }) = self.log.pop()
         {
             match saved {
                 Some(saved) => self.saved.insert(key.clone(), saved),
                 None => self.saved.remove(&key),
             };
-            self.put(&key, value);
+            self.restore(&key, before);
         }
     }
 
@@ -440,6 +493,12 @@ impl Settings {
     pub(super) fn size_limit(&self, name: &str) -> Option<usize> {
         let kilobytes = number::read(self.get(name), Unit::KiloBytes, true).ok()?;
         (kilobytes >= 0.0).then_some((kilobytes as usize) << 10)
+    }
+
+    /// Returns a limit in bytes, such as `log_parameter_max_length`. A negative value means no limit.
+    pub(super) fn length_limit(&self, name: &str) -> usize {
+        let bytes = number::read(self.get(name), Unit::Bytes, true).unwrap_or(0.0);
+        if bytes < 0.0 { usize::MAX } else { bytes as usize }
     }
 
     /// Returns an upper estimate of the memory that the values take.

@@ -1,8 +1,9 @@
 //! Reports every changed setting to a router, so that it can recreate the session on another engine.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
-use super::{Key, Settings, Value, table};
+use super::{Key, Saved, Settings, Value, table};
 
 /// The setting values last reported to the router.
 #[derive(Debug, Clone, Default)]
@@ -14,19 +15,23 @@ pub(in crate::session) struct ReportedSettings {
 }
 
 impl Settings {
-    /// Returns to an earlier copy, including what had been reported by then.
+    /// Returns to an earlier copy, including what had been reported by then. Later reloads still apply.
     pub(in crate::session) fn return_to(&mut self, earlier: &Settings) {
-        *self = Settings { generation: self.generation + 1, ..earlier.clone() };
+        let latest = self.reloaded.take().unwrap_or_else(|| Arc::clone(&self.system));
+        let reloaded = (!Arc::ptr_eq(&latest, &earlier.system)).then_some(latest);
+        *self = Settings { generation: self.generation + 1, reloaded, ..earlier.clone() };
     }
 
     /// Returns the value that a setting has once the open transaction is rolled back.
     fn committed_value(&self, key: &Key) -> &str {
-        self.saved.get(key).map_or_else(|| self.value(key), |saved| &saved.before)
+        self.saved.get(key).map_or_else(|| self.value(key), |saved| &saved.before.value)
     }
 
     /// Whether a commit of the open transaction leaves other values than a rollback.
     pub(in crate::session) fn commit_changes_values(&self) -> bool {
-        self.saved.values().any(|saved| saved.committed.as_ref().is_some_and(|value| *value != saved.before))
+        let differs =
+            |saved: &Saved| saved.committed.as_ref().is_some_and(|new| new.value != saved.before.value);
+        self.saved.values().any(differs)
     }
 
     /// Returns the OIDs of the session user and the current user once the open transaction is rolled back.
@@ -62,9 +67,10 @@ impl ReportedSettings {
                 (None, Some(setting)) if setting.reported => value == settings.value(key),
                 // The session's role may be unable to set this. The next engine applies its own initial value.
                 (None, Some(setting)) if setting.is_superuser_only() => value == settings.value_at_start(key),
-                (None, Some(_)) => value == key.default(),
+                // The next engine has the values of ALTER SYSTEM too.
+                (None, Some(_)) => value == settings.system.get(key).unwrap_or(key.default()),
                 // An empty custom setting differs from an undefined one.
-                (None, None) => false,
+                (None, None) => settings.system.get(key) == Some(value),
             };
             if !is_known {
                 report(name, value);

@@ -1,22 +1,47 @@
 //! Gives SQL functions access to the session's settings while a statement runs.
 
-use std::sync::LazyLock;
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::{Arc, LazyLock};
 
 use parking_lot::{Mutex, MutexGuard};
-use sextant_sql::{Identity, SessionSettings, SettingInfo};
+use sextant_sql::{Identity, SessionSettings, SettingInfo, SettingSource};
 use sextant_values::{SqlError, SqlResult};
 
-use super::{Key, Settings, table};
+use super::{Key, Settings, SystemValues, table};
 use crate::session::travel::AS_OF;
 
 /// A session's settings, shared with its statements.
 #[derive(Debug, Default)]
-pub(in crate::session) struct SharedSettings(Mutex<Settings>);
+pub(in crate::session) struct SharedSettings {
+    settings: Mutex<Settings>,
+    /// Whether the session logs statements, or has a reload to apply. It changes only under the lock.
+    is_watched: AtomicBool,
+}
 
 impl SharedSettings {
     /// Locks the settings. The lock must not be held while a statement runs.
     pub(in crate::session) fn lock(&self) -> MutexGuard<'_, Settings> {
-        self.0.lock()
+        self.settings.lock()
+    }
+
+    /// Whether the session's next message must take the path that logs statements.
+    #[inline]
+    pub(in crate::session) fn is_watched(&self) -> bool {
+        self.is_watched.load(Relaxed)
+    }
+
+    /// Records whether the session logs statements. The caller holds the lock, and has applied any reload.
+    pub(in crate::session) fn set_watched(&self, is_watched: bool) {
+        self.is_watched.store(is_watched, Relaxed);
+    }
+
+    /// Makes the session apply `values` before its next statement.
+    pub(super) fn offer_reload(&self, values: &Arc<SystemValues>) {
+        let mut settings = self.lock();
+        settings.reloaded = Some(Arc::clone(values));
+        settings.generation += 1;
+        self.set_watched(true);
     }
 }
 
@@ -62,6 +87,10 @@ impl SessionSettings for SharedSettings {
 
     fn all(&self) -> Vec<SettingInfo> {
         self.lock().all().collect()
+    }
+
+    fn source(&self, name: &str) -> SettingSource {
+        self.lock().source(name)
     }
 
     fn is_superuser_only(&self, name: &str) -> bool {

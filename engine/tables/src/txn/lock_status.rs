@@ -166,6 +166,16 @@ impl TransactionSystem {
         self.lock_status().into_iter().filter_map(entry).collect()
     }
 
+    /// Returns the ID of each session's transaction, if it has written.
+    #[must_use]
+    pub fn writing_sessions(&self) -> HashMap<LockOwner, TxId> {
+        let sessions = self.locks.inner_owners();
+        let session_of = |id: TxId| self.owner_of(id).map(|owner| *sessions.get(&owner).unwrap_or(&owner));
+        // Subtransactions have higher IDs, so the transaction's own replaces them.
+        let ids: BTreeSet<TxId> = self.commits.active.ids().into_iter().collect();
+        ids.into_iter().rev().filter_map(|id| Some((session_of(id)?, id))).collect()
+    }
+
     /// Returns the object for which each blocked session waits.
     #[must_use]
     pub fn awaited_objects(&self) -> HashMap<LockOwner, LockObject> {
