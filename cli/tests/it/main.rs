@@ -23,6 +23,7 @@
 //! | [`members`] | replacing a metadata member; maintenance, zones, placement and settings of a running cluster |
 //! | [`replicas`] | read replicas follow the writer, and one takes over |
 //! | [`pushdown`] | storage nodes filter the rows of a table that is too large for the cache |
+//! | [`server_settings`] | ALTER SYSTEM on replicas and after a failover; the server log and pgBadger |
 //! | [`audit`] | audit records of changes and failed logins survive the engine |
 //! | [`regions`] | cross-region replication, switchover and promotion |
 //! | [`auto_pause`] | idle engines pause, and resume for the next client |
@@ -115,6 +116,7 @@ mod routing;
 mod salvage;
 mod scaling;
 mod scheduled_jobs;
+mod server_settings;
 mod status;
 mod stuck_writes;
 mod tails;

@@ -1,5 +1,6 @@
 //! Tests of the engine's SQL server over an in-memory volume, with raw protocol messages, real drivers and PostgreSQL's tools.
 
+mod activity;
 mod authentication;
 mod catalog_format;
 mod channels;
@@ -25,5 +26,6 @@ mod routed;
 mod session;
 mod sql;
 mod stops;
+mod system_settings;
 mod tools;
 mod types;
