@@ -9,11 +9,11 @@ use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
-use parking_lot::Mutex;
 use serde_json::{Value, json};
 use sextant_node::http::Health;
 use sextant_node::net::Acceptor;
 use sextant_pages::buffer::{BufferPool, using_reserve};
+use sextant_resources::sync::Mutex;
 use sextant_sql::Database;
 use sextant_sql::load_history::LoadHistory;
 use sextant_tables::txn::TxnError;

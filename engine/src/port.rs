@@ -6,9 +6,9 @@ use std::net::SocketAddr;
 use std::task::{Context, Poll};
 use std::time::Instant;
 
-use parking_lot::Mutex;
 use sextant_node::net;
 use sextant_node::net::Acceptor;
+use sextant_resources::sync::Mutex;
 use tokio::io::ReadBuf;
 use tokio::net::{TcpListener, TcpStream};
 

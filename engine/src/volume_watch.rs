@@ -5,9 +5,9 @@ use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use parking_lot::Mutex;
 use serde_json::{Value, json};
 use sextant_redo::{PageId, PgId};
+use sextant_resources::sync::Mutex;
 use sextant_volume::progress::{Progress, ProgressWatch};
 use sextant_volume::{LogStore, Volume};
 use tokio::time::{sleep, timeout};

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use parking_lot::Mutex;
+use sextant_resources::sync::Mutex;
 use sextant_values::SqlResult;
 
 use super::model::{CatalogSnapshot, Change, Relation};

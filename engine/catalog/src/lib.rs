@@ -120,7 +120,6 @@ pub use objects::text_search::{TextSearchDefinition, TextSearchKind, TextSearchO
 pub use objects::trigger::{TriggerEventSet, TriggerFiringTime, TriggerInfo};
 pub use objects::types::{TypeInfo, TypeKind};
 pub use objects::view::{MaterializedViewState, ViewDefinition, ViewInfo, ViewReference};
-use parking_lot::{Mutex, RwLock};
 pub use partition::bound::UnreadableBound;
 pub use partition::{
     PartitionBound, PartitionColumnMap, PartitionEntry, PartitionOf, Partitioning, Partitions, RangeLimit,
@@ -141,6 +140,7 @@ pub use replication_tables::{PG_PUBLICATION, PG_PUBLICATION_NAMESPACE, PG_PUBLIC
 pub use row_batch::{RetainProgress, RowBatch};
 use sextant_pages::buffer::using_reserve;
 use sextant_redo::{FeatureLevel, Lsn};
+use sextant_resources::sync::{Mutex, RwLock};
 use sextant_tables::txn::{Transaction, TransactionSystem, TxnError};
 use sextant_values::SqlResult;
 pub use sextant_values::hash::{fold_int8_for_hash, hash_bytes_extended};

@@ -7,7 +7,7 @@ use std::collections::{HashSet, VecDeque};
 use std::ops::Range;
 use std::sync::{Arc, Weak};
 
-use parking_lot::Mutex;
+use sextant_resources::sync::Mutex;
 use sextant_values::Datum;
 use sextant_values::types::FIRST_USER_RANGE_OID;
 

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use parking_lot::Mutex;
+use sextant_resources::sync::Mutex;
 use sextant_tables::txn::Transaction;
 use tokio::sync::Notify;
 

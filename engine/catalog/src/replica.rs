@@ -8,8 +8,8 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use parking_lot::RwLock;
 use sextant_redo::{Lsn, PageId};
+use sextant_resources::sync::RwLock;
 use sextant_tables::txn::{Transaction, TransactionSystem};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 

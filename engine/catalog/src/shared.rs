@@ -8,8 +8,8 @@ use std::collections::HashMap;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 
-use parking_lot::{Mutex, RwLock};
 use sextant_redo::{Lsn, PageId};
+use sextant_resources::sync::{Mutex, RwLock};
 
 use super::State;
 use super::load::StoredCatalog;

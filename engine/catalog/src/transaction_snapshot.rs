@@ -6,8 +6,8 @@
 
 use std::sync::{Arc, Weak};
 
-use parking_lot::Mutex;
 use sextant_redo::Lsn;
+use sextant_resources::sync::Mutex;
 use sextant_tables::txn::{Transaction, TransactionAttachment};
 use sextant_values::SqlResult;
 

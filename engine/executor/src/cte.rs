@@ -5,11 +5,11 @@
 
 use std::sync::Arc;
 
-use parking_lot::Mutex;
 use sextant_catalog::RowBatch;
 use sextant_expr::Expr;
 use sextant_expr::rel::Cte;
 use sextant_planner::CtePlan;
+use sextant_resources::sync::Mutex;
 use sextant_tables::spill::Budget;
 use sextant_values::{Datum, SqlError, SqlResult};
 

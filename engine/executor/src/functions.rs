@@ -4,10 +4,10 @@
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
-use parking_lot::Mutex;
 use sextant_catalog::RowBatch;
 use sextant_expr::{ColumnMapping, Expr, FunctionScanItem, RowsSource};
 use sextant_resources::Lazy;
+use sextant_resources::sync::Mutex;
 use sextant_session::routine_body::{BodyKind, parsed_body};
 use sextant_tables::yielding;
 use sextant_tables::yielding::YieldCheck;

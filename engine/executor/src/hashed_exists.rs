@@ -3,9 +3,9 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use parking_lot::Mutex;
 use sextant_expr::rel::CorrelatedSubquery;
 use sextant_planner::{HashedExists, Instrumentation, SubqueryPlans};
+use sextant_resources::sync::Mutex;
 use sextant_tables::spill::{KeySet, KeySetBuilder};
 use sextant_values::{Datum, SqlResult, key};
 use sextant_volume_interface::BoxFuture;

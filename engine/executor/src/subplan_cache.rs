@@ -7,10 +7,10 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::{Arc, OnceLock};
 
 use foldhash::fast::RandomState;
-use parking_lot::Mutex;
 use sextant_expr::rel::{CorrelatedSubquery, Cte, SubqueryKind, WorkingTable};
 use sextant_expr::{HashedInListCache, SubplanResults, encode_values};
 use sextant_planner::{Instrumentation, PlannedSubquery, SubqueryPlans};
+use sextant_resources::sync::Mutex;
 use sextant_tables::spill::Budget;
 use sextant_values::{Datum, SqlResult};
 

@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use parking_lot::Mutex;
+use sextant_resources::sync::Mutex;
 use sextant_values::Datum;
 use sextant_values::functions::Volatility;
 

@@ -6,7 +6,7 @@ use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use parking_lot::Mutex;
+use sextant_resources::sync::Mutex;
 use sextant_values::functions::Volatility;
 use sextant_values::{Datum, SqlResult, SqlType, key};
 

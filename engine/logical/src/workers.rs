@@ -6,8 +6,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use parking_lot::Mutex;
 use sextant_redo::Lsn;
+use sextant_resources::sync::Mutex;
 use sextant_tables::txn::TransactionAttachment;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 use tokio::sync::{Notify, watch};

@@ -7,7 +7,7 @@
 pub(crate) use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU32, AtomicU64, AtomicUsize, Ordering};
 pub(crate) use std::time::Instant;
 
-pub(crate) use parking_lot::{Mutex, MutexGuard, RawRwLock};
+pub(crate) use sextant_resources::sync::{Mutex, MutexGuard, RawRwLock};
 pub(crate) use tokio::task::yield_now;
 pub(crate) use tokio::time::{sleep, timeout};
 

@@ -4,9 +4,9 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use parking_lot::Mutex;
 use sextant_pages::buffer::PageUsage;
 use sextant_pages::waits::session_wait_times;
+use sextant_resources::sync::Mutex;
 use sextant_tables::spill::Spill;
 
 use super::explain::{Field, Value};

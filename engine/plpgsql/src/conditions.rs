@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
-use parking_lot::Mutex;
 use sextant_parser::plpgsql::Condition;
+use sextant_resources::sync::Mutex;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 /// The maximum number of distinct user-defined SQLSTATEs. Further ones are reported as P0001.

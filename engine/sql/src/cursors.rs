@@ -9,10 +9,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use parking_lot::Mutex;
 use sextant_executor::{CursorRetention, CursorRows};
 use sextant_parser::ast::FetchDirection as To;
 use sextant_redo::Lsn;
+use sextant_resources::sync::Mutex;
 use sextant_session::{CursorInfo, CursorOptions, OpenDatabase, RowLocation, SessionContext, StatementKind};
 use sextant_tables::txn::{Transaction, TransactionAttachment};
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, now_micros, sqlstate};

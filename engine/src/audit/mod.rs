@@ -23,8 +23,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
-use parking_lot::Mutex;
 use sextant_meta::{AuditClass, AuditRecord, MetaClient, MetaError};
+use sextant_resources::sync::Mutex;
 
 use classes::AuditClasses;
 use logins::FailedLogins;

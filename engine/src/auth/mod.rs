@@ -32,10 +32,10 @@ use std::time::{Duration, Instant};
 
 pub(crate) use login::{Authenticated, LoginRequest};
 pub(crate) use metrics::{HANDSHAKES, register as register_metrics};
-use parking_lot::{Mutex, RwLock};
 use rules::{ClientCertificate, ConnectionType, Network, Rules};
 use sextant_node::pem;
 use sextant_node::pem::FileStamp;
+use sextant_resources::sync::{Mutex, RwLock};
 use sextant_sql::{Database, HostRule};
 use sextant_values::password::Key;
 use throttle::LoginThrottle;

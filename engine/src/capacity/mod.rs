@@ -15,12 +15,12 @@ mod plan;
 use std::sync::{Arc, LazyLock};
 use std::time::{Duration, Instant};
 
-use parking_lot::Mutex;
 use prometheus::{Gauge, IntCounterVec, register_gauge, register_int_counter_vec};
 use serde::Serialize;
 use sextant_node::usage;
 use sextant_pages::buffer::BufferPool;
 use sextant_redo::PAGE_SIZE;
+use sextant_resources::sync::Mutex;
 use sextant_volume::follow::WriterState;
 use tokio::task::spawn_blocking;
 use tokio::time::sleep;

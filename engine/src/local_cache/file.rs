@@ -7,9 +7,9 @@ use std::os::unix::fs::FileExt;
 use std::path::Path;
 use std::sync::Arc;
 
-use parking_lot::Mutex;
 use sextant_node::encryption::{BlockCipher, DataKey, FileTweak};
 use sextant_redo::{PAGE_SIZE, Page, PageId, page};
+use sextant_resources::sync::Mutex;
 
 use super::direct_io::{self, AlignedBuffer};
 use super::directory::Entry;

@@ -20,10 +20,10 @@ use std::time::{Duration, Instant};
 
 use heat::Heat;
 pub(crate) use list::Identity;
-use parking_lot::Mutex;
 use prometheus::{Gauge, IntCounter, register_gauge, register_int_counter};
 use sextant_pages::buffer::{BufferPool, StorageError};
 use sextant_redo::PageId;
+use sextant_resources::sync::Mutex;
 use tokio::task::{JoinSet, spawn_blocking, yield_now};
 use tokio::time::sleep;
 

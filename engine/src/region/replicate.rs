@@ -4,11 +4,11 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use parking_lot::Mutex;
 use sextant_meta::region::{RegionChange, Upstream};
 use sextant_meta::{MetaClient, MetaError, VolumeInfo};
 use sextant_node::cluster_transport::WriteHalf;
 use sextant_redo::{Lsn, VolumeEpoch, VolumeId};
+use sextant_resources::sync::Mutex;
 use sextant_volume::follow::{
     DurablePoint, FollowRequest, FollowResponse, ReorderBuffer, ReplayProgress, ToReplica, ToWriter,
 };

@@ -3,10 +3,10 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use parking_lot::Mutex;
 use serde::Serialize;
 use sextant_meta::region::Upstream;
 use sextant_redo::Lsn;
+use sextant_resources::sync::Mutex;
 use sextant_volume::follow::DurablePoint;
 
 use crate::metrics::REGION_LAG;

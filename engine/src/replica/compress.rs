@@ -4,8 +4,8 @@ use std::collections::VecDeque;
 use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
-use parking_lot::Mutex;
 use sextant_redo::compression::{COMPRESS_BYTES_MIN, compress};
+use sextant_resources::sync::Mutex;
 
 /// The number of batches whose compressed form is remembered.
 const RECENT_BATCHES: usize = 16;

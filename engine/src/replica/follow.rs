@@ -7,11 +7,11 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
-use parking_lot::Mutex;
 use sextant_meta::{MetaClient, VolumeInfo};
 use sextant_node::cluster_transport::WriteHalf;
 use sextant_pages::buffer::BufferPool;
 use sextant_redo::{ClusterId, FeatureLevel, Lsn, VolumeId};
+use sextant_resources::sync::Mutex;
 use sextant_sql::Database;
 use sextant_volume::follow::{
     FetchReport, FollowRequest, FollowResponse, GapError, PageReader, PageSource, ReplayProgress,

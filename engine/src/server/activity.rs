@@ -5,9 +5,9 @@ use std::net::SocketAddr;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
-use parking_lot::Mutex;
 use serde::Serialize;
 use sextant_pages::wait_events::WaitSlot;
+use sextant_resources::sync::Mutex;
 use sextant_sql::{SessionTimes, TlsInfo};
 use sextant_tables::stats::progress::ProgressSlot;
 use sextant_tables::stats::{DatabaseCounter, DatabaseStats};

@@ -4,8 +4,8 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use parking_lot::Mutex;
 use sextant_pages::wait_events::WaitEvent;
+use sextant_resources::sync::Mutex;
 use sextant_sql::load_history::{Blocker, LoadHistory, SampledActivity, SampledStatement};
 use sextant_tables::txn::{LockObject, LockOwner, TransactionSystem};
 

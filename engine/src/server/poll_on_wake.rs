@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll, Wake, Waker};
 
-use parking_lot::Mutex;
+use sextant_resources::sync::Mutex;
 
 /// A wrapper that polls its inner future only after the inner future's waker has been called.
 pub(super) struct PollOnWake<'a, T> {

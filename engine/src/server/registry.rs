@@ -7,8 +7,8 @@ use std::net::SocketAddr;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
-use parking_lot::Mutex;
 use sextant_pages::wait_events::WaitEvent;
+use sextant_resources::sync::Mutex;
 use sextant_sql::load_history::{LoadHistory, LoadPeriod, Wait};
 use sextant_sql::{HostRule, LoginInfo, SessionState, SessionTimes, Sessions, StoredSetting};
 use sextant_tables::txn::LockOwner;

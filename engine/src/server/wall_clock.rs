@@ -2,7 +2,7 @@
 
 use std::time::Instant;
 
-use parking_lot::Mutex;
+use sextant_resources::sync::Mutex;
 use sextant_values::now_micros;
 
 /// The system clock counts as set if it differs by more than this from the kept reading.

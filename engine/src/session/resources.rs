@@ -5,7 +5,7 @@ use std::pin::pin;
 use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
-use parking_lot::Mutex;
+use sextant_resources::sync::Mutex;
 use sextant_resources::{Account, Host, Limits};
 use sextant_sql::NotifyChannels;
 use tokio::runtime::{Handle, RuntimeFlavor};

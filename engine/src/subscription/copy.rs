@@ -3,9 +3,9 @@
 
 use std::sync::Arc;
 
-use parking_lot::Mutex;
 use sextant_client::{Connection, CopySnapshot, RemoteTable, qualified_name};
 use sextant_redo::Lsn;
+use sextant_resources::sync::Mutex;
 use sextant_sql::catalog::{CatalogSnapshot, SubscribedTable, TableInfo};
 use sextant_sql::connect_to_publisher;
 use sextant_tables::yielding;

@@ -4,7 +4,6 @@ use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use parking_lot::Mutex;
 use sextant_catalog::rows::CatalogRow;
 use sextant_catalog::shown_oids::{shown_key, shown_oid};
 use sextant_catalog::stored_expr::to_stored;
@@ -18,6 +17,7 @@ use sextant_functions::{
     with_literal_type,
 };
 use sextant_resources::Lazy;
+use sextant_resources::sync::Mutex;
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{Array, Datum, SqlResult, SqlType, to_text};
 

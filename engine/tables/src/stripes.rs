@@ -7,7 +7,7 @@ use std::sync::OnceLock;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicU8, AtomicU64};
 
-use parking_lot::{Mutex, MutexGuard};
+use sextant_resources::sync::{Mutex, MutexGuard};
 
 /// The number of stripes. Further threads share them.
 pub(crate) const STRIPES: usize = 64;

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use parking_lot::RwLock;
+use sextant_resources::sync::RwLock;
 
 use super::{Datum, SqlError, SqlResult, sqlstate};
 

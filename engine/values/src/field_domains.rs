@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use parking_lot::Mutex;
+use sextant_resources::sync::Mutex;
 
 use crate::{RowShape, oids};
 

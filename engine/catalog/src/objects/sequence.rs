@@ -8,12 +8,12 @@ use std::collections::{HashMap, HashSet};
 use std::ops::{Bound, ControlFlow};
 use std::sync::Arc;
 
-use parking_lot::Mutex;
 use sextant_pages::btree::{Direction, Edit, Resume, Tree};
 use sextant_pages::buffer::{BufferPool, StepInterruption, StorageError};
 use sextant_pages::mtr::MiniTxn;
 use sextant_pages::space::RootSlots;
 use sextant_redo::{Lsn, PageId};
+use sextant_resources::sync::Mutex;
 use sextant_tables::txn::TxnError;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
 use bytes::BytesMut;
-use parking_lot::Mutex;
+use sextant_resources::sync::Mutex;
 use sextant_tables::txn::Transaction;
 use sextant_values::{Datum, FormatContext, SqlResult, SqlType, decode_text, encode_text};
 

@@ -7,7 +7,7 @@ use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock, Weak};
 
-use parking_lot::RwLock;
+use sextant_resources::sync::RwLock;
 use sextant_values::{Datum, SqlType, compare};
 
 use super::{

@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use parking_lot::Mutex;
+use sextant_resources::sync::Mutex;
 
 use super::validity::without_recording;
 use super::{CatalogSnapshot, LinkKind, Lookup};

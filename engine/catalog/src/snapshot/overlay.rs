@@ -8,8 +8,8 @@ use std::collections::{HashSet, VecDeque};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use parking_lot::Mutex;
 use sextant_redo::Lsn;
+use sextant_resources::sync::Mutex;
 use sextant_tables::txn::{TransactionAttachment, TxId, TxnError};
 use sextant_volume_interface::BoxFuture;
 

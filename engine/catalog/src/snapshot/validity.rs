@@ -15,7 +15,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use imbl::OrdMap;
-use parking_lot::Mutex;
+use sextant_resources::sync::Mutex;
 use sextant_tables::txn::Transaction;
 
 use super::{CatalogSnapshot, name_hash};

@@ -8,9 +8,9 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use parking_lot::Mutex;
 use sextant_parser::ast::{Expr, ExprKind, Literal, ObjectName, Query, QueryBody, SourcePosition, Statement};
 use sextant_parser::{Clause, Node, Walk, walk_query};
+use sextant_resources::sync::Mutex;
 use sextant_values::{Datum, FormatContext, SqlType, TypeCategory, oids, to_text};
 
 use super::ExprExpansions;

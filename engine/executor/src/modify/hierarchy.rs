@@ -7,11 +7,11 @@ use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use parking_lot::Mutex;
 use sextant_catalog::{
     CatalogSnapshot, PartitionBound, Partitions, TableInfo, TriggerEventSet, TriggerFiringTime,
 };
 use sextant_query::bind::{Binder, ForeignKeyGraph, LateBound, PartitionConstraint, RowConstraints};
+use sextant_resources::sync::Mutex;
 use sextant_session::OpenDatabase;
 use sextant_tables::txn::{TableLock, Transaction};
 use sextant_values::{Datum, SqlResult};

@@ -3,9 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use parking_lot::Mutex;
 use roaring::RoaringTreemap;
 use sextant_catalog::TableInfo;
+use sextant_resources::sync::Mutex;
 use sextant_tables::table::{LockOutcome, RowId};
 use sextant_tables::txn::{LockWait, RowLock};
 use sextant_values::{SqlError, SqlResult, sqlstate};

@@ -4,9 +4,9 @@
 use std::collections::VecDeque;
 use std::sync::{Arc, OnceLock};
 
-use parking_lot::Mutex;
 use sextant_catalog::RowBatch;
 use sextant_planner::Plan;
+use sextant_resources::sync::Mutex;
 use sextant_tables::table::RowId;
 use sextant_values::{Datum, SqlError, SqlResult};
 

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use parking_lot::Mutex;
 use sextant_catalog::{CacheSlot, TriggerEventSet};
 use sextant_expr::SpilledRows;
 use sextant_expr::row_codec::encode_row;
+use sextant_resources::sync::Mutex;
 use sextant_tables::spill::{Run, SpillFile};
 use sextant_values::{Datum, SqlResult};
 

@@ -6,9 +6,9 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use parking_lot::Mutex;
 use sextant_catalog::RowBatch;
 use sextant_planner::{Apply, Instrumentation, NodeCounter, NodeStatistics, Plan, Work};
+use sextant_resources::sync::Mutex;
 use sextant_session::session::debug_switches::ExecutionPathSwitch;
 use sextant_values::SqlResult;
 

@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
-use parking_lot::Mutex;
 use sextant_expr::aggregates::PartialAggregate;
+use sextant_resources::sync::Mutex;
 use sextant_tables::spill::Budget;
 use sextant_values::{Datum, SqlResult};
 

@@ -9,9 +9,9 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::{Relaxed, SeqCst};
 use std::sync::atomic::{AtomicU8, AtomicU64};
 
-use parking_lot::RwLock;
 use sextant_catalog::{Catalog, TableInfo, stored};
 use sextant_redo::Lsn;
+use sextant_resources::sync::RwLock;
 use sextant_tables::table::RowId;
 use sextant_tables::txn::{Isolation, PreparedTransaction, Transaction};
 use sextant_values::{Datum, SqlError, SqlResult};

@@ -5,11 +5,11 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
 
-use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use sextant_pages::btree::{Direction, Resume, RunFilter, Tree, max_run_log_bytes, max_value};
 use sextant_pages::buffer::{BufferPool, StorageError};
 use sextant_redo::{Lsn, PageId};
+use sextant_resources::sync::Mutex;
 use sextant_tables::txn::TxId;
 
 const DESCRIPTION: u8 = 0;

@@ -3,10 +3,10 @@
 
 use std::sync::{Arc, LazyLock, Weak};
 
-use parking_lot::Mutex;
 use prometheus::core::{Collector, Desc};
 use prometheus::proto::MetricFamily;
 use prometheus::{IntCounter, IntGauge};
+use sextant_resources::sync::Mutex;
 
 use super::BufferPool;
 

@@ -22,12 +22,12 @@ use std::sync::{Arc, OnceLock};
 
 use condition::KeyCondition;
 pub use locks::{PartitionLocks, PartitionRecorder};
-use parking_lot::Mutex;
 use positions::Positions;
 pub use reachable::ReachableScans;
 use sextant_catalog::{PartitionEntry, Partitions, TableInfo};
 use sextant_expr::rel::Rel;
 use sextant_expr::{Expr, KeyCx, SortKey, WaitingKeys, immutable};
+use sextant_resources::sync::Mutex;
 use sextant_session::session::planner_switches::Method;
 use sextant_values::{Datum, SqlResult};
 pub(crate) use template::{is_template, sample_scans};

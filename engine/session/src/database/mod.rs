@@ -10,7 +10,6 @@ mod system_settings;
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 
-use parking_lot::RwLock;
 use sextant_catalog::query_layer::QueryLayer;
 use sextant_catalog::replication::Replication;
 use sextant_catalog::{BrokenDefinition, Catalog, CatalogSnapshot, DatabaseInfo, Relation, Subscription};
@@ -18,6 +17,7 @@ use sextant_logical::{Capture, ChangeCapture, ChangeLog, SubscriptionKey};
 use sextant_pages::buffer::BufferPool;
 use sextant_pages::space;
 use sextant_redo::{FeatureLevel, Lsn};
+use sextant_resources::sync::RwLock;
 use sextant_tables::spill::Spill;
 use sextant_tables::table::{CleanupTarget, TableLookup};
 use sextant_tables::txn::{TransactionSystem, TxnError};

@@ -6,9 +6,9 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use parking_lot::Mutex;
 use sextant_logical::SubscriptionHold;
 use sextant_redo::Lsn;
+use sextant_resources::sync::Mutex;
 use sextant_tables::txn::{PreparedState, PreparedTransaction, Transaction, TxnError};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 

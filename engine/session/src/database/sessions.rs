@@ -13,8 +13,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use parking_lot::Mutex;
 use sextant_catalog::{DatabaseInfo, is_template};
+use sextant_resources::sync::Mutex;
 use sextant_tables::txn::Isolation;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 use sextant_volume_interface::BoxFuture;

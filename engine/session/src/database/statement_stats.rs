@@ -5,8 +5,8 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 use std::time::Duration;
 
-use parking_lot::Mutex;
 use sextant_parser::{TokenClass, tokens};
+use sextant_resources::sync::Mutex;
 use sextant_tables::stripes::Striped;
 
 /// The maximum number of entries, which is PostgreSQL's default. Beyond it, the least frequently called entries are evicted.

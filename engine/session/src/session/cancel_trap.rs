@@ -7,7 +7,7 @@ use std::future::{Future, poll_fn};
 use std::pin::pin;
 use std::task::Poll;
 
-use parking_lot::Mutex;
+use sextant_resources::sync::Mutex;
 use sextant_values::{SqlError, SqlResult};
 
 /// The place where a session and its routines exchange a cancellation.

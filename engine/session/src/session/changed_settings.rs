@@ -6,8 +6,8 @@
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use parking_lot::Mutex;
 use sextant_catalog::{CatalogSnapshot, RoutineInfo};
+use sextant_resources::sync::Mutex;
 use sextant_values::{FormatSettings, SqlResult};
 
 use crate::SessionContext;

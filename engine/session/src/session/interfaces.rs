@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use parking_lot::Mutex;
 use sextant_redo::Lsn;
+use sextant_resources::sync::Mutex;
 use sextant_tables::txn::{LockOwner, Transaction};
 use sextant_values::SqlResult;
 use sextant_volume_interface::BoxFuture;

@@ -25,7 +25,6 @@ use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, LazyLock, OnceLock};
 
-use parking_lot::Mutex;
 use sextant_catalog::limits::CALL_DEPTH_MAX;
 use sextant_catalog::{
     BOOTSTRAP_SUPERUSER_OID, CacheSlot, CatalogEvent, CatalogSnapshot, NameResolver, TEMP_SCHEMA_PREFIX,
@@ -33,6 +32,7 @@ use sextant_catalog::{
 };
 use sextant_parser::ast::OnCommit;
 use sextant_redo::Lsn;
+use sextant_resources::sync::Mutex;
 use sextant_tables::txn::{Isolation, SessionLocks, Transaction, TransactionSystem};
 use sextant_values::large::Compression;
 use sextant_values::{

@@ -4,7 +4,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicUsize};
 use std::time::Duration;
 
-use parking_lot::Mutex;
+use sextant_resources::sync::Mutex;
 
 use crate::{Notice, SessionContext};
 

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use parking_lot::Mutex;
+use sextant_resources::sync::Mutex;
 
 /// The time that a transaction has left. The session enforces it, and a procedure restarts it when it ends a transaction.
 #[derive(Debug)]

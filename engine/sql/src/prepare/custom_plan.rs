@@ -7,9 +7,9 @@
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, OnceLock};
 
-use parking_lot::Mutex;
 use sextant_planner::PlanShape;
 use sextant_resources::interruptible;
+use sextant_resources::sync::Mutex;
 use sextant_session::parse::may_have_relative_time;
 use sextant_session::session::debug_switches::PlanCacheMode;
 use sextant_session::{OpenDatabase, SessionContext};

@@ -9,12 +9,12 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicI64, AtomicU64};
 use std::sync::{Arc, Weak};
 
-use parking_lot::Mutex;
 use sextant_catalog::{CatalogSnapshot, LookupRecorder, PlanValidity, RoutineInfo};
 use sextant_expr::{CallOutcome, Callee, CompiledRoutine, EvalCx};
 use sextant_plpgsql::code::{Address, Code};
 use sextant_plpgsql::{CallTypes, Exit, Machine};
 use sextant_query::bind::{Binder, body_text, may_mention_system_columns};
+use sextant_resources::sync::Mutex;
 use sextant_session::parse::may_have_relative_time;
 use sextant_session::routine_body::{BodyKind, ParsedBody, parsed_body_for};
 use sextant_session::session::routine_context::RoutineIdentity;

@@ -6,7 +6,6 @@
 use std::any::Any;
 use std::sync::Arc;
 
-use parking_lot::Mutex;
 use sextant_catalog::query_layer::{
     BoundRowExpr, BoundUses, ExpressionScope, QueryLayer, RowExpr, SystemView,
 };
@@ -16,6 +15,7 @@ use sextant_expr::{CallOutcome, Callee, CompiledRoutine, EvalCx, Expr, any_evalu
 use sextant_parser::ast::Query;
 use sextant_query::BuiltinQueryLayer;
 use sextant_query::bind::Binder;
+use sextant_resources::sync::Mutex;
 use sextant_session::{OpenDatabase, ParsedStatement, SessionContext};
 use sextant_tables::txn::Isolation;
 use sextant_tables::yielding::run_without_waiting;

@@ -4,9 +4,9 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::Relaxed;
 
-use parking_lot::Mutex;
 use sextant_plpgsql::code::{Address, Code};
 use sextant_plpgsql::is_logged;
+use sextant_resources::sync::Mutex;
 use sextant_session::Notice;
 use sextant_values::SqlResult;
 

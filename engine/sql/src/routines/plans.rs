@@ -4,7 +4,6 @@
 use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
 
-use parking_lot::Mutex;
 use sextant_catalog::{CatalogSnapshot, LookupRecorder, PlanValidity};
 use sextant_executor::PlainInsert;
 use sextant_expr::{Expr, any_evaluated};
@@ -14,6 +13,7 @@ use sextant_plpgsql::{Action, Guard, Step};
 use sextant_query::bind::{
     Binder, TypedExpr, guards, is_record_error, params_to_columns, passes_transition_rows, variables_in_frame,
 };
+use sextant_resources::sync::Mutex;
 use sextant_session::{ParsedStatement, SessionInfo, TransitionTable, VariableUse, Variables, parse};
 use sextant_tables::txn::TableLock;
 use sextant_values::functions::Volatility;

@@ -20,8 +20,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::BytesMut;
-use parking_lot::Mutex;
 use sextant_redo::Lsn;
+use sextant_resources::sync::Mutex;
 use sextant_sql::NotifyChannels;
 use sextant_tables::txn::Transaction;
 use sextant_values::{SqlError, SqlResult, sqlstate};

@@ -6,8 +6,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use parking_lot::Mutex;
 use sextant_redo::Lsn;
+use sextant_resources::sync::Mutex;
 use sextant_tables::txn::{Transaction, TransactionAttachment, TxId, TxnError};
 use sextant_volume::{BoxFuture, LogStore};
 use tokio::runtime::Handle;

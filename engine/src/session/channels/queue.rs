@@ -9,7 +9,7 @@ use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, OnceLock, Weak};
 
-use parking_lot::Mutex;
+use sextant_resources::sync::Mutex;
 use sextant_tables::spill::Spill;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 use tokio::runtime::Handle;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::Relaxed;
 
-use parking_lot::Mutex;
+use sextant_resources::sync::Mutex;
 use sextant_tables::spill::{Budget, Run, Spill, SpillFile};
 use sextant_values::{SqlError, SqlResult};
 

@@ -4,7 +4,7 @@
 
 use std::sync::{Arc, Weak};
 
-use parking_lot::Mutex;
+use sextant_resources::sync::Mutex;
 use sextant_sql::catalog::SystemSettings;
 use sextant_sql::{Database, StoredSetting};
 use sextant_values::now_micros;

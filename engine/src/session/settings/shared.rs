@@ -4,7 +4,7 @@ use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, LazyLock};
 
-use parking_lot::{Mutex, MutexGuard};
+use sextant_resources::sync::{Mutex, MutexGuard};
 use sextant_sql::{Identity, SessionSettings, SettingInfo, SettingSource};
 use sextant_values::{SqlError, SqlResult};
 

@@ -5,7 +5,7 @@
 use std::collections::HashSet;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use parking_lot::Mutex;
+use sextant_resources::sync::Mutex;
 use sextant_values::SqlResult;
 
 use super::file::take_record;

@@ -12,7 +12,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Weak};
 
 use foldhash::HashMap;
-use parking_lot::{Mutex, RwLock};
+use sextant_resources::sync::{Mutex, RwLock};
 use sextant_values::now_micros;
 
 use crate::stripes::Counters;

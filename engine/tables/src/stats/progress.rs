@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use parking_lot::Mutex;
+use sextant_resources::sync::Mutex;
 
 /// A command that reports its progress.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -9,8 +9,8 @@
 use std::collections::BTreeMap;
 use std::iter::successors;
 
-use parking_lot::Mutex;
 use roaring::RoaringTreemap;
+use sextant_resources::sync::Mutex;
 use tokio::sync::Notify;
 
 use super::uncommitted::UndecidedRow;

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use parking_lot::Mutex;
+use sextant_resources::sync::Mutex;
 
 use super::exclusion_waits::ExclusionWaits;
 use super::mirror::ChangedRows;

@@ -12,10 +12,10 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use foldhash::HashMap;
-use parking_lot::RwLock;
 use sextant_pages::btree::Tree;
 use sextant_pages::buffer::{Step, StorageError};
 use sextant_redo::{Lsn, PageId};
+use sextant_resources::sync::RwLock;
 
 use super::index::entry_key;
 use super::visibility_map::{CHUNK_WORDS, IndexId, RowSet};

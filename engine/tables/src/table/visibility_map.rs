@@ -13,10 +13,10 @@ use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use foldhash::HashMap;
-use parking_lot::{Mutex, RwLock};
 use sextant_pages::buffer::StorageError;
 use sextant_pages::space::{self, RootSlots};
 use sextant_redo::{Lsn, PageId};
+use sextant_resources::sync::{Mutex, RwLock};
 
 use super::stored_visibility::StoredMaps;
 use super::{Index, RowBatch, RowId, Table};

@@ -5,9 +5,9 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use foldhash::HashMap;
-use parking_lot::Mutex;
 use roaring::RoaringTreemap;
 use sextant_redo::{Lsn, PageId};
+use sextant_resources::sync::Mutex;
 use tokio::sync::Notify;
 
 use super::{DatabaseNumber, LockOwner, Outcome, TxId};

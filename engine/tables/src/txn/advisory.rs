@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use parking_lot::Mutex;
+use sextant_resources::sync::Mutex;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::lock::{AcquiredLock, LockTimeouts, Mode, WaitLimits};

@@ -2,8 +2,8 @@
 
 use std::sync::{Arc, Weak};
 
-use parking_lot::Mutex;
 use sextant_redo::Lsn;
+use sextant_resources::sync::Mutex;
 
 use super::snapshot::Pin;
 use super::{Isolation, Transaction};

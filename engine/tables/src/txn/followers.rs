@@ -9,8 +9,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use parking_lot::Mutex;
 use sextant_redo::Lsn;
+use sextant_resources::sync::Mutex;
 
 /// How long after its last report a replica still holds back the minimum read point. After that, the replica may have to retry its
 /// page reads at a later LSN.

@@ -1,6 +1,6 @@
 //! Caches the final outcomes of older transactions after they are read from the commit table.
 
-use parking_lot::Mutex;
+use sextant_resources::sync::Mutex;
 
 use super::{Outcome, TxId};
 

@@ -5,8 +5,8 @@
 //! know, and such a statement runs in this process. Moves are therefore kept in memory until every snapshot sees that commit.
 
 use foldhash::{HashMap, HashSet};
-use parking_lot::Mutex;
 use sextant_pages::buffer::StorageError;
+use sextant_resources::sync::Mutex;
 
 use super::{Outcome, TransactionSystem, TxId};
 

@@ -8,10 +8,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use foldhash::quality::RandomState;
-use parking_lot::Mutex;
 use sextant_pages::btree::Tree;
 use sextant_pages::buffer::BufferPool;
 use sextant_redo::{Lsn, PageId};
+use sextant_resources::sync::Mutex;
 use tokio::sync::MutexGuard;
 
 use super::ages::SnapshotAges;

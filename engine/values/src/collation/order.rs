@@ -5,8 +5,8 @@ use std::collections::HashMap;
 use std::sync::OnceLock;
 
 use icu_collator::CollatorBorrowed;
-use parking_lot::Mutex;
 use sextant_resources::Lazy;
+use sextant_resources::sync::Mutex;
 
 use super::locale;
 use crate::case::CaseLanguage;

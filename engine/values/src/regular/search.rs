@@ -4,7 +4,7 @@ use std::ops::Range;
 use std::slice;
 
 use memchr::memmem::Finder;
-use parking_lot::Mutex;
+use sextant_resources::sync::Mutex;
 
 use super::capture::{Divider, Groups};
 use super::dfa::{Dfa, Subject};

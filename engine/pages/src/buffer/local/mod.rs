@@ -11,8 +11,8 @@
 
 mod extents;
 
-use parking_lot::Mutex;
 use sextant_redo::{Lsn, PAGE_SIZE, Page, PageId, page};
+use sextant_resources::sync::Mutex;
 use sextant_resources::unattributed;
 use sextant_volume_interface::BoxFuture;
 

@@ -8,8 +8,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
 use std::time::Duration;
 
-use parking_lot::Mutex;
 use roaring::RoaringTreemap;
+use sextant_resources::sync::Mutex;
 
 use crate::table::{Shared, Table};
 

@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use foldhash::HashSet;
 use foldhash::quality::FixedState;
-use parking_lot::RwLock;
+use sextant_resources::sync::RwLock;
 use tokio::sync::Notify;
 
 use crate::table::{Index, RowId};

@@ -28,8 +28,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use parking_lot::Mutex;
 use sextant_redo::PageId;
+use sextant_resources::sync::Mutex;
 
 pub(super) use self::claims::Claims;
 pub use self::entries::report_key_failure;

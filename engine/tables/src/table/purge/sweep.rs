@@ -3,11 +3,11 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use parking_lot::Mutex;
 use sextant_pages::btree::Tree;
 use sextant_pages::buffer::BufferPool;
 use sextant_pages::mtr::MiniTxn;
 use sextant_redo::{Lsn, PAGE_SIZE};
+use sextant_resources::sync::Mutex;
 use tokio::sync::{OwnedRwLockReadGuard, OwnedRwLockWriteGuard, RwLock};
 
 use super::{CleanupTarget, TableLookup};

@@ -23,13 +23,13 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use foldhash::HashSet;
-use parking_lot::{Mutex, RwLock};
 use roaring::RoaringTreemap;
 use sextant_pages::btree::{Edit, Tree};
 use sextant_pages::buffer::{BufferPool, Step, StepInterruption, StorageError, using_reserve};
 use sextant_pages::mtr::{MiniTxn, PageHandle};
 use sextant_pages::space::{PAGE_TYPE, RootSlots, page_type};
 use sextant_redo::{Lsn, PAGE_SIZE, PageId};
+use sextant_resources::sync::{Mutex, RwLock};
 
 use self::settled::Settled;
 use self::truncate::Truncation;

@@ -18,11 +18,11 @@ mod visitors;
 
 use std::collections::HashSet;
 
-use parking_lot::Mutex;
 use sextant_pages::btree::Tree;
 use sextant_pages::buffer::{BufferPool, StepInterruption, StorageError};
 use sextant_pages::mtr::MiniTxn;
 use sextant_redo::PageId;
+use sextant_resources::sync::Mutex;
 
 use self::list::{Entry, List, Reason};
 pub(crate) use self::visitors::{Visit, Visitors};

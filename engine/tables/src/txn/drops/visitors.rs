@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use parking_lot::Mutex;
+use sextant_resources::sync::Mutex;
 use tokio::sync::{OwnedRwLockReadGuard, RwLock};
 
 /// A guard that lasts for one short visit.

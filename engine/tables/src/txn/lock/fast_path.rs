@@ -12,7 +12,7 @@ use std::collections::btree_map::Entry;
 use std::hash::BuildHasher;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use parking_lot::Mutex;
+use sextant_resources::sync::Mutex;
 use tokio::sync::watch;
 
 use super::mode::{MODES, mode_numbers};

@@ -5,7 +5,7 @@
 use std::hash::BuildHasher;
 
 use foldhash::fast::RandomState;
-use parking_lot::Mutex;
+use sextant_resources::sync::Mutex;
 
 use super::fast_path::FastPath;
 use super::queue::Queue;

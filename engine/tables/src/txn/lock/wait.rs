@@ -8,8 +8,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use foldhash::HashMap;
-use parking_lot::MutexGuard;
 use sextant_pages::waits::WaitTimer;
+use sextant_resources::sync::MutexGuard;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
 

@@ -17,8 +17,8 @@ mod recovery;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use parking_lot::Mutex;
 use sextant_redo::Lsn;
+use sextant_resources::sync::Mutex;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 use sextant_volume_interface::OpenTransaction;
 

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use parking_lot::Mutex;
 use sextant_redo::Lsn;
+use sextant_resources::sync::Mutex;
 use tokio::sync::Notify;
 
 use super::core::{KeyPredicate, KeyRange, Limits, SafetyCheckId, SerializationFailure, Ssi, Sxact};

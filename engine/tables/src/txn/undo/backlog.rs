@@ -7,8 +7,8 @@ use std::sync::atomic::AtomicU64;
 use std::time::{Duration, Instant};
 
 use foldhash::HashMap;
-use parking_lot::Mutex;
 use sextant_redo::{Lsn, PageId};
+use sextant_resources::sync::Mutex;
 
 use super::reclaim::Retained;
 use super::space::UndoPage;

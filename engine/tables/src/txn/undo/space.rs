@@ -9,12 +9,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use foldhash::{HashMap, HashSet};
-use parking_lot::Mutex;
 use sextant_pages::btree::{Direction, Edit, Resume, Tree};
 use sextant_pages::buffer::{BufferPool, StorageError};
 use sextant_pages::mtr::MiniTxn;
 use sextant_pages::space::{LOCAL_SHARED, RootSlots, is_local};
 use sextant_redo::PageId;
+use sextant_resources::sync::Mutex;
 
 use super::page;
 use crate::txn::DatabaseNumber;

@@ -8,8 +8,8 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::task::{Context, Waker};
 
-use parking_lot::Mutex;
 use sextant_pages::buffer::Step;
+use sextant_resources::sync::Mutex;
 
 use super::super::points::{PointId, split_key};
 use super::super::storage::Entry;
