@@ -11,6 +11,15 @@ pub struct RowBatch {
     data: Vec<Datum>,
 }
 
+impl Drop for RowBatch {
+    #[inline]
+    fn drop(&mut self) {
+        if !self.data.is_empty() {
+            Datum::truncate_list(&mut self.data, 0);
+        }
+    }
+}
+
 /// The progress of an interrupted [`RowBatch::retain_resumable`].
 #[derive(Debug, Default)]
 pub struct RetainProgress {
@@ -41,7 +50,7 @@ impl RowBatch {
             self.data.truncate(self.width);
             self.data.shrink_to_fit();
         }
-        (self.count > 0).then_some(self.data)
+        (self.count > 0).then(|| std::mem::take(&mut self.data))
     }
 
     /// Returns the values of a row, and leaves NULLs in their place.
@@ -135,7 +144,7 @@ impl RowBatch {
     pub fn pop(&mut self) {
         if self.count > 0 {
             self.count -= 1;
-            self.data.truncate(self.count * self.width);
+            Datum::truncate_list(&mut self.data, self.count * self.width);
         }
     }
 
@@ -195,9 +204,9 @@ impl RowBatch {
     /// Reverses [`RowBatch::into_columns`] for rows of `width` columns. The other columns are NULL.
     #[inline]
     #[must_use]
-    pub fn into_width(self, width: usize, columns: &[usize]) -> RowBatch {
+    pub fn into_width(mut self, width: usize, columns: &[usize]) -> RowBatch {
         let mut data: Vec<Datum> = std::iter::repeat_with(|| Datum::Null).take(self.count * width).collect();
-        let mut values = self.data.into_iter();
+        let mut values = std::mem::take(&mut self.data).into_iter();
         for row in data.chunks_exact_mut(width.max(1)) {
             columns.iter().zip(&mut values).for_each(|(n, value)| row[*n] = value);
         }
@@ -208,29 +217,36 @@ impl RowBatch {
     pub fn truncate(&mut self, rows: usize) {
         if rows < self.count {
             self.count = rows;
-            self.data.truncate(rows * self.width);
+            Datum::truncate_list(&mut self.data, rows * self.width);
         }
     }
 
     #[inline]
     pub fn skip(&mut self, rows: usize) {
-        let rows = rows.min(self.count);
+        if rows >= self.count {
+            return self.truncate(0);
+        }
         self.data.drain(..rows * self.width);
         self.count -= rows;
     }
 
     /// Appends each row to `out`, preceded by the values of `prefix`.
     #[inline]
-    pub fn append_to(self, out: &mut RowBatch, prefix: &[Datum]) {
-        let mut data = self.data.into_iter();
+    pub fn append_to(mut self, out: &mut RowBatch, prefix: &[Datum]) {
+        if prefix.is_empty() {
+            out.count += self.count;
+            return out.data.append(&mut self.data);
+        }
+        let mut data = std::mem::take(&mut self.data).into_iter();
         for _ in 0..self.count {
-            out.push(prefix.iter().cloned().chain(data.by_ref().take(self.width)));
+            out.data.extend_from_slice(prefix);
+            out.push(data.by_ref().take(self.width));
         }
     }
 
-    pub fn into_rows(self) -> impl Iterator<Item = Vec<Datum>> {
+    pub fn into_rows(mut self) -> impl Iterator<Item = Vec<Datum>> {
         let width = self.width;
-        let mut data = self.data.into_iter();
+        let mut data = std::mem::take(&mut self.data).into_iter();
         (0..self.count).map(move |_| data.by_ref().take(width).collect())
     }
 }

@@ -290,7 +290,7 @@ impl<'b> Rest<'b> {
     }
 
     fn text(&mut self) -> SqlResult<&'b str> {
-        std::str::from_utf8(self.string()?).map_err(|_| damaged())
+        sextant_values::as_utf8(self.string()?).ok_or_else(damaged)
     }
 }
 

@@ -143,6 +143,15 @@ impl Datum {
         }
     }
 
+    /// Like [`Vec::truncate`], without a call of the destructor for each plain value.
+    #[inline(never)]
+    pub fn truncate_list(values: &mut Vec<Datum>, len: usize) {
+        let Some(removed) = values.get_mut(len..) else { return };
+        removed.iter_mut().filter(|value| !value.is_plain()).for_each(|value| *value = Datum::Null);
+        // SAFETY: the list does not grow. The values that it forgets own nothing.
+        unsafe { values.set_len(len) };
+    }
+
     #[inline(never)]
     fn clone_by_variant(&self) -> Datum {
         use Datum as D;

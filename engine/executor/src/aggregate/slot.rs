@@ -94,8 +94,11 @@ pub(crate) fn accepts(call: &AggregateCall, args: &[Datum]) -> bool {
 }
 
 /// Runs `step` for the arguments of an aggregate, so that it can be interrupted if they are large.
-#[inline]
+#[inline(always)]
 pub(crate) fn with_args<T>(args: &[Datum], step: impl FnOnce() -> SqlResult<T>) -> SqlResult<T> {
+    if args.iter().all(Datum::is_plain) {
+        return step();
+    }
     match sextant_resources::is_large(args.iter().map(Datum::estimated_bytes)) {
         Some(_) => sextant_resources::interruptible(step)?,
         None => step(),
