@@ -44,7 +44,7 @@ pub use deviation::Moments;
 pub use extremes::{is_greatest, moving_extreme};
 use sextant_resources::Lazy;
 use sextant_values::functions::resolve::{OverloadError, ResolvedBuiltin, resolve};
-use sextant_values::functions::{CallContext, Function};
+use sextant_values::functions::{CallContext, Function, ScalarBody};
 use sextant_values::{Datum, Numeric, SqlError, SqlResult, SqlType};
 pub use two_stage::in_two_stages;
 pub use user_defined::{USER_DEFINED_AGGREGATE, UserAggregateState};
@@ -197,6 +197,28 @@ pub fn find(name: &str, given: &[SqlType]) -> Result<ResolvedBuiltin<'static, Ag
     resolve(overloads(name), given)
 }
 
+/// A built-in binary operator that has been resolved for the types of its operands.
+struct Operator {
+    body: ScalarBody,
+    types: Vec<SqlType>,
+    result: SqlType,
+}
+
+impl Operator {
+    fn find(symbol: &str, types: [SqlType; 2]) -> SqlResult<Operator> {
+        let ResolvedBuiltin { function, types, result } = find_pure_operator(symbol, &types)
+            .map_err(|_| SqlError::internal("could not resolve an aggregate's operator"))?;
+        match function.run {
+            FunctionImpl::Values(body) => Ok(Operator { body, types, result }),
+            _ => Err(SqlError::internal("an aggregate's operator depends on session state")),
+        }
+    }
+
+    fn apply(&self, args: [Datum; 2], cx: &AggregateContext<'_>) -> SqlResult<Datum> {
+        (self.body)(&CallContext { types: &self.types, result: self.result, ..cx.call }, &args)
+    }
+}
+
 /// Applies the built-in binary operator `symbol` to `args`.
 fn operate(
     symbol: &str,
@@ -204,13 +226,5 @@ fn operate(
     types: [SqlType; 2],
     cx: &AggregateContext<'_>,
 ) -> SqlResult<Datum> {
-    match find_pure_operator(symbol, &types) {
-        Ok(ResolvedBuiltin { function, types, result }) => match function.run {
-            FunctionImpl::Values(body) => body(&CallContext { types: &types, result, ..cx.call }, &args),
-            FunctionImpl::Session(_) | FunctionImpl::Waiting(_) => {
-                Err(SqlError::internal("an aggregate's operator depends on session state"))
-            }
-        },
-        Err(_) => Err(SqlError::internal("could not resolve an aggregate's operator")),
-    }
+    Operator::find(symbol, types)?.apply(args, cx)
 }

@@ -3,7 +3,7 @@
 
 use sextant_values::{Datum, SqlResult, SqlType, function};
 
-use super::{Aggregate, AggregateContext, TransitionState, any_order, operate};
+use super::{Aggregate, AggregateContext, Operator, TransitionState, any_order, operate};
 
 pub(super) const ALL: &[Aggregate] = &[
     function!("sum", [INTERVAL] -> INTERVAL, any_order(|| OperatorFold::start("+", false))),
@@ -14,16 +14,18 @@ pub(super) const ALL: &[Aggregate] = &[
     function!("sum", [MONEY] -> MONEY, any_order(|| OperatorFold::start("+", false))),
 ];
 
-struct OperatorFold {
-    operator: &'static str,
+pub(super) struct OperatorFold {
+    symbol: &'static str,
+    /// The operator, once a second row has needed it.
+    operator: Option<Operator>,
     average: bool,
     value: Datum,
     count: i64,
 }
 
 impl OperatorFold {
-    fn start(operator: &'static str, average: bool) -> Box<dyn TransitionState> {
-        Box::new(OperatorFold { operator, average, value: Datum::Null, count: 0 })
+    pub(super) fn start(symbol: &'static str, average: bool) -> Box<dyn TransitionState> {
+        Box::new(OperatorFold { symbol, operator: None, average, value: Datum::Null, count: 0 })
     }
 }
 
@@ -32,7 +34,13 @@ impl TransitionState for OperatorFold {
         let (Some(value), Some(ty)) = (args.first(), cx.types.first()) else { return Ok(0) };
         self.value = match std::mem::take(&mut self.value) {
             Datum::Null => value.clone(),
-            so_far => operate(self.operator, [so_far, value.clone()], [ty.without_modifier(); 2], cx)?,
+            so_far => {
+                let operator = match &mut self.operator {
+                    Some(operator) => operator,
+                    None => self.operator.insert(Operator::find(self.symbol, [ty.without_modifier(); 2])?),
+                };
+                operator.apply([so_far, value.clone()], cx)?
+            }
         };
         self.count += 1;
         Ok(0)
