@@ -17,6 +17,10 @@ use sextant_values::{Array, Datum, SqlResult, SqlType};
 use super::ExecCx;
 use super::node::{BATCH, BATCH_BYTES, Node};
 use crate::routines::PartialSet;
+use crate::spill::heap_size;
+
+/// The number of rows for which a function's batch has room at first.
+const FIRST_CAPACITY: usize = 8;
 
 /// The function `unnest(anyarray)`, which also scans the small transition tables of triggers.
 static UNNEST: Lazy<Option<&'static SetReturningFunction>> = Lazy::new(|| {
@@ -34,6 +38,8 @@ enum Source {
     UserDefined(Option<Vec<Datum>>, PartialSet),
     /// The remaining values of `generate_series` over `integer` with a step of one, which need no allocation.
     Integers(RangeInclusive<i32>),
+    /// The same over `bigint`.
+    BigIntegers(RangeInclusive<i64>),
     /// An array that is read in place, and the position of its next element.
     Elements(Arc<Array>, usize),
 }
@@ -56,6 +62,13 @@ impl Running {
                 && call.function.is_integer_series()
             {
                 sources.push(Some(Source::Integers(*first..=*last)));
+                continue;
+            }
+            if let (RowsSource::Call(call), [Datum::Int8(first), Datum::Int8(last)]) =
+                (&item.source, &args[..])
+                && call.function.is_bigint_series()
+            {
+                sources.push(Some(Source::BigIntegers(*first..=*last)));
                 continue;
             }
             if let (RowsSource::Call(call), [Datum::Array(array)]) = (&item.source, &args[..])
@@ -93,6 +106,10 @@ impl Running {
         Ok(Running(sources))
     }
 
+    fn has_routine(&self) -> bool {
+        self.0.iter().any(|source| matches!(source, Some(Source::UserDefined(..))))
+    }
+
     /// Fetches the next row of each user-defined function. Returns false if a function would have to run
     /// before the consumer has seen the rows in `out`.
     async fn fetch(&mut self, out: &RowBatch, cx: &mut ExecCx<'_>) -> SqlResult<bool> {
@@ -121,6 +138,14 @@ impl Running {
                     if let Some(n) = range.next() {
                         has_row = true;
                         out.push(Datum::Int4(n));
+                        continue;
+                    }
+                    None
+                }
+                Some(Source::BigIntegers(range)) => {
+                    if let Some(n) = range.next() {
+                        has_row = true;
+                        out.push(Datum::Int8(n));
                         continue;
                     }
                     None
@@ -176,7 +201,7 @@ impl BatchLimits {
 
     fn is_there(&mut self, out: &RowBatch) -> bool {
         if let Some(last) = out.len().checked_sub(1) {
-            self.bytes += out.row(last).iter().map(Datum::heap_bytes).sum::<usize>();
+            self.bytes += heap_size(out.row(last));
         }
         out.len() < BATCH && self.bytes < BATCH_BYTES && !self.pace.should_yield()
     }
@@ -271,6 +296,14 @@ impl FunctionScanNode {
                     }
                     return Ok((!out.is_empty()).then_some(out));
                 }
+                Some(Source::BigIntegers(range)) => {
+                    out.reserve(range.size_hint().0.min(BATCH));
+                    range.by_ref().take(BATCH).for_each(|n| out.push([Datum::Int8(n)]));
+                    if out.len() < BATCH {
+                        running.0[0] = None;
+                    }
+                    return Ok((!out.is_empty()).then_some(out));
+                }
                 Some(Source::UserDefined(None, PartialSet { rows, rest: None })) => {
                     let batch = rows.next_batch().await?;
                     if batch.is_none() || rows.is_exhausted() {
@@ -284,8 +317,10 @@ impl FunctionScanNode {
                 _ => {}
             }
         }
+        let has_routine = running.has_routine();
+        out.reserve(FIRST_CAPACITY);
         loop {
-            if !running.fetch(&out, cx).await? {
+            if has_routine && !running.fetch(&out, cx).await? {
                 return Ok(Some(out));
             }
             let has_row = out.push_with(|data| {
@@ -410,7 +445,7 @@ impl ProjectSetNode {
                     self.running.insert(Running::begin(&self.sets, row, self.is_on_demand, None, cx).await?)
                 }
             };
-            if !running.fetch(out, cx).await? {
+            if running.has_routine() && !running.fetch(out, cx).await? {
                 break;
             }
             let has_row = out.push_with(|data| {

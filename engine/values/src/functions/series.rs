@@ -83,9 +83,15 @@ impl SetReturningFunction {
     pub fn is_integer_series(&self) -> bool {
         std::ptr::eq(self, ROWS.as_ptr())
     }
+
+    /// Like [`SetReturningFunction::is_integer_series`], for `generate_series(bigint, bigint)`.
+    #[must_use]
+    pub fn is_bigint_series(&self) -> bool {
+        std::ptr::eq(self, &ROWS[2])
+    }
 }
 
-/// [`SetReturningFunction::is_integer_series`] refers to the first entry.
+/// [`SetReturningFunction::is_integer_series`] and its sibling refer to entries by their positions.
 pub(super) static ROWS: &[SetReturningFunction] = &[
     one_column(function!("generate_series", [INT4, INT4] -> INT4, |_, a| series(a, Datum::Int4(1)))),
     one_column(function!("generate_series", [INT4, INT4, INT4] -> INT4, |_, a| series(a, Datum::Int4(1)))),
