@@ -9,9 +9,7 @@ use std::borrow::Cow;
 use bytes::{BufMut, Bytes, BytesMut};
 use sextant_sql::Column;
 use sextant_sql::CopyEncoding;
-use sextant_values::{
-    Datum, FormatContext, SqlResult, SqlType, TypeCatalog, encode_binary_declared, encode_text, oids,
-};
+use sextant_values::{Datum, FormatContext, SqlResult, SqlType, TypeCatalog, encode_field};
 
 use super::binary_text::convert;
 use super::copy::encoding::{Decoder, encode, utf8};
@@ -81,36 +79,27 @@ pub(super) fn put_value(
     is_binary: bool,
     (formatting, encoding): (&FormatContext<'_>, CopyEncoding),
 ) -> SqlResult<()> {
-    // Most values are texts, whose length is known in advance.
-    if let (Datum::Text(text), false, CopyEncoding::Utf8) = (datum, is_binary, encoding)
-        && column.ty.oid != oids::XML
-    {
-        out.put_u32(text.len() as u32);
-        out.put_slice(text.as_bytes());
+    let (start, ty) = (out.len() + 4, column.ty);
+    encode_field(datum, (ty, column.type_oid), is_binary, formatting, out);
+    if matches!(encoding, CopyEncoding::Utf8) || out[start..].is_ascii() {
         return Ok(());
     }
-    out.put_i32(-1);
-    if datum.is_null() {
-        return Ok(());
-    }
-    let (start, ty) = (out.len(), column.ty);
-    match is_binary {
-        true => encode_binary_declared(datum, (ty, column.type_oid), formatting.catalog, out),
-        false => encode_text(datum, ty, formatting, out),
-    }
-    if encoding != CopyEncoding::Utf8 && !out[start..].is_ascii() {
-        let from_utf8 = |text: &[u8], out: &mut Vec<u8>| encode(utf8(text)?, encoding, out);
-        let converted = convert(
-            &out[start..],
-            if is_binary { ty } else { SqlType::TEXT },
-            formatting.catalog,
-            &from_utf8,
-        )?;
-        out.truncate(start);
-        out.put_slice(&converted);
-    }
-    let len = (out.len() - start) as u32;
-    out[start - 4..start].copy_from_slice(&len.to_be_bytes());
+    convert_field(out, start, if is_binary { ty } else { SqlType::TEXT }, (formatting.catalog, encoding))
+}
+
+/// Converts the value that starts at `start` and ends the buffer to the client's encoding, and corrects its length.
+#[inline(never)]
+fn convert_field(
+    out: &mut BytesMut,
+    start: usize,
+    ty: SqlType,
+    (catalog, encoding): (&dyn TypeCatalog, CopyEncoding),
+) -> SqlResult<()> {
+    let from_utf8 = |text: &[u8], out: &mut Vec<u8>| encode(utf8(text)?, encoding, out);
+    let converted = convert(&out[start..], ty, catalog, &from_utf8)?;
+    out.truncate(start - 4);
+    out.put_u32(converted.len() as u32);
+    out.put_slice(&converted);
     Ok(())
 }
 

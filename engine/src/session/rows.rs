@@ -1,7 +1,7 @@
 //! Writes RowDescription and DataRow messages directly into the write buffer.
 
 use bytes::{BufMut, BytesMut};
-use sextant_resources::{checkpoint, interruptible};
+use sextant_resources::interruptible;
 use sextant_sql::{Column, CopyEncoding};
 use sextant_values::{Datum, FormatContext, SqlError, SqlResult, oids};
 
@@ -103,7 +103,6 @@ pub(super) fn put_values(
 ) -> SqlResult<()> {
     out.put_u16(row.len() as u16);
     for (n, (datum, column)) in row.iter().zip(columns).enumerate() {
-        checkpoint();
         put_value(out, (datum, column), formats.binary(n), how)?;
     }
     Ok(())

@@ -44,6 +44,7 @@ mod descriptor;
 mod enumeration;
 mod error;
 pub mod extensions;
+mod field;
 mod field_domains;
 mod formatting;
 pub mod functions;
@@ -97,6 +98,7 @@ pub use datum::Datum;
 pub use descriptor::{DataType, DescribedValue, ExtensionType, TypeDescriptor};
 pub use enumeration::{EnumLabel, EnumType};
 pub use error::{SqlError, SqlResult};
+pub use field::encode_field;
 pub use formatting::{
     DateOrder, DateStyle, FormatContext, FormatSettings, GrantedPrivilege, IntervalStyle, NoCatalog,
     PartitionMember, TypeCatalog, UserTypes,

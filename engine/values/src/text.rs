@@ -37,7 +37,7 @@ pub fn encode_text(datum: &Datum, ty: SqlType, f: &FormatContext<'_>, out: &mut 
             out.put_slice(text.as_bytes());
             if text.capacity() <= SCRATCH_BYTES_MAX {
                 text.clear();
-                SCRATCH.set(text);
+                SCRATCH.replace(text);
             }
         }
     }

@@ -111,6 +111,13 @@ pub(crate) fn write_timestamp(us: i64, zone: Option<&TimeZone>, styles: &FormatS
         };
         write_time(time, out);
         let _ = write!(out, " {:04}", if year > 0 { year } else { 1 - year });
+    } else if styles.date_style == DateStyle::Iso
+        && let Some(text) = iso_timestamp(date, time / 1_000_000)
+    {
+        // This leaves room for a fraction and a zone.
+        out.reserve(32);
+        out.push_str(crate::as_utf8(&text).unwrap_or_default());
+        write_fraction(time % 1_000_000, out);
     } else {
         write_day(date, styles, false, out);
         out.push(' ');
@@ -124,6 +131,19 @@ pub(crate) fn write_timestamp(us: i64, zone: Option<&TimeZone>, styles: &FormatS
         }
     }
     write_era(date, out);
+}
+
+/// Returns a day and a second of it as `2026-11-22 21:34:00`, if the year is from 1 to 9999.
+fn iso_timestamp(date: i64, second: i64) -> Option<[u8; 19]> {
+    let (year @ 1..=9999, month, day) = civil_from_days(date + EPOCH_DAYS) else { return None };
+    let date = [(0, year / 100), (2, year % 100), (5, i64::from(month)), (8, i64::from(day))];
+    let time = [(11, second / 3600), (14, second / 60 % 60), (17, second % 60)];
+    let mut text = *b"0000-00-00 00:00:00";
+    let mut put =
+        |(at, n): (usize, i64)| (text[at], text[at + 1]) = (b'0' + n as u8 / 10, b'0' + n as u8 % 10);
+    date.into_iter().for_each(&mut put);
+    time.into_iter().for_each(&mut put);
+    Some(text)
 }
 
 /// Writes a time of day as `21:34:00.5`.
