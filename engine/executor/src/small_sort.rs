@@ -3,6 +3,7 @@
 
 use std::cmp::Ordering;
 
+use sextant_catalog::RowBatch;
 use sextant_values::Datum;
 
 use super::spill::row_size;
@@ -12,83 +13,157 @@ const ROWS: usize = 4096;
 /// An input with more bytes than this uses the general sorter instead.
 const BYTES: usize = 1 << 20;
 
-/// An encoded sort key and its row.
-pub(super) type Entry = (Vec<u8>, Vec<Datum>);
+/// An encoded sort key and its row, in the heap of a top-N sort.
+type Entry = (Vec<u8>, Vec<Datum>);
 
 /// A sorter for small inputs that orders ties as PostgreSQL does.
 pub(super) struct SmallSorter {
+    /// The rows in the order of their arrival, until there is a heap.
+    rows: RowBatch,
+    /// Their encoded keys.
+    keys: Vec<u8>,
+    places: Vec<Place>,
+    /// A max-heap of `keep` entries, once the input has many more rows than that.
     entries: Vec<Entry>,
     /// The number of leading rows that the caller needs.
     keep: usize,
-    /// Whether `entries` is a max-heap of at most `keep` entries.
-    is_heap: bool,
     bytes: usize,
     bytes_most: usize,
+}
+
+/// The place of a row and of its key.
+struct Place {
+    /// The first bytes of the key, padded with zeros. They decide most comparisons.
+    prefix: u128,
+    start: usize,
+    len: u32,
+    row: u32,
+}
+
+impl Place {
+    #[inline]
+    fn key<'k>(&self, keys: &'k [u8]) -> &'k [u8] {
+        &keys[self.start..][..self.len as usize]
+    }
+
+    #[inline]
+    fn compare(&self, other: &Place, keys: &[u8]) -> Ordering {
+        self.prefix.cmp(&other.prefix).then_with(|| {
+            match self.len.min(other.len) as usize > size_of::<u128>() {
+                true => self.key(keys).cmp(other.key(keys)),
+                false => self.len.cmp(&other.len),
+            }
+        })
+    }
+}
+
+/// The output of a [`SmallSorter`].
+pub(super) struct SortedRows {
+    rows: RowBatch,
+    /// The positions of the remaining rows, in order.
+    order: std::vec::IntoIter<u32>,
+}
+
+impl SortedRows {
+    pub(super) fn is_empty(&self) -> bool {
+        self.order.as_slice().is_empty()
+    }
+
+    /// Appends at most `most` of the next rows to `out`.
+    pub(super) fn move_to(&mut self, out: &mut RowBatch, most: usize) {
+        out.reserve(self.order.len().min(most));
+        self.order.by_ref().take(most).for_each(|n| self.rows.move_row(n as usize, out));
+    }
 }
 
 impl SmallSorter {
     /// Creates a sorter that returns the first `keep` rows and uses at most `memory` bytes.
     pub(super) fn new(keep: usize, memory: usize) -> SmallSorter {
-        SmallSorter { entries: Vec::new(), keep, is_heap: false, bytes: 0, bytes_most: memory.min(BYTES) }
+        SmallSorter {
+            rows: RowBatch::new(0),
+            keys: Vec::new(),
+            places: Vec::new(),
+            entries: Vec::new(),
+            keep,
+            bytes: 0,
+            bytes_most: memory.min(BYTES),
+        }
     }
 
-    /// Adds a row. Returns false if the input has become too large, in which case the caller must move [`SmallSorter::into_unsorted`] to the general
-    /// sorter.
-    pub(super) fn push(&mut self, key: Vec<u8>, row: Vec<Datum>) -> bool {
-        if self.is_heap {
-            if key < self.entries[0].0 {
-                self.bytes += row_size(&row);
-                self.bytes -= row_size(&self.entries[0].1);
-                self.replace_top((key, row));
-            }
-            return self.bytes <= self.bytes_most;
+    /// Takes row `n` of a batch. Returns false if the input has become too large, in which case the caller must move
+    /// [`SmallSorter::unsorted`] to the general sorter.
+    #[inline]
+    pub(super) fn push(&mut self, key: &[u8], batch: &mut RowBatch, n: usize) -> bool {
+        let Some((greatest, row)) = self.entries.first() else { return self.append(key, batch, n) };
+        if key < greatest.as_slice() {
+            self.bytes = self.bytes + row_size(batch.row(n)) - row_size(row);
+            self.replace_top((key.to_vec(), batch.take_row(n)));
         }
-        self.bytes += row_size(&row);
-        self.entries.push((key, row));
-        if self.keep > 0 && self.entries.len() / 2 >= self.keep && self.entries.len() > self.keep * 2 {
+        self.bytes <= self.bytes_most
+    }
+
+    fn append(&mut self, key: &[u8], batch: &mut RowBatch, n: usize) -> bool {
+        if self.places.is_empty() {
+            let expected = (batch.len() - n).min(self.keep.saturating_mul(2).saturating_add(1));
+            self.rows = RowBatch::new(batch.width());
+            self.rows.reserve(expected);
+            self.places.reserve(expected);
+        }
+        let (mut prefix, len) = ([0; size_of::<u128>()], key.len().min(size_of::<u128>()));
+        prefix[..len].copy_from_slice(&key[..len]);
+        self.places.push(Place {
+            prefix: u128::from_be_bytes(prefix),
+            start: self.keys.len(),
+            len: key.len() as u32,
+            row: self.rows.len() as u32,
+        });
+        self.keys.extend_from_slice(key);
+        self.bytes += row_size(batch.row(n));
+        batch.move_row(n, &mut self.rows);
+        if self.keep > 0 && self.places.len() > self.keep.saturating_mul(2) {
             self.become_heap();
         }
-        self.entries.len() <= ROWS && self.bytes <= self.bytes_most
-    }
-
-    /// Whether a row with this key cannot be among the first rows.
-    pub(super) fn discards(&self, key: &[u8]) -> bool {
-        self.is_heap && key >= self.entries[0].0.as_slice()
+        self.places.len() <= ROWS && self.bytes <= self.bytes_most
     }
 
     /// Returns the greatest retained row, once the sorter has switched to a top-N heap.
     pub(super) fn last_kept(&self) -> Option<&[Datum]> {
-        self.entries.first().filter(|_| self.is_heap).map(|(_, row)| row.as_slice())
+        self.entries.first().map(|(_, row)| row.as_slice())
     }
 
-    /// Returns all entries, unsorted.
-    pub(super) fn into_unsorted(self) -> Vec<Entry> {
-        self.entries
+    /// Returns the number of rows that the sorter holds.
+    pub(super) fn count(&self) -> usize {
+        self.places.len() + self.entries.len()
     }
 
-    /// Returns the entries in key order.
-    pub(super) fn sorted(mut self) -> Vec<Entry> {
-        if !self.is_heap {
-            sort(&mut self.entries, &|a, b| a.0.cmp(&b.0));
-            self.entries.truncate(self.keep);
-            return self.entries;
+    /// Returns the key and the values of one of those rows.
+    pub(super) fn unsorted(&self, n: usize) -> (&[u8], &[Datum]) {
+        match self.entries.get(n) {
+            Some((key, row)) => (key.as_slice(), row.as_slice()),
+            None => (self.places[n].key(&self.keys), self.rows.row(n)),
         }
-        let mut sorted = Vec::with_capacity(self.entries.len());
+    }
+
+    /// Returns the rows in key order.
+    pub(super) fn sorted(mut self) -> SortedRows {
+        let Some(width) = self.last_kept().map(<[Datum]>::len) else {
+            sort(&mut self.places, &|a: &Place, b: &Place| a.compare(b, &self.keys));
+            let order: Vec<u32> = self.places.iter().take(self.keep).map(|place| place.row).collect();
+            return SortedRows { rows: self.rows, order: order.into_iter() };
+        };
+        let mut rows = RowBatch::new(width);
+        rows.reserve(self.entries.len());
         while let Some(last) = self.entries.pop() {
-            if self.entries.is_empty() {
-                sorted.push(last);
-            } else {
-                sorted.push(self.replace_top(last));
-            }
+            rows.push(if self.entries.is_empty() { last.1 } else { self.replace_top(last).1 });
         }
-        sorted.reverse();
-        sorted
+        let order: Vec<u32> = (0..rows.len() as u32).rev().collect();
+        SortedRows { rows, order: order.into_iter() }
     }
 
     fn become_heap(&mut self) {
-        self.is_heap = true;
-        let entries = std::mem::take(&mut self.entries);
-        for entry in entries {
+        let (keys, rows) = (std::mem::take(&mut self.keys), std::mem::take(&mut self.rows));
+        for (place, row) in std::mem::take(&mut self.places).iter().zip(rows.into_rows()) {
+            let entry = (place.key(&keys).to_vec(), row);
             if self.entries.len() < self.keep {
                 self.insert(entry);
             } else if entry.0 < self.entries[0].0 {
@@ -250,8 +325,14 @@ mod tests {
         vec![Datum::Int4(n)]
     }
 
-    fn shown(entries: Vec<Entry>) -> Vec<i64> {
-        entries.into_iter().filter_map(|(_, row)| row[0].as_i64()).collect()
+    fn push(few: &mut SmallSorter, key: u8, n: u8) {
+        assert!(few.push(&[key], &mut RowBatch::from_row(row(n.into())), 0));
+    }
+
+    fn shown(mut sorted: SortedRows) -> Vec<i64> {
+        let mut out = RowBatch::new(1);
+        sorted.move_to(&mut out, ROWS);
+        out.rows().filter_map(|row| row[0].as_i64()).collect()
     }
 
     #[test]
@@ -269,7 +350,7 @@ mod tests {
     fn the_first_of_many_are_kept() {
         let mut few = SmallSorter::new(3, usize::MAX);
         for n in (0..50_u16).map(|n| (n * 7 % 50) as u8) {
-            assert!(few.push(vec![n], row(i32::from(n))));
+            push(&mut few, n, n);
         }
         assert_eq!(few.last_kept(), Some(&row(2)[..]));
         assert_eq!(shown(few.sorted()), [0, 1, 2]);
@@ -280,7 +361,7 @@ mod tests {
     fn equal_rows_are_where_postgresql_has_them() {
         let sorted = |keep| {
             let mut few = SmallSorter::new(keep, usize::MAX);
-            (0..10_u8).for_each(|n| assert!(few.push(vec![n % 4], row(i32::from(n)))));
+            (0..10_u8).for_each(|n| push(&mut few, n % 4, n));
             shown(few.sorted())
         };
         assert_eq!(sorted(usize::MAX), [8, 4, 0, 9, 1, 5, 6, 2, 7, 3]);

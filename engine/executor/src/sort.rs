@@ -17,7 +17,7 @@ use super::node::{BATCH, BATCH_BYTES, Node};
 use super::spill::{Row, budget};
 use crate::eval::{evaluate, yield_between_rows};
 use crate::rescan::Rescan;
-use crate::small_sort::{Entry, SmallSorter};
+use crate::small_sort::{SmallSorter, SortedRows};
 use crate::vectorized::{preselect_top_rows, run_ahead, tree};
 
 /// The executor node for a sort.
@@ -29,7 +29,7 @@ pub struct SortNode {
 }
 
 enum InOrder {
-    Few(std::vec::IntoIter<Entry>),
+    Few(SortedRows),
     Many(SortedReader<Row>),
 }
 
@@ -53,7 +53,7 @@ impl SortNode {
     }
 
     pub(super) fn is_exhausted(&self) -> bool {
-        matches!(&self.sorted, Some(InOrder::Few(rows)) if rows.as_slice().is_empty())
+        matches!(&self.sorted, Some(InOrder::Few(rows)) if rows.is_empty())
     }
 
     /// Returns the next batch of sorted rows. `keep` is the total number of rows that the consumer needs.
@@ -71,10 +71,7 @@ impl SortNode {
         };
         let mut out = RowBatch::new(self.width);
         match sorted {
-            InOrder::Few(rows) => {
-                out.reserve(rows.len().min(BATCH));
-                rows.take(BATCH).for_each(|(_, row)| out.push(row));
-            }
+            InOrder::Few(rows) => rows.move_to(&mut out, BATCH),
             InOrder::Many(sorted) => {
                 let mut bytes = 0;
                 out.reserve(BATCH);
@@ -119,9 +116,7 @@ impl SortNode {
                     put_sort_key(&self.keys, batch.row(n), &eval, cx, &mut key).await?;
                 }
                 let is_full = match &mut taking {
-                    ActiveSorter::Few(few) => {
-                        !few.discards(&key) && !few.push(key.clone(), batch.take_row(n))
-                    }
+                    ActiveSorter::Few(few) => !few.push(&key, &mut batch, n),
                     ActiveSorter::Many(sorter) => sorter.push_with(&key, |out| encode_row(batch.row(n), out)),
                 };
                 if is_full {
@@ -136,7 +131,7 @@ impl SortNode {
             }
         }
         match taking {
-            ActiveSorter::Few(few) => Ok(InOrder::Few(few.sorted().into_iter())),
+            ActiveSorter::Few(few) => Ok(InOrder::Few(few.sorted())),
             ActiveSorter::Many(sorter) => Box::pin(sorter.finish()).await.map(InOrder::Many),
         }
     }
@@ -151,8 +146,9 @@ impl SortNode {
         match full {
             ActiveSorter::Few(few) => {
                 let mut sorter = Sorter::new(budget(cx), keep);
-                for (key, row) in few.into_unsorted() {
-                    if sorter.push(key, Row(row)) {
+                for n in 0..few.count() {
+                    let (key, row) = few.unsorted(n);
+                    if sorter.push_with(key, |out| encode_row(row, out)) {
                         sorter.prune_or_spill().await?;
                     }
                 }
