@@ -232,6 +232,8 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "to_regrole", [TEXT] -> REGROLE, |cx, a| to_oid(cx, SqlType::REGROLE, &a[0])),
     function!(stable "to_regproc", [TEXT] -> REGPROC, |cx, a| to_oid(cx, SqlType::REGPROC, &a[0])),
     function!(stable "to_regprocedure", [TEXT] -> REGPROCEDURE, |cx, a| to_oid(cx, SqlType::REGPROCEDURE, &a[0])),
+    function!(stable "to_regoper", [TEXT] -> REGOPER, |cx, a| to_oid(cx, SqlType::REGOPER, &a[0])),
+    function!(stable "to_regoperator", [TEXT] -> REGOPERATOR, |cx, a| to_oid(cx, SqlType::REGOPERATOR, &a[0])),
     function!(stable "to_regnamespace", [TEXT] -> REGNAMESPACE, |cx, a| to_oid(cx, SqlType::REGNAMESPACE, &a[0])),
     Function {
         result: SqlType::from_oid_unchecked(1003),

@@ -16,7 +16,7 @@ use sextant_functions::{DeparseScope, SystemTrigger, procedures};
 use sextant_parser::ast::{self, ExprKind, Query};
 use sextant_parser::{Node, walk_expression};
 use sextant_redo::Lsn;
-use sextant_system_views::{privilege_views, typed_views, usage_views, views};
+use sextant_system_views::{dependency_views, privilege_views, typed_views, usage_views, views};
 use sextant_tables::txn::TransactionSystem;
 use sextant_values::{SqlError, SqlResult, SqlType};
 
@@ -195,7 +195,10 @@ impl QueryLayer for BuiltinQueryLayer {
     }
 
     fn system_views(&self) -> Vec<&'static SystemView> {
-        [views::ALL, typed_views::ALL, privilege_views::ALL, usage_views::ALL].into_iter().flatten().collect()
+        [views::ALL, typed_views::ALL, privilege_views::ALL, usage_views::ALL, dependency_views::ALL]
+            .into_iter()
+            .flatten()
+            .collect()
     }
 
     fn relation_name(&self, oid: u32) -> Option<&'static str> {

@@ -69,6 +69,13 @@ pub(super) const ALL: &[(u32, &str, &str)] = &[
          truncates int8, stats_reset timestamptz",
     ),
     (
+        12_240,
+        "pg_stat_recovery_prefetch",
+        "stats_reset timestamptz, prefetch int8, hit int8, skip_init int8, skip_new int8, skip_fpw int8, skip_rep int8, \
+         wal_distance int4, block_distance int4, io_depth int4",
+    ),
+    (12_134, "pg_shmem_allocations", "name text, off int8, size int8, allocated_size int8"),
+    (
         12_262,
         "pg_stat_replication_slots",
         "slot_name text, spill_txns int8, spill_count int8, spill_bytes int8, stream_txns int8, stream_count int8, \

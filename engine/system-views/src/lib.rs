@@ -30,7 +30,7 @@
 //! | `statistics` | the planner's statistics |
 //! | `activity_counters`, `progress` | cumulative statistics, and the progress of long commands |
 //! | `views` | the system views defined in SQL |
-//! | `typed_views`, `privilege_views`, `usage_views` | more `information_schema` views: data types, privileges, usage |
+//! | `typed_views`, `privilege_views`, `usage_views`, `dependency_views` | more `information_schema` views: data types, privileges, usage |
 //! | `empty` | empty relations for features that Sextant lacks |
 
 mod activity_counters;
@@ -39,6 +39,7 @@ pub mod casts;
 mod cluster;
 mod connections;
 mod dependencies;
+pub mod dependency_views;
 mod empty;
 mod events;
 mod extensions;

@@ -1,10 +1,14 @@
 //! The catalogs and views of the statistics that ANALYZE gathers for the planner.
 
 use sextant_catalog::stored_expr::list_to_stored;
-use sextant_catalog::{ExtendedStatistics, ObjectAddress, PG_STATISTIC_EXT, PrivilegeSet, Relation};
+use sextant_catalog::{
+    ColumnStatistics, ExtendedStatistics, ObjectAddress, PG_STATISTIC_EXT, PrivilegeSet, Relation, TableInfo,
+    operators,
+};
 use sextant_values::{Array, Datum, FormatContext, SqlResult, SqlType, decode_text, to_text};
 
-use super::{Definition, SystemRelation, SystemScanContext};
+use super::types::collation_of;
+use super::{Definition, SystemRelation, SystemScanContext, put};
 
 pub(super) const ALL: &[Definition] = &[
     (
@@ -19,6 +23,17 @@ pub(super) const ALL: &[Definition] = &[
         "pg_statistic_ext_data",
         "stxoid oid, stxdinherit bool, stxdndistinct text, stxddependencies text, stxdmcv text, stxdexpr _text",
         super::joint_statistics::data_rows,
+    ),
+    (
+        2619,
+        "pg_statistic",
+        "starelid oid, staattnum int2, stainherit bool, stanullfrac float4, stawidth int4, stadistinct float4, \
+         stakind1 int2, stakind2 int2, stakind3 int2, stakind4 int2, stakind5 int2, \
+         staop1 oid, staop2 oid, staop3 oid, staop4 oid, staop5 oid, \
+         stacoll1 oid, stacoll2 oid, stacoll3 oid, stacoll4 oid, stacoll5 oid, \
+         stanumbers1 _float4, stanumbers2 _float4, stanumbers3 _float4, stanumbers4 _float4, stanumbers5 _float4, \
+         stavalues1 _text, stavalues2 _text, stavalues3 _text, stavalues4 _text, stavalues5 _text",
+        slots,
     ),
     (
         12_053,
@@ -67,8 +82,11 @@ pub(super) fn null_padded_row(relation: &SystemRelation, values: Vec<Datum>) -> 
     values.into_iter().chain(std::iter::repeat(Datum::Null)).take(relation.columns.len()).collect()
 }
 
-/// Computes `pg_stats`: the ANALYZE statistics of the columns that the role may read.
-fn columns(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+/// Builds a row from the ANALYZE statistics of each column that the role may read.
+fn readable(
+    seen: &SystemScanContext<'_>,
+    row: impl Fn(&TableInfo, &ColumnStatistics) -> Vec<Datum>,
+) -> Vec<Vec<Datum>> {
     let tables = seen.relations().filter_map(|of| match of {
         Relation::Table(table) => Some((table, table.table_statistics()?)),
         _ => None,
@@ -81,43 +99,82 @@ fn columns(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
     };
     let mut rows = Vec::new();
     for (table, known) in tables.filter(|(table, _)| seen.view.row_security_applies(table, role).is_none()) {
-        for of in known
-            .columns
-            .iter()
-            .filter(|of| may_read(table.oid, of.column) && table.column_statistics(of.column).is_some())
-        {
-            // Values of any type are shown as text.
-            let list = |values: Vec<&Datum>| {
-                let text = |value: &Datum| Datum::text(to_text(value, of.ty, &FormatContext::default()));
-                let texts: Vec<Datum> = values.into_iter().map(text).collect();
-                if texts.is_empty() {
-                    Datum::Null
-                } else {
-                    Datum::array(Array::from_items(SqlType::TEXT, texts))
-                }
-            };
-            let shares: Vec<Datum> =
-                of.common.iter().map(|(_, share)| Datum::Float4(*share as f32)).collect();
-            let shares = if shares.is_empty() {
-                Datum::Null
-            } else {
-                Datum::array(Array::from_items(SqlType::FLOAT4, shares))
-            };
-            let values = [
-                Datum::text(table.schema.as_str()),
-                Datum::text(table.name.as_str()),
-                Datum::text(table.columns[of.column].name.as_str()),
-                Datum::Bool(false),
-                Datum::Float4(of.nulls as f32),
-                Datum::Int4(of.width.round() as i32),
-                Datum::Float4(of.distinct as f32),
-                list(of.common.iter().map(|(value, _)| value).collect()),
-                shares,
-                list(of.histogram.iter().collect()),
-                Datum::Float4(of.correlation as f32),
-            ];
-            rows.push(self::null_padded_row(relation, values.into()));
+        for of in &known.columns {
+            if may_read(table.oid, of.column) && table.column_statistics(of.column).is_some() {
+                rows.push(row(table, of));
+            }
         }
     }
-    Ok(rows)
+    rows
+}
+
+fn array_or_null(element: SqlType, items: Vec<Datum>) -> Datum {
+    if items.is_empty() { Datum::Null } else { Datum::array(Array::from_items(element, items)) }
+}
+
+/// Returns a column's most common values, their frequencies and its histogram. Values of any type are shown as text.
+fn distribution(of: &ColumnStatistics) -> [Datum; 3] {
+    let text = |value: &Datum| Datum::text(to_text(value, of.ty, &FormatContext::default()));
+    [
+        array_or_null(SqlType::TEXT, of.common.iter().map(|(value, _)| text(value)).collect()),
+        array_or_null(
+            SqlType::FLOAT4,
+            of.common.iter().map(|(_, share)| Datum::Float4(*share as f32)).collect(),
+        ),
+        array_or_null(SqlType::TEXT, of.histogram.iter().map(text).collect()),
+    ]
+}
+
+/// Computes `pg_stats`.
+fn columns(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    Ok(readable(seen, |table, of| {
+        let [common, shares, histogram] = distribution(of);
+        let values = [
+            Datum::text(table.schema.as_str()),
+            Datum::text(table.name.as_str()),
+            Datum::text(table.columns[of.column].name.as_str()),
+            Datum::Bool(false),
+            Datum::Float4(of.nulls as f32),
+            Datum::Int4(of.width.round() as i32),
+            Datum::Float4(of.distinct as f32),
+            common,
+            shares,
+            histogram,
+            Datum::Float4(of.correlation as f32),
+        ];
+        null_padded_row(relation, values.into())
+    }))
+}
+
+/// Computes `pg_statistic`. The most common values, the histogram and the correlation fill its slots in this order.
+fn slots(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    Ok(readable(seen, |table, of| {
+        let mut row = relation.row(&[
+            ("starelid", Datum::Oid(table.oid)),
+            ("staattnum", Datum::Int2(of.column as i16 + 1)),
+            ("stanullfrac", Datum::Float4(of.nulls as f32)),
+            ("stawidth", Datum::Int4(of.width.round() as i32)),
+            ("stadistinct", Datum::Float4(of.distinct as f32)),
+        ]);
+        let [common, shares, histogram] = distribution(of);
+        let correlation = array_or_null(SqlType::FLOAT4, vec![Datum::Float4(of.correlation as f32)]);
+        let kinds =
+            [(1, "=", shares, common), (2, "<", Datum::Null, histogram), (3, "<", correlation, Datum::Null)];
+        let filled =
+            kinds.into_iter().filter(|(.., numbers, values)| !numbers.is_null() || !values.is_null());
+        for ((kind, symbol, numbers, values), slot) in filled.zip(1..=3) {
+            let operand = if of.ty.oid == SqlType::VARCHAR.oid { SqlType::TEXT } else { of.ty };
+            let operator = operators::find_exact(symbol, &[operand; 2]).map_or(0, |operator| operator.oid);
+            for (column, value) in [
+                ("stakind", Datum::Int2(kind)),
+                ("staop", Datum::Oid(operator)),
+                ("stacoll", collation_of(of.ty)),
+                ("stanumbers", numbers),
+                ("stavalues", values),
+            ] {
+                put(relation, &mut row, &format!("{column}{slot}"), value);
+            }
+        }
+        row
+    }))
 }

@@ -26,7 +26,8 @@ const READ_ALL_DATA: u32 = 6181;
 const WRITE_ALL_DATA: u32 = 6182;
 
 /// The system relations with sensitive data, which only superusers and pg_read_all_data may read.
-const SECRET: [u32; 10] = [
+const SECRET: [u32; 11] = [
+    2619, // pg_statistic
     1260,
     1418,
     2613,

@@ -179,6 +179,7 @@ fn definitions(relation: &str) -> (f64, Vec<KeyDefinition>) {
         ),
         "pg_policy" => (0.25, vec![source("polrelid", 2), oid("oid", Rows(2), find::policy_owner)]),
         "pg_authid" => (0.0, vec![source("oid", 1)]),
+        "pg_statistic" => (2.0, vec![source("starelid", 8)]),
         "pg_statistic_ext" => (0.1, vec![source("stxrelid", 1)]),
         "pg_stats" => (
             2.0,
