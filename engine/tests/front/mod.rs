@@ -5,6 +5,7 @@ mod authentication;
 mod catalog_format;
 mod channels;
 mod commits;
+mod completeness;
 mod conflicts;
 mod copy;
 mod cursors;

@@ -53,6 +53,43 @@ async fn a_statement_prepared_before_a_change_of_the_catalog_still_runs() {
     assert_eq!(code(&error), "42P01");
 }
 
+/// JDBC's `{? = call f(?)}` sends a parameter of type `void` for each result.
+#[tokio::test(flavor = "multi_thread")]
+async fn void_parameters_are_left_out_of_function_calls() {
+    use tokio_postgres::types::Type;
+    let front = Front::start().await;
+    let client = front.connect().await;
+    let halves =
+        "create function halves(n int, out low int, out high int) language sql as 'select n / 2, n - n / 2'";
+    client.batch_execute(halves).await.unwrap();
+    for (query, names) in [
+        ("select * from halves($1, $2, $3) as result", &["low", "high"][..]),
+        ("select * from generate_series($1, $2, 5, $3) as result", &["result"]),
+        ("select abs($3, $1, $2)", &["abs"]),
+    ] {
+        let statement = client.prepare_typed(query, &[Type::INT4, Type::VOID, Type::VOID]).await.unwrap();
+        let columns: Vec<_> = statement.columns().iter().map(|column| column.name()).collect();
+        assert_eq!((&columns[..], statement.params().len()), (names, 3), "{query}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_refused_write_to_a_catalog_names_the_alternative() {
+    let front = Front::start().await;
+    let client = front.connect().await;
+    for (statement, alternative) in [
+        ("update pg_attribute set atttypmod = 24", "ALTER TABLE"),
+        ("update pg_constraint set condeferrable = true", "ALTER TABLE"),
+        ("delete from pg_catalog.pg_enum", "ALTER TYPE"),
+        ("insert into pg_description values (1, 1, 0, 'x')", "COMMENT"),
+        ("update pg_settings set setting = 'hex'", "SET"),
+    ] {
+        let error = client.batch_execute(statement).await.unwrap_err();
+        let hint = error.as_db_error().and_then(|fields| fields.hint()).unwrap_or_default();
+        assert!(code(&error) == "42501" && hint.contains(alternative), "{statement}: {error:?}");
+    }
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn errors_carry_their_fields() {
     let front = Front::start().await;

@@ -1,0 +1,116 @@
+//! Compares Sextant with the list of PostgreSQL 15's built-in objects in `postgres15.txt`, which `record.sql` prints.
+//!
+//! Each entry must give PostgreSQL's result, or stand in `omissions.txt` below a comment with the reason. A line there
+//! stands for all entries that start with it, and none of them may work. The result of a column, function, operator, cast or
+//! type is its type. The answer files test the values.
+
+use std::collections::BTreeMap;
+
+use tokio_postgres::Client;
+
+use crate::front::harness::Front;
+
+fn read(name: &str) -> String {
+    let path = format!("{}/tests/front/completeness/{name}", env!("CARGO_MANIFEST_DIR"));
+    std::fs::read_to_string(path).expect("the list is readable")
+}
+
+/// Returns Sextant's result for an entry, or its error.
+async fn result(client: &Client, kind: &str, entry: &str) -> Result<String, tokio_postgres::Error> {
+    let described = match kind {
+        "rows" => {
+            let rows = client.query(&format!("select 1 from {entry} limit 1"), &[]).await?;
+            return Ok(if rows.is_empty() { "none" } else { "some" }.to_owned());
+        }
+        "setting" => {
+            let row = client.query_one("select vartype from pg_settings where name = $1", &[&entry]).await?;
+            return row.try_get(0);
+        }
+        "column" => {
+            let (relation, column) = entry.rsplit_once('.').expect("a column has a relation");
+            format!("select {column} from {relation}")
+        }
+        _ => format!("select {entry}"),
+    };
+    Ok(client.prepare(&described).await?.columns()[0].type_().name().to_owned())
+}
+
+/// Checks the entries and omissions of these kinds.
+async fn compare(kinds: &[&str]) {
+    let front = Front::start().await;
+    let client = front.connect().await;
+    client
+        .batch_execute("create type mood as enum ('calm'); create type pair as (a int, b int)")
+        .await
+        .unwrap();
+    let (recorded, omissions) = (read("postgres15.txt"), read("omissions.txt"));
+    let is_wanted = |line: &&str| line.split([' ', '\t']).next().is_some_and(|kind| kinds.contains(&kind));
+    let mut uses: BTreeMap<&str, usize> = omissions.lines().filter(is_wanted).map(|line| (line, 0)).collect();
+    let (mut faults, mut working) = (Vec::new(), 0);
+    for line in recorded.lines().filter(is_wanted) {
+        let [kind, entry, expected] = line.split('\t').collect::<Vec<_>>()[..] else { panic!("{line}") };
+        let found = result(&client, kind, entry).await.unwrap_or_else(|error| {
+            error.as_db_error().map_or_else(|| error.to_string(), |error| error.message().to_owned())
+        });
+        // The semicolon lets an omission match the end of an entry.
+        let name = format!("{kind} {entry};");
+        let omission = uses.iter_mut().find(|(start, _)| name.starts_with(**start));
+        match (found == expected, omission) {
+            (true, None) => working += 1,
+            (true, Some((start, _))) => faults.push(format!("{name} works, but is omitted by: {start}")),
+            (false, Some((_, count))) => *count += 1,
+            (false, None) => faults.push(format!("{name} should give {expected}, but gives: {found}")),
+        }
+    }
+    faults.extend(
+        uses.iter().filter(|(_, count)| **count == 0).map(|(start, _)| format!("{start} omits nothing")),
+    );
+    assert!(faults.is_empty(), "omissions.txt does not describe this build:\n{}", faults.join("\n"));
+    assert!(working > 100, "only {working} entries were compared");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn system_relations_work_or_are_omitted() {
+    compare(&["column", "rows"]).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn functions_work_or_are_omitted() {
+    compare(&["function"]).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn types_and_operators_work_or_are_omitted() {
+    compare(&["type", "cast", "operator"]).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn settings_exist_or_are_omitted() {
+    compare(&["setting"]).await;
+}
+
+#[test]
+fn every_omission_has_a_reason() {
+    for paragraph in read("omissions.txt").split("\n\n") {
+        assert!(paragraph.starts_with("# "), "no reason is given for:\n{paragraph}");
+    }
+}
+
+/// Tables and definitions can hold the OID of a function, so the OIDs of a release must keep their meaning.
+#[tokio::test(flavor = "multi_thread")]
+async fn released_functions_keep_their_oids() {
+    let front = Front::start().await;
+    let client = front.connect().await;
+    let released = include_str!("../../../functions/src/builtin_functions.txt");
+    let (oids, signatures): (Vec<u32>, Vec<&str>) = released
+        .lines()
+        .map(|line| {
+            line.split_once(' ').map(|(oid, signature)| (oid.parse::<u32>().unwrap(), signature)).unwrap()
+        })
+        .unzip();
+    let moved = "select signature from unnest($1::oid[], $2::text[]) as released (oid, signature) \
+                 where oid::regprocedure::text <> signature";
+    let moved = client.query(moved, &[&oids, &signatures]).await.unwrap();
+    let moved: Vec<String> = moved.iter().map(|row| row.get(0)).collect();
+    assert!(oids.len() > 1000 && moved.is_empty(), "{moved:?}");
+}
