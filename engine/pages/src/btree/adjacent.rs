@@ -1,8 +1,10 @@
 //! Reads or replaces several entries of one leaf under one latch.
 
-use super::change::replace;
+use std::ops::Range;
+
+use super::change::{grow_all, replace};
 use super::descend::{PositionHint, Target};
-use super::node::{CELL_HEADER_SIZE, Node};
+use super::node::Node;
 use super::{Tree, max_value};
 use crate::buffer::{BufferPool, Step};
 use crate::mtr::MiniTxn;
@@ -28,7 +30,7 @@ impl Tree {
         }
     }
 
-    /// Replaces the values of the first `entries`, while they are in one leaf and fit without compaction.
+    /// Replaces the values of the first `entries`, while they are in one leaf and fit there.
     /// Each is a key and the length of its new value, or `None` for the same length. Returns their number.
     ///
     /// `f` gets an entry's position in `entries` and its value. It writes the new value into the buffer, or
@@ -43,23 +45,23 @@ impl Tree {
         let Some((first, _)) = entries.peek().copied() else { return Ok(0) };
         let leaf = self.find_to_change(mtr, Target::At(&first), 0, true)?;
         let (mut old, mut new, mut done, mut next) = (Vec::<u8>::new(), Vec::<u8>::new(), 0, 0);
+        // Longer values are written at the end, together. Each has its entry and its place in `longer`.
+        let (mut grown, mut longer, mut growth) = (Vec::<(usize, Range<usize>)>::new(), Vec::<u8>::new(), 0);
         let mut is_layout_unchanged = true;
         for (key, len) in entries {
             // The staged changes move no key, so the search need not see them.
             let node = Node(mtr.bytes(leaf));
             let found = if node.has_key(next, &key) { Ok(next) } else { node.search(&key) };
-            let Ok(n) = found else { break };
+            let Some(n) = found.ok().filter(|n| *n >= next || grown.is_empty()) else { break };
             // Values of the same length, in ascending order, do not touch each other and need no copy of the page.
-            is_layout_unchanged &= n >= next && len.is_none_or(|len| len == node.cell(n).value_len);
+            is_layout_unchanged &= n >= next && len.is_none_or(|len| len >= node.cell(n).value_len);
             if !is_layout_unchanged {
                 mtr.make_staged_visible(leaf);
             }
             let node = Node(mtr.bytes(leaf));
             let cell = node.cell(n);
             let len = len.unwrap_or(cell.value_len);
-            if len > max_value(N)
-                || (len > cell.value_len && CELL_HEADER_SIZE + cell.key_len + len > node.gap())
-            {
+            if len > max_value(N) || (len > cell.value_len && growth + len - cell.value_len > node.free()) {
                 break;
             }
             old.clear();
@@ -68,9 +70,22 @@ impl Tree {
             if !f(done, &old, &mut new, mtr)? {
                 break;
             }
-            let is_replaced = new.len() == len && replace(mtr, leaf, n, &new);
-            assert!(is_replaced, "a value of the announced length fits in its leaf");
+            assert_eq!(new.len(), len, "a new value has the announced length");
+            if len > cell.value_len {
+                grown.push((n, longer.len()..longer.len() + len));
+                longer.extend_from_slice(&new);
+                growth += len - cell.value_len;
+            } else {
+                let is_replaced = replace(mtr, leaf, n, &new);
+                assert!(is_replaced, "a value that does not grow fits in its place");
+            }
             (done, next) = (done + 1, n + 1);
+        }
+        if !grown.is_empty() {
+            mtr.make_staged_visible(leaf);
+            let values: Vec<(usize, &[u8])> =
+                grown.into_iter().map(|(n, place)| (n, &longer[place])).collect();
+            grow_all(mtr, leaf, &values);
         }
         Ok(done)
     }

@@ -222,6 +222,64 @@ fn replace_elsewhere(mtr: &mut MiniTxn<'_>, h: PageHandle, n: usize, old: Cell, 
     set_counts(mtr, h, count, new.header_offset, garbage + old.size_bytes());
 }
 
+/// Replaces the values of distinct entries by longer ones. [`Node::free`] must be at least the sum of their growth.
+pub(super) fn grow_all(mtr: &mut MiniTxn<'_>, h: PageHandle, values: &[(usize, &[u8])]) {
+    let node = Node(mtr.bytes(h));
+    let sizes: usize =
+        values.iter().map(|(n, new)| CELL_HEADER_SIZE + node.cell(*n).key_len + new.len()).sum();
+    let growth: usize = values.iter().map(|(n, new)| new.len() - node.cell(*n).value_len).sum();
+    let gap = node.gap();
+    if sizes <= gap {
+        for (n, new) in values {
+            mtr.make_staged_visible(h);
+            let old = Node(mtr.bytes(h)).cell(*n);
+            replace_elsewhere(mtr, h, *n, old, new);
+        }
+        return;
+    }
+    if growth > gap {
+        compact(mtr, h);
+    }
+    grow_in_place(mtr, h, values, growth);
+}
+
+/// Makes room after each of the entries by moving the heap below it, and writes the new values. The gap must hold their `growth`.
+fn grow_in_place(mtr: &mut MiniTxn<'_>, h: PageHandle, values: &[(usize, &[u8])], growth: usize) {
+    mtr.track_staged(h);
+    let node = Node(mtr.bytes(h));
+    let (count, heap, garbage) = (node.count(), node.heap(), node.garbage());
+    let mut cells: Vec<(Cell, &[u8])> = values.iter().map(|(n, new)| (node.cell(*n), *new)).collect();
+    cells.sort_unstable_by_key(|(cell, _)| cell.header_offset);
+    let mut slots = node.0[slot_at(0)..slot_at(count)].to_vec();
+    let (low, high) = node.fences();
+    // The end of each range of the old heap, and the distance by which that range moves down.
+    let mut moves = Vec::with_capacity(cells.len());
+    let (mut from, mut distance) = (heap, growth);
+    for (cell, new) in cells {
+        let (end, at) = (cell.header_offset + cell.size_bytes(), cell.value_offset() - distance);
+        mtr.copy_within(h, from, from - distance, end - from);
+        mtr.set(h, cell.header_offset - distance + 2, &u16_bytes(new.len()));
+        stage_value(mtr, h, at, at, cell.value_len, new);
+        moves.push((end, distance));
+        (from, distance) = (end, distance - (new.len() - cell.value_len));
+    }
+    let moved = |offset: usize| {
+        let range = moves.get(moves.partition_point(|(end, _)| *end <= offset));
+        u16_bytes(offset - range.map_or(0, |(_, distance)| *distance))
+    };
+    for slot in slots.chunks_exact_mut(SLOT_SIZE) {
+        let offset = moved(usize::from(u16::from_le_bytes([slot[0], slot[1]])));
+        slot[..2].copy_from_slice(&offset);
+    }
+    stage_bytes(mtr, h, slot_at(0), &slots);
+    for (field, (offset, _)) in [(LOW_FENCE_OFFSET, low), (HIGH_FENCE_OFFSET, high)] {
+        if offset != 0 {
+            stage_bytes(mtr, h, field, &moved(offset));
+        }
+    }
+    set_counts(mtr, h, count, heap - growth, garbage);
+}
+
 /// Moves all cells and fences to the end of the page, so that the free space is contiguous. It logs a few bytes for each run of
 /// cells that moves together, instead of a page image.
 pub(super) fn compact(mtr: &mut MiniTxn<'_>, h: PageHandle) {

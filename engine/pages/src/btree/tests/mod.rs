@@ -3,6 +3,7 @@
 mod alone;
 mod crash;
 mod failing;
+mod growth;
 mod limits;
 mod log_bytes;
 mod merges;
