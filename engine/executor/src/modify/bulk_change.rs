@@ -18,7 +18,7 @@ use sextant_tables::table::{KeyChange, RowId};
 use sextant_tables::txn::Transaction;
 use sextant_values::{Datum, SqlResult};
 
-use super::bulk_insert::{self, PendingIndexKeys, UNBUFFERED_ROWS, enter_all, flush_pending_keys};
+use super::bulk_insert::{self, PendingIndexKeys, UNBUFFERED_ROWS, flush_pending_keys};
 use super::dml::{ModifyKind, ModifyProgress, ModifyTable};
 use super::target::TargetRows;
 use crate::ExecCx;
@@ -32,6 +32,8 @@ pub(super) struct UnwrittenChanges {
     highest: RowId,
     /// Whether one of the rows may give up a unique key.
     frees_unique_keys: bool,
+    /// Whether the deleted rows move to other partitions, as all that an UPDATE deletes do.
+    is_move: bool,
     /// The keys that these versions change, by the position of their index among the table's.
     keys: BTreeMap<usize, Vec<KeyChange>>,
     /// The approximate memory that `keys` holds, in bytes.
@@ -62,6 +64,23 @@ impl ModifyTable {
         Some(DeferrableKeys { unique, inverted: bulk_insert::can_buffer_postings(cx.txn) })
     }
 
+    /// Whether a row may move between two leaf tables together with later ones, because nothing needs its new id or runs in between.
+    pub(super) fn can_move_later(
+        &self,
+        (from, to): (usize, usize),
+        row: &[Datum],
+        changed: &mut ModifyProgress,
+        cx: &ExecCx<'_>,
+    ) -> bool {
+        let graphs = [self.graph_of(from), self.graph_of(to), &self.foreign_key_graph];
+        self.buffering(changed, cx).is_some_and(|allowed| allowed.unique)
+            && self.returning.is_empty()
+            && self.view_checks.is_empty()
+            && graphs.iter().all(|graph| graph.tables.is_empty() && graph.triggers.is_empty())
+            && !row.iter().any(|value| matches!(value, Datum::Large(_)) || value.is_compressed_in_row())
+            && self.leaf_tables.get(from).table.store.can_flag_moves()
+    }
+
     /// Prepares the update of a row of a leaf table for [`change_later`], if it can wait.
     #[inline]
     pub(super) fn deferred_update(
@@ -83,6 +102,16 @@ fn unique_key_hash(table: &TableInfo, at: usize, key: Option<&[u8]>) -> Option<u
     key.filter(|_| index.unique).map(|key| FixedState::default().hash_one((index.oid, key)))
 }
 
+fn unique_key_hashes(table: &TableInfo, row: &[Datum]) -> SqlResult<Vec<u64>> {
+    let (mut hashes, mut key) = (Vec::new(), Vec::new());
+    for (at, index) in table.indexes.iter().enumerate().filter(|(_, index)| index.unique && index.ready) {
+        key.clear();
+        let is_distinct = index.encode_key(row, &mut key)? == Some(false);
+        hashes.extend(unique_key_hash(table, at, is_distinct.then_some(&key[..])));
+    }
+    Ok(hashes)
+}
+
 /// Whether a change may give up a unique key that a buffered row has taken, which is a violation that it would hide.
 fn may_hide_violation(
     pending: &PendingIndexKeys,
@@ -101,17 +130,55 @@ pub(super) async fn change_later(
     (id, update): (RowId, Option<DeferrableUpdate>),
     ctx: &SessionContext,
 ) -> SqlResult<()> {
+    if may_hide_violation(PendingIndexKeys::of(txn), table, update.as_ref()) {
+        flush_pending_keys(txn).await?;
+    }
+    buffer_change(txn, table, (id, update), false, ctx).await
+}
+
+/// Buffers the deletion of a locked row that moves to another partition.
+pub(super) async fn move_out_later(
+    txn: &mut Transaction,
+    table: &Arc<TableInfo>,
+    (id, row): (RowId, &[Datum]),
+    ctx: &SessionContext,
+) -> SqlResult<()> {
+    let lost = unique_key_hashes(table, row)?;
+    let gained = &PendingIndexKeys::of(txn).gained_unique_keys;
+    if lost.iter().any(|hash| gained.contains(hash)) {
+        flush_pending_keys(txn).await?;
+    }
+    buffer_change(txn, table, (id, None), true, ctx).await
+}
+
+/// Buffers the insertion of a row that moves from the partition with the OID `source`.
+pub(super) async fn move_in_later(
+    txn: &mut Transaction,
+    table: &Arc<TableInfo>,
+    (row, source): (&[Datum], u32),
+    ctx: &SessionContext,
+) -> SqlResult<()> {
+    let gained = unique_key_hashes(table, row)?;
+    bulk_insert::insert_later(txn, table, (row, Some(source)), ctx).await?;
+    PendingIndexKeys::of(txn).gained_unique_keys.extend(gained);
+    Ok(())
+}
+
+async fn buffer_change(
+    txn: &mut Transaction,
+    table: &Arc<TableInfo>,
+    (id, update): (RowId, Option<DeferrableUpdate>),
+    is_move: bool,
+    ctx: &SessionContext,
+) -> SqlResult<()> {
     let is_closed = |some: &UnwrittenChanges| {
         some.table.oid != table.oid || some.rows.len() >= BATCH || some.key_bytes >= BATCH_BYTES
     };
     let mut pending = PendingIndexKeys::of(txn);
-    if may_hide_violation(pending, table, update.as_ref()) {
-        flush_pending_keys(txn).await?;
-        pending = PendingIndexKeys::of(txn);
-    } else if pending.changes.as_ref().is_some_and(is_closed) {
+    if pending.changes.as_ref().is_some_and(is_closed) {
         Box::pin(write_changes(txn)).await?;
         if PendingIndexKeys::of(txn).is_full(ctx.maintenance_memory()) {
-            Box::pin(enter_all(txn)).await?;
+            flush_pending_keys(txn).await?;
         }
         pending = PendingIndexKeys::of(txn);
     }
@@ -120,12 +187,13 @@ pub(super) async fn change_later(
         rows: Vec::new(),
         highest: id,
         frees_unique_keys: false,
+        is_move: false,
         keys: BTreeMap::new(),
         key_bytes: 0,
     });
     changes.highest = changes.highest.max(id);
     let Some(DeferrableUpdate { bytes, keys }) = update else {
-        changes.frees_unique_keys = true;
+        (changes.frees_unique_keys, changes.is_move) = (true, is_move);
         changes.rows.push((id, None));
         return Ok(());
     };
@@ -160,7 +228,8 @@ pub(super) async fn write_change_of(txn: &mut Transaction, id: RowId) -> SqlResu
 
 /// Writes the buffered versions in row order, and buffers their new index keys.
 pub(super) async fn write_changes(txn: &mut Transaction) -> SqlResult<()> {
-    let Some(UnwrittenChanges { table, mut rows, keys, .. }) = PendingIndexKeys::of(txn).changes.take()
+    let Some(UnwrittenChanges { table, mut rows, keys, is_move, .. }) =
+        PendingIndexKeys::of(txn).changes.take()
     else {
         return Ok(());
     };
@@ -168,7 +237,7 @@ pub(super) async fn write_changes(txn: &mut Transaction) -> SqlResult<()> {
         table.indexes[*index].store.note_key_changes(txn, &table.store, changes).await?;
     }
     rows.sort_unstable_by_key(|(id, _)| *id);
-    table.store.change_many(txn, &rows).await?;
+    table.store.change_or_move_many(txn, &rows, is_move).await?;
     let pending = PendingIndexKeys::of(txn);
     keys.into_iter().try_for_each(|(index, changes)| pending.add_gained_keys((&table, index), changes))
 }

@@ -11,6 +11,7 @@
 //! - The buffer is attached to the transaction, so that code which calls a routine can flush it. A rollback discards it.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::sync::Arc;
 
 use foldhash::HashSet;
@@ -54,6 +55,8 @@ pub(crate) struct PendingIndexKeys {
 /// Validated rows that are not yet in their table. They follow all rows whose keys are buffered.
 struct UnwrittenRows {
     table: Arc<TableInfo>,
+    /// The OID of the partition from which the rows have moved, if they have.
+    source: Option<u32>,
     rows: RowBatch,
     bytes: usize,
 }
@@ -66,6 +69,8 @@ struct Part {
     /// Likewise for inverted indexes.
     postings: Vec<PostingBuffer>,
     numbers: Numbers,
+    /// The ascending ids of the rows that have moved here, with the OID of the partition whose privileges protect their values.
+    sources: Vec<(Range<u64>, u32)>,
 }
 
 /// Maps row ids to the ordinals that errors report. A run of consecutive ids and ordinals is stored as one entry.
@@ -141,7 +146,7 @@ impl PendingIndexKeys {
         self.tables.entry(table.oid).or_insert_with(|| {
             let keys = table.indexes.iter().map(|_| KeyBuffer::default()).collect();
             let postings = table.indexes.iter().map(|_| PostingBuffer::default()).collect();
-            Part { table: table.clone(), keys, postings, numbers: Numbers::default() }
+            Part { table: table.clone(), keys, postings, numbers: Numbers::default(), sources: Vec::new() }
         })
     }
 
@@ -246,20 +251,23 @@ pub(super) async fn insert_numbered(
     write_rows(txn, table, rows, numbers, most).await
 }
 
-/// Like [`insert`] for one row, which may get its id and reach its table only with later ones.
+/// Like [`insert`] for one row, which may get its id and reach its table only with later ones. `source` is the OID of the
+/// partition from which the row moves.
 pub(super) async fn insert_later(
     txn: &mut Transaction,
     table: &Arc<TableInfo>,
-    row: &[Datum],
+    (row, source): (&[Datum], Option<u32>),
     ctx: &SessionContext,
 ) -> SqlResult<()> {
     let is_closed = |some: &UnwrittenRows| {
-        some.table.oid != table.oid || some.rows.len() >= BATCH || some.bytes >= BATCH_BYTES
+        (some.table.oid, some.source) != (table.oid, source)
+            || some.rows.len() >= BATCH
+            || some.bytes >= BATCH_BYTES
     };
     if PendingIndexKeys::of(txn).unwritten.as_ref().is_some_and(is_closed) {
         Box::pin(write_buffered_rows(txn, ctx.maintenance_memory())).await?;
     }
-    let empty = || UnwrittenRows { table: table.clone(), rows: RowBatch::new(row.len()), bytes: 0 };
+    let empty = || UnwrittenRows { table: table.clone(), source, rows: RowBatch::new(row.len()), bytes: 0 };
     let unwritten = PendingIndexKeys::of(txn).unwritten.get_or_insert_with(empty);
     unwritten.bytes += row_size(row);
     unwritten.rows.push(row.iter().cloned());
@@ -267,9 +275,14 @@ pub(super) async fn insert_later(
 }
 
 async fn write_buffered_rows(txn: &mut Transaction, most: usize) -> SqlResult<()> {
-    let Some(UnwrittenRows { table, rows, .. }) = PendingIndexKeys::of(txn).unwritten.take() else {
+    let Some(UnwrittenRows { table, source, rows, .. }) = PendingIndexKeys::of(txn).unwritten.take() else {
         return Ok(());
     };
+    if let Some(source) = source {
+        let first = Box::pin(relation::insert_unindexed(txn, &table, &rows)).await?;
+        PendingIndexKeys::of(txn).part(&table).sources.push((first.0..first.0 + rows.len() as u64, source));
+        return Box::pin(buffer_keys(txn, &table, (first, &rows), (None, true), most)).await;
+    }
     match rows.len() == 1 && !has_pending_keys(txn) {
         true => relation::insert(txn, &table, rows.row(0)).await.map(drop),
         false => Box::pin(write_rows(txn, &table, &rows, None, most)).await.map(drop),
@@ -384,17 +397,24 @@ struct RejectedEntry {
     index: usize,
     row: RowId,
     key: Vec<u8>,
+    /// The OID of the partition from which the row has moved, if it has.
+    source: Option<u32>,
+}
+
+fn source_of(sources: &[(Range<u64>, u32)], RowId(row): RowId) -> Option<u32> {
+    let (rows, source) = sources.get(sources.partition_point(|(rows, _)| rows.end <= row))?;
+    rows.contains(&row).then_some(*source)
 }
 
 /// Inserts the buffered keys. The buffered changes come first, because they may free a unique key.
-pub(super) async fn enter_all(txn: &mut Transaction) -> SqlResult<()> {
+async fn enter_all(txn: &mut Transaction) -> SqlResult<()> {
     Box::pin(write_changes(txn)).await?;
     let pending = PendingIndexKeys::of(txn);
     let tables = std::mem::take(&mut pending.tables);
     (pending.held, pending.has_new_unique_keys) = (0, false);
     pending.gained_unique_keys = HashSet::default();
     let mut left = Vec::new();
-    for Part { table, keys, postings, numbers } in tables.into_values() {
+    for Part { table, keys, postings, numbers, sources } in tables.into_values() {
         for (index, postings) in table.indexes.iter().zip(postings) {
             if !postings.is_empty() {
                 index.store.insert_postings(txn, &table.store, postings).await?;
@@ -406,8 +426,18 @@ pub(super) async fn enter_all(txn: &mut Transaction) -> SqlResult<()> {
             }
             let refused = index.store.insert_all(txn, &table.store, keys).await;
             let refused = refused.map_err(|error| relation::index_insert_error(error, &table, index))?;
-            let one =
-                |(row, key)| (table.clone(), RejectedEntry { number: numbers.of(row), index: at, row, key });
+            let one = |(row, key)| {
+                (
+                    table.clone(),
+                    RejectedEntry {
+                        number: numbers.of(row),
+                        index: at,
+                        row,
+                        key,
+                        source: source_of(&sources, row),
+                    },
+                )
+            };
             left.extend(refused.into_iter().map(one));
         }
     }
@@ -415,7 +445,7 @@ pub(super) async fn enter_all(txn: &mut Transaction) -> SqlResult<()> {
     for (table, one) in left {
         if let Err(error) = enter_one(txn, &table, &one).await {
             PendingIndexKeys::of(txn).failed = Some(one.number);
-            return Err(error);
+            return Err(error.with_row_source(table.oid, one.source.unwrap_or(table.oid)));
         }
     }
     Ok(())

@@ -22,7 +22,7 @@ use super::constraints::check_views;
 use super::foreign_keys::{AfterEventQueue, TriggeringStatement};
 use super::leaves::{LeafTable, TargetLeafTables};
 use super::merge::Merge;
-use super::moving::move_row;
+use super::moving::{move_row, move_row_later};
 use super::returned::{ReturnedRows, ReturnedRowsBuilder};
 use super::self_modified::check_unchanged;
 use super::target::{Target, TargetRows, TargetVersion, lock_for};
@@ -366,6 +366,12 @@ impl ModifyTable {
         check_unchanged(&leaf.table, id, self.verb(), cx).await?;
         self.record_modified(leaf, id, cx);
         let old = leaf.to_leaf_layout_with_stored_columns(id, before, cx).await?;
+        if from != to && self.can_move_later((from, to), &new, changed, cx) {
+            changed.count += 1;
+            let (leaves, policies) = (&self.leaf_tables, &self.policy_checks.updated_row_checks[..]);
+            return Box::pin(move_row_later(leaves, (from, id, &old[..]), (to, &new[..]), policies, cx))
+                .await;
+        }
         let mut place = None;
         let deferred = match from == to {
             true => self.deferred_update((from, id), (&old[..], &new[..]), changed, cx)?,

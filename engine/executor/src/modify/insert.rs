@@ -166,7 +166,7 @@ impl ModifyTable {
     ) -> SqlResult<()> {
         let (table, one) = (&self.leaf_tables.get(leaf).table, RowBatch::from_row(row));
         let id = if may_wait && !self.needs_row_ids(leaf) {
-            bulk_insert::insert_later(cx.txn, table, one.row(0), cx.ctx).await?;
+            bulk_insert::insert_later(cx.txn, table, (one.row(0), None), cx.ctx).await?;
             None
         } else {
             Some(self.write_rows(leaf, &one, cx).await?)

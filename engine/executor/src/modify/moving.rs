@@ -5,12 +5,12 @@ use sextant_query::bind::{ForeignKeyGraph, PolicyCheck, RowConstraints, Triggers
 use sextant_tables::table::RowId;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
-use super::capture;
 use super::constraints::{EnforceConstraints, outside_bound};
 use super::foreign_keys::AfterEventQueue;
 use super::leaves::TargetLeafTables;
 use super::self_modified::check_unchanged;
 use super::triggers::{FireTriggers, fire_before};
+use super::{bulk_change, capture};
 use crate::ExecCx;
 
 /// Moves a locked row to another partition, and returns its new id and values. As in PostgreSQL, triggers see a DELETE and an
@@ -65,6 +65,26 @@ pub(crate) async fn move_row(
     capture::inserted(to, std::iter::once(&new[..]), cx).await?;
     made.record_row_move(graphs, (from.oid, old), (to.oid, id, &new), cx).await?;
     Ok(Some((id, new)))
+}
+
+/// Like [`move_row`] between two of a statement's tables that have no triggers or foreign keys, but buffers both changes.
+pub(super) async fn move_row_later(
+    leaves: &TargetLeafTables,
+    (from, id, old): (usize, RowId, &[Datum]),
+    (to, new): (usize, &[Datum]),
+    policies: &[PolicyCheck],
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<()> {
+    let (source, destination) = (&leaves.get(from).table, leaves.get(to));
+    capture::changing(source, id, None, cx).await?;
+    bulk_change::move_out_later(cx.txn, source, (id, old), cx.ctx).await?;
+    if !policies.is_empty() {
+        leaves.check_policies_in_leaf(to, new, policies, cx).await?;
+    }
+    let validated = destination.constraints.validate_row(&destination.table, new, cx).await;
+    validated.map_err(|error| error.with_row_source(destination.table.oid, source.oid))?;
+    bulk_change::move_in_later(cx.txn, &destination.table, (new, source.oid), cx.ctx).await?;
+    capture::inserted(&destination.table, std::iter::once(new), cx).await
 }
 
 /// Rejects moving a row out of a sub-partitioned table that a foreign key references directly. To that

@@ -8,7 +8,7 @@ use sextant_redo::{Lsn, PAGE_SIZE};
 use super::{RowBatch, RowBytes, RowId, Table, row_key};
 use crate::stats::RelationCounter;
 use crate::txn::undo::{NewerVersion, UndoSlot, append, encode, end_location};
-use crate::txn::version::{HEADER_SIZE, Header, UndoRef};
+use crate::txn::version::{FLAG_MOVED, HEADER_SIZE, Header, UndoRef};
 use crate::txn::{KeyRange, Outcome, OwnTxIds, Snapshot, Transaction, TxId, TxnError, VersionLocks};
 use crate::yielding;
 
@@ -21,6 +21,8 @@ struct Writer {
     own: OwnTxIds,
     command: u32,
     unlocked: Option<Unlocked>,
+    /// Whether deletions are flagged as moves to another partition.
+    is_move: bool,
 }
 
 /// What a statement needs for changing rows that it has not locked.
@@ -79,16 +81,34 @@ impl Table {
     pub async fn change_many(
         &self,
         txn: &mut Transaction,
+        rows: &[(RowId, Option<Vec<u8>>)],
+    ) -> Result<(), TxnError> {
+        self.change_or_move_many(txn, rows, false).await
+    }
+
+    /// Whether the volume's format lets a row version say that the row has moved to another partition.
+    #[must_use]
+    pub fn can_flag_moves(&self) -> bool {
+        self.system.pool().has_aging_format()
+    }
+
+    /// Like [`Table::change_many`]. With `is_move`, which needs [`Table::can_flag_moves`], its deletions are like
+    /// [`Table::delete_for_partition_move`].
+    pub async fn change_or_move_many(
+        &self,
+        txn: &mut Transaction,
         mut rows: &[(RowId, Option<Vec<u8>>)],
+        is_move: bool,
     ) -> Result<(), TxnError> {
         if rows.iter().any(|(_, new)| new.is_some()) {
             self.system.check_size_limit(self.oid).await?;
         }
         while let Some((first, bytes)) = rows.first() {
-            let count = if rows.len() > 1 { self.change_leading(txn, rows, None).await? } else { 0 };
-            // Only a single change reorganizes a leaf.
+            let count = if rows.len() > 1 { self.change_leading(txn, rows, None, is_move).await? } else { 0 };
+            // Only a single change splits a leaf.
             if count == 0 {
-                self.change(txn, *first, bytes.as_deref().map(RowBytes::from), false).await?;
+                self.change(txn, *first, bytes.as_deref().map(RowBytes::from), is_move && bytes.is_none())
+                    .await?;
             }
             for (row, new) in &rows[..count] {
                 txn.leave_lock_to_version(self.oid, &self.tree, row.0, new.is_none());
@@ -107,7 +127,7 @@ impl Table {
             return Ok(0);
         };
         let unlocked = Unlocked { locks, snapshot: txn.snapshot_lsn(), statement: txn.statement() };
-        self.change_leading(txn, rows, Some(unlocked)).await
+        self.change_leading(txn, rows, Some(unlocked), false).await
     }
 
     /// Changes the first of `rows`, as far as they fit in their leaf and the undo page. Returns their number.
@@ -116,10 +136,11 @@ impl Table {
         txn: &mut Transaction,
         rows: &[R],
         unlocked: Option<Unlocked>,
+        is_move: bool,
     ) -> Result<usize, TxnError> {
         yielding::yield_if_due_amortized().await;
         let id = txn.id_for_write().await?;
-        let writer = Writer { id, own: txn.own_ids().clone(), command: txn.command_id(), unlocked };
+        let writer = Writer { id, own: txn.own_ids().clone(), command: txn.command_id(), unlocked, is_move };
         let slot = txn.undo_slot(self).await?;
         let step = |mtr: &mut MiniTxn<'_>| self.change_in_leaf(mtr, &writer, rows, slot);
         let (count, is_undo_full) = self.system.pool().write_with_reservation(LEAF_LOG_BYTES, step).await?.0;
@@ -193,6 +214,9 @@ impl Table {
             let (at, large) =
                 (UndoRef { offset: first.offset + start as u16, ..first }, deleted && old.header.large);
             Header { deleted, large, command: writer.command, txid: writer.id, undo: Some(at) }.encode(new);
+            if deleted && writer.is_move {
+                new[0] |= FLAG_MOVED;
+            }
             new.extend_from_slice(bytes);
             Ok(true)
         })?;

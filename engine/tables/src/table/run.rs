@@ -23,21 +23,37 @@ pub(super) const AT_ONCE: usize = 4096;
 /// The maximum number of keys sorted without yielding.
 const SORTED_AT_ONCE: usize = 8192;
 
-/// Prefetches the free pages that the next step of a run may need, and returns the log bytes to reserve for it.
-pub(super) async fn prepare_step(pool: &BufferPool, rest: &[RunEntry<'_>]) -> Result<u64, TxnError> {
-    let log = max_run_log_bytes(rest);
-    if log > FEW_PAGES {
-        space::prefetch_free_pages(pool, (log / PAGE_SIZE as u64) as usize + 1).await?;
+/// The log bytes to reserve for each step of a run. Measuring a run takes longer than a step that inserts a few entries, so a
+/// result is kept until half of the entries are done.
+#[derive(Default)]
+pub(super) struct StepSize {
+    log: u64,
+    measured_entries: usize,
+}
+
+impl StepSize {
+    /// Prefetches the free pages that the next step may need, and returns the log bytes to reserve for it.
+    pub(super) async fn prepare(
+        &mut self,
+        pool: &BufferPool,
+        rest: &[RunEntry<'_>],
+    ) -> Result<u64, TxnError> {
+        if self.measured_entries == 0 || 2 * rest.len() <= self.measured_entries {
+            *self = StepSize { log: max_run_log_bytes(rest), measured_entries: rest.len() };
+        }
+        if self.log > FEW_PAGES {
+            space::prefetch_free_pages(pool, (self.log / PAGE_SIZE as u64) as usize + 1).await?;
+        }
+        Ok(self.log)
     }
-    Ok(log)
 }
 
 /// Inserts new entries, given in ascending order. Entries for the same leaf are inserted together.
 pub(super) async fn put_run(pool: &BufferPool, tree: &Tree, run: &[RunEntry<'_>]) -> Result<(), TxnError> {
-    let mut rest = run;
+    let (mut rest, mut size) = (run, StepSize::default());
     while !rest.is_empty() {
         yielding::yield_if_due().await;
-        let log = prepare_step(pool, rest).await?;
+        let log = size.prepare(pool, rest).await?;
         let step = |mtr: &mut MiniTxn<'_>| tree.insert_sorted(mtr, rest, &mut RunFilter::New);
         let done = pool.write_with_reservation(log, step).await?.0;
         rest = &rest[done..];
@@ -53,11 +69,11 @@ async fn put_unique_run(
     tree: &Tree,
     run: &[RunEntry<'_>],
 ) -> Result<Vec<usize>, TxnError> {
-    let (mut at, mut refused) = (0, Vec::new());
+    let (mut at, mut refused, mut size) = (0, Vec::new(), StepSize::default());
     while at < run.len() {
         yielding::yield_if_due().await;
         let rest = &run[at..];
-        let log = prepare_step(pool, rest).await?;
+        let log = size.prepare(pool, rest).await?;
         let mut here = Vec::new();
         let step = |mtr: &mut MiniTxn<'_>| {
             here.clear();

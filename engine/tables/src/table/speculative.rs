@@ -5,7 +5,7 @@ use sextant_pages::mtr::MiniTxn;
 
 use super::index::entry_key;
 use super::long_key::{ROW_ID_BYTES, stored_key};
-use super::run::prepare_step;
+use super::run::StepSize;
 use super::unique::Conflict;
 use super::{Index, RowId, Table, row_key};
 use crate::txn::version::Header;
@@ -115,7 +115,7 @@ impl Index {
     async fn put_while_alone(&self, table: &Table, run: &[RunEntry<'_>]) -> Result<usize, TxnError> {
         yielding::yield_if_due_amortized().await;
         let pool = table.system.pool();
-        let log = prepare_step(pool, run).await?;
+        let log = StepSize::default().prepare(pool, run).await?;
         let _running = table.system.runs.begin();
         let step = |mtr: &mut MiniTxn<'_>| {
             self.tree.insert_sorted(mtr, run, &mut RunFilter::WhileAlone(ROW_ID_BYTES))

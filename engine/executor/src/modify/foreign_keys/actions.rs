@@ -1,6 +1,8 @@
 //! Executes the referential actions CASCADE, SET NULL and SET DEFAULT.
 
-use sextant_catalog::{ForeignAction, TriggerEventSet, stored};
+use std::sync::Arc;
+
+use sextant_catalog::{ForeignAction, TableInfo, TriggerEventSet, relation, stored};
 use sextant_query::bind::{
     ForeignKeyCache, ForeignKeyGraph, ForeignKeyLink, TableForeignKeys, are_key_compatible, as_integer,
 };
@@ -13,12 +15,12 @@ use super::rows::{ReferencingRows, same_key};
 use super::tables::lock_for_action;
 use super::{AfterEventQueue, RemovedKey};
 use crate::ExecCx;
-use crate::modify::capture;
 use crate::modify::constraints::{EnforceConstraints, outside_bound};
 use crate::modify::moving::move_row;
 use crate::modify::self_modified::{check_unchanged, triggered_change};
 use crate::modify::target::{decode_newest, lock_for};
 use crate::modify::triggers::{FireTriggers, fire_before};
+use crate::modify::{bulk_change, bulk_insert, capture};
 
 /// Returns the referencing columns that an action assigns after the referenced key was deleted or updated.
 pub(super) fn assigned_columns(link: &ForeignKeyLink, is_deleted: bool) -> &[usize] {
@@ -45,7 +47,11 @@ pub(super) async fn apply_action(
     let deletes = action == ForeignAction::Cascade && new.is_none();
     let following = ActionContext { link, linked, new, action, newest };
     let Some(mut rows) = ReferencingRows::new(link, old, newest) else { return Ok(()) };
+    // The rows after the first are written together, unless triggers run between them.
+    let (can_buffer, mut count) = (!foreign_key_graph.triggers.contains_key(&child.oid), 0_u64);
     while let Some(id) = rows.next_id(cx).await? {
+        count += 1;
+        let may_wait = can_buffer && count > 1;
         link.refuse_skipped_rule(deletes)?;
         if deletes {
             let Some(row) = following.lock(id, RowLock::Update, cx).await? else { continue };
@@ -64,7 +70,7 @@ pub(super) async fn apply_action(
                 }
                 check_unchanged(child, id, "deleted", cx).await?;
             }
-            capture::delete(child, id, cx).await?;
+            write_row(child, (id, None), may_wait, cx).await?;
             made.row_id = Some(id);
             made.record_row_change(foreign_key_graph, child.oid, Some(&row), None, cx).await?;
             continue;
@@ -98,11 +104,39 @@ pub(super) async fn apply_action(
             continue;
         }
         linked.row_constraints.validate_row(child, &changed, cx).await?;
-        capture::update(child, id, &row, &changed, cx).await?;
+        write_row(child, (id, Some((&row[..], &changed[..]))), may_wait, cx).await?;
         made.row_id = Some(id);
         made.record_row_change(foreign_key_graph, child.oid, Some(&row), Some(&changed), cx).await?;
     }
+    if can_buffer && count > 1 {
+        bulk_insert::flush_pending_keys(cx.txn).await?;
+    }
     Ok(())
+}
+
+/// The old and the new version of a row, or `None` for a deletion.
+type Versions<'r> = Option<(&'r [Datum], &'r [Datum])>;
+
+/// Updates or deletes a locked row. If the change `may_wait`, the caller must flush the buffer.
+async fn write_row(
+    table: &Arc<TableInfo>,
+    (id, versions): (RowId, Versions<'_>),
+    may_wait: bool,
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<()> {
+    let update = match versions {
+        None if may_wait => None,
+        None => return capture::delete(table, id, cx).await,
+        Some((old, new)) => {
+            let update = if may_wait { relation::deferrable_update(table, id, (old, new))? } else { None };
+            if update.is_none() {
+                return capture::update(table, id, old, new, cx).await;
+            }
+            update
+        }
+    };
+    capture::changing(table, id, versions, cx).await?;
+    Box::pin(bulk_change::change_later(cx.txn, table, (id, update), cx.ctx)).await
 }
 
 /// The context for applying a referential action to the rows of a referencing table.
