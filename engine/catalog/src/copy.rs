@@ -17,7 +17,7 @@ use sextant_values::row::has_large_values;
 use sextant_values::{Datum, SqlResult};
 
 use super::model::{Relation, TableInfo};
-use super::{Catalog, bootstrap, relation, stored};
+use super::{Catalog, CatalogSnapshot, bootstrap, packages, relation, stored};
 use crate::objects::index::IndexInfo;
 use crate::system_tables;
 use crate::system_tables::SystemRow;
@@ -35,6 +35,17 @@ impl Catalog {
     /// Copies all committed contents of the database, which must not change during the copy. Each index is sorted within `memory`
     /// bytes.
     pub async fn copy_database(&self, txn: &mut Transaction, memory: usize) -> SqlResult<CopiedDatabase> {
+        self.copy_database_with_packages(txn, memory, &self.view(None)).await
+    }
+
+    /// Like [`Catalog::copy_database`]. If this database has never had the files of extensions, as `template0`, the
+    /// copy gets those of `creator`, which is the transaction's own database.
+    pub async fn copy_database_with_packages(
+        &self,
+        txn: &mut Transaction,
+        memory: usize,
+        creator: &CatalogSnapshot,
+    ) -> SqlResult<CopiedDatabase> {
         let view = self.view(None);
         // The transaction belongs to another database, so its snapshots keep no undo records of this one.
         let _snapshot = self.system.begin(txn.isolation()).snapshot();
@@ -49,6 +60,8 @@ impl Catalog {
         let mut own = system_tables::per_database_tables(view.has_object_tables());
         own.extend(crate::replication_tables::ALL.into_iter().filter(|_| view.has_replication_tables()));
         own.extend(crate::objects::text_search::TABLES.into_iter().filter(|_| view.has_text_search_tables()));
+        let of_format_28 = crate::objects::foreign_data::TABLES.into_iter().chain(packages::TABLES);
+        own.extend(of_format_28.filter(|def| view.table(def.oid).is_some()));
         own.retain(|def| !system_tables::is_read_on_demand(def.oid));
         let tables = bootstrap::tables(txn, &own).await?;
         for table in tables.values() {
@@ -67,6 +80,9 @@ impl Catalog {
                 relation::insert(txn, to, &row).await?;
                 yielding::yield_if_due().await;
             }
+        }
+        if view.table(packages::PACKAGES.oid).is_none() && creator.table(packages::PACKAGES.oid).is_some() {
+            copy_packages(txn, creator, &tables).await?;
         }
         let sequences = self.copy_sequences(txn).await?.root;
         Ok(CopiedDatabase { pg_class_root: roots[&system_tables::PG_CLASS.oid], sequences_root: sequences })
@@ -128,6 +144,27 @@ impl Catalog {
         }
         Ok(to)
     }
+}
+
+/// Adds the files of the extensions in `from` to a new database, whose system tables are `catalog`.
+async fn copy_packages(
+    txn: &mut Transaction,
+    from: &CatalogSnapshot,
+    catalog: &HashMap<u32, TableInfo>,
+) -> SqlResult<()> {
+    let added = bootstrap::tables(txn, &packages::TABLES).await?;
+    for (def, row) in bootstrap::describe(added.values()) {
+        relation::insert(txn, &catalog[&def.oid], &row).await?;
+    }
+    let snapshot = txn.latest_snapshot();
+    for oid in [packages::PACKAGES.oid, packages::SCRIPTS.oid] {
+        let Some(table) = from.table(oid) else { continue };
+        for row in relation::scan(snapshot.clone(), table).await? {
+            relation::insert(txn, &added[&oid], &row).await?;
+            yielding::yield_if_due().await;
+        }
+    }
+    Ok(())
 }
 
 /// Copies rows and their out-of-line values byte for byte.

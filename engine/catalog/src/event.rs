@@ -180,6 +180,7 @@ impl CatalogSnapshot {
                     | ObjectId::Statistics(..)
                     | ObjectId::Collation(_)
                     | ObjectId::TextSearch(..)
+                    | ObjectId::Foreign(..)
                     | ObjectId::Extension(_)
                     | ObjectId::Publication(_)
             )
@@ -197,6 +198,7 @@ impl CatalogSnapshot {
             ObjectId::Statistics(..) => "statistics object",
             ObjectId::Collation(_) => "collation",
             ObjectId::TextSearch(kind, _) => kind.name(),
+            ObjectId::Foreign(kind, _) => kind.name(),
             ObjectId::Publication(_) => "publication",
             _ => "extension",
         };

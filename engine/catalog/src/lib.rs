@@ -31,6 +31,7 @@ mod object_tables;
 mod objects;
 mod oids;
 pub mod operators;
+mod packages;
 mod partition;
 mod prepared;
 mod privileges;
@@ -94,6 +95,9 @@ pub use objects::extended_statistics::{ExtendedStatistics, PG_STATISTIC_EXT};
 pub use objects::extension::{EXTENSIONS, Extension, PG_EXTENSION, PLPGSQL};
 pub use objects::extension_script::ExtensionScript;
 pub use objects::firing::{TRIGGER_FIRES_ON_ORIGIN, should_fire};
+pub use objects::foreign_data::{
+    ForeignDefinition, ForeignKind, ForeignObject, ForeignOptions, ForeignTable,
+};
 pub use objects::index::{IndexColumn, IndexInfo, KeySource};
 pub use objects::index_clauses::{IndexClauses, KeyClauses};
 pub use objects::index_expr::IndexExpr;
@@ -120,6 +124,8 @@ pub use objects::text_search::{TextSearchDefinition, TextSearchKind, TextSearchO
 pub use objects::trigger::{TriggerEventSet, TriggerFiringTime, TriggerInfo};
 pub use objects::types::{TypeInfo, TypeKind};
 pub use objects::view::{MaterializedViewState, ViewDefinition, ViewInfo, ViewReference};
+pub use packages::installed::{ExtensionMember, InstalledExtension};
+pub use packages::{ExtensionControl, ExtensionPackage, VersionGraph, check_extension_name};
 pub use partition::bound::UnreadableBound;
 pub use partition::{
     PartitionBound, PartitionColumnMap, PartitionEntry, PartitionOf, Partitioning, Partitions, RangeLimit,

@@ -200,6 +200,8 @@ pub struct TableInfo {
     pub inherits: Vec<u32>,
     /// The query and population state, if the table is a materialized view.
     pub materialized: Option<MaterializedViewState>,
+    /// Whether this is a foreign table, whose rows are on a server. See [`CatalogSnapshot::foreign_table`].
+    pub is_foreign: bool,
     /// The OID of the composite type of a typed table (CREATE TABLE OF), or 0.
     pub of_type: u32,
     /// Whether row-level security is enabled and forced.
@@ -380,10 +382,14 @@ impl TableInfo {
         self.columns.iter().position(|c| c.name == name && !c.dropped)
     }
 
-    /// Returns "table" or "materialized view", for use in messages.
+    /// Returns "table", "foreign table" or "materialized view", for use in messages.
     #[must_use]
     pub fn kind_name(&self) -> &'static str {
-        if self.materialized.is_some() { "materialized view" } else { "table" }
+        match self.materialized {
+            Some(_) => "materialized view",
+            None if self.is_foreign => "foreign table",
+            None => "table",
+        }
     }
 
     /// Returns the columns that are not dropped, with their zero-based positions.

@@ -178,6 +178,8 @@ impl CatalogSnapshot {
                     || self.namespace_name(oid).is_some()
                     || self.collation_name(oid).is_some()
                     || self.text_search_object(oid).is_some()
+                    || self.any_foreign_object(oid).is_some()
+                    || self.installed_extension(oid).is_some()
                     || EXTENSIONS.iter().any(|one| one.oid == oid && self.extension_schema(one).is_some())
             }
         }

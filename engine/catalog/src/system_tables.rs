@@ -465,9 +465,14 @@ pub(crate) static PG_LARGEOBJECT_METADATA: SystemTable = SystemTable {
 
 /// Whether a system table holds user data, and so is read on demand instead of being loaded with the catalog.
 pub fn is_read_on_demand(oid: u32) -> bool {
-    [&PG_LARGEOBJECT, &PG_LARGEOBJECT_METADATA, &replication_tables::SUBSCRIPTION_PROGRESS]
-        .iter()
-        .any(|table| table.oid == oid)
+    [
+        &PG_LARGEOBJECT,
+        &PG_LARGEOBJECT_METADATA,
+        &replication_tables::SUBSCRIPTION_PROGRESS,
+        &crate::packages::SCRIPTS,
+    ]
+    .iter()
+    .any(|table| table.oid == oid)
 }
 
 /// The databases of a volume that has had more than one. Each row has the owner, the ACL in the format of

@@ -9,6 +9,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpStream, UnixStream};
 
 use crate::options::Host;
+use crate::statements::Peer;
 use crate::{ClientError, ClientResult, Connection, ConnectionOptions, tls};
 
 /// With these settings, the text of a value is exact and means the same on every server, no row is hidden, and no long copy is
@@ -26,6 +27,11 @@ const OPTIONAL_SETTINGS: &str = "SELECT pg_catalog.set_config(name, setting, fal
         ('xmloption', 'content'), ('gin_fuzzy_search_limit', '0')) AS pinned (name, setting) \
     WHERE pg_catalog.current_setting(name, true) IS NOT NULL";
 
+/// With these settings, names and the text of values mean what `postgres_fdw` expects.
+const FOREIGN_DATA_SETTINGS: &str = "SET search_path = pg_catalog; SET timezone = 'UTC'; SET datestyle = ISO; \
+    SET intervalstyle = postgres; SET extra_float_digits = 3; SET standard_conforming_strings = on; \
+    SET array_nulls = on; SET transform_null_equals = off";
+
 /// With these probes, a connection to a host that has vanished fails within a minute.
 const KEEPALIVE: TcpKeepalive = TcpKeepalive::new()
     .with_time(Duration::from_secs(20))
@@ -38,6 +44,8 @@ pub enum ConnectionMode {
     Sql,
     /// Both SQL and the replication commands.
     Replication,
+    /// SQL for foreign tables. The session keeps the timeouts and the row security that the server gives it.
+    ForeignData,
 }
 
 impl Connection {
@@ -76,8 +84,12 @@ async fn open_host(
         }
         opened => opened?,
     };
-    connection.query(SESSION_SETTINGS).await?;
-    connection.query(OPTIONAL_SETTINGS).await?;
+    if mode == ConnectionMode::ForeignData {
+        connection.query(FOREIGN_DATA_SETTINGS).await?;
+    } else {
+        connection.query(SESSION_SETTINGS).await?;
+        connection.query(OPTIONAL_SETTINGS).await?;
+    }
     let is_unsuitable = match options.get("target_session_attrs") {
         Some("read-write") => connection.query_value("SHOW transaction_read_only").await? == "on",
         Some("primary") => connection.query_value("SELECT pg_catalog.pg_is_in_recovery()").await? == "t",
@@ -96,12 +108,24 @@ async fn open_socket(
     wants_tls: bool,
 ) -> ClientResult<Connection> {
     if host.address.starts_with('/') {
-        return Ok(Connection::new(
-            UnixStream::connect(format!("{}/.s.PGSQL.{}", host.address, host.port)).await?,
-            None,
-        ));
+        let path = format!("{}/.s.PGSQL.{}", host.address, host.port);
+        let mut connection = Connection::new(UnixStream::connect(&path).await?, None);
+        connection.peer = Some(Peer::Unix(path));
+        return Ok(connection);
     }
-    let mut stream = TcpStream::connect((host.address, host.port)).await?;
+    let stream = TcpStream::connect((host.address, host.port)).await?;
+    let peer = Peer::Tcp(stream.peer_addr()?);
+    let mut connection = negotiate_tls(stream, options, host, wants_tls).await?;
+    connection.peer = Some(peer);
+    Ok(connection)
+}
+
+async fn negotiate_tls(
+    mut stream: TcpStream,
+    options: &ConnectionOptions,
+    host: &Host<'_>,
+    wants_tls: bool,
+) -> ClientResult<Connection> {
     stream.set_nodelay(true)?;
     SockRef::from(&stream).set_tcp_keepalive(&KEEPALIVE)?;
     if !wants_tls {

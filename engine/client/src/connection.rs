@@ -7,6 +7,7 @@ use sextant_redo::Lsn;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
 use crate::cursor::{Cursor, utf8};
+use crate::statements::Peer;
 use crate::{ClientError, ClientResult};
 
 /// The longest message that PostgreSQL can send.
@@ -26,6 +27,12 @@ pub struct Connection {
     /// The hash of the server's certificate, if the connection is encrypted.
     pub(crate) channel_binding: Option<Vec<u8>>,
     major_version: u32,
+    /// The server's address, and the body of its BackendKeyData. A CancelRequest needs both.
+    pub(crate) peer: Option<Peer>,
+    pub(crate) cancel_key: Bytes,
+    pub(crate) used_password: bool,
+    /// The transaction status of the last ReadyForQuery, or `None` while [`Connection::execute`] awaits the next.
+    pub(crate) status: Option<u8>,
 }
 
 /// A result row in text format.
@@ -53,7 +60,7 @@ impl Row {
             .ok_or_else(|| ClientError::protocol(format!("\"{}\" is not a log position", self.text(n))))
     }
 
-    fn parse(body: &[u8]) -> ClientResult<Row> {
+    pub(crate) fn parse(body: &[u8]) -> ClientResult<Row> {
         let mut fields = Cursor(body);
         let count = fields.u16()?;
         let value = |_| match fields.u32()? {
@@ -72,6 +79,10 @@ impl Connection {
             output: BytesMut::new(),
             channel_binding,
             major_version: 0,
+            peer: None,
+            cancel_key: Bytes::new(),
+            used_password: false,
+            status: None,
         }
     }
 
@@ -173,7 +184,12 @@ impl Connection {
         {
             match tag {
                 b'S' => self.record_parameter(&body),
+                b'K' => self.cancel_key = body,
                 b'N' | b'A' => {}
+                b'Z' => {
+                    self.status = Some(body.first().copied().unwrap_or_default());
+                    return Ok(Some((tag, body)));
+                }
                 _ => return Ok(Some((tag, body))),
             }
         }

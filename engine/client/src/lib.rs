@@ -1,10 +1,11 @@
-//! A client for PostgreSQL's simple query and logical replication protocols. Subscriptions and `sextant migrate` use it.
+//! A client for PostgreSQL's simple query and logical replication protocols. Subscriptions, `postgres_fdw` and `sextant migrate` use it.
 //!
 //! | module | purpose |
 //! | --- | --- |
 //! | `options` | connection strings and URLs, as libpq reads them |
 //! | `connect`, `tls`, `login` | chooses a host, encrypts the connection and authenticates |
 //! | `connection` | queries and COPY TO |
+//! | `statements` | statements that can be cancelled |
 //! | `publisher` | the tables and slots of a publisher |
 //! | `stream` | the replication stream and its feedback |
 //! | [`pgoutput`] | parses the messages of that stream |
@@ -19,6 +20,7 @@ mod login;
 mod options;
 pub mod pgoutput;
 mod publisher;
+mod statements;
 mod stream;
 mod tls;
 
@@ -28,5 +30,6 @@ pub use error::{ClientError, ClientResult, ServerError};
 pub use options::ConnectionOptions;
 pub use postgres_protocol::escape::{escape_identifier as quote_identifier, escape_literal as quote_literal};
 pub use publisher::{CopySnapshot, RemoteTable, SlotKind, qualified_name};
+pub use statements::StatementResult;
 pub use stream::{ReplicationStream, StreamEvent};
 pub use tls::server_end_point;

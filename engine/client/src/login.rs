@@ -79,6 +79,7 @@ impl Connection {
             }
         }
         self.expect_authentication(OK).await?;
+        self.used_password = true;
         self.read_results().await.map(drop)
     }
 

@@ -70,7 +70,8 @@ impl ConnectionOptions {
         options.validate().map(|()| options)
     }
 
-    fn validate(&self) -> ClientResult<()> {
+    /// Checks the keywords, and the values that need no server to judge them.
+    pub fn validate(&self) -> ClientResult<()> {
         for (keyword, value) in
             self.0.iter().filter(|(keyword, _)| !TUNING_KEYWORDS.contains(&keyword.as_str()))
         {
@@ -98,6 +99,11 @@ impl ConnectionOptions {
         self.set("passfile", "");
         self.set("password", &password.unwrap_or_default());
         Ok(self)
+    }
+
+    /// Returns the keywords that a connection string may have.
+    pub fn keywords() -> impl Iterator<Item = &'static str> {
+        KEYWORDS.iter().map(|(keyword, ..)| *keyword).chain(TUNING_KEYWORDS)
     }
 
     /// Returns an option. An empty value counts as none.

@@ -78,6 +78,11 @@ impl Running {
                 sources.push(Some(Source::Elements(array.clone(), 0)));
                 continue;
             }
+            if let RowsSource::Foreign(scan) = &item.source {
+                sources
+                    .push(Some(Source::UserDefined(None, cx.routines.foreign_rows(scan, args, cx).await?)));
+                continue;
+            }
             let RowsSource::Routine(call, declared) = &item.source else {
                 let rows: Rows = match &item.source {
                     RowsSource::Call(call) => call.begin(&args, &cx.eval_context())?,

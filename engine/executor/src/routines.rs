@@ -5,10 +5,11 @@ use std::sync::Arc;
 
 use sextant_catalog::{CacheSlot, RoutineInfo, TriggerEventSet, TriggerInfo};
 use sextant_expr::Callee;
+use sextant_expr::foreign::{ForeignRelation, ForeignScan};
 use sextant_session::{CursorInfo, TransitionTable};
 use sextant_tables::table::RowId;
 use sextant_tables::txn::Transaction;
-use sextant_values::{Datum, RowShape, SqlResult};
+use sextant_values::{Datum, RowShape, SqlError, SqlResult};
 use sextant_volume_interface::BoxFuture;
 
 use super::{ExecCx, ReturnedRows};
@@ -70,6 +71,26 @@ pub trait Routines: Sync {
         Box::pin(async move { Ok(PartialSet { rows: rows.await?, rest: None }) })
     }
 
+    /// Starts a scan of a foreign table. `args` has the values of the scan's arguments.
+    fn foreign_rows<'a>(
+        &self,
+        _scan: &'a ForeignScan,
+        _args: Vec<Datum>,
+        _cx: &'a mut ExecCx<'_>,
+    ) -> BoxFuture<'a, SqlResult<PartialSet>> {
+        Box::pin(std::future::ready(Err(SqlError::unsupported("a foreign table in this context"))))
+    }
+
+    /// Runs statements that change a foreign table on its server. Each of them returns the given columns, or no rows.
+    fn change_foreign_rows<'a>(
+        &self,
+        _relation: &'a ForeignRelation,
+        (_sql, _columns): (&'a str, &'a [usize]),
+        _cx: &'a mut ExecCx<'_>,
+    ) -> BoxFuture<'a, SqlResult<Vec<ChangedForeignRows>>> {
+        Box::pin(std::future::ready(Err(SqlError::unsupported("a foreign table in this context"))))
+    }
+
     /// Lists the cursors that a running routine can use, or returns `None` if it leaves them to the session.
     fn open_cursors(&self, _txn: &Transaction) -> Option<Vec<CursorInfo>> {
         None
@@ -85,6 +106,10 @@ pub trait Routines: Sync {
         cx: &'a mut ExecCx<'_>,
     ) -> BoxFuture<'a, SqlResult<Option<Vec<Datum>>>>;
 }
+
+/// The number of rows that a statement has changed on a foreign server, and those that it has returned. They have
+/// all columns of the foreign table.
+pub type ChangedForeignRows = (u64, Vec<Vec<Datum>>);
 
 /// Some rows of a set-returning function.
 pub struct PartialSet {

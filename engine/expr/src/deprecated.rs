@@ -36,7 +36,9 @@ impl FunctionScanItem {
         let args = values(self.source.exprs(), row, cx)?;
         match &self.source {
             RowsSource::Call(call) => call.begin(&args, cx),
-            RowsSource::Routine(..) => Err(SqlError::internal("a set-returning routine needs a statement")),
+            RowsSource::Routine(..) | RowsSource::Foreign(_) => {
+                Err(SqlError::internal("a set-returning routine needs a statement"))
+            }
             RowsSource::Value(_) => Ok(Box::new(std::iter::once(Ok(args)))),
         }
     }

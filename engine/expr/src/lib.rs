@@ -16,6 +16,7 @@
 //! | `walk`, `clone`, `implies`, `row_facts`, `index_meaning`, `show` | traversal, analysis and printing |
 //! | `immutable` | evaluation without a session |
 //! | `row_codec`, `sort_key` | the encoding and order of rows |
+//! | `foreign` | scans of foreign tables, and the SQL for their servers |
 //! | `spilled_rows` | scans of transition tables that are on disk |
 
 pub mod aggregates;
@@ -26,6 +27,7 @@ mod context;
 mod deprecated;
 mod domain;
 mod eval;
+pub mod foreign;
 mod function;
 pub mod immutable;
 mod implies;

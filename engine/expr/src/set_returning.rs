@@ -28,6 +28,8 @@ pub enum RowsSource {
     Routine(RoutineCall, Option<Arc<RowShape>>),
     /// A scalar expression, which produces a single row.
     Value(Expr),
+    /// The rows of a foreign table.
+    Foreign(Box<crate::foreign::ForeignScan>),
 }
 
 /// How the values that a source returns are mapped to output columns.
@@ -94,6 +96,7 @@ impl RowsSource {
             RowsSource::Call(call) => &call.args,
             RowsSource::Routine(call, _) => &call.args,
             RowsSource::Value(value) => std::slice::from_ref(value),
+            RowsSource::Foreign(scan) => &scan.clauses.args,
         }
     }
 
@@ -103,6 +106,7 @@ impl RowsSource {
             RowsSource::Call(call) => &mut call.args,
             RowsSource::Routine(call, _) => &mut call.args,
             RowsSource::Value(value) => std::slice::from_mut(value),
+            RowsSource::Foreign(scan) => &mut scan.clauses.args,
         }
     }
 
@@ -113,6 +117,7 @@ impl RowsSource {
             RowsSource::Routine(call, _) => &call.callee.routine.name,
             RowsSource::Value(Expr::Call(call)) => call.function.name,
             RowsSource::Value(_) => "value",
+            RowsSource::Foreign(_) => "foreign table",
         }
     }
 
@@ -122,6 +127,7 @@ impl RowsSource {
             RowsSource::Call(call) => call.function.function.volatility == Volatility::Volatile,
             RowsSource::Routine(call, _) => call.volatility() == Volatility::Volatile,
             RowsSource::Value(_) => false,
+            RowsSource::Foreign(scan) => scan.locking.is_some() && !scan.with_id,
         };
         is_volatile || self.exprs().iter().any(Expr::is_volatile)
     }

@@ -457,6 +457,11 @@ fn events_of_columns(
     };
     let view = cx.catalog_snapshot()?;
     let mut changes = match view.relation(relation) {
+        Some(Relation::Table(table)) if table.is_foreign => {
+            let foreign = sextant_expr::foreign::ForeignRelation::new(&view, table.clone(), cx.ctx.role())?;
+            let has_handler = view.wrapper_of(&foreign.server).is_some_and(|wrapper| wrapper.has_handler());
+            if has_handler && foreign.check_allowed("updatable", "changes").is_ok() { 4 | 8 | 16 } else { 0 }
+        }
         Some(Relation::Table(table)) if table.materialized.is_none() && !table.is_system() => 4 | 8 | 16,
         Some(Relation::View(of)) if !above.contains(&relation) => {
             match binder_of(&view)?.updatable_columns(cx, &view, of)? {

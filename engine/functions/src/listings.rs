@@ -1,6 +1,5 @@
-//! Functions that list what is built into the server, for client tools: keywords and extensions.
+//! Functions that list what is built into the server, for client tools: keywords.
 
-use sextant_catalog::{EXTENSIONS, Extension};
 use sextant_parser::{KeywordCategory, keywords};
 use sextant_values::functions::SetReturningFunction;
 use sextant_values::{Datum, SqlType, function};
@@ -22,23 +21,13 @@ fn keyword_row((word, category, is_bare_label): (&str, KeywordCategory, bool)) -
     ]
 }
 
-fn extension_row(extension: &Extension) -> Vec<Datum> {
-    [extension.name, extension.version, extension.description].map(Datum::text).into()
-}
-
-pub(super) static ROWS: &[SetReturningFunction] = &[
-    SetReturningFunction {
-        function: function!("pg_get_keywords", [] -> RECORD, |_, _| Ok(Box::new(keywords().map(keyword_row).map(Ok)))),
-        columns: &[
-            ("word", SqlType::TEXT),
-            ("catcode", SqlType::CHAR),
-            ("barelabel", SqlType::BOOL),
-            ("catdesc", SqlType::TEXT),
-            ("baredesc", SqlType::TEXT),
-        ],
-    },
-    SetReturningFunction {
-        function: function!("pg_available_extensions", [] -> RECORD, |_, _| Ok(Box::new(EXTENSIONS.iter().map(extension_row).map(Ok)))),
-        columns: &[("name", SqlType::NAME), ("default_version", SqlType::TEXT), ("comment", SqlType::TEXT)],
-    },
-];
+pub(super) static ROWS: &[SetReturningFunction] = &[SetReturningFunction {
+    function: function!("pg_get_keywords", [] -> RECORD, |_, _| Ok(Box::new(keywords().map(keyword_row).map(Ok)))),
+    columns: &[
+        ("word", SqlType::TEXT),
+        ("catcode", SqlType::CHAR),
+        ("barelabel", SqlType::BOOL),
+        ("catdesc", SqlType::TEXT),
+        ("baredesc", SqlType::TEXT),
+    ],
+}];

@@ -1,8 +1,8 @@
 //! Privilege inquiry functions, such as `has_table_privilege`, and the functions of `aclitem`, which Sextant represents as text.
 
 use sextant_catalog::{
-    Acl, AclItem, AclObjectKind, BOOTSTRAP_SUPERUSER_OID, CatalogSnapshot, Language, ObjectAddress,
-    PUBLIC_GRANTEE, PrivilegeSet, Relation,
+    Acl, AclItem, AclObjectKind, BOOTSTRAP_SUPERUSER_OID, CatalogSnapshot, ForeignKind, Language,
+    ObjectAddress, PUBLIC_GRANTEE, PrivilegeSet, Relation,
 };
 use sextant_expr::EvalCx;
 use sextant_session::database::sessions::undefined_database;
@@ -207,11 +207,14 @@ pub(super) fn tablespace_oid(object: &Datum) -> SqlResult<Option<u32>> {
     Ok(found.map(|(oid, _)| oid))
 }
 
-/// The lookup for object kinds that Sextant does not have, which never finds anything.
-fn none(what: &'static str, object: &Datum) -> SqlResult<Option<ObjectAddress>> {
+fn foreign_object(
+    kind: ForeignKind,
+    view: &CatalogSnapshot,
+    object: &Datum,
+) -> SqlResult<Option<ObjectAddress>> {
     match object {
-        Datum::Text(name) => Err(undefined(what, name)),
-        _ => Ok(None),
+        Datum::Text(name) => view.foreign_object_named(kind, name).map(|found| Some(found.address())),
+        _ => Ok(view.foreign_object(kind, oid(object)).map(|found| found.address())),
     }
 }
 
@@ -350,9 +353,11 @@ fn acl_default(cx: &EvalCx<'_>, kind: &Datum, owner: &Datum) -> SqlResult<Datum>
     let kind = text(kind);
     let view = cx.catalog_snapshot()?;
     match (AclObjectKind::from_letter(kind), kind) {
+        // Unlike in `pg_default_acl`, the capital letter stands for a server.
+        (_, "F" | "S") => Ok(format_acl(cx, &view, &Acl::default_for(AclObjectKind::Foreign, oid(owner)))),
         (Some(kind), _) => Ok(format_acl(cx, &view, &Acl::default_for(kind, oid(owner)))),
-        // Tablespaces, foreign-data wrappers and parameters have no ACLs in Sextant.
-        (None, "t" | "F" | "p") => Ok(format_acl(cx, &view, &Acl::default())),
+        // Tablespaces and parameters have no ACLs in Sextant.
+        (None, "t" | "p") => Ok(format_acl(cx, &view, &Acl::default())),
         (None, _) => Err(SqlError::internal(format!("unrecognized object type abbreviation: {kind}"))),
     }
 }
@@ -390,9 +395,13 @@ pub(super) static HAS_OBJECT_PRIVILEGE: &[[SessionFunction; 6]] = &[
     about!("has_type_privilege", Type, of_type),
     about!("has_language_privilege", Language, language),
     about!("has_database_privilege", Database, database),
-    about!("has_server_privilege", Language, |_, _, object| none("server", object)),
-    about!("has_foreign_data_wrapper_privilege", Language, |_, _, object| {
-        none("foreign-data wrapper", object)
+    about!("has_server_privilege", Foreign, |_, view, object| foreign_object(
+        ForeignKind::Server,
+        view,
+        object
+    )),
+    about!("has_foreign_data_wrapper_privilege", Foreign, |_, view, object| {
+        foreign_object(ForeignKind::Wrapper, view, object)
     }),
     about!("has_any_column_privilege", has_on_any),
     about!("has_tablespace_privilege", has_on_tablespace),

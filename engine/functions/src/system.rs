@@ -137,6 +137,13 @@ fn described(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
         "pg_rewrite" => ObjectAddress::Routine(stored_oid(oid)),
         "pg_trigger" => ObjectAddress::Trigger(oid),
         "pg_statistic_ext" => ObjectAddress::Statistics(oid),
+        "pg_foreign_data_wrapper" => ObjectAddress::Foreign(sextant_catalog::ForeignKind::Wrapper, oid),
+        "pg_foreign_server" => ObjectAddress::Foreign(sextant_catalog::ForeignKind::Server, oid),
+        "pg_extension" if let Some(installed) = cx.visible_catalog()?.installed_extension(oid) => {
+            return Ok(Some(installed.comment)
+                .filter(|text| !text.is_empty())
+                .map_or(Datum::Null, Datum::text));
+        }
         "pg_publication" => ObjectAddress::Publication(oid),
         "pg_subscription" => ObjectAddress::Subscription(oid),
         "pg_largeobject" => ObjectAddress::LargeObject(oid),

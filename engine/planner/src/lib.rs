@@ -22,6 +22,7 @@ mod element_selectivity;
 mod estimate;
 pub mod explain;
 mod fallibility;
+mod foreign_scan;
 mod guards;
 mod hashed_exists;
 mod index_method;

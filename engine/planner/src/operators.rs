@@ -86,7 +86,9 @@ fn limited(
     request.row_goal = ordering::row_goal(limit.as_ref(), offset.as_ref());
     let (limit, offset) = (limit.map(Arc::new), offset.map(Arc::new));
     let plan = |input| {
-        Plan::Limit(Box::new(physical::build(cx, input, request.clone())), limit.clone(), offset.clone())
+        let input = physical::build(cx, input, request.clone());
+        let input = crate::foreign_scan::with_limit(input, limit.as_deref(), offset.as_deref());
+        Plan::Limit(Box::new(input), limit.clone(), offset.clone())
     };
     rewrites::with_limited_lookups(cx, input, (limit.as_deref(), offset.as_deref()), plan)
 }

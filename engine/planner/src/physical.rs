@@ -103,6 +103,9 @@ pub(crate) fn build(cx: &PlannerContext, rel: Rel, mut request: Request) -> Plan
             table_scan::build(cx, table, alias, (locking, with_id), request)
         }
         Rel::System(relation, size) => system_scan::build(relation, size, request),
+        Rel::Functions(items, _) if sextant_expr::foreign::ForeignScan::of(&items).is_some() => {
+            crate::foreign_scan::build(items, request)
+        }
         Rel::Partitions { of, inputs, .. } => partitions::build(cx, &of, inputs, request),
         Rel::Apply { kind, left, right, args, on } => {
             apply::build(cx, Lateral { kind, left: *left, right: *right, args, on }, request)

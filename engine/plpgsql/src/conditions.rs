@@ -263,7 +263,7 @@ const CONDITIONS: &[(&str, &str)] = &[
 static OWN_CODES: LazyLock<Mutex<BTreeSet<&'static str>>> = LazyLock::new(Mutex::default);
 
 /// Interns a SQLSTATE as the static string that errors require.
-fn known_code(code: &str) -> &'static str {
+pub fn known_code(code: &str) -> &'static str {
     if let Some((_, known)) = CONDITIONS.iter().find(|(_, known)| *known == code) {
         return known;
     }

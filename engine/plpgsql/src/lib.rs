@@ -24,6 +24,7 @@ mod step;
 pub use compile::{
     CallTypes, SYSTEM_COLUMNS, TRANSITION_VARIABLES, TypeResolver, compile, compile_statements,
 };
+pub use conditions::known_code;
 pub use machine::{
     Exit, Frame, Guard, Machine, RECORD_ERROR_ROUTINE, RowLoop, checked_row, unassigned_record_error,
 };

@@ -14,9 +14,22 @@ use crate::ddl::before_commit;
 use crate::routines::plain_cx;
 use crate::row_details::reveal_to_session;
 
-/// Runs all deferred constraint checks and triggers, and applies the ON COMMIT actions of temporary tables. Call this before the
-/// transaction commits. After an error the transaction can only be rolled back.
+/// Does all that must precede a commit: [`run_local_pre_commit`], and then the commits on foreign servers. After an error the
+/// transaction can only be rolled back.
 pub fn run_pre_commit<'a>(
+    db: &'a Arc<OpenDatabase>,
+    ctx: &'a SessionContext,
+    txn: &'a mut Transaction,
+) -> BoxFuture<'a, SqlResult<()>> {
+    Box::pin(async move {
+        run_local_pre_commit(db, ctx, txn).await?;
+        crate::commit_foreign_transactions(txn).await
+    })
+}
+
+/// Runs all deferred constraint checks and triggers, and applies the ON COMMIT actions of temporary tables. The caller may do
+/// further work, and must then call [`crate::commit_foreign_transactions`].
+pub fn run_local_pre_commit<'a>(
     db: &'a Arc<OpenDatabase>,
     ctx: &'a SessionContext,
     txn: &'a mut Transaction,

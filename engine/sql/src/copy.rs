@@ -651,7 +651,7 @@ fn find(
         || SqlError::new(sqlstate::UNDEFINED_TABLE, format!("relation \"{name}\" does not exist"));
     match binder.find_relation_in_schema(schema, name)? {
         Some(sextant_catalog::Relation::Table(table))
-            if !table.is_system() && table.materialized.is_none() =>
+            if !table.is_system() && !table.is_foreign && table.materialized.is_none() =>
         {
             Ok((table, version))
         }

@@ -8,6 +8,7 @@
 //! | functions, procedures and triggers | `routines`; the cursors that they open: `cursors` |
 //! | the functions for replication slots | `replication_functions` |
 //! | the tables and functions of `pg_cron` | `cron` |
+//! | the connections of `postgres_fdw` | `foreign` |
 //! | row values whose type has been altered | `row_layouts` |
 //! | COPY FROM, VACUUM and ANALYZE | `copy`, `vacuum` |
 //! | consistency checks of definitions, rows and indexes | `check` |
@@ -25,6 +26,7 @@ pub mod cron;
 mod cursors;
 mod ddl;
 mod deprecated;
+mod foreign;
 mod function_call;
 mod handle;
 mod password;
@@ -41,7 +43,7 @@ pub mod catalog {
     pub use sextant_query::BoundCatalog as Catalog;
 }
 
-pub use commit::{commit_within_statement, run_pre_commit, set_constraints};
+pub use commit::{commit_within_statement, run_local_pre_commit, run_pre_commit, set_constraints};
 pub use copy::{CopyErrorLocation, CopyIn};
 pub use cursors::{
     RoutineCursor, close_cursors, cursor_query, forward_only_error, has_cursor, lend_cursor, reclaim_cursors,
@@ -51,6 +53,7 @@ pub use ddl::{
     connect_to_publisher, drop_temporary_tables, has_temporary_objects, has_temporary_relations, reindex,
     reindex_all, reindex_concurrently, reindexes_partitions, subscription_target,
 };
+pub use foreign::{commit_foreign_transactions, has_foreign_transactions};
 pub use function_call::function_call_query;
 pub use handle::{Database, DatabaseConnection};
 pub use password::set_initial_superuser_password;

@@ -137,7 +137,7 @@ impl<'a> Maintenance<'a> {
             txn.release_locks_since(mark);
             let oid = match found {
                 Some(Relation::Table(table)) if locked == Some(table.oid) => return Ok(Some(table)),
-                Some(Relation::Table(table)) => table.oid,
+                Some(Relation::Table(table)) if !table.is_foreign => table.oid,
                 Some(_) => {
                     let verb = self.verb();
                     let message =

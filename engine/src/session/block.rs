@@ -350,6 +350,13 @@ impl Session {
             Ok(()) if self.has_to_prepare() => Box::pin(self.before_commit(wire)).await,
             settled => settled,
         };
+        let ready = match (ready, self.block.txn.as_mut()) {
+            (Ok(()), Some(txn)) if sextant_sql::has_foreign_transactions(txn) => {
+                let mut remote = Box::pin(sextant_sql::commit_foreign_transactions(txn));
+                self.guard.run(wire, remote.as_mut()).await
+            }
+            (ready, _) => ready,
+        };
         let result = match (ready, self.block.txn.take()) {
             (Ok(()), txn) => {
                 let committed = match txn {
@@ -377,7 +384,7 @@ impl Session {
         let lent = self.lend_cursors();
         let Some(mut txn) = self.block.txn.take() else { return Ok(()) };
         let settled = {
-            let asked = pin!(sextant_sql::run_pre_commit(&self.db, &self.context, &mut txn));
+            let asked = pin!(sextant_sql::run_local_pre_commit(&self.db, &self.context, &mut txn));
             self.guard.run(wire, asked).await
         };
         self.block.txn = Some(txn);

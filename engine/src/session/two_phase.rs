@@ -46,6 +46,9 @@ impl Session {
         if self.mailbox.has_pending_actions() {
             return Err(refused("executed LISTEN, UNLISTEN, or NOTIFY"));
         }
+        if self.block.txn.as_ref().is_some_and(sextant_sql::has_foreign_transactions) {
+            return Err(refused("operated on postgres_fdw foreign tables"));
+        }
         if !self.portals.to_hold().is_empty() {
             return Err(refused("created a cursor WITH HOLD"));
         }

@@ -3,16 +3,6 @@
 /// The OID, name and column list of each empty relation.
 pub(super) const ALL: &[(u32, &str, &str)] = &[
     (
-        1417,
-        "pg_foreign_server",
-        "oid oid, srvname name, srvowner oid, srvfdw oid, srvtype text, srvversion text, srvacl _aclitem, srvoptions _text",
-    ),
-    (
-        2328,
-        "pg_foreign_data_wrapper",
-        "oid oid, fdwname name, fdwowner oid, fdwhandler oid, fdwvalidator oid, fdwacl _aclitem, fdwoptions _text",
-    ),
-    (
         2602,
         "pg_amop",
         "oid oid, amopfamily oid, amoplefttype oid, amoprighttype oid, amopstrategy int2, amoppurpose char, amopopr oid, \
@@ -32,7 +22,6 @@ pub(super) const ALL: &[(u32, &str, &str)] = &[
     (2753, "pg_opfamily", "oid oid, opfmethod oid, opfname name, opfnamespace oid, opfowner oid"),
     (2613, "pg_largeobject", "loid oid, pageno int4, data bytea"),
     (2995, "pg_largeobject_metadata", "oid oid, lomowner oid, lomacl _aclitem"),
-    (3118, "pg_foreign_table", "ftrelid oid, ftserver oid, ftoptions _text"),
     (3576, "pg_transform", "oid oid, trftype oid, trflang oid, trffromsql regproc, trftosql regproc"),
     (3592, "pg_shseclabel", "objoid oid, classoid oid, provider text, label text"),
     (3596, "pg_seclabel", "objoid oid, classoid oid, objsubid int4, provider text, label text"),
@@ -47,7 +36,6 @@ pub(super) const ALL: &[(u32, &str, &str)] = &[
         "pg_stat_user_functions",
         "funcid oid, schemaname name, funcname name, calls int8, total_time float8, self_time float8",
     ),
-    (1418, "pg_user_mapping", "oid oid, umuser oid, umserver oid, umoptions _text"),
     (6000, "pg_replication_origin", "roident oid, roname text"),
     (
         12_063,
@@ -97,11 +85,6 @@ pub(super) const ALL: &[(u32, &str, &str)] = &[
         12_317,
         "pg_stat_progress_basebackup",
         "pid int4, phase text, backup_total int8, backup_streamed int8, tablespaces_total int8, tablespaces_streamed int8",
-    ),
-    (
-        12_327,
-        "pg_user_mappings",
-        "umid oid, srvid oid, srvname name, umuser oid, usename name, umoptions _text",
     ),
     (
         12_332,

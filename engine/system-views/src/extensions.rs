@@ -1,7 +1,10 @@
-//! The `pg_extension` and `pg_available_extensions` relations.
+//! The `pg_extension`, `pg_available_extensions` and `pg_available_extension_versions` relations.
 
-use sextant_catalog::{CatalogSnapshot, EXTENSIONS, Extension, ObjectAddress, PG_CATALOG, PG_EXTENSION};
-use sextant_values::{Array, Datum, SqlType};
+use sextant_catalog::{
+    CatalogSnapshot, EXTENSIONS, Extension, ExtensionControl, ObjectAddress, PG_CATALOG, PG_EXTENSION,
+    PLPGSQL,
+};
+use sextant_values::{Array, Datum, SqlResult, SqlType};
 
 use super::Definition;
 
@@ -20,52 +23,118 @@ pub(super) const ALL: &[Definition] = &[
         "pg_extension",
         "oid oid, extname name, extowner oid, extnamespace oid, extrelocatable bool, extversion text, extconfig _oid, \
          extcondition _text",
-        |relation, seen| {
-            let array = |element, items: Vec<Datum>| match items.is_empty() {
-                true => Datum::Null,
-                false => Datum::array(Array::from_items(element, items)),
-            };
-            let row = |(of, namespace): (&Extension, u32)| {
-                let dumped = seen.view.dumped_relations(of);
-                relation.row(&[
-                    ("oid", Datum::Oid(of.oid)),
-                    ("extname", Datum::text(of.name)),
-                    ("extowner", Datum::Oid(seen.view.owner_of(ObjectAddress::Extension(of.oid)))),
-                    ("extnamespace", Datum::Oid(namespace)),
-                    ("extrelocatable", Datum::Bool(of.is_relocatable())),
-                    (
-                        "extconfig",
-                        array(SqlType::OID, dumped.iter().map(|(oid, _)| Datum::Oid(*oid)).collect()),
-                    ),
-                    (
-                        "extcondition",
-                        array(
-                            SqlType::TEXT,
-                            dumped.iter().map(|(_, rows)| Datum::text(rows.as_str())).collect(),
-                        ),
-                    ),
-                    ("extversion", Datum::text(of.version)),
-                ])
-            };
-            let made = EXTENSIONS.iter().filter_map(|of| Some((of, seen.view.extension_schema(of)?)));
-            Ok(made.map(row).collect())
+        |_, seen| {
+            let view = &seen.view;
+            let builtin = EXTENSIONS.iter().filter_map(|of| {
+                let named = (of.oid, of.name, view.extension_schema(of)?);
+                Some(installed_row(
+                    view,
+                    named,
+                    (of.is_relocatable(), of.version),
+                    &view.dumped_relations(of),
+                ))
+            });
+            let packaged = view.installed_extensions().map(|of| {
+                installed_row(
+                    view,
+                    (of.oid, &of.name, of.namespace),
+                    (of.is_relocatable, &of.version),
+                    &of.dumped,
+                )
+            });
+            Ok(builtin.chain(packaged).collect())
         },
     ),
     (
         12_081,
         "pg_available_extensions",
         "name name, default_version text, installed_version text, comment text",
-        |relation, seen| {
-            let row = |of: &Extension| {
-                let is_made = seen.view.extension_schema(of).is_some();
-                relation.row(&[
-                    ("name", Datum::text(of.name)),
-                    ("default_version", Datum::text(of.version)),
-                    ("installed_version", if is_made { Datum::text(of.version) } else { Datum::Null }),
-                    ("comment", Datum::text(of.description)),
-                ])
+        |_, seen| {
+            let builtin = |of: &Extension| {
+                let installed = seen.view.extension_schema(of).map(|_| of.version);
+                [Some(of.name), Some(of.version), installed, Some(of.description)].map(text).to_vec()
             };
-            Ok(EXTENSIONS.iter().map(row).collect())
+            let mut rows: Vec<Vec<Datum>> = EXTENSIONS.iter().map(builtin).collect();
+            for package in seen.view.extension_packages() {
+                let installed = seen.view.installed_extension_named(&package.name).map(|of| of.version);
+                let ExtensionControl { default_version, comment, .. } = package.control()?;
+                rows.push(
+                    [Some(package.name), default_version, installed, comment]
+                        .map(|value| text(value.as_deref()))
+                        .to_vec(),
+                );
+            }
+            Ok(rows)
         },
     ),
+    (
+        12_085,
+        "pg_available_extension_versions",
+        "name name, version text, installed bool, superuser bool, trusted bool, relocatable bool, schema name, \
+         requires _name, comment text",
+        |_, seen| available_versions(&seen.view),
+    ),
 ];
+
+fn text(value: Option<&str>) -> Datum {
+    value.map_or(Datum::Null, Datum::text)
+}
+
+fn array(element: SqlType, items: Vec<Datum>) -> Datum {
+    if items.is_empty() { Datum::Null } else { Datum::array(Array::from_items(element, items)) }
+}
+
+fn installed_row(
+    view: &CatalogSnapshot,
+    (oid, name, namespace): (u32, &str, u32),
+    (is_relocatable, version): (bool, &str),
+    dumped: &[(u32, String)],
+) -> Vec<Datum> {
+    vec![
+        Datum::Oid(oid),
+        Datum::text(name),
+        Datum::Oid(view.owner_of(ObjectAddress::Extension(oid))),
+        Datum::Oid(namespace),
+        Datum::Bool(is_relocatable),
+        Datum::text(version),
+        array(SqlType::OID, dumped.iter().map(|(relation, _)| Datum::Oid(*relation)).collect()),
+        array(SqlType::TEXT, dumped.iter().map(|(_, rows)| Datum::text(rows.as_str())).collect()),
+    ]
+}
+
+fn available_versions(view: &CatalogSnapshot) -> SqlResult<Vec<Vec<Datum>>> {
+    let row =
+        |(name, version): (&str, &str), [is_installed, is_trusted]: [bool; 2], control: ExtensionControl| {
+            let flags = [is_installed, true, is_trusted, control.is_relocatable].map(Datum::Bool);
+            let requires = array(SqlType::NAME, control.requires.into_iter().map(Datum::text).collect());
+            let rest = [text(control.schema.as_deref()), requires, text(control.comment.as_deref())];
+            [name, version].map(Datum::text).into_iter().chain(flags).chain(rest).collect::<Vec<Datum>>()
+        };
+    let mut rows = Vec::new();
+    for of in EXTENSIONS {
+        let control = ExtensionControl {
+            comment: Some(of.description.to_owned()),
+            requires: of.required().map(|required| required.name.to_owned()).collect(),
+            is_relocatable: of.is_relocatable(),
+            schema: (of.oid == PLPGSQL.oid).then(|| "pg_catalog".to_owned()),
+            ..ExtensionControl::default()
+        };
+        rows.push(row(
+            (of.name, of.version),
+            [view.extension_schema(of).is_some(), of.is_trusted()],
+            control,
+        ));
+    }
+    for package in view.extension_packages() {
+        let (graph, installed) = (package.versions(), view.installed_extension_named(&package.name));
+        for version in graph.versions() {
+            let Some(path) = graph.install_path(version) else { continue };
+            // The first script decides the schema and the comment.
+            let ExtensionControl { schema, comment, .. } = package.control_of(path[0])?;
+            let control = ExtensionControl { schema, comment, ..package.control_of(version)? };
+            let is_installed = installed.as_ref().is_some_and(|of| of.version == version);
+            rows.push(row((&package.name, version), [is_installed, false], control));
+        }
+    }
+    Ok(rows)
+}

@@ -26,6 +26,7 @@
 //! | `replication` | replicas, replication slots and their lag |
 //! | `publications`, `subscriptions` | logical replication |
 //! | `locks` | locks, prepared transactions and statement statistics |
+//! | `foreign_data` | foreign-data wrappers, servers, user mappings and foreign tables |
 //! | `text_search` | text search configurations and dictionaries |
 //! | `statistics` | the planner's statistics |
 //! | `activity_counters`, `progress` | cumulative statistics, and the progress of long commands |
@@ -44,6 +45,7 @@ mod empty;
 mod events;
 mod extensions;
 mod file_settings;
+mod foreign_data;
 mod host_rules;
 mod joint_statistics;
 pub(crate) mod keys;
@@ -124,6 +126,7 @@ static ALL: Lazy<BTreeMap<&'static str, SystemRelation>> = Lazy::new(|| {
         connections::ALL,
         load_history::ALL,
         extensions::ALL,
+        foreign_data::ALL,
         roles::ALL,
         policies::ALL,
         text_search::ALL,

@@ -91,18 +91,21 @@ fn default_acls(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlR
     Ok(seen.view.default_acls().enumerate().map(row).collect())
 }
 
-/// Computes `pg_init_privs`: the privileges of a new database, which dumps omit.
+/// Computes `pg_init_privs`: the privileges of a new database and those that extensions set, which dumps omit.
 fn initial(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let initial = seen.view.initial_acls();
-    let row = |(on, acl): (ObjectAddress, _)| {
+    let row = |on: ObjectAddress, acl: &sextant_catalog::Acl, origin: &str| {
         let (class, oid, part) = on.object_key();
         relation.row(&[
             ("objoid", Datum::Oid(oid)),
             ("classoid", Datum::Oid(class)),
             ("objsubid", Datum::Int4(part)),
-            ("privtype", char("i")),
-            ("initprivs", shown_acl(seen.cx, &seen.view, &acl)),
+            ("privtype", char(origin)),
+            ("initprivs", shown_acl(seen.cx, &seen.view, acl)),
         ])
     };
-    Ok(initial.into_iter().map(row).collect())
+    let members = seen.view.extension_members();
+    let of_members =
+        members.filter_map(|member| Some(row(member.address()?, member.initial_acl.as_ref()?, "e")));
+    Ok(initial.iter().map(|(on, acl)| row(*on, acl, "i")).chain(of_members).collect())
 }

@@ -26,6 +26,9 @@ pub(super) fn complete_class(relation: &SystemRelation, row: &mut [Datum], view:
         // Omit the `toast.` parameters. PostgreSQL shows them on the TOAST table, and rejects a dump that has
         // them here.
         Some(Relation::Table(table)) => {
+            if table.is_foreign {
+                put(relation, row, "relfilenode", Datum::Oid(0));
+            }
             put(
                 relation,
                 row,
@@ -70,6 +73,11 @@ pub(super) fn complete_attribute(
         if let Some(letter) = view.property(oid, number, property) {
             put(relation, row, name, char(letter));
         }
+    }
+    if let Some(foreign) = view.foreign_table(oid)
+        && let Some(own) = number.checked_sub(1).and_then(|n| foreign.column_options.get(&n))
+    {
+        put(relation, row, "attfdwoptions", super::foreign_data::shown_options(own));
     }
     put(relation, row, "attoptions", options(&view.property_list(oid, number, Property::Options)));
 }

@@ -675,6 +675,9 @@ fn comments(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResul
     if seen.view.namespace_name(PUBLIC_NAMESPACE).is_some() && seen.view.comment(public.0).is_none() {
         rows.push(row((&public.0, &public.1)));
     }
+    for extension in seen.view.installed_extensions().filter(|extension| !extension.comment.is_empty()) {
+        rows.push(row((&(PG_EXTENSION, extension.oid, 0), &extension.comment.into())));
+    }
     for extension in EXTENSIONS {
         rows.extend(
             seen.view

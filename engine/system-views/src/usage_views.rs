@@ -12,7 +12,7 @@ pub const ALL: &[SystemView] = &[
          current_database() AS table_catalog, nt.nspname AS table_schema, t.relname AS table_name FROM pg_rewrite w JOIN pg_class \
          v ON v.oid = w.ev_class JOIN pg_namespace nv ON nv.oid = v.relnamespace JOIN pg_depend d ON d.classid = 2618 AND d.objid \
          = w.oid AND d.refclassid = 1259 AND d.refobjid <> v.oid JOIN pg_class t ON t.oid = d.refobjid JOIN pg_namespace nt ON \
-         nt.oid = t.relnamespace WHERE v.relkind = 'v' AND t.relkind IN ('r', 'v', 'p') AND pg_has_role(t.relowner, 'USAGE')",
+         nt.oid = t.relnamespace WHERE v.relkind = 'v' AND t.relkind IN ('r', 'v', 'f', 'p') AND pg_has_role(t.relowner, 'USAGE')",
     ),
     (
         13_431,
@@ -23,7 +23,7 @@ pub const ALL: &[SystemView] = &[
          pg_rewrite w JOIN pg_class v ON v.oid = w.ev_class JOIN pg_namespace nv ON nv.oid = v.relnamespace JOIN pg_depend d ON \
          d.classid = 2618 AND d.objid = w.oid AND d.refclassid = 1259 AND d.refobjid <> v.oid JOIN pg_class t ON t.oid = \
          d.refobjid JOIN pg_namespace nt ON nt.oid = t.relnamespace JOIN pg_attribute a ON a.attrelid = t.oid AND a.attnum = \
-         d.refobjsubid WHERE v.relkind = 'v' AND t.relkind IN ('r', 'v', 'p') AND pg_has_role(t.relowner, 'USAGE')",
+         d.refobjsubid WHERE v.relkind = 'v' AND t.relkind IN ('r', 'v', 'f', 'p') AND pg_has_role(t.relowner, 'USAGE')",
     ),
     (
         13_432,
@@ -104,71 +104,95 @@ pub const ALL: &[SystemView] = &[
          character_set_catalog, NULL::name AS character_set_schema, 'UTF8'::name AS character_set_name FROM pg_collation c JOIN \
          pg_namespace n ON n.oid = c.collnamespace",
     ),
-    // Sextant has no foreign data wrappers, so these views are empty.
     (
         13_441,
         STANDARD,
         "foreign_data_wrappers",
-        "SELECT NULL::name AS foreign_data_wrapper_catalog, NULL::name AS foreign_data_wrapper_name, \
-         NULL::name AS authorization_identifier, NULL::varchar AS library_name, NULL::varchar AS foreign_data_wrapper_language \
-         WHERE false",
+        "SELECT current_database() AS foreign_data_wrapper_catalog, w.fdwname AS foreign_data_wrapper_name, \
+         pg_get_userbyid(w.fdwowner) AS authorization_identifier, NULL::varchar AS library_name, \
+         'c'::varchar AS foreign_data_wrapper_language FROM pg_foreign_data_wrapper w WHERE \
+         (pg_has_role(w.fdwowner, 'USAGE') OR has_foreign_data_wrapper_privilege(w.oid, 'USAGE'))",
     ),
     (
         13_442,
         STANDARD,
         "foreign_data_wrapper_options",
-        "SELECT NULL::name AS foreign_data_wrapper_catalog, NULL::name AS foreign_data_wrapper_name, NULL::name AS option_name, \
-         NULL::varchar AS option_value WHERE false",
+        "SELECT current_database() AS foreign_data_wrapper_catalog, w.fdwname AS foreign_data_wrapper_name, \
+         o.option_name::name AS option_name, o.option_value::varchar AS option_value FROM \
+         pg_foreign_data_wrapper w, pg_options_to_table(w.fdwoptions) o WHERE (pg_has_role(w.fdwowner, \
+         'USAGE') OR has_foreign_data_wrapper_privilege(w.oid, 'USAGE'))",
     ),
     (
         13_443,
         STANDARD,
         "foreign_servers",
-        "SELECT NULL::name AS foreign_server_catalog, NULL::name AS foreign_server_name, \
-         NULL::name AS foreign_data_wrapper_catalog, NULL::name AS foreign_data_wrapper_name, \
-         NULL::varchar AS foreign_server_type, NULL::varchar AS foreign_server_version, NULL::name AS authorization_identifier \
-         WHERE false",
+        "SELECT current_database() AS foreign_server_catalog, s.srvname AS foreign_server_name, \
+         current_database() AS foreign_data_wrapper_catalog, w.fdwname AS foreign_data_wrapper_name, \
+         s.srvtype::varchar AS foreign_server_type, s.srvversion::varchar AS foreign_server_version, \
+         pg_get_userbyid(s.srvowner) AS authorization_identifier FROM pg_foreign_server s JOIN \
+         pg_foreign_data_wrapper w ON w.oid = s.srvfdw WHERE (pg_has_role(s.srvowner, 'USAGE') OR \
+         has_server_privilege(s.oid, 'USAGE'))",
     ),
     (
         13_444,
         STANDARD,
         "foreign_server_options",
-        "SELECT NULL::name AS foreign_server_catalog, NULL::name AS foreign_server_name, NULL::name AS option_name, \
-         NULL::varchar AS option_value WHERE false",
+        "SELECT current_database() AS foreign_server_catalog, s.srvname AS foreign_server_name, \
+         o.option_name::name AS option_name, o.option_value::varchar AS option_value FROM pg_foreign_server \
+         s, pg_options_to_table(s.srvoptions) o WHERE (pg_has_role(s.srvowner, 'USAGE') OR \
+         has_server_privilege(s.oid, 'USAGE'))",
     ),
     (
         13_445,
         STANDARD,
         "foreign_tables",
-        "SELECT NULL::name AS foreign_table_catalog, NULL::name AS foreign_table_schema, NULL::name AS foreign_table_name, \
-         NULL::name AS foreign_server_catalog, NULL::name AS foreign_server_name WHERE false",
+        "SELECT current_database() AS foreign_table_catalog, n.nspname AS foreign_table_schema, c.relname \
+         AS foreign_table_name, current_database() AS foreign_server_catalog, s.srvname AS \
+         foreign_server_name FROM pg_foreign_table t JOIN pg_class c ON c.oid = t.ftrelid JOIN pg_namespace \
+         n ON n.oid = c.relnamespace JOIN pg_foreign_server s ON s.oid = t.ftserver WHERE \
+         (pg_has_role(c.relowner, 'USAGE') OR has_table_privilege(c.oid, 'SELECT, INSERT, UPDATE, DELETE, \
+         TRUNCATE, REFERENCES, TRIGGER') OR has_any_column_privilege(c.oid, 'SELECT, INSERT, UPDATE, \
+         REFERENCES'))",
     ),
     (
         13_446,
         STANDARD,
         "foreign_table_options",
-        "SELECT NULL::name AS foreign_table_catalog, NULL::name AS foreign_table_schema, NULL::name AS foreign_table_name, \
-         NULL::name AS option_name, NULL::varchar AS option_value WHERE false",
+        "SELECT current_database() AS foreign_table_catalog, n.nspname AS foreign_table_schema, c.relname \
+         AS foreign_table_name, o.option_name::name AS option_name, o.option_value::varchar AS option_value \
+         FROM pg_foreign_table t JOIN pg_class c ON c.oid = t.ftrelid JOIN pg_namespace n ON n.oid = \
+         c.relnamespace, pg_options_to_table(t.ftoptions) o WHERE (pg_has_role(c.relowner, 'USAGE') OR \
+         has_table_privilege(c.oid, 'SELECT, INSERT, UPDATE, DELETE, TRUNCATE, REFERENCES, TRIGGER') OR \
+         has_any_column_privilege(c.oid, 'SELECT, INSERT, UPDATE, REFERENCES'))",
     ),
     (
         13_447,
         STANDARD,
         "column_options",
-        "SELECT NULL::name AS table_catalog, NULL::name AS table_schema, NULL::name AS table_name, NULL::name AS column_name, \
-         NULL::name AS option_name, NULL::varchar AS option_value WHERE false",
+        "SELECT current_database() AS table_catalog, n.nspname AS table_schema, c.relname AS table_name, \
+         a.attname AS column_name, o.option_name::name AS option_name, o.option_value::varchar AS \
+         option_value FROM pg_foreign_table t JOIN pg_class c ON c.oid = t.ftrelid JOIN pg_namespace n ON \
+         n.oid = c.relnamespace JOIN pg_attribute a ON a.attrelid = c.oid, \
+         pg_options_to_table(a.attfdwoptions) o WHERE a.attnum > 0 AND (pg_has_role(c.relowner, 'USAGE') OR \
+         has_column_privilege(c.oid, a.attnum, 'SELECT, INSERT, UPDATE, REFERENCES'))",
     ),
     (
         13_448,
         STANDARD,
         "user_mappings",
-        "SELECT NULL::name AS authorization_identifier, NULL::name AS foreign_server_catalog, NULL::name AS foreign_server_name \
-         WHERE false",
+        "SELECT (CASE m.umuser WHEN 0 THEN 'PUBLIC' ELSE m.usename END)::name AS authorization_identifier, \
+         current_database() AS foreign_server_catalog, s.srvname AS foreign_server_name FROM \
+         pg_user_mappings m JOIN pg_foreign_server s ON s.oid = m.srvid WHERE (pg_has_role(s.srvowner, \
+         'USAGE') OR has_server_privilege(s.oid, 'USAGE'))",
     ),
     (
         13_449,
         STANDARD,
         "user_mapping_options",
-        "SELECT NULL::name AS authorization_identifier, NULL::name AS foreign_server_catalog, \
-         NULL::name AS foreign_server_name, NULL::name AS option_name, NULL::varchar AS option_value WHERE false",
+        "SELECT (CASE m.umuser WHEN 0 THEN 'PUBLIC' ELSE m.usename END)::name AS authorization_identifier, \
+         current_database() AS foreign_server_catalog, s.srvname AS foreign_server_name, \
+         o.option_name::name AS option_name, o.option_value::varchar AS option_value FROM pg_user_mappings \
+         m JOIN pg_foreign_server s ON s.oid = m.srvid, pg_options_to_table(m.umoptions) o WHERE \
+         (pg_has_role(s.srvowner, 'USAGE') OR has_server_privilege(s.oid, 'USAGE'))",
     ),
 ];

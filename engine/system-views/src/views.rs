@@ -106,14 +106,6 @@ pub const ALL: &[SystemView] = &[
          FROM pg_sequence s JOIN pg_class c ON c.oid = s.seqrelid LEFT JOIN pg_namespace n ON n.oid = c.relnamespace \
          WHERE NOT pg_is_other_temp_schema(c.relnamespace)",
     ),
-    (
-        12_085,
-        PG,
-        "pg_available_extension_versions",
-        "SELECT name, default_version AS version, installed_version IS NOT NULL AS installed, true AS superuser, \
-         name <> 'pg_stat_statements' AS trusted, name NOT IN ('plpgsql', 'pg_cron') AS relocatable, (CASE name WHEN 'plpgsql' THEN 'pg_catalog' END)::name AS schema, \
-         (CASE name WHEN 'earthdistance' THEN '{cube}' END)::name[] AS requires, comment FROM pg_available_extensions",
-    ),
     (13_212, STANDARD, "information_schema_catalog_name", "SELECT current_database() AS catalog_name"),
     (
         13_236,
@@ -134,7 +126,7 @@ pub const ALL: &[SystemView] = &[
          NULL::name AS self_referencing_column_name, NULL::varchar AS reference_generation, \
          NULL::name AS user_defined_type_catalog, NULL::name AS user_defined_type_schema, \
          NULL::name AS user_defined_type_name, \
-         (CASE WHEN c.relkind IN ('r', 'p') OR c.relkind = 'v' AND pg_relation_is_updatable(c.oid, false) & 8 = 8 \
+         (CASE WHEN c.relkind IN ('r', 'p') OR c.relkind IN ('v', 'f') AND pg_relation_is_updatable(c.oid, false) & 8 = 8 \
          THEN 'YES' ELSE 'NO' END)::varchar(3) AS is_insertable_into, \
          'NO'::varchar(3) AS is_typed, NULL::varchar AS commit_action \
          FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.relkind IN ('r', 'v', 'f', 'p') \

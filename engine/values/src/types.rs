@@ -228,6 +228,7 @@ types! {
     REGCONFIG = 3734 "regconfig" "regconfig" 4 Number false [3735];
     REGDICTIONARY = 3769 "regdictionary" "regdictionary" 4 Number false [3770];
     EVENT_TRIGGER = 3838 "event_trigger" "event_trigger" 4 Pseudo false [0];
+    FDW_HANDLER = 3115 "fdw_handler" "fdw_handler" 4 Pseudo false [0];
     ANYRANGE = 3831 "anyrange" "anyrange" -1 Pseudo false [0];
     INT4RANGE = 3904 "int4range" "int4range" -1 Range false [3905];
     NUMRANGE = 3906 "numrange" "numrange" -1 Range false [3907];

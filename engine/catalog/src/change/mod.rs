@@ -176,7 +176,7 @@ impl Catalog {
     }
 
     /// Deletes the rows of a system table whose leading index columns are `key`. The table must be one that every format has.
-    async fn delete(
+    pub(crate) async fn delete(
         &self,
         txn: &mut Transaction,
         def: &'static SystemTable,
@@ -258,6 +258,7 @@ impl Catalog {
             partition_of: None,
             inherits: Vec::new(),
             materialized: new.materialized,
+            is_foreign: false,
             of_type: new.of_type,
             security: RowSecurity::default(),
             statistics: None,
@@ -307,6 +308,11 @@ impl Catalog {
         (mut new, clauses): (NewIndex, &IndexClauses),
         valid: bool,
     ) -> SqlResult<Arc<IndexInfo>> {
+        if table.is_foreign {
+            let message = format!("cannot create index on relation \"{}\"", table.name);
+            return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message)
+                .detail("This operation is not supported for foreign tables."));
+        }
         self.view(Some(txn)).require_readable(table)?;
         let tree = txn.create_tree_like(table.store.tree).await?;
         let oid = self.allocate_oid();

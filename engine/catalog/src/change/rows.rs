@@ -47,7 +47,7 @@ fn class(
         ("relkind", Datum::text(kind)),
         ("relnatts", Datum::Int2(columns as i16)),
         ("relispopulated", Datum::Bool(true)),
-        ("relreplident", Datum::text(if namespace == PG_CATALOG { "n" } else { "d" })),
+        ("relreplident", Datum::text(if namespace == PG_CATALOG || kind == "f" { "n" } else { "d" })),
         ("relroot", Datum::Int8(root as i64)),
     ]
 }
@@ -58,6 +58,7 @@ pub fn table_pg_class_row(table: &TableInfo) -> CatalogRow {
     let kind = match (&table.partitioning, &table.materialized) {
         (Some(_), _) => "p",
         (None, Some(_)) => "m",
+        (None, None) if table.is_foreign => "f",
         (None, None) => "r",
     };
     let mut set = class(table.oid, &table.name, table.namespace, kind, table.columns.len(), root);

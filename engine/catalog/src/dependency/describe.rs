@@ -4,8 +4,7 @@ use sextant_values::{SqlType, TypeCatalog};
 
 use super::ObjectId;
 use crate::{
-    CatalogSnapshot, ColumnInfo, EXTENSIONS, NameResolver, ObjectAddress, PG_CATALOG, Relation, TypeKind,
-    quote_if_needed,
+    CatalogSnapshot, ColumnInfo, NameResolver, ObjectAddress, PG_CATALOG, Relation, TypeKind, quote_if_needed,
 };
 
 /// The result of `pg_identify_object`. All names are quoted for SQL.
@@ -84,6 +83,7 @@ impl CatalogSnapshot {
             | ObjectId::Extension(_)
             | ObjectId::EventTrigger(_)
             | ObjectId::Publication(_)
+            | ObjectId::Foreign(..)
             | ObjectId::Subscription(_) => {
                 let (kind, name) = self.kind_and_own_name(object)?;
                 format!("{kind} {name}")
@@ -191,6 +191,11 @@ impl CatalogSnapshot {
                 let [from, to] = self.routine(oid)?.input_oids()[..] else { return None };
                 unnamed("cast", None, format!("({} AS {})", type_name(from)?, type_name(to)?))
             }
+            ObjectId::Foreign(kind @ crate::ForeignKind::UserMapping, oid) => unnamed(
+                kind.name(),
+                None,
+                self.foreign_object_name(kind, oid)?.strip_prefix("for ")?.to_owned(),
+            ),
             ObjectId::OperatorClass(_) => return None,
             ObjectId::PublishedTable(..) | ObjectId::PublishedSchema(_) => {
                 let (member, publication) = self.publication_member(object)?;
@@ -217,6 +222,7 @@ impl CatalogSnapshot {
             | ObjectId::Extension(_)
             | ObjectId::EventTrigger(_)
             | ObjectId::Publication(_)
+            | ObjectId::Foreign(..)
             | ObjectId::Subscription(_) => {
                 let (kind, name) = self.kind_and_own_name(object)?;
                 ObjectIdentity {
@@ -243,7 +249,7 @@ impl CatalogSnapshot {
             ObjectId::TextSearch(_, oid) => {
                 return self.text_search_object(oid).and_then(|one| within((one.namespace, &one.name)));
             }
-            ObjectId::Extension(_) | ObjectId::Publication(_) => {
+            ObjectId::Extension(_) | ObjectId::Publication(_) | ObjectId::Foreign(..) => {
                 return Some(vec![self.kind_and_own_name(object)?.1]);
             }
             ObjectId::Default(oid, n) => self.column_at(oid, n)?.name.clone(),
@@ -284,10 +290,8 @@ impl CatalogSnapshot {
                 ("rule", self.relation(oid)?.view_definition().map(|_| "_RETURN")?)
             }
             ObjectId::Rule(_, oid) => ("rule", self.routine(oid)?.rule_name()),
-            ObjectId::Extension(oid) => (
-                "extension",
-                EXTENSIONS.iter().find(|one| one.oid == oid && self.has_extension(one.name))?.name,
-            ),
+            ObjectId::Extension(oid) => return Some(("extension", self.extension_name(oid)?)),
+            ObjectId::Foreign(kind, oid) => return Some((kind.name(), self.foreign_object_name(kind, oid)?)),
             ObjectId::Publication(oid) => return Some(("publication", self.publication(oid)?.name)),
             ObjectId::Subscription(oid) => return Some(("subscription", self.subscription(oid)?.name)),
             ObjectId::EventTrigger(oid) => {

@@ -59,8 +59,15 @@ impl Collector<'_> {
         if let Some(extension) = extension {
             self.add(object, ObjectId::Extension(extension.oid), DependencyKind::Extension);
         }
+        let member =
+            (self.detail == Detail::Exact).then(|| catalog.extension_member(object.object_key().1)).flatten();
+        member.iter().for_each(|member| self.membership(member));
         match object {
-            ObjectId::Schema(_) if extension.is_some() => {}
+            ObjectId::Schema(_) if extension.is_some() || member.is_some() => {}
+            ObjectId::Foreign(kind, oid) => self.foreign_object(&catalog.foreign_object(kind, oid)?),
+            ObjectId::Extension(oid) if let Some(installed) = catalog.installed_extension(oid) => {
+                self.installed_extension(&installed);
+            }
             ObjectId::Relation(oid) => self.relation(catalog.relation(oid)?)?,
             ObjectId::Type(oid) => self.user_type(catalog.type_info(oid)?),
             ObjectId::Routine(oid) => self.routine(catalog.routine(oid)?),
@@ -175,6 +182,9 @@ impl Collector<'_> {
     fn table(&mut self, table: &TableInfo) {
         let object = ObjectId::Relation(table.oid);
         self.on_type(object, table.of_type);
+        if let Some(foreign) = table.is_foreign.then(|| self.catalog.foreign_table(table.oid)).flatten() {
+            self.add(object, ObjectId::Foreign(crate::ForeignKind::Server, foreign.server), Normal);
+        }
         table.inherits.iter().for_each(|parent| self.add(object, ObjectId::Relation(*parent), Normal));
         table.partition_of.iter().for_each(|of| self.add(object, ObjectId::Relation(of.parent), Auto));
         for key in table.partitioning.iter().flat_map(|by| &by.keys) {
@@ -401,7 +411,7 @@ impl Collector<'_> {
         }
     }
 
-    fn in_schema(&mut self, object: ObjectId, namespace: u32) {
+    pub(super) fn in_schema(&mut self, object: ObjectId, namespace: u32) {
         if namespace != PG_CATALOG {
             self.add(object, ObjectId::Schema(namespace), Normal);
         }

@@ -11,6 +11,7 @@ use crate::model::Change;
 use crate::objects::collation::PG_COLLATION;
 use crate::objects::event_trigger::PG_EVENT_TRIGGER;
 use crate::objects::text_search::{PG_TS_CONFIG, PG_TS_DICT, TextSearchKind};
+use crate::packages::installed::PG_INSTALLED_EXTENSION;
 use crate::{CatalogSnapshot, PG_EXTENSION, PG_STATISTIC_EXT, Relation};
 
 /// The placeholder OID under which the index lists definitions that refer to a sequence by name instead of by
@@ -50,13 +51,13 @@ pub(crate) fn changed_definition(change: &Change) -> Option<ObjectId> {
             PG_COLLATION => ObjectId::Collation(key.ids[0]),
             PG_TS_CONFIG => ObjectId::TextSearch(TextSearchKind::Configuration, key.ids[0]),
             PG_TS_DICT => ObjectId::TextSearch(TextSearchKind::Dictionary, key.ids[0]),
-            PG_EXTENSION => ObjectId::Extension(key.ids[0]),
+            PG_EXTENSION | PG_INSTALLED_EXTENSION => ObjectId::Extension(key.ids[0]),
             PG_EVENT_TRIGGER => ObjectId::EventTrigger(key.ids[0]),
             PG_STATISTIC_EXT => ObjectId::Statistics(key.ids[0], key.ids[1]),
             crate::PG_PUBLICATION => ObjectId::Publication(key.ids[0]),
             crate::PG_PUBLICATION_REL => ObjectId::PublishedTable(key.ids[0], key.ids[1]),
             crate::PG_PUBLICATION_NAMESPACE => ObjectId::PublishedSchema(key.ids[0]),
-            _ => return None,
+            class => ObjectId::Foreign(crate::ForeignKind::from_class(class)?, key.ids[0]),
         },
         _ => return None,
     })

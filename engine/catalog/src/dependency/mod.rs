@@ -5,6 +5,7 @@
 //! | `object` | identifies an object, and finds the stored definition that it is part of |
 //! | `edges` | lists the dependencies that one stored definition creates |
 //! | `expression` | finds the objects that stored SQL text names |
+//! | `foreign_data` | lists the dependencies of wrappers, servers, user mappings and extensions from packages |
 //! | `index` | finds the definitions that mention an OID |
 //! | `graph` | reads the edges around an object in both directions |
 //! | `deletion` | computes what a DROP removes, and in which order |
@@ -16,6 +17,7 @@ mod deletion;
 mod describe;
 mod edges;
 mod expression;
+mod foreign_data;
 mod graph;
 mod index;
 

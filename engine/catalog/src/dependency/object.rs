@@ -5,6 +5,9 @@ use sextant_values::types::ROW_TYPE_OID_OFFSET;
 
 use crate::objects::collation::PG_COLLATION;
 use crate::objects::event_trigger::PG_EVENT_TRIGGER;
+use crate::objects::foreign_data::{
+    ForeignKind, PG_FOREIGN_DATA_WRAPPER, PG_FOREIGN_SERVER, PG_USER_MAPPING,
+};
 use crate::objects::text_search::{PG_TS_CONFIG, PG_TS_DICT, PG_TS_PARSER, PG_TS_TEMPLATE, TextSearchKind};
 use crate::{
     CatalogSnapshot, ObjectKey, PG_EXTENSION, PG_PUBLICATION, PG_PUBLICATION_NAMESPACE, PG_PUBLICATION_REL,
@@ -62,6 +65,8 @@ pub enum ObjectId {
     PublishedSchema(u32),
     Subscription(u32),
     TextSearch(TextSearchKind, u32),
+    /// A foreign-data wrapper, a server or a user mapping.
+    Foreign(ForeignKind, u32),
 }
 
 /// Derives the `pg_attrdef` OID of a default from its relation and its zero-based column.
@@ -77,7 +82,7 @@ pub(super) fn defining_oid(oid: u32) -> u32 {
 
 impl ObjectId {
     /// The OIDs of the system catalogs that list the objects.
-    pub const CLASSES: [u32; 24] = [
+    pub const CLASSES: [u32; 27] = [
         PG_TYPE,
         PG_PROC,
         PG_CLASS,
@@ -102,6 +107,9 @@ impl ObjectId {
         PG_TS_DICT,
         PG_TS_PARSER,
         PG_TS_TEMPLATE,
+        PG_FOREIGN_DATA_WRAPPER,
+        PG_FOREIGN_SERVER,
+        PG_USER_MAPPING,
     ];
 
     /// Returns the function, operator, cast or rule that a routine stores.
@@ -139,6 +147,7 @@ impl ObjectId {
             ObjectId::PublishedSchema(oid) => (PG_PUBLICATION_NAMESPACE, oid, 0),
             ObjectId::Subscription(oid) => (PG_SUBSCRIPTION, oid, 0),
             ObjectId::TextSearch(kind, oid) => (kind.class(), oid, 0),
+            ObjectId::Foreign(kind, oid) => (kind.class(), oid, 0),
         }
     }
 
@@ -222,7 +231,7 @@ impl CatalogSnapshot {
             PG_TS_DICT => ObjectId::TextSearch(TextSearchKind::Dictionary, oid),
             PG_TS_PARSER => ObjectId::TextSearch(TextSearchKind::Parser, oid),
             PG_TS_TEMPLATE => ObjectId::TextSearch(TextSearchKind::Template, oid),
-            _ => return None,
+            _ => ObjectId::Foreign(ForeignKind::from_class(class)?, oid),
         })
     }
 

@@ -89,6 +89,7 @@ pub(super) fn system_table(system: &Arc<TransactionSystem>, def: &SystemTable, r
         partition_of: None,
         inherits: Vec::new(),
         materialized: None,
+        is_foreign: false,
         of_type: 0,
         security: RowSecurity::default(),
         statistics: None,
@@ -264,7 +265,7 @@ fn build(loader: &Loader<'_>, pg_class: PageId, view: &mut CatalogSnapshot) -> S
         let oid = row.oid("oid");
         last_oid = last_oid.max(oid).max(row.oid("relfilenode"));
         match row.text("relkind").as_str() {
-            kind @ ("r" | "p" | "m") => {
+            kind @ ("r" | "p" | "f" | "m") => {
                 let columns = columns.remove(&oid).unwrap_or_default();
                 let mut own: Vec<Arc<IndexInfo>> = indexes.remove(&oid).unwrap_or_default();
                 own.sort_by_key(|i| (!i.primary, i.oid));
@@ -300,6 +301,7 @@ fn build(loader: &Loader<'_>, pg_class: PageId, view: &mut CatalogSnapshot) -> S
                     partition_of: partitions.remove(&oid),
                     inherits: parents_by_child.remove(&oid).unwrap_or_default(),
                     materialized,
+                    is_foreign: row.text("relkind") == "f",
                     of_type: row.oid("reloftype"),
                     security: RowSecurity {
                         enabled: row.flag("relrowsecurity"),
@@ -350,7 +352,7 @@ fn with_row_types(
         return view;
     }
     for row in loader.rows(&system_tables::PG_CLASS) {
-        if matches!(row.text("relkind").as_str(), "r" | "p" | "m" | "v") {
+        if matches!(row.text("relkind").as_str(), "r" | "p" | "f" | "m" | "v") {
             let (oid, namespace) = (row.oid("oid"), row.oid("relnamespace"));
             let name = names.short(namespace, row.text("relname"));
             view.put_stand_in(oid, (namespace, &name), columns.get(&oid).map_or(&[][..], Vec::as_slice));

@@ -194,6 +194,8 @@ impl StoredCatalog {
             &object_tables::ALL,
             &crate::replication_tables::ALL,
             &crate::objects::text_search::TABLES,
+            &crate::objects::foreign_data::TABLES,
+            &crate::packages::TABLES,
         ]
         .concat();
         let optional = [system_tables::added_after_first_format(), &later].concat();

@@ -102,6 +102,7 @@ static ALL: Lazy<Vec<Arc<RoutineInfo>>> = Lazy::new(|| {
     ]
     .into_iter()
     .chain(super::slot_routines::all())
+    .chain(super::package_routines::all())
     .map(Arc::new)
     .collect()
 });

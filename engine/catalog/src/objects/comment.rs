@@ -8,6 +8,7 @@ use sextant_values::Datum;
 use super::collation::PG_COLLATION;
 use super::event_trigger::PG_EVENT_TRIGGER;
 use super::extension::PG_EXTENSION;
+use super::foreign_data::ForeignKind;
 use super::text_search::TextSearchKind;
 use crate::model::CatalogSnapshot;
 use crate::rows::CatalogRow;
@@ -49,6 +50,8 @@ pub enum ObjectAddress {
     Publication(u32),
     Subscription(u32),
     TextSearch(TextSearchKind, u32),
+    /// A foreign-data wrapper, a server or a user mapping.
+    Foreign(ForeignKind, u32),
 }
 
 impl ObjectAddress {
@@ -68,6 +71,9 @@ impl ObjectAddress {
             ObjectAddress::Subscription(oid),
             ObjectAddress::TextSearch(TextSearchKind::Configuration, oid),
             ObjectAddress::TextSearch(TextSearchKind::Dictionary, oid),
+            ObjectAddress::Foreign(ForeignKind::Wrapper, oid),
+            ObjectAddress::Foreign(ForeignKind::Server, oid),
+            ObjectAddress::Foreign(ForeignKind::UserMapping, oid),
         ];
         all.into_iter().find(|on| on.object_key() == (class, oid, part))
     }
@@ -92,6 +98,7 @@ impl ObjectAddress {
             ObjectAddress::Publication(oid) => (crate::PG_PUBLICATION, oid, 0),
             ObjectAddress::Subscription(oid) => (crate::PG_SUBSCRIPTION, oid, 0),
             ObjectAddress::TextSearch(kind, oid) => (kind.class(), oid, 0),
+            ObjectAddress::Foreign(kind, oid) => (kind.class(), oid, 0),
         }
     }
 }

@@ -61,6 +61,7 @@ const WITHOUT_DEFINITION: &[Extension] = &[
     extension(5, "fuzzystrmatch", "1.1", "determine similarities and distance between strings"),
     extension(11, "bloom", "1.0", "bloom access method - signature file based index"),
     extension(10, "btree_gin", "1.3", "support for indexing common datatypes in GIN"),
+    extension(40, "postgres_fdw", "1.1", "foreign-data wrapper for remote PostgreSQL servers"),
     extension(8, "hstore", "1.8", "data type for storing sets of (key, value) pairs"),
     extension(7, "citext", "1.6", "data type for case-insensitive character strings"),
     extension(

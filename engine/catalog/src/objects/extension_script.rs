@@ -24,7 +24,13 @@ pub struct ExtensionScript {
     dumped: &'static [(&'static str, &'static str)],
 }
 
-static SCRIPTS: [ExtensionScript; 3] = [
+static SCRIPTS: [ExtensionScript; 4] = [
+    ExtensionScript {
+        extension: "postgres_fdw",
+        sql: include_str!("postgres_fdw.sql"),
+        has_own_schema: false,
+        dumped: &[],
+    },
     ExtensionScript {
         extension: "moddatetime",
         sql: "CREATE FUNCTION @extschema@.moddatetime() RETURNS trigger LANGUAGE internal AS 'moddatetime'",
@@ -59,6 +65,11 @@ impl Extension {
     /// Returns the script that creates the extension's members, or `None` if they are built in.
     pub fn script(&self) -> Option<&'static ExtensionScript> {
         SCRIPTS.iter().find(|script| script.extension == self.name)
+    }
+
+    /// Whether a role that is not a superuser may install the extension.
+    pub fn is_trusted(&self) -> bool {
+        !matches!(self.name, "pg_stat_statements" | "postgres_fdw")
     }
 
     /// Whether ALTER EXTENSION can move the extension to another schema.
@@ -111,6 +122,7 @@ impl CatalogSnapshot {
             .chain(relations.map(|relation| ObjectId::Relation(relation.oid())))
             .chain(self.types().map(|info| ObjectId::Type(info.oid)))
             .chain(self.routines().map(|routine| ObjectId::from_routine(routine)))
+            .chain(self.foreign_objects(crate::ForeignKind::Wrapper).map(|wrapper| wrapper.id()))
     }
 }
 

@@ -13,12 +13,15 @@ use sextant_values::{Datum, SqlError, SqlResult};
 
 use super::collation::PG_COLLATION;
 use super::event_trigger::PG_EVENT_TRIGGER;
+use super::foreign_data::{FOREIGN_TABLES, SERVERS, USER_MAPPINGS, WRAPPERS};
 use super::text_search::{CONFIGURATIONS, DICTIONARIES};
 use crate::model::Change;
 use crate::object_tables::{
     COLLATIONS, DATABASE_LOCALES, EVENT_TRIGGERS, EXTENSIONS, FOREIGN_KEY_STATES, PROPERTIES,
     STATISTICS_OBJECTS, TABLE_STATISTICS, TRIGGER_STATES,
 };
+use crate::packages::PACKAGES;
+use crate::packages::installed::{INSTALLED, MEMBERS};
 use crate::replication_tables::{
     PUBLICATIONS, PUBLISHED_SCHEMAS, PUBLISHED_TABLES, SUBSCRIBED_TABLES, SUBSCRIPTIONS,
 };
@@ -29,7 +32,7 @@ use crate::{Catalog, CatalogSnapshot, PG_EXTENSION};
 
 /// The system tables whose rows a snapshot holds, each with the class of the object that owns a row. A row's
 /// key starts with that object's OID, and the row is dropped with the object.
-pub(crate) static KINDS: [(&SystemTable, u32); 16] = [
+pub(crate) static KINDS: [(&SystemTable, u32); 23] = [
     (&COLLATIONS, PG_COLLATION),
     (&EXTENSIONS, PG_EXTENSION),
     (&EVENT_TRIGGERS, PG_EVENT_TRIGGER),
@@ -46,6 +49,13 @@ pub(crate) static KINDS: [(&SystemTable, u32); 16] = [
     (&SUBSCRIBED_TABLES, PG_CLASS.oid),
     (&DICTIONARIES, DICTIONARIES.oid),
     (&CONFIGURATIONS, CONFIGURATIONS.oid),
+    (&WRAPPERS, WRAPPERS.oid),
+    (&SERVERS, SERVERS.oid),
+    (&USER_MAPPINGS, USER_MAPPINGS.oid),
+    (&FOREIGN_TABLES, PG_CLASS.oid),
+    (&PACKAGES, PACKAGES.oid),
+    (&INSTALLED, PG_EXTENSION),
+    (&MEMBERS, MEMBERS.oid),
 ];
 
 /// The identity of a row: the OID of its table, and the columns of the table's first index, padded with zeros.

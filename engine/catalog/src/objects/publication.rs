@@ -178,6 +178,7 @@ impl CatalogSnapshot {
     pub fn is_publishable(&self, table: &TableInfo) -> bool {
         !table.is_system()
             && table.materialized.is_none()
+            && !table.is_foreign
             && !table.schema.starts_with(TEMP_SCHEMA_PREFIX)
             && self.property(table.oid, 0, Property::Persistence).is_none()
     }

@@ -38,7 +38,13 @@ impl CatalogSnapshot {
             }
             ObjectAddress::Extension(oid) => {
                 let known = EXTENSIONS.iter().find(|extension| extension.oid == oid);
-                ("extension", known.map_or("", |extension| extension.name).to_owned())
+                let name =
+                    known.map(|extension| extension.name.to_owned()).or_else(|| self.extension_name(oid));
+                ("extension", name.unwrap_or_default())
+            }
+            ObjectAddress::Foreign(kind, oid) => {
+                let word = if kind == crate::ForeignKind::Server { "foreign server" } else { kind.name() };
+                (word, self.foreign_object_name(kind, oid).unwrap_or_else(|| oid.to_string()))
             }
             ObjectAddress::TextSearch(kind, oid) => {
                 (kind.name(), self.text_search_object(oid).map_or_else(|| oid.to_string(), |one| one.name))

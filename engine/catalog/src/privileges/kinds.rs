@@ -126,6 +126,8 @@ pub enum AclObjectKind {
     /// A type or domain.
     Type,
     LargeObject,
+    /// A foreign-data wrapper or a server.
+    Foreign,
 }
 
 impl AclObjectKind {
@@ -144,7 +146,7 @@ impl AclObjectKind {
             AclObjectKind::Sequence => R::SELECT.0 | R::UPDATE.0 | R::USAGE.0,
             AclObjectKind::Database => R::CREATE.0 | R::TEMPORARY.0 | R::CONNECT.0,
             AclObjectKind::Routine => R::EXECUTE.0,
-            AclObjectKind::Language | AclObjectKind::Type => R::USAGE.0,
+            AclObjectKind::Language | AclObjectKind::Type | AclObjectKind::Foreign => R::USAGE.0,
             AclObjectKind::Schema => R::USAGE.0 | R::CREATE.0,
             AclObjectKind::LargeObject => R::SELECT.0 | R::UPDATE.0,
         })
@@ -172,6 +174,7 @@ impl AclObjectKind {
             AclObjectKind::Schema => "n",
             AclObjectKind::Type => "T",
             AclObjectKind::LargeObject => "L",
+            AclObjectKind::Foreign => "F",
         }
     }
 

@@ -302,6 +302,7 @@ impl CatalogSnapshot {
             ObjectAddress::Database(_) => AclObjectKind::Database,
             ObjectAddress::Language(_) => AclObjectKind::Language,
             ObjectAddress::LargeObject(_) => AclObjectKind::LargeObject,
+            ObjectAddress::Foreign(..) => AclObjectKind::Foreign,
             ObjectAddress::Type(_)
             | ObjectAddress::Constraint(_)
             | ObjectAddress::Trigger(_)

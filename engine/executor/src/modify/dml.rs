@@ -65,6 +65,8 @@ pub enum ModifyKind {
     Update(TargetRows, SetClause),
     Delete(TargetRows),
     Merge(Box<Merge>),
+    /// An INSERT, UPDATE or DELETE of a foreign table.
+    Foreign(Box<super::foreign_table::ForeignChange>),
 }
 
 /// The SET clause of an UPDATE.
@@ -180,7 +182,7 @@ impl ModifyTable {
     }
 
     pub(super) fn record_activity(&self, count: u64, cx: &ExecCx<'_>) {
-        if !matches!(self.kind, ModifyKind::Insert(..)) {
+        if !matches!(self.kind, ModifyKind::Insert(..) | ModifyKind::Foreign(_)) {
             self.leaf_tables.record_changes(count, cx);
         }
     }
@@ -198,7 +200,7 @@ impl ModifyTable {
                 sets.assigned_columns().collect()
             }
             ModifyKind::Merge(merge) => merge.updates().flat_map(SetClause::assigned_columns).collect(),
-            ModifyKind::Insert(..) | ModifyKind::Delete(_) => Vec::new(),
+            ModifyKind::Insert(..) | ModifyKind::Delete(_) | ModifyKind::Foreign(_) => Vec::new(),
         }
     }
 
@@ -258,6 +260,7 @@ impl ModifyTable {
                 }
             }
             ModifyKind::Merge(merge) => Box::pin(self.run_merge(merge, cx, watch, changed)),
+            ModifyKind::Foreign(change) => Box::pin(change.run(self, cx, watch, changed)),
         }
     }
 
@@ -336,7 +339,7 @@ impl ModifyTable {
         match self.kind {
             ModifyKind::Insert(..) | ModifyKind::Update(..) => "updated",
             ModifyKind::Delete(_) => "deleted",
-            ModifyKind::Merge(_) => "updated or deleted",
+            ModifyKind::Merge(_) | ModifyKind::Foreign(_) => "updated or deleted",
         }
     }
 
@@ -345,7 +348,7 @@ impl ModifyTable {
         let may_repeat = match &self.kind {
             ModifyKind::Update(rows, _) | ModifyKind::Delete(rows) => rows.may_repeat(),
             ModifyKind::Merge(_) => true,
-            ModifyKind::Insert(..) => false,
+            ModifyKind::Insert(..) | ModifyKind::Foreign(_) => false,
         };
         if let Some(cache) = cx.subplan_cache.filter(|_| may_repeat || cx.has_modifying_cte) {
             cache.modified_rows.insert(leaf.table.oid, id);

@@ -12,6 +12,7 @@ pub mod constraints;
 pub mod deferred;
 pub(crate) mod dml;
 pub mod foreign_keys;
+mod foreign_table;
 pub(crate) mod hierarchy;
 mod insert;
 pub mod insert_series;

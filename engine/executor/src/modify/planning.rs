@@ -7,11 +7,12 @@ use sextant_expr::Expr;
 use sextant_planner::{ExplainOutput, Plan, PlanShape};
 use sextant_query::bind::{
     BoundCheck, BoundDelete, BoundInsert, BoundMerge, BoundModifyingCte, BoundUpdate, ForeignKeyGraph,
-    InsertSource, OnConflict, RowSecurityChecks,
+    InsertSource, LeafTables, OnConflict, Returning, RowSecurityChecks,
 };
 use sextant_session::session::debug_switches::RewriteMode;
 
 use super::dml::{ModifyKind, ModifyTable, OnConflictPlan, SetClause};
+use super::foreign_table::{ForeignChange, read_after_change};
 use super::insert_source::with_defaults_in_select_list;
 use super::leaves::TargetLeafTables;
 use super::merge::Merge;
@@ -49,6 +50,12 @@ impl ModifyTable {
             InsertSource::Values(rows) => Plan::Values(Arc::new(rows), width),
             InsertSource::Query(rel) => with_defaults_in_select_list(sextant_planner::plan(rel, rewrites)),
         };
+        if let Some(relation) = bound.foreign {
+            let read = read_after_change(&bound.returning, &bound.view_checks);
+            let change = ForeignChange::insert(relation, source, bound.on_conflict.is_some(), read);
+            let target = (bound.table, bound.leaf_tables, bound.foreign_key_graph);
+            return ModifyTable::of_foreign_table(target, change, bound.returning, bound.view_checks);
+        }
         let leaves = TargetLeafTables::new(bound.leaf_tables);
         let conflict = bound.on_conflict.map(|OnConflict { arbiter_index_oids, has_target, do_update }| {
             let do_update = do_update.map(|(sets, filter)| (SetClause::new(&bound.table, sets), filter));
@@ -89,6 +96,17 @@ impl ModifyTable {
     }
 
     pub fn plan_update(bound: BoundUpdate, rewrites: RewriteMode) -> ModifyTable {
+        if let Some(relation) = bound.foreign {
+            let read = read_after_change(&bound.returning, &bound.view_checks);
+            let change = ForeignChange::update_or_delete(
+                relation,
+                (bound.row_source, Some(bound.assignments)),
+                read,
+                rewrites,
+            );
+            let target = (bound.table, bound.leaf_tables, bound.foreign_key_graph);
+            return ModifyTable::of_foreign_table(target, change, bound.returning, bound.view_checks);
+        }
         let sees_all = sees_all(&bound.table, &bound.foreign_key_graph);
         let sets = SetClause::new(&bound.table, bound.assignments);
         let leaves = TargetLeafTables::new(bound.leaf_tables);
@@ -115,6 +133,12 @@ impl ModifyTable {
     }
 
     pub fn plan_delete(bound: BoundDelete, rewrites: RewriteMode) -> ModifyTable {
+        if let Some(relation) = bound.foreign {
+            let read = read_after_change(&bound.returning, &[]);
+            let change = ForeignChange::update_or_delete(relation, (bound.row_source, None), read, rewrites);
+            let target = (bound.table, bound.leaf_tables, bound.foreign_key_graph);
+            return ModifyTable::of_foreign_table(target, change, bound.returning, Vec::new());
+        }
         let sees_all = sees_all(&bound.table, &bound.foreign_key_graph);
         let mut looked_at = constraint_columns(&bound.table, &bound.foreign_key_graph);
         bound.returning.collect_input_columns(bound.table.columns.len(), &mut looked_at);
@@ -134,6 +158,27 @@ impl ModifyTable {
             returns_row_id: false,
             replaced: Vec::new(),
             view_checks: Vec::new(),
+            policy_checks: RowSecurityChecks::default(),
+        }
+    }
+
+    fn of_foreign_table(
+        (table, leaves, foreign_key_graph): (Arc<TableInfo>, LeafTables, ForeignKeyGraph),
+        change: Box<ForeignChange>,
+        returning: Returning,
+        view_checks: Vec<BoundCheck>,
+    ) -> ModifyTable {
+        ModifyTable {
+            table,
+            kind: ModifyKind::Foreign(change),
+            leaf_tables: TargetLeafTables::new(leaves),
+            foreign_key_graph,
+            foreign_key_cache: Default::default(),
+            returning: returning.exprs,
+            returns_versions: false,
+            returns_row_id: false,
+            replaced: Vec::new(),
+            view_checks,
             policy_checks: RowSecurityChecks::default(),
         }
     }
@@ -165,6 +210,7 @@ impl ModifyTable {
             ModifyKind::Update(rows, _) => ("Update", rows),
             ModifyKind::Delete(rows) => ("Delete", rows),
             ModifyKind::Merge(merge) => ("Merge", &merge.joined_rows),
+            ModifyKind::Foreign(change) => return change.explain(self.place(), shown),
         };
         match rows {
             TargetRows::Scan(scan, _) | TargetRows::Current(scan, ..) => {
@@ -182,6 +228,7 @@ impl ModifyTable {
             ModifyKind::Insert(source, _) => return shape.add(source),
             ModifyKind::Update(rows, _) | ModifyKind::Delete(rows) => rows,
             ModifyKind::Merge(merge) => &merge.joined_rows,
+            ModifyKind::Foreign(_) => return,
         };
         match rows {
             TargetRows::Scan(scan, _) => shape.add_scan(scan),

@@ -24,6 +24,7 @@ impl ModifyTable {
             }
             ModifyKind::Delete(rows) => rows.add_scans(scans),
             ModifyKind::Merge(merge) => merge.add_scans(scans),
+            ModifyKind::Foreign(change) => change.add_scans(scans),
         }
         let RowSecurityChecks {
             inserted_row_checks,

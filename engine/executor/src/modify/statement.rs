@@ -122,6 +122,7 @@ impl ModifyTable {
             ModifyKind::Update(..) => &[TriggerEventSet::UPDATE],
             ModifyKind::Delete(_) => &[TriggerEventSet::DELETE],
             ModifyKind::Merge(merge) => merge.trigger_events(),
+            ModifyKind::Foreign(change) => change.events(),
         }
     }
 

@@ -48,7 +48,7 @@ impl ModifyTable {
                     source.has_ordered_effects() || self.has_before_insert_triggers()
                 }
                 ModifyKind::Update(_, sets) => sets.has_side_effects(),
-                ModifyKind::Delete(_) | ModifyKind::Merge(_) => false,
+                ModifyKind::Delete(_) | ModifyKind::Merge(_) | ModifyKind::Foreign(_) => false,
             }
     }
 }

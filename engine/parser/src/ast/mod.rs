@@ -7,6 +7,7 @@
 
 mod alter_table;
 mod expr;
+mod foreign;
 mod function;
 mod json;
 mod name;
@@ -26,6 +27,7 @@ mod xml;
 
 pub use alter_table::*;
 pub use expr::*;
+pub use foreign::*;
 pub use function::*;
 pub use json::*;
 pub use name::*;

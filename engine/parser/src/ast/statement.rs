@@ -51,6 +51,7 @@ pub enum Statement {
     CreateTextSearch(Box<super::CreateTextSearch>),
     AlterTextSearchDictionary(Box<super::AlterTextSearchDictionary>),
     AlterTextSearchMapping(Box<super::AlterTextSearchMapping>),
+    Foreign(Box<super::ForeignStatement>),
     CreateExtension(Box<CreateExtension>),
     AlterExtension(Box<AlterExtension>),
     CreatePublication(Box<CreatePublication>),

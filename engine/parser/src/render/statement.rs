@@ -47,6 +47,7 @@ impl Display for Statement {
             Statement::CreateTextSearch(statement) => statement.fmt(f),
             Statement::AlterTextSearchDictionary(statement) => statement.fmt(f),
             Statement::AlterTextSearchMapping(statement) => statement.fmt(f),
+            Statement::Foreign(statement) => statement.fmt(f),
             Statement::CreateExtension(statement) => statement.fmt(f),
             Statement::AlterExtension(statement) => statement.fmt(f),
             Statement::CreatePublication(statement) => statement.fmt(f),

@@ -43,8 +43,8 @@ fn texts_are_slices_of_the_source() {
 
 #[test]
 fn statements_that_are_only_named_keep_all_of_their_text() {
-    let server = "CREATE SERVER s FOREIGN DATA WRAPPER w OPTIONS (a ';')";
-    assert_eq!(inner_text(&format!("; {server} ;")), server);
+    let tablespace = "CREATE TABLESPACE s LOCATION ';'";
+    assert_eq!(inner_text(&format!("; {tablespace} ;")), tablespace);
 }
 
 #[test]

@@ -75,6 +75,11 @@ impl<'p> Columns<'p> {
                     Some(format!("{}({distinct}{args})", call.aggregate.name))
                 }
             },
+            Plan::Functions(items, _) => {
+                let scan = sextant_expr::foreign::ForeignScan::of(items)?;
+                let name = &scan.relation.table.columns.get(column)?.name;
+                Some(if self.by_table { format!("{}.{name}", scan.alias) } else { name.clone() })
+            }
             Plan::System(scan) => Some(scan.relation.columns.get(column)?.0.to_owned()),
             _ => None,
         }

@@ -95,6 +95,13 @@ impl<'w> ExplainOutput<'w> {
         show(below, 1, self);
     }
 
+    /// Adds an UPDATE or DELETE of a foreign table that its server runs as the one statement `sql`.
+    pub fn add_foreign_change(&mut self, verb: &str, table: &str, place: usize, sql: String) {
+        let name = Name::new("Foreign Scan").spelled(format!("Foreign {verb} on {table}"));
+        self.operator(0, name.with("Operation", verb).with("Relation Name", table), place);
+        self.detail("Remote SQL", Value::Text(sql));
+    }
+
     /// Adds the plan of an uncorrelated subquery, which runs before the main plan.
     pub fn add_init_plan(&mut self, n: usize, place: usize, plan: &Plan) {
         let seen = self.watch.map(|watch| watch.node_statistics(place));
@@ -312,6 +319,13 @@ fn show(plan: &Plan, depth: usize, shown: &mut ExplainOutput<'_>) {
         }
         Plan::Values(..) => shown.operator(depth, Name::new("Values Scan"), place),
         Plan::System(scan) => show_system_scan(scan, place, depth, shown),
+        Plan::Functions(items, _) if let Some(scan) = sextant_expr::foreign::ForeignScan::of(items) => {
+            let table = &scan.relation.table.name;
+            let alias = if scan.alias == *table { String::new() } else { format!(" {}", scan.alias) };
+            let name = Name::new("Foreign Scan").with("Relation Name", table).with("Alias", &scan.alias);
+            shown.operator(depth, name.spelled(format!("Foreign Scan on {table}{alias}")), place);
+            shown.detail("Remote SQL", Value::Text(scan.query(&scan.clauses.to_text())));
+        }
         Plan::Functions(items, _) => {
             let names: Vec<&str> = items.iter().map(|item| item.source.name()).collect();
             let names = names.join(", ");

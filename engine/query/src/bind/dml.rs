@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use sextant_catalog::{ColumnInfo, PolicyCommand as Command, TableInfo, TriggerEventSet};
 use sextant_expr::Expr;
+use sextant_expr::foreign::{ForeignRelation, ForeignScan};
 use sextant_expr::rel::{JoinKind, Rel};
 use sextant_parser::ast;
 use sextant_parser::ast::{ExprKind, FromItem};
@@ -42,6 +43,8 @@ pub enum TargetRowSource {
 #[derive(Debug)]
 pub struct BoundUpdate {
     pub table: Arc<TableInfo>,
+    /// The target, if it is a foreign table.
+    pub foreign: Option<Arc<ForeignRelation>>,
     pub leaf_tables: LeafTables,
     pub foreign_key_graph: ForeignKeyGraph,
     pub row_source: TargetRowSource,
@@ -56,6 +59,8 @@ pub struct BoundUpdate {
 #[derive(Debug)]
 pub struct BoundDelete {
     pub table: Arc<TableInfo>,
+    /// The target, if it is a foreign table.
+    pub foreign: Option<Arc<ForeignRelation>>,
     pub leaf_tables: LeafTables,
     pub foreign_key_graph: ForeignKeyGraph,
     pub row_source: TargetRowSource,
@@ -93,10 +98,11 @@ impl Binder<'_> {
             let found = binder.found(wanted, &target, others)?;
             let leaves = binder.bind_target_tables(&target.table, target.parts.clone())?;
             let foreign_key_graph = binder.foreign_key_graph(&target.table, None)?;
-            let table = target.table;
+            let (foreign, table) = (target.foreign_target(&returning)?, target.table);
             binder.reject_bypass(&update.table.name, TriggerEventSet::UPDATE)?;
             Ok(BoundUpdate {
                 table,
+                foreign,
                 leaf_tables: leaves,
                 foreign_key_graph,
                 row_source: found,
@@ -124,6 +130,7 @@ impl Binder<'_> {
             let foreign_key_graph = binder.foreign_key_graph(&target.table, None)?;
             binder.reject_bypass(&delete.table.name, TriggerEventSet::DELETE)?;
             Ok(BoundDelete {
+                foreign: target.foreign_target(&returning)?,
                 table: target.table,
                 leaf_tables: leaves,
                 foreign_key_graph,
@@ -194,6 +201,9 @@ impl Binder<'_> {
         others: Option<Rel>,
     ) -> SqlResult<TargetRowSource> {
         let own = match wanted {
+            RowSelection::Current(_) if target.foreign.is_some() => {
+                return Err(super::foreign_table::unsupported_for("WHERE CURRENT OF", &target.table));
+            }
             RowSelection::Current(cursor) => {
                 let (alias, mut filter) = (target.alias.clone(), target.conditions());
                 if target.only && target.parts.is_some() {
@@ -208,8 +218,9 @@ impl Binder<'_> {
         let wanted = Expr::from_conjuncts(of_views.into_iter().chain(own).collect());
         let mut semi_joins = SemiJoinRecheck::default();
         let rechecked = semi_joins.add(wanted.clone(), &mut |column| column);
+        let is_plain = target.parts.is_none() && (target.foreign.is_none() || !target.is_behind_barrier());
         let rel = match others {
-            None if target.parts.is_none()
+            None if is_plain
                 && !self.uses_system_columns
                 && !filter.as_ref().is_some_and(|filter| filter.is_costly() || filter.has_side_effects()) =>
             {
@@ -240,6 +251,9 @@ impl Binder<'_> {
 
     /// Returns a scan of the target that includes each row's ID and, for a partitioned table, its partition.
     fn with_ids(&mut self, target: &DmlTarget) -> Rel {
+        if let Some(foreign) = &target.foreign {
+            return ForeignScan::of_target(foreign.clone(), target.alias.clone()).into_rel();
+        }
         let read = |table| Rel::Table { table, alias: target.alias.clone(), locking: None, with_id: true };
         match &target.parts {
             Some(_) if target.only => Rel::Values { rows: Vec::new(), width: target.table.columns.len() + 2 },

@@ -482,6 +482,9 @@ impl Binder<'_> {
         let lock = if is_locked { TableLock::RowShare } else { TableLock::AccessShare };
         let table = self.resolve_table(name, lock)?;
         self.use_relation(table.oid, read_privileges(is_locked));
+        if table.is_foreign {
+            return self.foreign_rows(&table, shown, locks);
+        }
         let secured = table.clone();
         let parts =
             if only { self.catalog_snapshot.partitions(&table) } else { self.visible_hierarchy(&table) };

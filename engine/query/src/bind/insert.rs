@@ -34,6 +34,8 @@ pub enum InsertSource {
 #[derive(Debug)]
 pub struct BoundInsert {
     pub table: Arc<TableInfo>,
+    /// The target, if it is a foreign table.
+    pub foreign: Option<Arc<sextant_expr::foreign::ForeignRelation>>,
     pub leaf_tables: LeafTables,
     pub foreign_key_graph: ForeignKeyGraph,
     pub source: InsertSource,
@@ -232,7 +234,7 @@ impl Binder<'_> {
         );
         self.sees_inserted = false;
         let returning = returning?;
-        let table = target.table.clone();
+        let (table, foreign) = (target.table.clone(), target.foreign_target(&returning)?);
         let updates = conflict.as_ref().is_some_and(|conflict| conflict.do_update.is_some());
         let policy_checks = self.with_privileges_of(target.whose, |binder| {
             binder.insert_policy_checks(&table, &target.write_path, updates)
@@ -242,6 +244,7 @@ impl Binder<'_> {
         self.reject_bypass(&insert.table, TriggerEventSet::INSERT)?;
         Ok(BoundInsert {
             table,
+            foreign,
             leaf_tables: leaves,
             foreign_key_graph,
             source,

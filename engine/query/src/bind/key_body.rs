@@ -56,6 +56,7 @@ impl Summary {
     fn add_query(&mut self, rel: &Rel) {
         self.reads_relation |= matches!(rel, Rel::Table { .. } | Rel::System(..));
         if let Rel::Functions(items, _) | Rel::ProjectSet(_, items) = rel {
+            self.reads_relation |= sextant_expr::foreign::ForeignScan::of(items).is_some();
             for item in items {
                 if let sextant_expr::RowsSource::Routine(call, _) = &item.source {
                     self.add_call(call.callee.clone());

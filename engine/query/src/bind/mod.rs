@@ -73,6 +73,7 @@ mod domain;
 pub mod expr;
 mod extension;
 mod foreign_keys;
+mod foreign_table;
 mod frame;
 mod from;
 mod grouping;
@@ -166,6 +167,7 @@ pub use policy::{PolicyCheck, RowSecurityChecks};
 pub(crate) use predicate::mixes_bpchar_and_citext;
 pub(crate) use privileges::extension_function_oid;
 pub use redefine::{DefinitionEdit, DefinitionEditor};
+pub use returning::Returning;
 pub use routine::params_to_columns;
 pub use routine_code::{body_text, call_types, guards, set_polymorphic_domains, variables_in_frame};
 pub use routine_step::needs_no_conversion;
@@ -381,6 +383,8 @@ pub struct Binder<'a> {
     /// part being bound, such as a view's owner.
     session: privileges::PrivilegeRole,
     whose: privileges::PrivilegeRole,
+    /// The foreign table that was last resolved as a target, which may lie below views.
+    last_foreign_target: Option<Arc<sextant_expr::foreign::ForeignRelation>>,
     uses: RefCell<privileges::RequiredPrivileges>,
     /// Whether the query is bound only to describe its columns, as for CREATE VIEW, and will not run.
     pub describe_only: bool,
@@ -512,6 +516,7 @@ impl<'a> Binder<'a> {
             disagreement: RefCell::new(None),
             session: None,
             whose: None,
+            last_foreign_target: None,
             uses: RefCell::default(),
             describe_only: false,
             is_stored_action: false,
@@ -676,6 +681,9 @@ impl<'a> Binder<'a> {
             return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
         }
         self.catalog_snapshot.require_readable(&table)?;
+        if table.is_foreign && lock == TableLock::RowExclusive {
+            self.last_foreign_target = Some(self.foreign_relation(&table)?);
+        }
         self.table_locks.push((table.oid, lock));
         Ok(table)
     }

@@ -79,6 +79,15 @@ impl Binder<'_> {
             Some(Ok(TypedExpr::new(Expr::Case(vec![when], Box::new(Expr::Const(Datum::Null))), ty)))
         };
         let owner = scope.table_oid(table);
+        if let Some(of) = owner.and_then(|oid| self.catalog_snapshot.table(oid))
+            && of.is_foreign
+            && name != "tableoid"
+        {
+            return Some(Err(super::foreign_table::unsupported_for(
+                &format!("the system column {name}"),
+                of,
+            )));
+        }
         // A policy needs no privileges on the columns of its table, and clears their numbers.
         let of_owner = || scope.columns.iter().filter(|c| Some(c.table_oid) == owner && c.attnum > 0);
         if let Some(beside) =

@@ -83,6 +83,8 @@ pub(super) struct DmlTarget {
     pub(super) parts: Option<Arc<Partitions>>,
     /// Whether the table is named with ONLY. A partitioned table then has no rows to change, but still routes new ones.
     pub(super) only: bool,
+    /// The table with the role that writes it, if it is a foreign table.
+    pub(super) foreign: Option<Arc<sextant_expr::foreign::ForeignRelation>>,
 }
 
 fn written(schema: Option<&str>, name: &str) -> String {
@@ -418,6 +420,7 @@ impl Binder<'_> {
             let (alias, name, seen) = (table.name.clone(), view.name.clone(), Vec::new());
             let parts = self.parts_for(&table, verb);
             return Ok(DmlTarget {
+                foreign: self.last_foreign_target.take().filter(|_| table.is_foreign),
                 table,
                 alias,
                 name,
@@ -439,6 +442,7 @@ impl Binder<'_> {
         let (name, whose, seen) = (table.name.clone(), self.whose, Vec::new());
         let parts = self.parts_for(&table, verb);
         Ok(DmlTarget {
+            foreign: self.last_foreign_target.take().filter(|_| table.is_foreign),
             name,
             table,
             alias,

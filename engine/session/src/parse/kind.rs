@@ -192,6 +192,7 @@ fn planned(tree: &Statement) -> SqlResult<Option<Kind>> {
         Statement::CreateTextSearch(_)
         | Statement::AlterTextSearchDictionary(_)
         | Statement::AlterTextSearchMapping(_) => Kind::Ddl,
+        Statement::Foreign(_) => Kind::Ddl,
         Statement::CreateDatabase(_) => Kind::CreateDatabase,
         Statement::DropDatabase(_) => Kind::DropDatabase,
         Statement::AlterDatabase(_) => Kind::Ddl,
@@ -230,6 +231,7 @@ fn is_known(kind: ObjectKind) -> bool {
     );
     of_relations
         || of_logic
+        || matches!(kind, K::ForeignDataWrapper | K::Server | K::ForeignTable)
         || matches!(kind, K::TextSearchConfiguration | K::TextSearchDictionary)
         || matches!(kind, K::Schema | K::Type | K::Domain | K::Collation | K::Publication | K::Subscription)
 }

@@ -49,6 +49,7 @@ pub fn ddl_command_tag(statement: &Statement) -> Option<String> {
         S::CreateTextSearch(_) => "CREATE TEXT SEARCH CONFIGURATION",
         S::AlterTextSearchDictionary(_) => "ALTER TEXT SEARCH DICTIONARY",
         S::AlterTextSearchMapping(_) => "ALTER TEXT SEARCH CONFIGURATION",
+        S::Foreign(foreign) => foreign.tag(),
         S::RefreshMaterializedView(_) => "REFRESH MATERIALIZED VIEW",
         S::AlterDefaultPrivileges(_) => "ALTER DEFAULT PRIVILEGES",
         S::Comment(_) => "COMMENT",

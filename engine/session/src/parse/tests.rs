@@ -137,7 +137,7 @@ fn what_is_not_implemented_is_refused_by_its_name() {
     for (sql, name) in [
         ("create tablespace s location 'x'", "CREATE TABLESPACE"),
         ("copy t to '/tmp/x'", "COPY with a file or a program"),
-        ("vacuum; create server s foreign data wrapper w", "CREATE SERVER"),
+        ("vacuum; create access method m type index handler h", "CREATE ACCESS METHOD"),
     ] {
         let e = error(sql);
         assert_eq!((e.sqlstate, e.message.clone()), ("0A000", format!("{name} is not supported")), "{sql}");

@@ -146,6 +146,8 @@ struct SharedSessionState {
     notices: notices::NoticeQueue,
     /// The cached plans of statements in routines.
     plans: CacheSlot,
+    /// The connections to foreign servers.
+    foreign_connections: CacheSlot,
     cancel_trap: Arc<cancel_trap::CancelTrap>,
     changed_settings: ChangedSettings,
     prepared: Arc<PreparedStatements>,
@@ -242,6 +244,7 @@ impl SessionContext {
                 locks: OnceLock::new(),
                 notices: notices::NoticeQueue::default(),
                 plans: CacheSlot::default(),
+                foreign_connections: CacheSlot::default(),
                 cancel_trap: Arc::default(),
                 changed_settings: ChangedSettings::default(),
                 prepared: Arc::default(),
@@ -529,6 +532,11 @@ impl SessionContext {
     /// Returns the slot in which the routine interpreter caches its plans.
     pub fn routine_plan_cache(&self) -> &CacheSlot {
         &self.own.plans
+    }
+
+    /// Returns the slot in which `postgres_fdw` keeps the session's idle connections.
+    pub fn foreign_connections(&self) -> &CacheSlot {
+        &self.own.foreign_connections
     }
 
     pub fn cancel_trap(&self) -> &Arc<cancel_trap::CancelTrap> {

@@ -39,6 +39,7 @@ fn own_lock(object: ObjectId) -> Option<u32> {
         | ObjectId::Column(..)
         | ObjectId::Schema(_)
         | ObjectId::Extension(_)
+        | ObjectId::Foreign(..)
         | ObjectId::Publication(_) => Some(object.base_oid()),
         // The members of extensions are built in, and are covered by the lock on their extension.
         ObjectId::Type(_)

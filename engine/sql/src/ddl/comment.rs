@@ -104,8 +104,12 @@ impl Ddl<'_> {
                 let found = find_collation(&self.view(), self.ctx, name)?;
                 Ok(ObjectAddress::Collation(found.oid))
             }
-            ObjectKind::Extension => {
-                Ok(ObjectAddress::Extension(self.installed_extension(name.name())?.0.oid))
+            ObjectKind::Extension => match self.view().find_extension(name.name()) {
+                Some((oid, _)) => Ok(ObjectAddress::Extension(oid)),
+                None => Ok(ObjectAddress::Extension(self.installed_extension(name.name())?.0.oid)),
+            },
+            _ if let Some(kind) = super::foreign::foreign_kind(kind) => {
+                Ok(self.view().foreign_object_named(kind, name.name())?.address())
             }
             ObjectKind::Statistics => self.statistics_commented(name),
             ObjectKind::Publication => Ok(ObjectAddress::Publication(self.own_publication(name.name())?.oid)),
@@ -118,6 +122,7 @@ impl Ddl<'_> {
             | ObjectKind::Index
             | ObjectKind::Sequence
             | ObjectKind::View
+            | ObjectKind::ForeignTable
             | ObjectKind::MaterializedView => {
                 let found = self.find(name)?.ok_or_else(|| undefined_table(name))?;
                 if found.kind_name() != kind.sql_keywords().to_lowercase() {

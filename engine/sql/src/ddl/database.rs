@@ -331,7 +331,8 @@ impl Ddl<'_> {
             )
             .await?;
         source.catalog.wait_until_durable().await?;
-        let copied = source.catalog.copy_database(self.txn, self.ctx.maintenance_memory()).await?;
+        let (memory, creator) = (self.ctx.maintenance_memory(), self.view());
+        let copied = source.catalog.copy_database_with_packages(self.txn, memory, &creator).await?;
         let mut new = DatabaseInfo {
             oid: 0,
             name: create.name.clone(),

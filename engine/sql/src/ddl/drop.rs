@@ -52,7 +52,11 @@ impl Ddl<'_> {
     }
 
     /// Resolves one name of a DROP statement, and checks that the current role may drop the object.
-    async fn drop_target(&mut self, drop: &Drop, object: &ObjectReference) -> SqlResult<DropTarget> {
+    pub(super) async fn drop_target(
+        &mut self,
+        drop: &Drop,
+        object: &ObjectReference,
+    ) -> SqlResult<DropTarget> {
         use ObjectKind as K;
         use ObjectReference as R;
         let kind = drop.kind;
@@ -69,9 +73,10 @@ impl Ddl<'_> {
             return Ok(Ok(found));
         }
         match (kind, object) {
-            (K::Table | K::Index | K::View | K::MaterializedView | K::Sequence, R::Name(name)) => {
-                self.relation_to_drop(kind, name).await
-            }
+            (
+                K::Table | K::Index | K::View | K::MaterializedView | K::Sequence | K::ForeignTable,
+                R::Name(name),
+            ) => self.relation_to_drop(kind, name).await,
             (K::Schema, R::Name(name)) => self.schema_to_drop(name.name()).await,
             (K::Type | K::Domain, R::Type(ty)) => self.type_to_drop(kind, ty).await,
             (K::Function | K::Procedure | K::Aggregate | K::Routine, R::Function(signature)) => {
@@ -112,6 +117,12 @@ impl Ddl<'_> {
                 Some(collation) => Ok(Ok(ObjectId::Collation(collation.oid))),
                 None => self.missing(kind, object).map(Err),
             },
+            (_, R::Name(name)) if let Some(own) = super::foreign::foreign_kind(kind) => {
+                match self.lock_foreign_object(own, name.name()).await {
+                    Err(error) if error.sqlstate != sqlstate::UNDEFINED_OBJECT => Err(error),
+                    found => Ok(found.map(|object| object.id())),
+                }
+            }
             (K::Extension, R::Name(name)) => self.extension_to_drop(name.name(), drop.cascade),
             // This is a text search object that was not found above, or a kind of object that cannot be created.
             _ => self.missing(kind, object).map(Err),
@@ -253,14 +264,22 @@ impl Ddl<'_> {
 }
 
 fn missing_relation(kind: ObjectKind, name: &ObjectName) -> SqlError {
-    let code = if kind == ObjectKind::Index { sqlstate::UNDEFINED_OBJECT } else { sqlstate::UNDEFINED_TABLE };
+    let code = if matches!(kind, ObjectKind::Index | ObjectKind::ForeignTable) {
+        sqlstate::UNDEFINED_OBJECT
+    } else {
+        sqlstate::UNDEFINED_TABLE
+    };
     let (word, shown) = (kind.sql_keywords().to_lowercase(), identifiers::display_name(name));
     SqlError::new(code, format!("{word} \"{shown}\" does not exist"))
 }
 
-/// Returns whether a stored relation is a table or a materialized view.
+/// Returns whether a stored relation is a table, a foreign table or a materialized view.
 fn stored_kind(table: &TableInfo) -> ObjectKind {
-    if table.materialized.is_some() { ObjectKind::MaterializedView } else { ObjectKind::Table }
+    match table.materialized {
+        Some(_) => ObjectKind::MaterializedView,
+        None if table.is_foreign => ObjectKind::ForeignTable,
+        None => ObjectKind::Table,
+    }
 }
 
 fn wrong_kind(relation: &Relation, wanted: ObjectKind) -> SqlError {
@@ -271,6 +290,7 @@ fn wrong_kind(relation: &Relation, wanted: ObjectKind) -> SqlError {
         Relation::Table(table) if table.materialized.is_some() => {
             "Use DROP MATERIALIZED VIEW to remove a materialized view."
         }
+        Relation::Table(table) if table.is_foreign => "Use DROP FOREIGN TABLE to remove a foreign table.",
         Relation::Table(_) => "Use DROP TABLE to remove a table.",
         Relation::Index(_) => "Use DROP INDEX to remove an index.",
         Relation::Sequence(_) => "Use DROP SEQUENCE to remove a sequence.",

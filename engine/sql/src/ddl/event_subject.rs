@@ -7,12 +7,15 @@ use sextant_values::SqlResult;
 use super::Ddl;
 
 /// The types of the objects that can have a comment, as `pg_identify_object` spells them.
-const COMMENTED_TYPES: [&str; 29] = [
+const COMMENTED_TYPES: [&str; 33] = [
     "aggregate",
     "cast",
     "collation",
     "domain constraint",
     "extension",
+    "foreign table",
+    "foreign table column",
+    "foreign-data wrapper",
     "function",
     "index",
     "materialized view",
@@ -24,6 +27,7 @@ const COMMENTED_TYPES: [&str; 29] = [
     "rule",
     "schema",
     "sequence",
+    "server",
     "statistics object",
     "subscription",
     "table",

@@ -94,7 +94,7 @@ impl Ddl<'_> {
 
     pub(super) async fn create_extension(&mut self, create: &CreateExtension) -> SqlResult<()> {
         let name = &create.name;
-        if self.view().has_extension(name) {
+        if self.view().find_extension(name).is_some() {
             let message = format!("extension \"{name}\" already exists");
             if !create.if_not_exists {
                 return Err(SqlError::new(sqlstate::DUPLICATE_OBJECT, message));
@@ -103,16 +103,15 @@ impl Ddl<'_> {
             return Ok(());
         }
         let Some(extension) = Extension::by_name(name) else {
-            let message = format!("extension \"{name}\" is not available");
-            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
-                .hint("The view pg_available_extensions lists the available extensions."));
+            self.view().extension_package(name).ok_or_else(|| super::unavailable_extension(name))?;
+            return Box::pin(self.create_packaged_extension(create, &[])).await;
         };
         if let Some(view) = self.view_unless_superuser() {
             let on_database = view.privileges_on(self.ctx.role(), view.current_database_address());
-            let hint = match extension.name {
-                "pg_stat_statements" => Some("Must be superuser to create this extension."),
-                _ if on_database.contains(sextant_catalog::PrivilegeSet::CREATE) => None,
-                _ => Some("Must have CREATE privilege on current database to create this extension."),
+            let hint = match () {
+                () if !extension.is_trusted() => Some("Must be superuser to create this extension."),
+                () if on_database.contains(sextant_catalog::PrivilegeSet::CREATE) => None,
+                () => Some("Must have CREATE privilege on current database to create this extension."),
             };
             if let Some(hint) = hint {
                 let message = format!("permission denied to create extension \"{name}\"");
@@ -246,6 +245,11 @@ impl Ddl<'_> {
 
     /// Executes COMMENT ON EXTENSION. An empty text removes the comment.
     pub(super) async fn comment_on_extension(&mut self, name: &str, text: &str) -> SqlResult<()> {
+        if let Some(found) = self.view().installed_extension_named(name) {
+            let mut extension = self.lock_installed_extension(found.oid).await?;
+            text.clone_into(&mut extension.comment);
+            return self.db.catalog.put_installed_extension(self.txn, &extension).await;
+        }
         let (extension, _) = self.installed_extension(name)?;
         self.lock_oid(extension.oid, TableLock::ShareUpdateExclusive).await?;
         let (_, namespace) = self.installed_extension(name)?;
@@ -256,6 +260,9 @@ impl Ddl<'_> {
     /// Executes ALTER EXTENSION ... SET SCHEMA. Stored definitions need no change, because they refer to the
     /// extension's objects by unqualified names.
     pub(super) async fn move_extension(&mut self, name: &str, schema: &str) -> SqlResult<()> {
+        if let Some(found) = self.view().installed_extension_named(name) {
+            return Box::pin(self.move_packaged_extension(found.oid, schema)).await;
+        }
         let (extension, _) = self.installed_extension(name)?;
         self.lock_oid(extension.oid, TableLock::ShareUpdateExclusive).await?;
         let ((_, from), view) = (self.installed_extension(name)?, self.view());
@@ -280,8 +287,21 @@ impl Ddl<'_> {
         self.db.catalog.put_object(self.txn, extension.to_catalog_row(to, comment)).await
     }
 
-    /// Executes ALTER EXTENSION ... UPDATE, which changes nothing: each extension has one version, and its contents are built in.
-    pub(super) fn alter_extension(&mut self, alter: &AlterExtension) -> SqlResult<()> {
+    /// Executes ALTER EXTENSION ... UPDATE, ADD or DROP. A built-in extension has one version and fixed members.
+    pub(super) async fn alter_extension(&mut self, alter: &AlterExtension) -> SqlResult<()> {
+        if let Some(found) = self.view().installed_extension_named(&alter.name) {
+            return match &alter.change {
+                ExtensionChange::Update(version) => {
+                    self.update_packaged_extension(found.oid, version.as_ref()).await
+                }
+                ExtensionChange::Add(kind, object) => {
+                    self.set_membership(found.oid, (*kind, object), true).await
+                }
+                ExtensionChange::Drop(kind, object) => {
+                    self.set_membership(found.oid, (*kind, object), false).await
+                }
+            };
+        }
         let (extension, namespace) = self.installed_extension(&alter.name)?;
         self.must_own_extension(extension, namespace, false)?;
         let version = extension.version;
@@ -305,6 +325,11 @@ impl Ddl<'_> {
 
     /// Resolves a name in DROP EXTENSION.
     pub(super) fn extension_to_drop(&mut self, name: &str, cascade: bool) -> SqlResult<DropTarget> {
+        if let Some(found) = self.view().installed_extension_named(name) {
+            return self
+                .must_own(ObjectAddress::Extension(found.oid))
+                .map(|()| Ok(ObjectId::Extension(found.oid)));
+        }
         let installed =
             self.installed_extension(name).ok().filter(|(extension, _)| extension.oid != PLPGSQL.oid);
         let Some((extension, namespace)) = installed else { return Ok(Err(missing(name))) };

@@ -41,6 +41,7 @@ impl Ddl<'_> {
         let (view, schema) = (self.view(), quote_if_needed(schema));
         let statements: Vec<String> = view
             .script_members(extension)
+            .filter(|member| !matches!(member, ObjectId::Foreign(..)))
             .filter_map(|member| view.describe_object(member, &NameResolver::new(Some(&view), &[])))
             .map(|member| format!("ALTER {member} SET SCHEMA {schema}"))
             .collect();
@@ -48,7 +49,7 @@ impl Ddl<'_> {
     }
 
     /// Runs DDL statements as `role`. No user's object can capture a name in them, and they fire no event triggers.
-    async fn run_script(&mut self, script: &str, role: u32) -> SqlResult<()> {
+    pub(super) async fn run_script(&mut self, script: &str, role: u32) -> SqlResult<()> {
         let mut ctx = self.ctx.clone();
         ctx.switch_role(&self.view(), role);
         ctx.use_system_search_path();

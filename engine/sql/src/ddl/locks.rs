@@ -223,6 +223,7 @@ impl Ddl<'_> {
         }
         let changed = self.db.catalog.changed_oids(self.txn, attempt.changes, before);
         changed.iter().try_for_each(|oid| refuse_changed_row(*oid, before, &view))?;
+        changed.iter().try_for_each(|oid| super::foreign::refuse_foreign_hierarchy(&view, *oid))?;
         view.check_nested_fields(changed.iter().copied())?;
         // A change of a row type must see every table that stores its values, also inside other types.
         for oid in changed {

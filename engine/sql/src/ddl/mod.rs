@@ -15,6 +15,8 @@
 //! | `collation` | collations and the COLLATE clause |
 //! | `text_search` | text search configurations and dictionaries |
 //! | `extension`, `extension_script`, `statistics`, `large_object` | extensions, their scripts, extended statistics, large objects |
+//! | `package` | extensions that are installed from control and script files |
+//! | `foreign` | foreign-data wrappers, servers, user mappings, foreign tables |
 //! | `object`, `rename`, `comment` | RENAME, SET SCHEMA, COMMENT |
 //! | `drop`, `cascade`, `remove`, `missing` | DROP: its names, its dependents, their removal, IF EXISTS |
 //! | `catalog_update` | the updates of system catalogs that stand for DDL |
@@ -35,6 +37,7 @@ mod event_subject;
 mod event_trigger;
 mod extension;
 mod extension_script;
+mod foreign;
 mod index;
 mod large_object;
 mod level;
@@ -42,6 +45,7 @@ mod locks;
 mod materialized;
 mod missing;
 mod object;
+mod package;
 mod pending_checks;
 mod policy;
 mod portability;
@@ -74,6 +78,7 @@ pub(crate) use index::concurrent::{create_concurrently, drop_concurrently};
 pub use index::reindex::{reindex, reindex_all, reindexes_partitions};
 pub use index::reindex_concurrently::reindex_concurrently;
 pub(crate) use index::verify::verify_old_indexes;
+pub(crate) use package::{check_default_scripts, unavailable_extension};
 pub(crate) use redefine::bind_old_definitions;
 pub(crate) use routine::body::check_sql_body;
 use sextant_catalog::stored_expr::BinderResolutions;
@@ -310,7 +315,12 @@ impl Ddl<'_> {
             Statement::RefreshCollationVersion(name) => {
                 self.refresh_collation(name).await.map(|()| "ALTER COLLATION")
             }
-            Statement::AlterExtension(alter) => self.alter_extension(alter).map(|()| "ALTER EXTENSION"),
+            Statement::AlterExtension(alter) => {
+                Box::pin(self.alter_extension(alter)).await.map(|()| "ALTER EXTENSION")
+            }
+            Statement::Foreign(foreign) => {
+                Box::pin(self.foreign_statement(foreign)).await.map(|()| foreign.tag())
+            }
             Statement::CreatePolicy(create) => self.create_policy(create).await.map(|()| "CREATE POLICY"),
             Statement::AlterPolicy(alter) => self.alter_policy(alter).await.map(|()| "ALTER POLICY"),
             Statement::CreateRole(create) => self.create_role(create).await.map(|()| "CREATE ROLE"),

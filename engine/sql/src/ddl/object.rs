@@ -13,6 +13,9 @@ use super::{Ddl, undefined_schema};
 pub(super) fn tag(kind: ObjectKind) -> SqlResult<&'static str> {
     Ok(match kind {
         ObjectKind::Table => "ALTER TABLE",
+        ObjectKind::ForeignTable => "ALTER FOREIGN TABLE",
+        ObjectKind::ForeignDataWrapper => "ALTER FOREIGN DATA WRAPPER",
+        ObjectKind::Server => "ALTER SERVER",
         ObjectKind::View => "ALTER VIEW",
         ObjectKind::MaterializedView => "ALTER MATERIALIZED VIEW",
         ObjectKind::Index => "ALTER INDEX",
@@ -63,6 +66,7 @@ pub(super) fn kind_accepts(kind: ObjectKind, relation: &Relation) -> bool {
     if let Relation::Table(table) = relation {
         return match kind {
             ObjectKind::MaterializedView => table.materialized.is_some(),
+            ObjectKind::ForeignTable => table.is_foreign,
             kind => kind == ObjectKind::Table,
         };
     }
@@ -121,6 +125,9 @@ impl Ddl<'_> {
         let (object, to) = (name_of(&rename.object)?, rename.new_name.as_str());
         if let Some(kind) = text_search_kind(rename.of) {
             return self.move_text_search((kind, object), None, Some(to)).await.map(|()| tag);
+        }
+        if let Some(kind) = super::foreign::foreign_kind(rename.of) {
+            return self.rename_foreign_object(kind, object.name(), to).await.map(|()| tag);
         }
         match (rename.of, rename.part.as_deref()) {
             (ObjectKind::Domain, Some(constraint)) => {

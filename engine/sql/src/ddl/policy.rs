@@ -67,7 +67,7 @@ impl Ddl<'_> {
         }
         let roles = self.policy_roles(&create.roles)?;
         let table = self.lock(&create.table, TableLock::AccessExclusive).await?;
-        if table.materialized.is_some() {
+        if table.materialized.is_some() || table.is_foreign {
             return Err(SqlError::new(
                 sqlstate::WRONG_OBJECT_TYPE,
                 format!("\"{}\" is not a table", table.name),

@@ -247,6 +247,7 @@ impl Ddl<'_> {
                 Relation::Table(table) if view.is_publishable(table) => return Ok(Arc::clone(table)),
                 Relation::Table(table) if table.is_system() => "system tables",
                 Relation::Table(table) if table.schema.starts_with(TEMP_SCHEMA_PREFIX) => "temporary tables",
+                Relation::Table(table) if table.is_foreign => "foreign tables",
                 Relation::Table(table) if table.materialized.is_none() => "unlogged tables",
                 Relation::Table(_) => "materialized views",
                 Relation::Index(_) => "indexes",

@@ -149,6 +149,9 @@ impl Ddl<'_> {
             ObjectId::TextSearch(kind, oid) => {
                 catalog.drop_comments_and_privileges(self.txn, ObjectAddress::TextSearch(kind, oid)).await?
             }
+            ObjectId::Foreign(kind, oid) => {
+                catalog.drop_comments_and_privileges(self.txn, ObjectAddress::Foreign(kind, oid)).await?
+            }
             ObjectId::EventTrigger(oid) => {
                 catalog.drop_comments_and_privileges(self.txn, ObjectAddress::EventTrigger(oid)).await?
             }
@@ -159,6 +162,7 @@ impl Ddl<'_> {
                     catalog.drop_comments_and_privileges(self.txn, function).await?;
                 }
                 catalog.drop_script_members(self.txn, oid).await?;
+                catalog.drop_extension_members(self.txn, oid).await?;
                 catalog.drop_comments_and_privileges(self.txn, ObjectAddress::Extension(oid)).await?;
             }
             ObjectId::Schema(oid) => {

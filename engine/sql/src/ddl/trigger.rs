@@ -360,6 +360,10 @@ fn check_place(create: &CreateTrigger, time: TriggerFiringTime, relation: &Relat
             return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message)
                 .detail("This operation is not supported for materialized views."));
         }
+        Relation::Table(table) if table.is_foreign => {
+            return Err(SqlError::unsupported("a trigger on a foreign table")
+                .hint("Create the trigger on the server."));
+        }
         Relation::Table(_) if time == TriggerFiringTime::Instead => {
             return wrong("table", "Tables cannot have INSTEAD OF triggers.");
         }

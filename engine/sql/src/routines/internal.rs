@@ -10,7 +10,7 @@ use super::runner::Runner;
 use crate::cron;
 
 /// Returns the name of a routine's implementation, if its language is `internal`.
-pub(super) fn implementation(routine: &RoutineInfo) -> Option<&str> {
+pub(crate) fn implementation(routine: &RoutineInfo) -> Option<&str> {
     match (&routine.body, routine.language) {
         (RoutineBody::Text(name), Language::Internal) => Some(name),
         _ => None,
@@ -28,6 +28,17 @@ impl Runner<'_> {
             ("normal_rand", [Datum::Int4(count), Datum::Float8(mean), Datum::Float8(deviation)]) => {
                 self.normal_rand(*count, *mean, *deviation).await
             }
+            _ if let Some(name) = name.strip_prefix("postgres_fdw_") => {
+                self.run_postgres_fdw(name, args).await
+            }
+            ("sextant_add_extension", [Datum::Text(name), Datum::Text(files)]) => {
+                Box::pin(self.add_extension(name, files)).await
+            }
+            ("sextant_remove_extension", [Datum::Text(name)]) => Box::pin(self.remove_extension(name)).await,
+            ("pg_extension_config_dump", [Datum::Oid(relation), Datum::Text(condition)]) => {
+                Box::pin(self.mark_for_dumps(*relation, condition)).await
+            }
+            ("pg_extension_update_paths", [Datum::Text(name)]) => self.update_paths(name).await,
             ("moddatetime", _) => Err(SqlError::new(
                 sqlstate::FEATURE_NOT_SUPPORTED,
                 "trigger functions can only be called as triggers",

@@ -23,7 +23,7 @@
 //! | `notices` | notices and the call stack |
 //! | `altered_rows`, `settings` | row types and settings that change during the call |
 //! | `transaction_control` | COMMIT, ROLLBACK and SET TRANSACTION |
-//! | `internal`, `tablefunc` | the functions of extensions that are implemented in Rust |
+//! | `internal`, `tablefunc`, `foreign_data`, `packages` | the functions of extensions that are implemented in Rust |
 
 mod altered_rows;
 mod cache;
@@ -32,12 +32,14 @@ mod check;
 mod cursor;
 mod dynamic;
 mod evaluate;
+mod foreign_data;
 mod inserts;
 mod internal;
 mod keys;
 mod literals;
 mod notices;
 mod open_set;
+mod packages;
 mod plans;
 mod procedure;
 mod queries;
@@ -55,11 +57,13 @@ use std::sync::Arc;
 
 use call::WantedRows;
 pub(crate) use check::{DoBlock, check_body};
+pub(crate) use internal::implementation;
 pub(crate) use keys::SqlLayer;
 pub(crate) use queries::shape_of;
-use sextant_executor::routines::{PartialSet, Routines, TriggerCall};
+use sextant_executor::routines::{ChangedForeignRows, PartialSet, Routines, TriggerCall};
 use sextant_executor::{ExecCx, ReturnedRows};
 use sextant_expr::Callee;
+use sextant_expr::foreign::{ForeignRelation, ForeignScan};
 pub(crate) use sextant_session::session::changed_settings::apply_routine_search_path;
 use sextant_session::{CursorInfo, OpenDatabase, SessionContext};
 use sextant_tables::txn::{Snapshot, Transaction};
@@ -121,6 +125,24 @@ impl Routines for Interpreter {
         cx: &'a mut ExecCx<'_>,
     ) -> BoxFuture<'a, SqlResult<PartialSet>> {
         Box::pin(open_set::first_rows(callee, args, declared, cx))
+    }
+
+    fn foreign_rows<'a>(
+        &self,
+        scan: &'a ForeignScan,
+        args: Vec<Datum>,
+        cx: &'a mut ExecCx<'_>,
+    ) -> BoxFuture<'a, SqlResult<PartialSet>> {
+        Box::pin(crate::foreign::scan(scan, args, cx))
+    }
+
+    fn change_foreign_rows<'a>(
+        &self,
+        relation: &'a ForeignRelation,
+        statements: (&'a str, &'a [usize]),
+        cx: &'a mut ExecCx<'_>,
+    ) -> BoxFuture<'a, SqlResult<Vec<ChangedForeignRows>>> {
+        Box::pin(crate::foreign::change_rows(relation, statements, cx))
     }
 
     fn open_cursors(&self, txn: &Transaction) -> Option<Vec<CursorInfo>> {

@@ -9,7 +9,7 @@ use sextant_session::TransactionModes;
 use sextant_values::{SqlError, SqlResult, now_micros, sqlstate};
 
 use super::runner::Runner;
-use crate::{cursors, run_pre_commit};
+use crate::{cursors, run_local_pre_commit};
 
 impl Runner<'_> {
     pub(super) async fn end_transaction(&mut self, commit: bool, chain: bool) -> SqlResult<()> {
@@ -27,11 +27,12 @@ impl Runner<'_> {
         }
         cursors::materialize(&self.ctx, self.txn, |cursor| cursor.is_pinned).await?;
         if commit {
-            run_pre_commit(self.db, &self.ctx, self.txn).await?;
+            run_local_pre_commit(self.db, &self.ctx, self.txn).await?;
             // The queries of the cursors may write rows, whose deferred checks are then pending.
             if cursors::materialize(&self.ctx, self.txn, |cursor| cursor.options.hold).await? {
-                run_pre_commit(self.db, &self.ctx, self.txn).await?;
+                run_local_pre_commit(self.db, &self.ctx, self.txn).await?;
             }
+            Box::pin(crate::commit_foreign_transactions(self.txn)).await?;
             // The commit delivers notifications even if it writes no record.
             if self.txn.id().is_none() && self.ctx.channels().is_some_and(|channels| channels.mark() > 0) {
                 self.txn.record_lasting_effect().await?;

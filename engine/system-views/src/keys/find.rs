@@ -281,6 +281,11 @@ pub(super) fn dependent_definitions(finder: &Finder<'_>, oid: u32) -> Found {
     };
     let definition = |object: ObjectId| match extension_of(object).or_else(|| of_schema(object)) {
         Some(extension) => extension.oid,
+        None if matches!(object, ObjectId::Schema(_))
+            && let Some(member) = finder.view.extension_member(oid) =>
+        {
+            member.extension
+        }
         None => finder.view.containing_definition(object).object_key().1,
     };
     Some(finder.objects(oid).into_iter().map(definition).collect())
@@ -298,6 +303,8 @@ pub(super) fn referring_definitions(finder: &Finder<'_>, oid: u32) -> Found {
 /// Finds the definitions that may depend on any extension. For any other `class`, returns `None`, which means
 /// a full scan.
 pub(super) fn extension_users(finder: &Finder<'_>, class: u32) -> Found {
-    let extensions = EXTENSIONS.iter().map(|extension| ObjectId::Extension(extension.oid));
+    let packaged = finder.view.installed_extensions().map(|extension| extension.oid);
+    let extensions =
+        EXTENSIONS.iter().map(|extension| extension.oid).chain(packaged).map(ObjectId::Extension);
     (class == PG_EXTENSION).then(|| finder.view.definitions_linked_to(extensions))
 }

@@ -8,7 +8,9 @@
 //! subtransaction ids is therefore ascending, and a savepoint covers a suffix of it. Locks and catalog changes are also lists, so
 //! a savepoint is just a set of list lengths.
 
-use super::{METRICS, Transaction, TxId};
+use std::any::Any;
+
+use super::{METRICS, Transaction, TransactionAttachment, TxId};
 
 /// A savepoint, stored as the lengths that the transaction's lists of locks and other
 /// changes had when it was set.
@@ -35,6 +37,19 @@ impl Transaction {
         });
         self.locks.set_savepoint(self.locks.count());
         self.savepoints.len() - 1
+    }
+
+    /// Attaches state that no rollback to a savepoint removes. The savepoints that are set now get the mark 0.
+    pub fn attach_below_savepoints(&mut self, attached: Box<dyn TransactionAttachment>) {
+        self.attached.insert(0, attached);
+        self.savepoints.iter_mut().for_each(|savepoint| savepoint.attached.insert(0, 0));
+    }
+
+    /// Returns the marks that the savepoints have of the attached state of type `T`, outermost first.
+    #[must_use]
+    pub fn savepoint_marks<T: TransactionAttachment>(&self) -> Vec<usize> {
+        let position = self.attached.iter().position(|one| (&**one as &dyn Any).is::<T>());
+        self.savepoints.iter().filter_map(|savepoint| savepoint.attached.get(position?).copied()).collect()
     }
 
     /// Returns the id from which on an error now would roll back the transaction's writes.

@@ -74,6 +74,7 @@ impl Parser<'_> {
             | ObjectKind::TextSearchDictionary
             | ObjectKind::Type => self.alter_named(kind),
             ObjectKind::Publication | ObjectKind::Subscription => self.alter_replication_object(kind),
+            ObjectKind::ForeignDataWrapper | ObjectKind::Server => self.alter_foreign_object(kind),
             _ => self.alter_other(kind),
         }
     }
@@ -277,8 +278,6 @@ impl Parser<'_> {
             _ => &[K::Rename, K::Owner],
         };
         let tag = match kind {
-            ObjectKind::ForeignDataWrapper => "ALTER FOREIGN DATA WRAPPER",
-            ObjectKind::Server => "ALTER SERVER",
             ObjectKind::Tablespace => "ALTER TABLESPACE",
             _ => {
                 let object = self.object(kind)?;

@@ -24,6 +24,9 @@ impl Parser<'_> {
             K::Recursive | K::View => return self.create_view(false, Persistence::Permanent),
             _ => {}
         }
+        if let Some(statement) = self.create_foreign_object()? {
+            return Ok(statement);
+        }
         if let Some(statement) = self.create_text_search()? {
             return Ok(statement);
         }

@@ -8,7 +8,7 @@ impl Parser<'_> {
     pub(crate) fn drop_statement(&mut self) -> Parse<Statement> {
         self.expect(K::Drop)?;
         match self.keyword() {
-            Some(K::User) if self.is_user_mapping() => self.skip_statement("DROP USER MAPPING"),
+            Some(K::User) if self.is_user_mapping() => self.drop_user_mapping(),
             Some(K::Role | K::User | K::Group) => {
                 self.advance();
                 let if_exists = self.if_exists();

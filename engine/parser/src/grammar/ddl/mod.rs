@@ -9,6 +9,7 @@ mod constraint;
 mod create;
 mod definition;
 mod drop;
+mod foreign;
 mod function;
 mod index;
 mod names;

@@ -8,20 +8,16 @@ const CREATIONS: &[(&[K], &str)] = &[
     (&[K::Access, K::Method], "CREATE ACCESS METHOD"),
     (&[K::Conversion], "CREATE CONVERSION"),
     (&[K::Default, K::Conversion], "CREATE CONVERSION"),
-    (&[K::Foreign, K::Data, K::Wrapper], "CREATE FOREIGN DATA WRAPPER"),
-    (&[K::Foreign, K::Table], "CREATE FOREIGN TABLE"),
     (&[K::Language], "CREATE LANGUAGE"),
     (&[K::Procedural, K::Language], "CREATE LANGUAGE"),
     (&[K::Trusted, K::Language], "CREATE LANGUAGE"),
     (&[K::Trusted, K::Procedural, K::Language], "CREATE LANGUAGE"),
     (&[K::Operator, K::Class], "CREATE OPERATOR CLASS"),
     (&[K::Operator, K::Family], "CREATE OPERATOR FAMILY"),
-    (&[K::Server], "CREATE SERVER"),
     (&[K::Tablespace], "CREATE TABLESPACE"),
     (&[K::Text, K::Search, K::Parser], "CREATE TEXT SEARCH PARSER"),
     (&[K::Text, K::Search, K::Template], "CREATE TEXT SEARCH TEMPLATE"),
     (&[K::Transform], "CREATE TRANSFORM"),
-    (&[K::User, K::Mapping], "CREATE USER MAPPING"),
 ];
 
 impl Parser<'_> {
@@ -32,7 +28,6 @@ impl Parser<'_> {
             Some(K::Operator) => {
                 !matches!(self.keyword_at(1), Some(K::Class | K::Family)) || self.is_sign_at(2, Sign::Dot)
             }
-            Some(K::User) => !self.is_user_mapping(),
             _ => false,
         };
         if is_own {

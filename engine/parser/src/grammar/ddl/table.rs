@@ -34,6 +34,23 @@ impl Parser<'_> {
         if_not_exists: bool,
         name: ObjectName,
     ) -> Parse<CreateTable> {
+        let mut table = self.table_columns(persistence, if_not_exists, name)?;
+        table.partition_by = self.partition_by()?;
+        let storage = self.table_storage()?;
+        table.access_method = storage.access_method;
+        table.options = storage.options;
+        table.on_commit = storage.on_commit;
+        table.tablespace = storage.tablespace;
+        Ok(table)
+    }
+
+    /// Parses the columns and the parents of a table or foreign table.
+    pub(crate) fn table_columns(
+        &mut self,
+        persistence: Persistence,
+        if_not_exists: bool,
+        name: ObjectName,
+    ) -> Parse<CreateTable> {
         let mut table = CreateTable {
             persistence,
             if_not_exists,
@@ -64,12 +81,6 @@ impl Parser<'_> {
                 table.inherits = self.parenthesised_list(Self::relation_path)?;
             }
         }
-        table.partition_by = self.partition_by()?;
-        let storage = self.table_storage()?;
-        table.access_method = storage.access_method;
-        table.options = storage.options;
-        table.on_commit = storage.on_commit;
-        table.tablespace = storage.tablespace;
         Ok(table)
     }
 

@@ -37,10 +37,7 @@ impl Parser<'_> {
             K::Security => self.security_label(),
             K::Truncate => self.truncate(),
             K::Refresh => self.refresh(),
-            K::Import => {
-                self.expect_all(&[K::Import, K::Foreign, K::Schema])?;
-                self.skip_statement("IMPORT FOREIGN SCHEMA")
-            }
+            K::Import => self.import_foreign_schema(),
 
             K::Grant => self.grant(),
             K::Revoke => self.revoke(),

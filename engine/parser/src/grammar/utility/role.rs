@@ -84,7 +84,7 @@ impl Parser<'_> {
     /// Parses ALTER ROLE or ALTER USER, starting at ROLE or USER.
     pub(crate) fn alter_role(&mut self) -> Parse<Statement> {
         if self.is_all(&[K::User, K::Mapping, K::For]) {
-            return self.skip_statement("ALTER USER MAPPING");
+            return self.alter_user_mapping();
         }
         self.advance();
         if self.eat(K::All) {

@@ -2,6 +2,7 @@
 
 mod alter_table;
 mod column;
+mod foreign;
 mod object;
 mod options;
 mod relation;

@@ -20,10 +20,10 @@ impl Persistence {
     }
 }
 
-impl Display for CreateTable {
-    fn fmt(&self, f: &mut Formatter<'_>) -> Result {
-        let exists = when(self.if_not_exists, "IF NOT EXISTS ");
-        write!(f, "CREATE {}TABLE {exists}{}", self.persistence.words(), self.name)?;
+impl CreateTable {
+    /// Writes the part of the statement that CREATE FOREIGN TABLE has too.
+    pub(super) fn fmt_name_and_columns(&self, f: &mut Formatter<'_>) -> Result {
+        write!(f, "{}{}", when(self.if_not_exists, "IF NOT EXISTS "), self.name)?;
         if let Some(ty) = &self.of_type {
             write!(f, " OF {ty}{}", ListClause(" ", &self.elements))?;
         } else if let Some((parent, bound)) = &self.partition_of {
@@ -31,6 +31,14 @@ impl Display for CreateTable {
         } else {
             write!(f, " ({}){}", Joined(&self.elements, ", "), ListClause(" INHERITS ", &self.inherits))?;
         }
+        Ok(())
+    }
+}
+
+impl Display for CreateTable {
+    fn fmt(&self, f: &mut Formatter<'_>) -> Result {
+        write!(f, "CREATE {}TABLE ", self.persistence.words())?;
+        self.fmt_name_and_columns(f)?;
         Clause(" ", &self.partition_by).fmt(f)?;
         write!(
             f,

@@ -34,6 +34,8 @@ fn word(kind: ObjectKind) -> &'static str {
         ObjectKind::Language => "language",
         ObjectKind::Schema => "schema",
         ObjectKind::Type => "type",
+        ObjectKind::ForeignDataWrapper => "foreign-data wrapper",
+        ObjectKind::Server => "foreign server",
         ObjectKind::LargeObject => "large object",
         _ => "object",
     }
@@ -233,6 +235,9 @@ impl Ddl<'_> {
             }
             (ObjectReference::Name(name), ObjectKind::Database) => {
                 ObjectAddress::Database(self.database_named(name.name())?)
+            }
+            (ObjectReference::Name(name), _) if let Some(kind) = crate::ddl::foreign::foreign_kind(kind) => {
+                view.foreign_object_named(kind, name.name())?.address()
             }
             (ObjectReference::Name(name), ObjectKind::Language) => {
                 let language =

@@ -130,6 +130,7 @@ fn described(ctx: &SessionContext, view: &CatalogSnapshot, on: ObjectAddress) ->
         ObjectAddress::TextSearch(kind, oid) => {
             format!("{word} {}", names.text_search_name(kind, oid).unwrap_or(plain))
         }
+        ObjectAddress::Foreign(kind, _) => format!("{} {plain}", kind.name()),
         ObjectAddress::Database(oid) => format!("{word} {}", ctx.database_name(view, oid)),
         _ => format!("{word} {plain}"),
     }
@@ -227,6 +228,7 @@ impl Ddl<'_> {
                 }
                 match on {
                     ObjectAddress::EventTrigger(oid) => self.change_event_trigger_owner(oid, new).await?,
+                    ObjectAddress::Foreign(_, oid) => self.change_foreign_owner(oid, new).await?,
                     ObjectAddress::Publication(oid) => self.change_publication_owner(oid, new).await?,
                     ObjectAddress::Subscription(oid) => self.change_subscription_owner(oid, new).await?,
                     _ => self.db.catalog.set_owner(self.txn, on, new).await?,

@@ -54,6 +54,11 @@ impl Ddl<'_> {
                 self.set_object_owner(ObjectAddress::Type(info.oid), &set.owner, Some(info.namespace))
                     .await?;
             }
+            kind if let Some(kind) = crate::ddl::foreign::foreign_kind(kind) => {
+                let (object, owner) =
+                    (self.lock_foreign_object(kind, name.name()).await?, self.role(&set.owner)?);
+                self.change_foreign_owner(object.oid, owner).await?;
+            }
             ObjectKind::EventTrigger => self.set_event_trigger_owner(name.name(), &set.owner).await?,
             ObjectKind::Publication => {
                 let (publication, owner) =

@@ -421,7 +421,9 @@ pub(crate) fn subscription_named(
 /// Returns the local table that receives the changes of a published one.
 pub fn subscription_target(view: &CatalogSnapshot, schema: &str, name: &str) -> SqlResult<Arc<TableInfo>> {
     match view.namespace(schema).and_then(|namespace| view.find_relation(namespace, name)) {
-        Some(Relation::Table(table)) if table.materialized.is_none() && !table.is_system() => {
+        Some(Relation::Table(table))
+            if table.materialized.is_none() && !table.is_system() && !table.is_foreign =>
+        {
             Ok(Arc::clone(table))
         }
         Some(_) => Err(SqlError::new(

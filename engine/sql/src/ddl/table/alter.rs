@@ -23,6 +23,7 @@ impl Ddl<'_> {
     pub(crate) async fn alter_table(&mut self, alter: &AlterTable) -> SqlResult<&'static str> {
         let tag = match alter.kind {
             ObjectKind::Table => "ALTER TABLE",
+            ObjectKind::ForeignTable => "ALTER FOREIGN TABLE",
             ObjectKind::View => "ALTER VIEW",
             ObjectKind::MaterializedView => "ALTER MATERIALIZED VIEW",
             ObjectKind::Index => "ALTER INDEX",
@@ -105,7 +106,13 @@ impl Ddl<'_> {
         }
         self.check_relation_kind(alter.kind, name)?;
         self.validations.get_or_insert_default();
-        self.alter_in_order(name, &alter.actions).await?;
+        let for_foreign = match self.find(name)? {
+            Some(Relation::Table(table)) if table.is_foreign => {
+                Some(Ddl::actions_for_foreign_table(&table, &alter.actions)?)
+            }
+            _ => None,
+        };
+        self.alter_in_order(name, for_foreign.as_ref().unwrap_or(&alter.actions)).await?;
         Box::pin(self.run_queued_validations()).await.map(|()| tag)
     }
 
@@ -208,6 +215,12 @@ impl Ddl<'_> {
             }
             Action::ResetColumnOptions { column, names } => {
                 self.set_column_options(name, column, &[], names).await
+            }
+            Action::AlterForeignOptions(changes) => {
+                Box::pin(self.alter_foreign_options(name, None, changes)).await
+            }
+            Action::AlterForeignColumnOptions { column, changes } => {
+                Box::pin(self.alter_foreign_options(name, Some(column), changes)).await
             }
             other => Err(SqlError::unsupported(format!("ALTER TABLE ... {}", words(other)))),
         }
@@ -330,7 +343,7 @@ impl Ddl<'_> {
     }
 }
 
-fn refused(action: &Action, relation: &str, kind: &str) -> SqlError {
+pub(in crate::ddl) fn refused(action: &Action, relation: &str, kind: &str) -> SqlError {
     let message = format!("ALTER action {} cannot be performed on relation \"{relation}\"", words(action));
     SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message)
         .detail(format!("This operation is not supported for {kind}."))

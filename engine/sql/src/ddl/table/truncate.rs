@@ -42,6 +42,10 @@ impl Ddl<'_> {
             family.retain(|new| !tables.iter().any(|known| known.oid == new.oid));
             tables.extend(family);
         }
+        let foreign: Vec<_> = tables.extract_if(.., |table| table.is_foreign).collect();
+        if !foreign.is_empty() {
+            Box::pin(self.truncate_foreign_tables(foreign, truncate)).await?;
+        }
         if truncate.cascade {
             self.add_referrers(&mut tables).await?;
         }

@@ -1,0 +1,333 @@
+//! Writes bound expressions as SQL for a foreign server.
+//!
+//! Invariant: an expression is written only if its value depends on no setting, collation or function that the
+//! server may have otherwise. A part that reads no column is computed here, and sent as a literal.
+
+use sextant_values::{Comparison, Datum, FormatContext, SqlType, TypeCatalog, oids, to_text};
+
+use super::ForeignRelation;
+use crate::{Expr, SortKey};
+
+#[derive(Debug, Clone)]
+enum Part {
+    Text(String),
+    /// The next argument, as a literal of this type.
+    Value(SqlType),
+    /// The next argument, which has this type, as a literal without a type.
+    Untyped(SqlType),
+    /// The next argument, which is an array, as a literal with elements of this type.
+    Array(SqlType),
+    /// The sum of the next two arguments, which are a limit and an offset.
+    RowCount,
+}
+
+/// SQL text with places for values that are known only when the statement runs.
+#[derive(Debug, Clone, Default)]
+pub struct RemoteSql {
+    parts: Vec<Part>,
+    /// The expressions of those values, in order.
+    pub args: Vec<Expr>,
+}
+
+/// Returns the formats in which values are exchanged with servers, whatever the session's settings are.
+pub fn remote_format(catalog: &dyn TypeCatalog) -> FormatContext<'_> {
+    FormatContext { styles: FormatContext::default().styles, catalog, began: None }
+}
+
+/// Returns a value as a literal without a type, which the server reads as the type of its column.
+pub fn remote_literal(value: &Datum, ty: SqlType, format: &FormatContext<'_>) -> String {
+    if value.is_null() {
+        return "NULL".to_owned();
+    }
+    // This form means the same under either value of `standard_conforming_strings`.
+    let text = to_text(value, ty, format).replace('\'', "''");
+    if text.contains('\\') { format!("E'{}'", text.replace('\\', "\\\\")) } else { format!("'{text}'") }
+}
+
+fn is_integer(ty: SqlType) -> bool {
+    matches!(ty.oid, oids::INT2 | oids::INT4 | oids::INT8)
+}
+
+fn is_number(ty: SqlType) -> bool {
+    is_integer(ty) || matches!(ty.oid, oids::NUMERIC | oids::FLOAT4 | oids::FLOAT8)
+}
+
+fn is_text(ty: SqlType) -> bool {
+    matches!(ty.oid, oids::TEXT | oids::VARCHAR | oids::BPCHAR)
+}
+
+/// Whether every server finds the same values of a type equal and, with `is_ordered`, sorts them alike.
+fn compares_alike(ty: SqlType, is_ordered: bool) -> bool {
+    match ty.oid {
+        _ if is_text(ty) && is_ordered => ty.text_order().is_byte_order(),
+        _ if is_text(ty) => ty.text_order().is_deterministic(),
+        oids::DATE | oids::TIME | oids::TIMESTAMP | oids::TIMESTAMPTZ | oids::INTERVAL => true,
+        oids::BOOL | oids::UUID | oids::BYTEA | oids::INET => true,
+        _ => is_number(ty),
+    }
+}
+
+/// Whether a value of the type `own` is compared as `wanted` without a cast.
+fn is_compared_as(own: SqlType, wanted: SqlType) -> bool {
+    let is_varying = |ty: SqlType| matches!(ty.oid, oids::TEXT | oids::VARCHAR);
+    own.oid == wanted.oid || is_integer(own) && is_integer(wanted) || is_varying(own) && is_varying(wanted)
+}
+
+/// Whether computing a value early cannot raise an error that a condition before it would have prevented.
+fn is_plain(expr: &Expr) -> bool {
+    !expr.any_subexpr(&mut |part| !matches!(part, Expr::Const(_) | Expr::Param(_) | Expr::Outer(_)))
+}
+
+impl RemoteSql {
+    /// Returns the text with `values` as the values of [`RemoteSql::args`].
+    pub fn render(&self, values: &[Datum], format: &FormatContext<'_>) -> String {
+        let (mut sql, mut values) = (String::new(), values.iter());
+        let mut next = || values.next().unwrap_or(&Datum::Null);
+        for part in &self.parts {
+            sql.push_str(&match part {
+                Part::Text(text) => text.clone(),
+                // The server's column may be of another type, such as an enum.
+                Part::Value(ty) if is_text(*ty) => remote_literal(next(), *ty, format),
+                Part::Untyped(ty) => remote_literal(next(), *ty, format),
+                Part::Value(ty) => {
+                    let value = next();
+                    let ty =
+                        if is_integer(*ty) && matches!(value, Datum::Int8(_)) { SqlType::INT8 } else { *ty };
+                    format!("{}::{}", remote_literal(value, ty, format), ty.catalog_name())
+                }
+                Part::Array(ty) => {
+                    let literal = remote_literal(next(), ty.array().unwrap_or(*ty), format);
+                    if is_text(*ty) { literal } else { format!("{literal}::{}[]", ty.catalog_name()) }
+                }
+                Part::RowCount => {
+                    let (limit, offset) = (next().as_i64(), next().as_i64().unwrap_or(0));
+                    let count = limit.and_then(|limit| limit.checked_add(offset)).filter(|count| *count >= 0);
+                    count.map_or_else(|| "ALL".to_owned(), |count| count.to_string())
+                }
+            });
+        }
+        sql
+    }
+
+    /// Returns the text with the expressions of the arguments, for EXPLAIN.
+    pub fn to_text(&self) -> String {
+        let mut args = self.args.iter().map(|arg| arg.to_text(&|n| format!("#{}", n + 1)));
+        let mut next = || args.next().unwrap_or_default();
+        let part = |part: &Part| match part {
+            Part::Text(text) => text.clone(),
+            Part::Value(_) | Part::Untyped(_) | Part::Array(_) => next(),
+            Part::RowCount => match (next(), next()) {
+                (limit, offset) if offset == "NULL" => limit,
+                (limit, offset) => format!("{limit} + {offset}"),
+            },
+        };
+        self.parts.iter().map(part).collect()
+    }
+
+    /// Appends what `write` writes, unless that gives up. Returns whether it has appended anything.
+    fn try_push(
+        &mut self,
+        relation: &ForeignRelation,
+        write: impl FnOnce(&mut Writer<'_>) -> Option<()>,
+    ) -> bool {
+        let mut writer = Writer { relation, sql: RemoteSql::default(), is_guarded: false };
+        if write(&mut writer).is_none() {
+            return false;
+        }
+        self.parts.extend(writer.sql.parts);
+        self.args.extend(writer.sql.args);
+        true
+    }
+
+    /// Appends `lead` and a condition on the table's row, if the server can evaluate it.
+    pub fn push_condition(&mut self, lead: &str, condition: &Expr, relation: &ForeignRelation) -> bool {
+        self.try_push(relation, |writer| writer.text(lead).condition(condition))
+    }
+
+    /// Appends `lead` and the assignment of a value to a zero-based column, if the server can evaluate it.
+    pub fn push_assignment(
+        &mut self,
+        lead: &str,
+        (column, value): (usize, &Expr),
+        relation: &ForeignRelation,
+    ) -> bool {
+        let ty = relation.table.columns[column].ty;
+        self.try_push(relation, |writer| {
+            writer.text(format!("{lead}{} = ", relation.remote_column(column)));
+            match value.is_runtime_constant() {
+                true => writer.argument(value, Part::Untyped(ty)),
+                false => writer.operand(value, ty),
+            }
+        })
+    }
+
+    pub(super) fn push_limit(
+        &mut self,
+        keys: &[SortKey],
+        (limit, offset): (&Expr, Option<&Expr>),
+        relation: &ForeignRelation,
+    ) -> bool {
+        self.try_push(relation, |writer| {
+            let offset = offset.cloned().unwrap_or(Expr::Const(Datum::Null));
+            (limit.is_runtime_constant() && offset.is_runtime_constant()).then_some(())?;
+            for (n, key) in keys.iter().enumerate() {
+                (compares_alike(key.ty, true) && matches!(key.expr, Expr::Column(_))).then_some(())?;
+                writer.text(if n == 0 { " ORDER BY " } else { ", " }).compared(&key.expr, key.ty, true)?;
+                writer.text(if key.order.descending { " DESC" } else { "" });
+                writer.text(if key.order.nulls_first { " NULLS FIRST" } else { " NULLS LAST" });
+            }
+            writer.text(" LIMIT ").sql.parts.push(Part::RowCount);
+            writer.sql.args.extend([limit.clone(), offset]);
+            Some(())
+        })
+    }
+}
+
+/// Writes one expression. Each method returns `None` if the server cannot evaluate its part.
+struct Writer<'a> {
+    relation: &'a ForeignRelation,
+    sql: RemoteSql,
+    /// Whether the part that is being written is evaluated only under a condition.
+    is_guarded: bool,
+}
+
+impl Writer<'_> {
+    fn text(&mut self, text: impl Into<String>) -> &mut Self {
+        self.sql.parts.push(Part::Text(text.into()));
+        self
+    }
+
+    fn argument(&mut self, value: &Expr, part: Part) -> Option<()> {
+        (value.is_runtime_constant() && (!self.is_guarded || is_plain(value))).then_some(())?;
+        self.sql.parts.push(part);
+        self.sql.args.push(value.clone());
+        Some(())
+    }
+
+    fn condition(&mut self, condition: &Expr) -> Option<()> {
+        sextant_resources::checkpoint();
+        self.text("(");
+        match condition {
+            _ if condition.is_runtime_constant() => self.argument(condition, Part::Value(SqlType::BOOL))?,
+            Expr::And(parts) | Expr::Or(parts) => {
+                let word = if matches!(condition, Expr::And(_)) { " AND " } else { " OR " };
+                self.is_guarded = true;
+                for (n, part) in parts.iter().enumerate() {
+                    self.text(if n == 0 { "" } else { word }).condition(part)?;
+                }
+            }
+            Expr::Not(inner) => self.text("NOT ").condition(inner)?,
+            Expr::IsBool(wanted, is_negated, inner) => {
+                self.condition(inner)?;
+                self.text(if *is_negated { " IS NOT " } else { " IS " }).text(if *wanted {
+                    "TRUE"
+                } else {
+                    "FALSE"
+                });
+            }
+            Expr::IsNull(is_negated, inner) => {
+                self.value(inner).filter(|ty| !ty.is_row())?;
+                self.text(if *is_negated { " IS NOT NULL" } else { " IS NULL" });
+            }
+            _ => self.comparison(condition)?,
+        }
+        self.text(")");
+        Some(())
+    }
+
+    fn comparison(&mut self, condition: &Expr) -> Option<()> {
+        match condition {
+            Expr::Compare(operator, ty, pair) => {
+                let is_ordered = !matches!(operator, Comparison::Eq | Comparison::Ne);
+                self.compared(&pair.0, *ty, is_ordered)?;
+                self.text(format!(" {} ", operator.symbol())).compared(&pair.1, *ty, is_ordered)
+            }
+            Expr::Distinct(is_negated, ty, pair) => {
+                self.compared(&pair.0, *ty, false)?;
+                self.text(if *is_negated { " IS NOT" } else { " IS" })
+                    .text(" DISTINCT FROM ")
+                    .compared(&pair.1, *ty, false)
+            }
+            Expr::In(needle, list, ty, is_negated) if !list.is_empty() => {
+                self.compared(needle, *ty, false)?;
+                self.text(if *is_negated { " NOT IN (" } else { " IN (" });
+                for (n, item) in list.iter().enumerate() {
+                    self.text(if n == 0 { "" } else { ", " }).compared(item, *ty, false)?;
+                }
+                self.text(")");
+                Some(())
+            }
+            Expr::Quantified(of) if !of.is_subquery => {
+                let ty = of.membership_test_type()?;
+                self.compared(&of.left_operand, ty, false)?;
+                self.text(if of.requires_all { " <> ALL (" } else { " = ANY (" });
+                self.argument(&of.array, Part::Array(if is_integer(ty) { SqlType::INT8 } else { ty }))?;
+                self.text(")");
+                Some(())
+            }
+            Expr::Call(call) if std::ptr::eq(call.function, &crate::LIKE) => {
+                let ([text, pattern], Some(ty)) = (&call.args[..], call.arg_types.first()) else {
+                    return None;
+                };
+                self.compared(text, *ty, false)?;
+                self.text(" LIKE ").operand(pattern, SqlType::TEXT)
+            }
+            _ => self.operand(condition, SqlType::BOOL),
+        }
+    }
+
+    /// Writes one side of a comparison of the type `ty`.
+    fn compared(&mut self, side: &Expr, ty: SqlType, is_ordered: bool) -> Option<()> {
+        compares_alike(ty, is_ordered).then_some(())?;
+        self.operand(side, ty)?;
+        self.text(if is_ordered && is_text(ty) { " COLLATE \"C\"" } else { "" });
+        Some(())
+    }
+
+    fn operand(&mut self, operand: &Expr, ty: SqlType) -> Option<()> {
+        match operand.is_runtime_constant() {
+            true => self.argument(operand, Part::Value(ty)),
+            false => self.value(operand).filter(|own| is_compared_as(*own, ty)).map(drop),
+        }
+    }
+
+    /// Writes a value that reads the row, and returns its type.
+    fn value(&mut self, value: &Expr) -> Option<SqlType> {
+        match value {
+            Expr::Column(n) => {
+                let relation = self.relation;
+                let column = relation.table.columns.get(*n).filter(|column| !column.dropped)?;
+                self.text(relation.remote_column(*n));
+                Some(column.ty)
+            }
+            Expr::Cast(cast) if cast.target_type == cast.target_type.without_modifier() => {
+                let (from, to) = (self.value(&cast.expr)?, cast.target_type);
+                if is_integer(from) && is_number(to) {
+                    self.text(format!("::{}", to.catalog_name()));
+                    return Some(to);
+                }
+                is_compared_as(from, to).then_some(to)
+            }
+            Expr::Binary(operator, pair) if matches!(operator.name, "+" | "-" | "*") => {
+                let left = self.text("(").number(&pair.0)?;
+                let right = self.text(format!(" {} ", operator.name)).number(&pair.1)?;
+                self.text(")");
+                is_compared_as(left, right).then_some(if left.len() < right.len() { right } else { left })
+            }
+            _ => None,
+        }
+    }
+
+    /// Writes an operand of arithmetic, and returns its type. Only a constant shows that.
+    fn number(&mut self, operand: &Expr) -> Option<SqlType> {
+        let ty = match operand {
+            Expr::Const(Datum::Int2(_)) => SqlType::INT2,
+            Expr::Const(Datum::Int4(_)) => SqlType::INT4,
+            Expr::Const(Datum::Int8(_)) => SqlType::INT8,
+            Expr::Const(Datum::Numeric(_)) => SqlType::NUMERIC,
+            Expr::Const(Datum::Float8(_)) => SqlType::FLOAT8,
+            _ => return self.value(operand).filter(|ty| is_number(*ty)),
+        };
+        self.argument(operand, Part::Value(ty)).map(|()| ty)
+    }
+}

@@ -1,0 +1,167 @@
+//! `postgres_fdw`: reads and changes the rows of foreign tables on PostgreSQL and Sextant servers.
+//!
+//! | module | job |
+//! | --- | --- |
+//! | `options` | the options of servers, user mappings and tables |
+//! | `links` | which connection a role may use, and its end with the local transaction |
+//! | `link` | one connection: its commands, their cancellation and their errors |
+//! | `remote_transaction` | the commands that follow the local savepoints |
+//!
+//! The SQL that is sent comes from `sextant_expr::foreign` and the executor.
+
+mod link;
+mod links;
+pub(crate) mod options;
+mod remote_transaction;
+
+use std::sync::Arc;
+
+pub use links::{commit_foreign_transactions, has_foreign_transactions};
+pub(crate) use links::{connections, disconnect};
+use sextant_catalog::{CatalogSnapshot, ForeignObject, RowBatch};
+use sextant_client::{Row, StatementResult};
+use sextant_executor::routines::{ChangedForeignRows, OpenSet, PartialSet};
+use sextant_executor::{ExecCx, ReturnedRows};
+use sextant_expr::foreign::{ForeignRelation, ForeignScan, remote_format};
+use sextant_session::SessionContext;
+use sextant_tables::txn::Transaction;
+use sextant_values::{Datum, SqlError, SqlResult, decode_text, sqlstate};
+use sextant_volume_interface::BoxFuture;
+
+use self::links::Access;
+
+/// The default of `fetch_size`, as in PostgreSQL.
+const FETCH_ROWS: usize = 100;
+
+/// Runs statements on a server with the user mapping of `role`, in the remote transaction that follows `txn`.
+pub(crate) async fn execute(
+    ctx: &SessionContext,
+    (txn, view): (&mut Transaction, &CatalogSnapshot),
+    (server, role): (&ForeignObject, u32),
+    sql: &str,
+) -> SqlResult<Vec<StatementResult>> {
+    let access = Access::open(ctx, txn, view, (server, role))?;
+    let local = access.local_state(txn);
+    let mut ready = access.link.ready(&local).await?;
+    ready.execute(sql).await
+}
+
+/// Runs statements that change a foreign table, and decodes the `columns` that they return.
+pub(crate) async fn change_rows(
+    relation: &ForeignRelation,
+    (sql, columns): (&str, &[usize]),
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<Vec<ChangedForeignRows>> {
+    // The commit then leaves a receipt, by which a router knows that it must not repeat the request.
+    cx.txn.record_lasting_effect().await?;
+    let (ctx, view) = (cx.ctx, cx.db.catalog.view(Some(cx.txn)));
+    let results = execute(ctx, (cx.txn, &view), (&relation.server, relation.role), sql).await?;
+    let decoded = |result: &StatementResult| {
+        let rows = result.rows.iter().map(|row| decode(relation, columns, row, ctx));
+        Ok((result.count, rows.collect::<SqlResult<_>>()?))
+    };
+    sextant_resources::interruptible(|| results.iter().map(decoded).collect())?
+}
+
+/// Converts a row with the values of `columns` to one with all columns of the foreign table.
+fn decode(
+    relation: &ForeignRelation,
+    columns: &[usize],
+    row: &Row,
+    ctx: &SessionContext,
+) -> SqlResult<Vec<Datum>> {
+    let (table, format) = (&relation.table, remote_format(ctx));
+    let mut values = vec![Datum::Null; table.columns.len()];
+    for (position, n) in columns.iter().enumerate() {
+        let (Some(text), column) = (row.get(position), &table.columns[*n]) else { continue };
+        values[*n] = decode_text(text, column.ty, &format).map_err(|error| {
+            error.with_context_line(format!("column \"{}\" of foreign table \"{}\"", column.name, table.name))
+        })?;
+    }
+    Ok(values)
+}
+
+/// A scan of a foreign table, which reads through a cursor on the server.
+struct Cursor {
+    access: Access,
+    number: u64,
+    relation: Arc<ForeignRelation>,
+    columns: Vec<usize>,
+    with_id: bool,
+    fetch_size: usize,
+}
+
+/// Starts a scan, and returns its first rows.
+pub(crate) async fn scan(scan: &ForeignScan, args: Vec<Datum>, cx: &mut ExecCx<'_>) -> SqlResult<PartialSet> {
+    let (relation, view) = (scan.relation.clone(), cx.db.catalog.view(Some(cx.txn)));
+    let query = scan.query(&scan.clauses.render(&args, &remote_format(cx.ctx)));
+    let access = Access::open(cx.ctx, cx.txn, &view, (&relation.server, relation.role))?;
+    let (link, local) = (access.link.clone(), access.local_state(cx.txn));
+    let mut ready = link.ready(&local).await?;
+    let number = link.transaction.lock().declare_cursor();
+    let fetch_size = relation.size_option("fetch_size").unwrap_or(FETCH_ROWS);
+    let cursor =
+        Cursor { access, number, relation, columns: scan.columns.clone(), with_id: scan.with_id, fetch_size };
+    let sql = format!("DECLARE c{number} NO SCROLL CURSOR FOR {query}; {}", cursor.fetch());
+    let results = ready.execute(&sql).await?;
+    Box::new(cursor).with_rows(results, cx.ctx)
+}
+
+impl Cursor {
+    fn fetch(&self) -> String {
+        format!("FETCH {} FROM c{}", self.fetch_size, self.number)
+    }
+
+    /// Decodes the result of a FETCH, which is the last of `results`.
+    fn with_rows(
+        self: Box<Self>,
+        mut results: Vec<StatementResult>,
+        ctx: &SessionContext,
+    ) -> SqlResult<PartialSet> {
+        let fetched = results.pop().unwrap_or_default().rows;
+        let mut batch = RowBatch::new(self.relation.table.columns.len() + usize::from(self.with_id));
+        sextant_resources::interruptible(|| {
+            fetched.iter().try_for_each(|row| {
+                let values = decode(&self.relation, &self.columns, row, ctx)?;
+                batch.push(values.into_iter().chain(self.with_id.then(|| self.location(row))));
+                SqlResult::Ok(())
+            })
+        })??;
+        let rows =
+            if batch.is_empty() { ReturnedRows::empty() } else { ReturnedRows::from_batches(vec![batch]) };
+        Ok(PartialSet { rows, rest: (fetched.len() >= self.fetch_size).then_some(self as Box<dyn OpenSet>) })
+    }
+
+    /// Returns the condition that finds a row again. A `ctid` alone would also match rows of other partitions.
+    fn location(&self, row: &Row) -> Datum {
+        let [table, place] =
+            [0, 1].map(|n| sextant_client::quote_literal(row.text(self.columns.len().max(1) + n)));
+        Datum::text(format!("ctid = {place} AND tableoid = {table}"))
+    }
+}
+
+impl OpenSet for Cursor {
+    fn resume<'a>(self: Box<Self>, cx: &'a mut ExecCx<'_>) -> BoxFuture<'a, SqlResult<PartialSet>> {
+        Box::pin(async move {
+            let (link, local) = (self.access.link.clone(), self.access.local_state(cx.txn));
+            if !link.transaction.lock().has_cursor(self.number) {
+                let message = format!(
+                    "the scan of foreign table \"{}\" began in a savepoint that was rolled back",
+                    self.relation.table.name
+                );
+                return Err(
+                    SqlError::new(sqlstate::INVALID_CURSOR_STATE, message).hint("Open the cursor again.")
+                );
+            }
+            let mut ready = link.ready(&local).await?;
+            let results = ready.execute(&self.fetch()).await?;
+            self.with_rows(results, cx.ctx)
+        })
+    }
+}
+
+impl Drop for Cursor {
+    fn drop(&mut self) {
+        self.access.link.transaction.lock().release_cursor(self.number);
+    }
+}
