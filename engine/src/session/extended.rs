@@ -148,8 +148,8 @@ impl Session {
 
     /// Decodes the parameter values of a Bind message, within the session's limits on time and memory.
     pub(super) fn decode_parameters(&self, bind: &Bind<'_>, statement: &Statement) -> SqlResult<Vec<Datum>> {
-        let view = statement.with_parameters().map(|plan| plan.catalog_snapshot());
-        let names = NameResolver::new(view.as_deref(), &self.context.session().search_path)
+        let view = statement.with_parameters().map(|plan| plan.local_catalog_snapshot());
+        let names = NameResolver::new(view.as_deref().map(Arc::as_ref), &self.context.session().search_path)
             .for_role(self.context.role());
         let formatting = FormatContext { styles: &self.derived.styles, catalog: &names, began: self.began() };
         sextant_resources::interruptible(|| parameters(bind, statement, &self.derived, &formatting))?

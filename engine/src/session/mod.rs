@@ -92,6 +92,7 @@ use run::DerivedSettings;
 use settings::SharedSettings;
 pub use settings::{SERVER_VERSION, Settings};
 pub(crate) use settings::{SettingsLoader, printable_ascii};
+use sextant_resources::sync::LocalArc;
 use sextant_sql::{AuditTrail, CopyEncoding, Database, LoginInfo, SessionContext, Sessions, SettingSource};
 use sextant_tables::stats::DatabaseCounter;
 use sextant_tables::txn::{LockWaitReporter, Transaction};
@@ -119,6 +120,8 @@ pub enum Flow {
 /// The state of one client session.
 pub struct Session {
     db: Arc<Database>,
+    /// The reference to `db` that statements clone.
+    local_db: LocalArc<sextant_sql::OpenDatabase>,
     context: SessionContext,
     settings: Arc<SharedSettings>,
     /// The value of `Settings::generation` when the settings were last copied into `context`.
@@ -191,6 +194,7 @@ impl Session {
             statements: Statements::listed_in(context.prepared_statements()),
             guard: Guard::new(interrupt, Arc::clone(db.txns.pool().store()), context.cancel_trap().clone()),
             context,
+            local_db: LocalArc::of(&db),
             db,
             settings,
             settings_in_context: u64::MAX,

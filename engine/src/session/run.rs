@@ -247,9 +247,8 @@ impl Session {
         parameters: Vec<Datum>,
     ) -> SqlResult<Running> {
         self.begin_planned(kind, Some(plan))?;
-        let txn = self.block.txn.as_mut().ok_or_else(no_transaction)?;
         Ok(Running {
-            execution: sextant_sql::execute(&self.db, &self.context, txn, plan, parameters),
+            execution: sextant_sql::Execution::new(self.local_db.clone(), &self.context, plan, parameters),
             batch: RowBatch::default(),
             next: 0,
         })

@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use sextant_resources::sync::LocalArc;
 use sextant_sql::{Database, DatabaseConnection};
 use sextant_values::{Datum, FormatContext, SqlError, SqlResult, SqlType, sqlstate};
 
@@ -143,6 +144,7 @@ impl Session {
         self.context.update_session_info(|session| session.in_recovery = follows);
         self.settings.lock().set_server_setting("in_hot_standby", if follows { "on" } else { "off" });
         self.plans.clear();
+        self.local_db = LocalArc::of(&database);
         self.db = database;
     }
 

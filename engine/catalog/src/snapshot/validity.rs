@@ -15,7 +15,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use imbl::OrdMap;
-use sextant_resources::sync::Mutex;
+use sextant_resources::sync::{LocalArc, Mutex};
 use sextant_tables::txn::Transaction;
 
 use super::{CatalogSnapshot, name_hash};
@@ -132,7 +132,7 @@ pub struct PlanValidity {
     /// The plan's lookups, or `None` if any change invalidates it.
     slots: Option<Vec<Slot>>,
     /// The latest snapshot in which the plan was found to be valid.
-    view: Mutex<Arc<CatalogSnapshot>>,
+    view: Mutex<LocalArc<CatalogSnapshot>>,
     /// The version of `view`, readable without taking its lock.
     version: AtomicU64,
 }
@@ -142,7 +142,7 @@ impl PlanValidity {
     /// plan.
     #[must_use]
     pub fn until_any_change(view: Arc<CatalogSnapshot>) -> PlanValidity {
-        PlanValidity { slots: None, version: AtomicU64::new(view.version), view: Mutex::new(view) }
+        PlanValidity { slots: None, version: AtomicU64::new(view.version), view: Mutex::new(view.into()) }
     }
 
     /// Whether the plan is valid in the snapshot that `txn` sees. If the catalog is unchanged, this only
@@ -162,7 +162,7 @@ impl PlanValidity {
         let holds = view.stamps.whole == now.stamps.whole
             && self.slots.as_ref().is_some_and(|slots| slots.iter().all(is_same));
         if holds {
-            *view = now.clone();
+            *view = LocalArc::of(now);
             self.version.store(now.version, Ordering::Release);
         }
         holds
@@ -171,6 +171,11 @@ impl PlanValidity {
     /// Returns the latest snapshot in which the plan was found to be valid. The plan must run with this
     /// snapshot, because functions and system relations read objects that were not looked up during planning.
     pub fn catalog_snapshot(&self) -> Arc<CatalogSnapshot> {
+        Arc::clone(&self.view.lock())
+    }
+
+    /// Like [`PlanValidity::catalog_snapshot`], but writes no count that the plans of other sessions share.
+    pub fn local_catalog_snapshot(&self) -> LocalArc<CatalogSnapshot> {
         self.view.lock().clone()
     }
 

@@ -1,11 +1,13 @@
-//! The locks of the SQL engine. They are those of `parking_lot`. A build with debug assertions wraps them, so that a test can
+//! What the sessions of the SQL engine share data with. The locks are those of `parking_lot`. A build with debug assertions wraps them, so that a test can
 //! [count](count_locks) the acquisitions that threads share.
 
 #[cfg(debug_assertions)]
 mod counted;
+mod local_arc;
 #[cfg(debug_assertions)]
 mod tally;
 
+pub use local_arc::LocalArc;
 use parking_lot::lock_api;
 #[cfg(not(debug_assertions))]
 pub use parking_lot::{RawMutex, RawRwLock};

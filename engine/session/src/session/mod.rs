@@ -32,7 +32,7 @@ use sextant_catalog::{
 };
 use sextant_parser::ast::OnCommit;
 use sextant_redo::Lsn;
-use sextant_resources::sync::Mutex;
+use sextant_resources::sync::{LocalArc, Mutex};
 use sextant_tables::txn::{Isolation, SessionLocks, Transaction, TransactionSystem};
 use sextant_values::large::Compression;
 use sextant_values::{
@@ -77,7 +77,7 @@ pub struct SessionContext {
     session: Arc<SessionInfo>,
     own: Arc<SharedSessionState>,
     /// The catalog snapshot of the running statement.
-    catalog_snapshot: Option<Arc<CatalogSnapshot>>,
+    catalog_snapshot: Option<LocalArc<CatalogSnapshot>>,
     /// The older catalog snapshot that system relations show at REPEATABLE READ, if any.
     catalog_at_snapshot: Option<Arc<CatalogSnapshot>>,
     /// The execution paths, parsed from the session's settings.
@@ -277,8 +277,8 @@ impl SessionContext {
     }
 
     /// Sets the catalog snapshot of the running statement.
-    pub fn set_catalog_snapshot(&mut self, view: Arc<CatalogSnapshot>) {
-        (self.catalog_snapshot, self.catalog_at_snapshot) = (Some(view), None);
+    pub fn set_catalog_snapshot(&mut self, view: impl Into<LocalArc<CatalogSnapshot>>) {
+        (self.catalog_snapshot, self.catalog_at_snapshot) = (Some(view.into()), None);
     }
 
     /// Sets the catalog that system relations show to the running statement, or `None` to show the statement's own catalog
@@ -293,17 +293,17 @@ impl SessionContext {
 
     /// Returns a copy of this context that uses the given catalog snapshot.
     pub fn with_catalog(&self, view: Arc<CatalogSnapshot>) -> SessionContext {
-        SessionContext { catalog_snapshot: Some(view), catalog_at_snapshot: None, ..self.clone() }
+        SessionContext { catalog_snapshot: Some(view.into()), catalog_at_snapshot: None, ..self.clone() }
     }
 
     pub fn catalog_snapshot(&self) -> Option<&Arc<CatalogSnapshot>> {
-        self.catalog_snapshot.as_ref()
+        self.catalog_snapshot.as_deref()
     }
 
     /// Returns a resolver for catalog object names that uses the session's search path.
     #[must_use]
     pub fn name_resolver(&self) -> NameResolver<'_> {
-        self.names_in(self.catalog_snapshot.as_deref())
+        self.names_in(self.catalog_snapshot().map(Arc::as_ref))
     }
 
     /// Returns a resolver for the names that this session uses in a catalog snapshot.

@@ -11,6 +11,7 @@ use sextant_executor::{
 use sextant_expr::SubquerySlot;
 use sextant_planner::Plan;
 use sextant_redo::Lsn;
+use sextant_resources::sync::LocalArc;
 use sextant_session::{Notice, OpenDatabase, SessionContext, StatementKind};
 use sextant_tables::txn::{LockWait, Snapshot, SuspendedStatement, Transaction, TxnError};
 use sextant_values::{Datum, FormatContext, SqlError, SqlResult, sqlstate};
@@ -28,7 +29,7 @@ use crate::row_layouts::{RowConverter, changed_row_type};
 
 /// One execution of a prepared statement.
 pub struct Execution {
-    db: Arc<OpenDatabase>,
+    db: LocalArc<OpenDatabase>,
     ctx: SessionContext,
     prepared: Arc<PreparedPlan>,
     params: Vec<Datum>,
@@ -71,27 +72,38 @@ pub fn execute(
     prepared: &Arc<PreparedPlan>,
     params: Vec<Datum>,
 ) -> Execution {
-    Execution {
-        db: db.clone(),
-        ctx: ctx.clone(),
-        prepared: prepared.clone(),
-        params,
-        snapshot: None,
-        subqueries: Vec::new(),
-        remembered: SubplanCache::default(),
-        state: State::Start,
-        rows: 0,
-        tag: Cow::Borrowed(""),
-        notices: Vec::new(),
-        worked: Some(Duration::ZERO),
-        seen: None,
-        opened_in: None,
-        plan_log: None,
-        expected_rows: None,
-    }
+    Execution::new(LocalArc::of(db), ctx, prepared, params)
 }
 
 impl Execution {
+    /// Like [`execute`], with the session's own reference to the database.
+    #[must_use]
+    pub fn new(
+        db: LocalArc<OpenDatabase>,
+        ctx: &SessionContext,
+        prepared: &Arc<PreparedPlan>,
+        params: Vec<Datum>,
+    ) -> Execution {
+        Execution {
+            db,
+            ctx: ctx.clone(),
+            prepared: prepared.clone(),
+            params,
+            snapshot: None,
+            subqueries: Vec::new(),
+            remembered: SubplanCache::default(),
+            state: State::Start,
+            rows: 0,
+            tag: Cow::Borrowed(""),
+            notices: Vec::new(),
+            worked: Some(Duration::ZERO),
+            seen: None,
+            opened_in: None,
+            plan_log: None,
+            expected_rows: None,
+        }
+    }
+
     /// Returns the next batch of rows, or `None` at the end. A data-modifying statement does all its work in the first call,
     /// before any RETURNING rows. After an error the transaction can only be rolled back.
     pub fn next_batch<'a>(
@@ -285,9 +297,9 @@ impl Execution {
         // stale.
         let is_ddl = matches!(prepared.task, Task::Ddl);
         self.ctx.set_catalog_snapshot(if is_ddl {
-            self.db.catalog.snapshot_for(Some(txn))
+            self.db.catalog.snapshot_for(Some(txn)).into()
         } else {
-            prepared.catalog_snapshot()
+            prepared.local_catalog_snapshot()
         });
         self.ctx
             .set_catalog_at_snapshot(self.db.catalog.snapshot_for_system_relations(txn).filter(|_| !is_ddl));

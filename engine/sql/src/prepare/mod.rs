@@ -41,6 +41,7 @@ use sextant_parser::ast;
 use sextant_planner::{PartitionLocks, PartitionRecorder};
 use sextant_query::bind::{AssignedConstants, Binder};
 use sextant_resources::interruptible;
+use sextant_resources::sync::LocalArc;
 use sextant_session::database::statement_stats::StatementStatsEntry;
 use sextant_session::session::debug_switches::RewriteMode;
 use sextant_session::{
@@ -124,6 +125,12 @@ impl PreparedPlan {
     #[must_use]
     pub fn catalog_snapshot(&self) -> Arc<CatalogSnapshot> {
         self.validity.catalog_snapshot()
+    }
+
+    /// Like [`PreparedPlan::catalog_snapshot`], for code that runs with every statement.
+    #[must_use]
+    pub fn local_catalog_snapshot(&self) -> LocalArc<CatalogSnapshot> {
+        self.validity.local_catalog_snapshot()
     }
 
     /// Returns the catalog snapshot of the statement's first plan, for [`prepare_again`].

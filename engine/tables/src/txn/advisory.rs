@@ -10,13 +10,12 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use sextant_resources::sync::Mutex;
+use sextant_resources::sync::{LocalArc, Mutex};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::lock::{AcquiredLock, LockTimeouts, Mode, WaitLimits};
-use super::system::SystemHandle;
 use super::wait_reports::{LockWaitReporter, WaitReports};
-use super::{DatabaseNumber, LockKey, LockOwner, LockWait, TxnError};
+use super::{DatabaseNumber, LockKey, LockOwner, LockWait, TransactionSystem, TxnError};
 
 /// How long an advisory lock is held.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -58,7 +57,7 @@ struct Counts {
 
 /// A session's advisory locks and its identity in the lock table. Dropping it releases all the locks.
 pub struct SessionLocks {
-    pub(super) system: Arc<SystemHandle>,
+    pub(super) system: LocalArc<TransactionSystem>,
     /// The [`LockOwner`], which changes when a prepared transaction takes it along.
     owner: AtomicU64,
     counts: Mutex<Counts>,
@@ -75,7 +74,7 @@ impl std::fmt::Debug for SessionLocks {
 }
 
 impl SessionLocks {
-    pub(super) fn new(system: Arc<SystemHandle>, owner: LockOwner) -> SessionLocks {
+    pub(super) fn new(system: LocalArc<TransactionSystem>, owner: LockOwner) -> SessionLocks {
         SessionLocks {
             system,
             owner: owner.0.into(),

@@ -11,7 +11,7 @@ use foldhash::quality::RandomState;
 use sextant_pages::btree::Tree;
 use sextant_pages::buffer::BufferPool;
 use sextant_redo::{Lsn, PageId};
-use sextant_resources::sync::Mutex;
+use sextant_resources::sync::{LocalArc, Mutex};
 use tokio::sync::MutexGuard;
 
 use super::ages::SnapshotAges;
@@ -98,25 +98,6 @@ impl Deref for TransactionSystem {
 
     fn deref(&self) -> &SharedTxnState {
         &self.common
-    }
-}
-
-/// A reference to a [`TransactionSystem`] that the transactions of one session share, so that they do not write the
-/// reference count that all sessions share.
-pub(super) struct SystemHandle(Arc<TransactionSystem>);
-
-impl SystemHandle {
-    pub(super) fn of(system: &Arc<TransactionSystem>) -> Arc<SystemHandle> {
-        Arc::new(SystemHandle(Arc::clone(system)))
-    }
-}
-
-impl Deref for SystemHandle {
-    type Target = Arc<TransactionSystem>;
-
-    #[inline]
-    fn deref(&self) -> &Arc<TransactionSystem> {
-        &self.0
     }
 }
 
@@ -303,13 +284,13 @@ impl TransactionSystem {
     /// Begins a transaction. It gets no snapshot or id until it reads or writes.
     #[must_use]
     pub fn begin(self: &Arc<Self>, isolation: Isolation) -> Transaction {
-        Transaction::new(SystemHandle::of(self), self.new_owner(), isolation)
+        Transaction::new(LocalArc::of(self), self.new_owner(), isolation)
     }
 
     /// Creates a session's identity in the lock table, with which its transactions are begun.
     #[must_use]
     pub fn new_session_locks(self: &Arc<Self>) -> Arc<SessionLocks> {
-        Arc::new(SessionLocks::new(SystemHandle::of(self), self.new_owner()))
+        Arc::new(SessionLocks::new(LocalArc::of(self), self.new_owner()))
     }
 
     /// Like [`TransactionSystem::begin`], but the transaction shares the session's lock identity and advisory locks.
@@ -319,8 +300,8 @@ impl TransactionSystem {
         session: &Arc<SessionLocks>,
         isolation: Isolation,
     ) -> Transaction {
-        let is_own = Arc::ptr_eq(&session.system.0, self);
-        let system = if is_own { Arc::clone(&session.system) } else { SystemHandle::of(self) };
+        let is_own = Arc::ptr_eq(&session.system, self);
+        let system = if is_own { session.system.clone() } else { LocalArc::of(self) };
         let mut txn = Transaction::new(system, session.owner(), isolation);
         txn.session = Some(session.clone());
         txn

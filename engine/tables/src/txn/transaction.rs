@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use sextant_pages::btree::Tree;
 use sextant_redo::Lsn;
+use sextant_resources::sync::LocalArc;
 use sextant_values::large::Compression;
 use sextant_volume_interface::OpenTransaction;
 
@@ -16,7 +17,6 @@ use super::inner::Membership;
 use super::lock::{HeldLocks, Mode};
 use super::savepoint::Savepoint;
 use super::snapshot::Pin;
-use super::system::SystemHandle;
 use super::undo::UndoWriter;
 use super::{
     Isolation, KeyRange, LockKey, LockOwner, LockWait, METRICS, OwnTxIds, Receipt, SessionLocks, Snapshot,
@@ -28,7 +28,7 @@ use super::{
 /// An operation is cancelled by dropping its future. After a cancellation or any error, the caller must roll back, either
 /// completely or to a savepoint set before that operation.
 pub struct Transaction {
-    pub(super) system: Arc<SystemHandle>,
+    pub(super) system: LocalArc<TransactionSystem>,
     pub(super) owner: LockOwner,
     isolation: Isolation,
     pub(super) session: Option<Arc<SessionLocks>>,
@@ -90,7 +90,11 @@ pub struct SuspendedStatement {
 }
 
 impl Transaction {
-    pub(super) fn new(system: Arc<SystemHandle>, owner: LockOwner, isolation: Isolation) -> Transaction {
+    pub(super) fn new(
+        system: LocalArc<TransactionSystem>,
+        owner: LockOwner,
+        isolation: Isolation,
+    ) -> Transaction {
         Transaction {
             system,
             owner,

@@ -6,13 +6,13 @@
 use std::sync::Arc;
 
 use sextant_pages::buffer::{BufferPool, StorageError};
+use sextant_resources::sync::LocalArc;
 
 use super::record::Record;
 use super::{Listed, PreparedInfo, PreparedState, PreparedTransaction, PreparedTransactions};
 use crate::txn::active::ActiveTxn;
 use crate::txn::commit_table::CommitTable;
 use crate::txn::lock::{AcquiredLock, Block};
-use crate::txn::system::SystemHandle;
 use crate::txn::{Isolation, LockKey, LockOwner, Outcome, Transaction, TransactionSystem};
 
 /// A prepared transaction of an earlier writer, whose database is not open yet.
@@ -78,7 +78,7 @@ impl TransactionSystem {
     }
 
     fn claim(self: &Arc<Self>, Unclaimed { record, parts, owner, top }: Unclaimed) -> PreparedTransaction {
-        let mut txn = Transaction::new(SystemHandle::of(self), owner, Isolation::ReadCommitted);
+        let mut txn = Transaction::new(LocalArc::of(self), owner, Isolation::ReadCommitted);
         for (key, modes) in record.locks {
             let key = match key {
                 LockKey::Table(_, oid) => LockKey::table(self.number, oid),
