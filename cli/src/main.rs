@@ -29,6 +29,7 @@
 //! | [`instance`] | `sextant instance switchover`, `promote` and `autoscale` |
 //! | [`verify`] | `sextant verify`: checks the invariants of a live cluster |
 //! | [`check`] | `sextant check`: checks tables, indexes, constraints and stored definitions |
+//! | [`extension`] | `sextant extension`: stores the files of extensions that are written in SQL |
 //! | [`migrate`] | `sextant migrate`: moves a database in from PostgreSQL, and back |
 //! | [`progress`] | progress and warnings on stderr |
 //! | [`replace`] | `sextant segment replace` and `revert`: moves a copy to another storage node |
@@ -63,6 +64,7 @@ mod deploy;
 mod dev;
 mod doctor;
 mod events;
+mod extension;
 mod health;
 mod history;
 mod instance;
@@ -119,6 +121,9 @@ enum Verb {
     Audit(audit::Audit),
     Verify(verify::Verify),
     Check(check::Check),
+    /// Add, list and remove the files of extensions that are written in SQL
+    #[command(subcommand)]
+    Extension(extension::Verb),
     /// Move a database in from a running PostgreSQL with a pause of about a second, and back again
     #[command(subcommand)]
     Migrate(migrate::Verb),
@@ -327,6 +332,9 @@ fn main() -> ExitCode {
                 outcome => report(outcome.map(drop)),
             }
         }),
+        Verb::Extension(verb) => {
+            on(Builder::new_current_thread(), |runtime| report(runtime.block_on(extension::run(verb))))
+        }
         Verb::Migrate(verb) => {
             on(Builder::new_current_thread(), |runtime| match runtime.block_on(migrate::run(verb)) {
                 // The report lists the obstacles or differences.

@@ -22,8 +22,8 @@ const SESSION: &str =
 
 /// Options that select the engine to connect to and the SQL role to log in as.
 #[derive(Debug, Args)]
-pub(super) struct Server {
-    /// Volume to check; the command connects to its writer
+pub(crate) struct Server {
+    /// Volume whose writer the command connects to
     #[arg(long, value_name = "NAME", default_value = "main")]
     volume: String,
     /// Connect to this engine, replica or router instead of the volume's writer
@@ -38,14 +38,14 @@ pub(super) struct Server {
 }
 
 /// A resolved engine, with what is needed to open SQL sessions on it.
-pub(super) struct Engine {
+pub(crate) struct Engine {
     address: String,
     config: Config,
     tls: Option<Tls>,
 }
 
 impl Engine {
-    pub(super) async fn find(server: &Server, target: &Target) -> Result<Engine, CheckError> {
+    pub(crate) async fn find(server: &Server, target: &Target) -> Result<Engine, CheckError> {
         let address = match &server.engine {
             Some(address) => address.clone(),
             None => writer_of(&server.volume, target).await?,
@@ -65,13 +65,13 @@ impl Engine {
     }
 
     /// Returns the names of the databases that accept connections.
-    pub(super) async fn databases(&self) -> Result<Vec<String>, CheckError> {
+    pub(crate) async fn databases(&self) -> Result<Vec<String>, CheckError> {
         let query = "SELECT datname::text FROM pg_catalog.pg_database WHERE datallowconn ORDER BY 1";
         let rows = self.connect("postgres").await?.query(query, &[]).await?;
         Ok(rows.iter().map(|row| row.try_get(0)).collect::<Result<_, _>>()?)
     }
 
-    pub(super) async fn connect(&self, database: &str) -> Result<Client, CheckError> {
+    pub(crate) async fn connect(&self, database: &str) -> Result<Client, CheckError> {
         let mut config = self.config.clone();
         config.dbname(database);
         // Ignore the result of the connection task, because the client's next call reports a broken

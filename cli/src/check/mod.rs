@@ -21,7 +21,7 @@ use report::{Finding, Report};
 
 use crate::progress::Progress;
 
-mod connect;
+pub(crate) mod connect;
 mod report;
 mod tls;
 
@@ -66,7 +66,7 @@ pub(crate) enum CheckError {
     #[error("volume \"{0}\" has no engine. Start one, or name a running engine or router with --engine")]
     NoEngine(String),
     #[error(
-        "cannot connect to database \"{database}\" at {address}: {cause}. The check needs a superuser: see --user, PGPASSWORD, --sql-ca \
+        "cannot connect to database \"{database}\" at {address}: {cause}. The command needs a superuser: see --user, PGPASSWORD, --sql-ca \
          and --database"
     )]
     Connect { address: String, database: String, cause: String },
@@ -81,7 +81,7 @@ pub(crate) enum CheckError {
 }
 
 /// Formats the server's error message or the connection error.
-fn describe(error: &tokio_postgres::Error) -> String {
+pub(crate) fn describe(error: &tokio_postgres::Error) -> String {
     match (error.as_db_error(), std::error::Error::source(error)) {
         (Some(reported), _) => crate::table::printable(reported.message()),
         (None, Some(cause)) if cause.to_string().contains("CaUsedAsEndEntity") => {
