@@ -16,6 +16,7 @@ use sextant_values::{SqlError, SqlResult};
 use super::datums::TextArena;
 use super::eval::Chunk;
 use super::parallel::Workers;
+use super::probe::FOUND_MAX;
 use super::{Pipeline, ROWS, VectorResult, count_omitted_rows};
 use crate::ExecCx;
 
@@ -130,9 +131,17 @@ pub(super) async fn drive<S: Sink>(
     Ok(Driven { pipeline: shared.pipeline, sinks, gaps, stage_rows })
 }
 
-/// Returns the number of rows for the chunk that follows one of at most `rows` rows, which started at `began`.
-pub(super) fn next_chunk_rows(rows: usize, began: Instant) -> usize {
-    if began.elapsed() > yielding::TIME_SLICE { rows.div_ceil(2) } else { ROWS.min(2 * rows) }
+/// Returns the number of rows for the chunk that follows one of at most `rows` rows, which started at `began` and whose stages had
+/// these `counts`. A chunk must fit in a time slice, and its joins must stay well below the rows at which they fall back.
+pub(super) fn next_chunk_rows(rows: usize, began: Instant, counts: &[u64]) -> usize {
+    let most = counts.iter().skip(1).step_by(2).max().map_or(0, |most| *most as usize);
+    if began.elapsed() > yielding::TIME_SLICE || most > FOUND_MAX / 2 {
+        rows.div_ceil(2)
+    } else if most > FOUND_MAX / 4 {
+        rows
+    } else {
+        ROWS.min(2 * rows)
+    }
 }
 
 pub(super) fn add_counts(totals: &mut Vec<u64>, counts: &[u64]) {
@@ -265,7 +274,7 @@ impl<S: Sink> Worker<S> {
             add_counts(&mut self.counts, &counts);
         }
         self.chunks += 1;
-        self.chunk_rows = next_chunk_rows(self.chunk_rows, began);
+        self.chunk_rows = next_chunk_rows(self.chunk_rows, began, &counts);
         is_taken
     }
 }

@@ -23,6 +23,7 @@
 //! | `calls`, `totals`, `sums` | aggregate calls and their accumulators |
 //! | `groups`, `codec` | tables of groups, which can be merged and spilled |
 //! | `join_table`, `build`, `probe` | the hash table of a join, filling it, and probing it |
+//! | `nested_loop` | joins without an equality |
 //! | `lookup_plan`, `lookup_slice`, `lookups` | the index lookups of a join, in batches |
 //! | `pipeline`, `stages` | a sequential scan, and the filters and joins above it |
 //! | `stream` | the rows of any other node as the source of such stages |
@@ -61,6 +62,7 @@ mod lookup_plan;
 mod lookup_slice;
 mod lookups;
 mod merge;
+mod nested_loop;
 mod parallel;
 mod pattern;
 mod pipeline;

@@ -1,4 +1,4 @@
-//! Vectorized hash join, in which a chunk of left rows probes the in-memory right rows.
+//! Vectorized hash join, in which a chunk of left rows probes the in-memory right rows. Without keys, all right rows have the same one.
 
 use std::sync::Arc;
 
@@ -11,11 +11,12 @@ use super::code::VectorExpr;
 use super::eval::{Chunk, Joined};
 use super::join_table::{ColumnarJoinTable, Key, NONE, PipelineColumn};
 use super::load::bare;
+use super::nested_loop::NestedLoop;
 use super::vector::{Values, VectorKind, VectorRef, int_of, place};
 use super::{ROWS, RowFallback, VectorResult};
 
 /// The maximum number of output rows per chunk. A join with a higher fan-out falls back to the row executor.
-const FOUND_MAX: usize = 32 * ROWS;
+pub(super) const FOUND_MAX: usize = 32 * ROWS;
 
 /// The left side of a join key.
 pub(super) struct JoinKey {
@@ -35,6 +36,8 @@ pub(crate) struct VectorJoin {
     is_int: bool,
     /// The residual condition, over the columns of both sides.
     filter: Option<VectorExpr>,
+    /// How a join without keys tests `filter`.
+    nested_loop: Option<NestedLoop>,
     /// The pipeline's column number for the first right column.
     first: usize,
     pub(super) right: ColumnarJoinTable,
@@ -46,17 +49,19 @@ pub(crate) struct VectorJoin {
 pub(crate) struct UnsupportedRow;
 
 impl VectorJoin {
-    /// Creates a join with an empty hash table.
+    /// Creates a join with an empty hash table. The pipeline has the columns `before` so far.
     pub(super) fn new(
         join: Arc<Join>,
         (keys, filter): (Vec<JoinKey>, Option<VectorExpr>),
-        first: usize,
+        before: &[PipelineColumn],
         (left, right): (Vec<Expr>, &[PipelineColumn]),
     ) -> VectorJoin {
         let is_int = keys.iter().all(|key| key.encoded_as.is_none())
             && matches!(&join.hash_keys[..], [(_, _, ty)] if VectorKind::of(*ty) == Some(VectorKind::Int));
         let right = ColumnarJoinTable::new(right);
-        VectorJoin { join, left, keys, is_int, filter, first, right, bytes: Vec::new() }
+        let nested_loop = filter.as_ref().filter(|_| keys.is_empty()).map(|on| NestedLoop::new(on, before));
+        let first = before.len();
+        VectorJoin { join, left, keys, is_int, filter, nested_loop, first, right, bytes: Vec::new() }
     }
 
     /// Adds a right row to the hash table.
@@ -98,6 +103,9 @@ impl VectorJoin {
         if chunk.len() == 0 {
             return Ok(0);
         }
+        if let (Some(nested_loop), Some(filter)) = (&self.nested_loop, &self.filter) {
+            return self.apply_without_keys(chunk, nested_loop, filter);
+        }
         for key in &self.keys {
             chunk.load(&key.code)?;
         }
@@ -111,6 +119,29 @@ impl VectorJoin {
             chunk.sift(filter)?;
             removed = places.len() - chunk.len();
         }
+        Ok(removed)
+    }
+
+    /// Like [`VectorJoin::apply`], for an inner or left join whose condition has no equality.
+    fn apply_without_keys<'a>(
+        &'a self,
+        chunk: &mut Chunk<'a>,
+        nested_loop: &'a NestedLoop,
+        filter: &'a VectorExpr,
+    ) -> VectorResult<usize> {
+        let matches = nested_loop.matches(chunk, (&self.right, self.first), filter)?;
+        let (mut places, mut found, mut removed) = (Vec::new(), Vec::new(), 0);
+        for n in 0..chunk.len() {
+            let before = found.len();
+            found.extend_from_slice(matches.of(n));
+            removed += self.right.len() - matches.of(n).len();
+            end_left_row(self.join.kind, &mut found, before);
+            places.resize(found.len(), n as u32);
+            if found.len() > FOUND_MAX {
+                return Err(RowFallback);
+            }
+        }
+        chunk.join(&places, Some(self.right_rows(found)));
         Ok(removed)
     }
 

@@ -1,4 +1,4 @@
-//! The filters and hash joins through which a pipeline passes each chunk of its source. The right rows of the joins are in memory.
+//! The filters and joins through which a pipeline passes each chunk of its source. The right rows of the joins are in memory.
 
 use std::sync::Arc;
 
@@ -25,10 +25,11 @@ pub(super) struct Stages {
     pub(super) columns: Vec<PipelineColumn>,
 }
 
-/// Whether the kind and the right keys of a join allow a vectorized hash join.
-pub(super) fn is_hashable(join: &Join) -> bool {
+/// Whether the kind and the right keys of a join allow vectorizing it. Without keys, a semi or anti join is faster in the row
+/// executor, which stops at the first match.
+pub(super) fn is_supported(join: &Join) -> bool {
     join.kind != JoinKind::Full
-        && !join.hash_keys.is_empty()
+        && !(join.hash_keys.is_empty() && join.kind.outputs_left_only())
         && !join.hash_keys.iter().any(|(_, key, _)| key.is_costly() || key.is_volatile())
 }
 
@@ -77,7 +78,7 @@ impl Stages {
         right: &[PipelineColumn],
         eval: &EvalCx<'_>,
     ) -> Option<Vec<Expr>> {
-        if !is_hashable(join) {
+        if !is_supported(join) {
             return None;
         }
         let below = |expr: &Expr, columns: &[Expr]| {
@@ -103,7 +104,7 @@ impl Stages {
             ),
             None => None,
         };
-        self.joins.push(VectorJoin::new(join.clone(), (keys, filter), first, (left.clone(), right)));
+        self.joins.push(VectorJoin::new(join.clone(), (keys, filter), &self.columns, (left.clone(), right)));
         if join.kind.outputs_left_only() {
             return Some(left);
         }

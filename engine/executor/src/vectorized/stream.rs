@@ -17,7 +17,7 @@ use sextant_volume_interface::BoxFuture;
 use super::datums::{DecodedRows, TextArena};
 use super::drive::{FIRST_ROWS, Sink, add_counts, next_chunk_rows};
 use super::eval::Chunk;
-use super::stages::{Stages, is_hashable};
+use super::stages::{Stages, is_supported};
 use super::vector::int_of;
 use super::{PipelineColumn, tree};
 use crate::ExecCx;
@@ -30,6 +30,9 @@ use crate::subquery::can_defer_error;
 /// hash table then costs less than the source, however few rows reach it.
 const FILTERED_ROWS_FACTOR: usize = 4;
 
+/// The rows that a source needs below a join without keys, which multiplies the work.
+const NESTED_LOOP_ROWS_MIN: usize = 32;
+
 /// What is known about a source whose first rows have been read ahead.
 struct Source {
     /// The types of the leading columns, as far as the plan tells them.
@@ -38,6 +41,8 @@ struct Source {
     bytes: usize,
     /// Whether the stages above it so far may remove rows.
     is_filtered: bool,
+    /// The number of rows that pay for compiling the stages.
+    rows_min: usize,
 }
 
 /// Whether a tree may return many rows that no sequential scan feeds to a pipeline. This is a cheap test.
@@ -92,7 +97,7 @@ pub(super) fn is_plain(expr: &Expr) -> bool {
 }
 
 fn is_plain_join(join: &Join) -> bool {
-    is_hashable(join)
+    is_supported(join)
         && join.hash_keys.iter().map(|(left, ..)| left).chain(&join.filter).all(is_plain)
         && join.index_lookup.as_ref().is_none_or(|lookup| !lookup.always_uses_lookup)
 }
@@ -102,7 +107,7 @@ fn is_plain_join(join: &Join) -> bool {
 pub(super) async fn open(node: &mut Node, cx: &mut ExecCx<'_>) -> SqlResult<Option<Stages>> {
     let mut source = find_source(node, cx).await?;
     let is_forced = cx.ctx.execution_paths().vectorized == ExecutionPathSwitch::Force;
-    let (end, least) = (source_of(node)?, if is_forced { 1 } else { tree::ROWS_MIN as usize });
+    let (end, least) = (source_of(node)?, if is_forced { 1 } else { source.rows_min });
     let has_enough = read_ahead(end, &mut source, least, cx).await?;
     Ok(match end {
         Node::ReadAhead(batches, Some(rest)) if has_enough && !matches!(**rest, Node::Failed(_)) => {
@@ -140,6 +145,9 @@ fn find_source<'a>(node: &'a mut Node, cx: &'a mut ExecCx<'_>) -> BoxFuture<'a, 
             }
         }
         source.is_filtered |= is_filter || join.is_some();
+        if join.as_ref().is_some_and(|join| join.hash_keys.is_empty()) {
+            source.rows_min = NESTED_LOOP_ROWS_MIN;
+        }
         Ok(source)
     })
 }
@@ -153,7 +161,8 @@ fn lost_source() -> SqlError {
 }
 
 fn make_source(node: &mut Node, known: Option<Vec<PipelineColumn>>) -> Source {
-    let mut source = Source { known: known.unwrap_or_default(), rows: 0, bytes: 0, is_filtered: false };
+    let (known, rows_min) = (known.unwrap_or_default(), tree::ROWS_MIN as usize);
+    let mut source = Source { known, rows: 0, bytes: 0, is_filtered: false, rows_min };
     match node {
         Node::ReadAhead(batches, Some(_)) => source.rows = batches.iter().map(RowBatch::len).sum(),
         _ => *node = Node::ReadAhead(VecDeque::new(), Some(Box::new(node.detach()))),
@@ -237,34 +246,32 @@ pub(super) async fn drain(
         while at < batch.len() {
             let has_room = sink.make_room(true).await?;
             let (began, end) = (Instant::now(), batch.len().min(at + chunk_rows));
-            if !has_room || !pass_chunk(stages, (&batch, at..end), sink, counts) {
+            let passed = if has_room { pass_chunk(stages, (&batch, at..end), sink) } else { None };
+            let Some(passed) = passed else {
                 let Node::ReadAhead(batches, _) = source else { return Err(lost_source()) };
                 batch.skip(at);
                 batches.push_front(batch);
                 return Ok(false);
-            }
-            (at, chunk_rows) = (end, next_chunk_rows(chunk_rows, began));
+            };
+            add_counts(counts, &passed);
+            (at, chunk_rows) = (end, next_chunk_rows(chunk_rows, began, &passed));
             yielding::yield_if_due().await;
         }
     }
     Ok(true)
 }
 
-/// Returns false if the chunk falls back.
+/// Returns the rows of each stage, or `None` if the chunk falls back.
 fn pass_chunk(
     stages: &Stages,
     (batch, positions): (&RowBatch, std::ops::Range<usize>),
     sink: &mut impl Sink,
-    totals: &mut Vec<u64>,
-) -> bool {
+) -> Option<Vec<u64>> {
     #[cfg(feature = "testing")]
     super::counters::VECTORIZED_BATCHES.set(super::counters::VECTORIZED_BATCHES.get() + 1);
     let (texts, mut counts) = (TextArena::default(), Vec::new());
     let mut chunk = Chunk::of_decoded(DecodedRows { batch, columns: &stages.columns }, &texts, positions);
     let is_taken =
         stages.apply(&mut chunk, &mut counts).is_ok() && (chunk.len() == 0 || sink.take(chunk).is_ok());
-    if is_taken {
-        add_counts(totals, &counts);
-    }
-    is_taken
+    is_taken.then_some(counts)
 }

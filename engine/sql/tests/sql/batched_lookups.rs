@@ -131,6 +131,23 @@ async fn hash_joins_above_lookups_and_index_scans_are_vectorized() {
 }
 
 #[tokio::test]
+async fn joins_without_an_equality_are_vectorized() {
+    let mut c = tables().await;
+    let queries = [
+        "select count(*), sum(r.id), max(l.s) from r join l on r.v between l.id and l.id + 2 where r.k < 200",
+        "select count(*), count(l.id) from r left join l on r.price > l.k or r.s = l.s where r.k + 0 < 100",
+        "select l.id, count(r.id) from l left join r on r.k + 0 < l.k - 1200 and r.v + 0 = 2 group by 1",
+        "select r.v, sum(l.k) from r, l where l.id < 20 group by 1",
+        "select r.id, l.id from r left join l on r.v > l.id + 15 where r.k + 0 < 100 order by 1, 2",
+    ];
+    assert_same_rows(&mut c, &queries).await;
+    c.run(&["set sextant.debug_parallel = auto", "set sextant.debug_vectorized = auto"]).await;
+    let plan = analyzed(&mut c, "select count(*) from r left join l on r.v > l.id + 15").await;
+    assert_eq!(plan.matches("Vectorized: true").count(), 2, "{plan}");
+    assert!(plan.contains("Rows Removed by Join Filter: 6013996"), "{plan}");
+}
+
+#[tokio::test]
 async fn aggregates_over_any_node_agree_with_the_row_executor() {
     let mut c = tables().await;
     let union = "(select k, price, tag, s from r union all select 1, 'NaN', 'x', null) u";
