@@ -26,6 +26,13 @@ const SOON: usize = 3;
 /// A batch of entries counts toward building a visibility map if at least this many of its rows are not in the map.
 const UNMAPPED_ROWS_MIN: usize = 8;
 
+/// A scan that may fetch its rows in table order sorts this many times the entries that it has read before, so that it reads more
+/// rows from each leaf of the table.
+const SORTED_ENTRIES_GROWTH: usize = 16;
+const SORTED_ENTRIES_MAX: usize = 16_384;
+/// Rows whose ids differ by at most this much are likely to share a leaf.
+const NEAR_ROW_IDS: u64 = 32;
+
 pub(super) struct IndexState {
     /// Whether the list of lookup values is short enough for index lookups. This determines which index is scanned.
     few: bool,
@@ -38,6 +45,8 @@ pub(super) struct IndexState {
     /// The positions of the entries in row id order. Empty if entries are visited in index order.
     by_row: Vec<u32>,
     at: usize,
+    /// The number of entries that the scan has read.
+    entries_read: usize,
     /// The position of the last row found, which speeds up the next lookup.
     near: PositionHint,
     /// Visible rows that were read together, and how many of them have been used.
@@ -68,6 +77,7 @@ impl IndexState {
             values: EntryValues::default(),
             by_row: Vec::new(),
             at: 0,
+            entries_read: 0,
             near: PositionHint::default(),
             adjacent: (table::RowBatch::new(), 0),
             rows: first_rows.unwrap_or(FIRST_ROWS),
@@ -123,6 +133,9 @@ impl IndexState {
             if self.is_at_end() || !Box::pin(self.next_entries(scan, access, index_only, cx)).await? {
                 return Ok(false);
             }
+            if index_only.is_none() && scan.may_fetch_in_table_order && scan.locking.is_none() {
+                self.extend_entries(scan).await?;
+            }
             self.by_row.clear();
             let unmapped = (0..self.entries.len()).filter(|n| self.values.get(*n).is_none()).count();
             if index_only.is_some() && unmapped >= UNMAPPED_ROWS_MIN {
@@ -133,6 +146,16 @@ impl IndexState {
                 self.by_row.sort_by_key(|n| self.entries.id(*n as usize));
             }
         }
+    }
+
+    /// Adds further entries of a long range to the current ones.
+    async fn extend_entries(&mut self, scan: &Scan) -> SqlResult<()> {
+        let enough = self.entries_read.saturating_mul(SORTED_ENTRIES_GROWTH).min(SORTED_ENTRIES_MAX);
+        if let Some(current) = self.current.as_mut().filter(|range| !self.stops_early && !range.is_done()) {
+            Box::pin(current.extend_batch(&scan.table.store, &mut self.entries, enough)).await?;
+        }
+        self.entries_read += self.entries.len();
+        Ok(())
     }
 
     /// Whether the current entries are known to be the last.
@@ -241,11 +264,14 @@ impl IndexState {
         Ok(passes.then_some((id, 0)))
     }
 
-    /// Reads the rows of up to `most` next entries at once, if these have consecutive row ids.
+    /// Reads the rows of up to `most` next entries at once, if these are likely to be in one leaf.
     fn read_adjacent(&mut self, scan: &Scan, most: usize, cx: &ExecCx<'_>) {
         let (entries, by_row) = (&self.entries, &self.by_row);
         let id = |at: usize| entries.id(by_row.get(at).map_or(at, |n| *n as usize));
-        if id(self.at + 1) == id(self.at).map(|row| RowId(row.0 + 1)) {
+        if id(self.at)
+            .zip(id(self.at + 1))
+            .is_some_and(|(a, b)| (1..=NEAR_ROW_IDS).contains(&b.0.wrapping_sub(a.0)))
+        {
             let mut ids = (self.at..self.at + most).map_while(id);
             scan.table.store.read_adjacent(cx.snapshot, &mut ids, &mut self.near, &mut self.adjacent.0);
             self.adjacent.1 = 0;

@@ -10,7 +10,7 @@ use crate::buffer::{BufferPool, Step};
 use crate::mtr::MiniTxn;
 
 impl Tree {
-    /// Calls `f` with the first keys and their values, while their entries follow each other in a cached leaf
+    /// Calls `f` with the first keys and their values, while their entries are in one cached leaf
     /// and `f` returns true. It runs under the leaf's shared latch, so it must not access the pool.
     pub fn lookup_adjacent<const N: usize>(
         &self,
@@ -22,11 +22,14 @@ impl Tree {
         let Some(first) = keys.next() else { return };
         let Ok((leaf, Ok(at))) = self.find_near(pool, &first, near) else { return };
         let node = Node(&leaf);
-        for (n, key) in (at..).zip(std::iter::once(first).chain(keys)) {
-            if !node.has_key(n, &key) || !f(key, node.value(n)) {
-                break;
+        let mut next = at;
+        for key in std::iter::once(first).chain(keys) {
+            let found = if node.has_key(next, &key) { Ok(next) } else { node.search(&key) };
+            match found {
+                Ok(n) if f(key, node.value(n)) => next = n + 1,
+                _ => break,
             }
-            near.next = n + 1;
+            near.next = next;
         }
     }
 

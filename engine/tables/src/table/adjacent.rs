@@ -9,7 +9,9 @@ use super::{RowBatch, RowBytes, RowId, Table, row_key};
 use crate::stats::RelationCounter;
 use crate::txn::undo::{NewerVersion, UndoSlot, append, encode, end_location};
 use crate::txn::version::{FLAG_MOVED, HEADER_SIZE, Header, UndoRef};
-use crate::txn::{KeyRange, Outcome, OwnTxIds, Snapshot, Transaction, TxId, TxnError, VersionLocks};
+use crate::txn::{
+    KeyRange, Outcome, OwnTxIds, Snapshot, Transaction, TransactionSystem, TxId, TxnError, VersionLocks,
+};
 use crate::yielding;
 
 /// The log bytes that are reserved for the changes to a leaf and an undo page.
@@ -50,7 +52,7 @@ impl RowChange for (RowId, Option<Vec<u8>>) {
 }
 
 impl Table {
-    /// Puts the first of `rows` in `out`, as far as they follow each other in a cached leaf and the snapshot
+    /// Puts the first of `rows` in `out`, as far as they are in one cached leaf and the snapshot
     /// is known to see their newest versions.
     pub fn read_adjacent(
         &self,
@@ -63,17 +65,32 @@ impl Table {
         if snapshot.is_tracked() {
             return;
         }
-        let keys = rows.map(|row| row_key(row.0));
+        self.append_rows_of_leaf(snapshot, rows.map(|row| row_key(row.0)), near, out);
+        self.stats.table.add(RelationCounter::BlocksHit, out.len() as u64);
+    }
+
+    /// Like [`Table::read_adjacent`], but keeps the rows that `out` has, and counts nothing.
+    pub(super) fn append_rows_of_leaf(
+        &self,
+        snapshot: &Snapshot,
+        keys: impl Iterator<Item = [u8; 8]>,
+        near: &mut PositionHint,
+        out: &mut RowBatch,
+    ) {
+        // The rows of a leaf were usually written by the same transaction.
+        let mut last: Option<(TxId, Outcome)> = None;
         self.tree.lookup_adjacent(self.system.pool(), keys, near, |key, value| {
             let Some((header, bytes)) = Header::split(value) else { return false };
-            let is_visible =
-                !header.deleted && self.system.cached_visibility(snapshot, &header) == Some(true);
+            if last.is_none_or(|(writer, _)| writer != header.txid) {
+                last = self.system.cached_outcome(header.txid).map(|outcome| (header.txid, outcome));
+            }
+            let is_visible = !header.deleted
+                && last.is_some_and(|(_, outcome)| TransactionSystem::is_visible(snapshot, &header, outcome));
             if is_visible {
                 out.push(RowId(u64::from_be_bytes(key)), bytes);
             }
             is_visible
         });
-        self.stats.table.add(RelationCounter::BlocksHit, out.len() as u64);
     }
 
     /// Like [`Table::update`] for each of `rows`, whose new versions have no out-of-line values, or like

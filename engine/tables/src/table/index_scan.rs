@@ -18,6 +18,8 @@ use crate::yielding;
 
 /// The factor by which a limited batch exceeds the one before.
 const BATCH_GROWTH: usize = 4;
+/// A batch is not extended once its keys take this many bytes.
+const BATCH_BYTES: usize = 512 << 10;
 
 /// A forward or backward scan of the index entries in a key range. Entries may be stale: the caller must fetch each row with a
 /// snapshot taken *before* the scan began, and recheck its key.
@@ -164,6 +166,21 @@ impl IndexScan {
     /// empty.
     pub async fn next_batch(&mut self, table: &Table, out: &mut RowBatch) -> Result<bool, TxnError> {
         self.read_batch(table, out, None).await
+    }
+
+    /// Appends the entries of further leaves to `out`, until it has `enough` or the scan ends.
+    pub async fn extend_batch(
+        &mut self,
+        table: &Table,
+        out: &mut RowBatch,
+        enough: usize,
+    ) -> Result<(), TxnError> {
+        let mut more = RowBatch::new();
+        while out.len() < enough && out.arena_len() < BATCH_BYTES && self.next_batch(table, &mut more).await?
+        {
+            more.iter().for_each(|(row, key)| out.push(row, key));
+        }
+        Ok(())
     }
 
     /// Like [`IndexScan::next_batch`], and finds the entries that `snapshot` can trust. `has_values` tells whether the index has

@@ -10,7 +10,6 @@ use super::long_key::PREFIX_BYTES;
 use super::long_key_scan::has_long_entry;
 use super::{Index, RowBatch, RowId, SortedPrefetch, Table, row_key};
 use crate::stats::RelationCounter;
-use crate::txn::version::Header;
 use crate::txn::{Snapshot, TxnError};
 use crate::yielding;
 
@@ -291,15 +290,7 @@ impl Table {
                 self.prefetch(rows.get(at + FAR).copied(), rows.get(at + SOON).copied());
             }
             let before = out.len();
-            self.tree.lookup_adjacent(pool, keys[at..].iter().copied(), &mut near, |key, value| {
-                let Some((header, bytes)) = Header::split(value) else { return false };
-                let is_visible =
-                    !header.deleted && self.system.cached_visibility(snapshot, &header) == Some(true);
-                if is_visible {
-                    out.push(RowId(u64::from_be_bytes(key)), bytes);
-                }
-                is_visible
-            });
+            self.append_rows_of_leaf(snapshot, keys[at..].iter().copied(), &mut near, out);
             if out.len() > before {
                 at += out.len() - before;
                 continue;
