@@ -39,7 +39,10 @@ const SYSTEM_SCAN: f64 = 10.0 * ROW;
 const SYSTEM_ROW: f64 = 5.0 * ROW;
 /// The assumed number of elements in an array of a system relation.
 const KEY_COLUMNS: f64 = 2.0;
-/// The rows of a table that are charged at the cost of [`ROW`] in a comparison with lookups. Parallel workers share the others.
+/// The cost of decoding a row and storing it in the hash table of a join.
+const LOAD: f64 = 4.0 * ROW;
+/// A table with at most this many rows is assumed to be cached, and to be read by one worker. In a larger one, each row that a lookup
+/// finds may need a page of its own.
 pub(super) const SERIAL_SCAN_ROWS: f64 = 160_000.0;
 /// The factor by which parallel workers are assumed to speed up a scan.
 const PARALLEL_GAIN: f64 = 2.0;
@@ -376,7 +379,7 @@ fn of_join(left: &Plan, right: &Plan, join: &Join) -> Estimate {
     };
     let looked_up = join.index_lookup.as_ref().and_then(|lookup| {
         let most = match &lookup.target {
-            LookupTarget::Table(table) => max_lookup_rows(rows_of(table), lookup.matches),
+            LookupTarget::Table(table) => lookup.max_table_lookups(rows_of(table)),
             LookupTarget::Query | LookupTarget::Catalog { .. } => max_query_lookups(lookup.break_even_rows),
         };
         let is_used = lookup.always_uses_lookup || first.rows <= most;
@@ -391,16 +394,21 @@ fn of_join(left: &Plan, right: &Plan, join: &Join) -> Estimate {
     }
 }
 
-/// Returns the number of lookups that cost as much as scanning a table of `rows` rows, if each finds `matches` rows. An adaptive
-/// join hashes the table after that many.
-pub(super) fn max_lookup_rows(rows: f64, matches: f64) -> f64 {
-    let vectorized = (rows - SERIAL_SCAN_ROWS).max(0.0);
-    (rows - vectorized + vectorized / (PARALLEL_GAIN * matches.max(1.0))) * ROW / LOOKUP
+/// Returns the number of lookups that cost as much as scanning a table of `rows` rows, if each finds `matches` rows. Workers share
+/// lookups in batches as they share the scan.
+pub(super) fn max_lookup_rows(rows: f64, matches: f64, is_batched: bool) -> f64 {
+    let (shared, gain) = ((rows - SERIAL_SCAN_ROWS).max(0.0), if is_batched { 1.0 } else { PARALLEL_GAIN });
+    (rows - shared + shared / (gain * matches.max(1.0))) * ROW / LOOKUP
+}
+
+/// Returns the number of lookups that cost as much as hashing `rows` rows, if each fetches `fetched` rows.
+pub(super) fn lookups_per_load(rows: f64, fetched: f64) -> f64 {
+    rows.min(SERIAL_SCAN_ROWS) * LOAD / (LOOKUP * fetched.max(1.0))
 }
 
 /// Like [`max_lookup_rows`], for a query that costs as much as `lookups` lookups if it runs serially.
 pub(super) fn max_query_lookups(lookups: usize) -> f64 {
-    max_lookup_rows(lookups as f64 * LOOKUP / ROW, PARALLEL_GAIN).round()
+    max_lookup_rows(lookups as f64 * LOOKUP / ROW, PARALLEL_GAIN, false).round()
 }
 
 fn groups(input: &Plan, of: &Aggregation, rows: f64) -> f64 {

@@ -323,6 +323,21 @@ pub fn plan_target_scan(
 }
 
 impl Scan {
+    /// Returns the access path if many runs of the scan can be done in one batch: it looks up one value for each of the leading
+    /// columns of a B-tree, locks nothing and promises no order.
+    pub fn batched_key_access(&self) -> Option<&IndexAccess> {
+        let AccessPath::Index(access) = &self.access else { return None };
+        let is_single = |values: &KeyValues| matches!(values, KeyValues::Values(one) if one.len() == 1);
+        let is_plain = self.locking.is_none()
+            && self.may_fetch_in_table_order
+            && !access.equality_prefix.is_empty()
+            && access.equality_prefix.iter().all(is_single)
+            && access.next_column_ranges.is_empty()
+            && access.alternatives.is_empty()
+            && !access.is_backward;
+        is_plain.then_some(access)
+    }
+
     /// Returns the number of output columns.
     pub fn width(&self) -> usize {
         self.table.columns.len() + usize::from(self.outputs_row_id)

@@ -15,7 +15,8 @@ use sextant_session::session::planner_switches::Method;
 use super::access::{AccessPath, IndexAccess, KeyValues};
 use super::apply::parameterize_condition;
 use super::estimate::{
-    BUILD, COMPARE, Estimate, SERIAL_SCAN_ROWS, estimate, max_lookup_rows, max_query_lookups, rows_of,
+    BUILD, COMPARE, Estimate, SERIAL_SCAN_ROWS, estimate, lookups_per_load, max_lookup_rows,
+    max_query_lookups, rows_of,
 };
 use super::fallibility::may_fail;
 use super::join::{Side, hash_key, side};
@@ -40,6 +41,17 @@ pub struct IndexLookupJoin {
     pub break_even_rows: usize,
     /// The estimated number of rows that one lookup finds.
     pub(crate) matches: f64,
+    /// What is known if the lookups can run in batches.
+    batched: Option<BatchedCosts>,
+}
+
+/// The estimates that compare lookups in batches with loading a hash table.
+#[derive(Debug, Clone, Copy)]
+struct BatchedCosts {
+    /// The fraction of the table's rows that a hash join loads.
+    loaded_share: f64,
+    /// The number of rows that one lookup fetches.
+    fetched: f64,
 }
 
 impl IndexLookupJoin {
@@ -50,11 +62,17 @@ impl IndexLookupJoin {
             LookupTarget::Table(table) => {
                 // Most IDs of a queue belong to rows that were deleted long ago.
                 let rows = (row_ids as f64).min(table.estimated_row_count().max(SERIAL_SCAN_ROWS));
-                max_lookup_rows(rows, self.matches) as usize
+                self.max_table_lookups(rows) as usize
             }
             LookupTarget::Query => max_query_lookups(self.break_even_rows) as usize,
             LookupTarget::Catalog { max_rows, .. } => *max_rows,
         }
+    }
+
+    /// Returns the number of lookups that cost as much as a hash join with a table of `rows` rows.
+    pub(super) fn max_table_lookups(&self, rows: f64) -> f64 {
+        let of_load = |costs: BatchedCosts| lookups_per_load(rows * costs.loaded_share, costs.fetched);
+        max_lookup_rows(rows, self.matches, self.batched.is_some()) + self.batched.map_or(0.0, of_load)
     }
 
     /// Applies the session's switches, and makes all left rows use lookups if they must stay in order.
@@ -116,13 +134,23 @@ pub(super) fn of_table(
             rows_of(table) * combined_selectivity(&filters, &|column| Some(TableColumn { table, column }))
         }
     };
+    let whole = estimate(whole);
+    let batched = match &plan {
+        Plan::Scan(scan) if scan.batched_key_access().is_some() => {
+            let needs_one_row = kind.outputs_left_only() && scan.remaining_filter.is_none();
+            let fetched = if needs_one_row { 1.0 } else { matches };
+            Some(BatchedCosts { loaded_share: whole.rows / rows_of(table), fetched })
+        }
+        _ => None,
+    };
     let (plan, right_width) = match remapped::narrowed_columns(needed) {
         Some(kept) => (remapped::with_columns(plan, &kept), kept.len()),
         None => (plan, right.width()),
     };
     Some(IndexLookupJoin {
-        break_even_rows: break_even_rows(estimate(&plan), estimate(whole)),
+        break_even_rows: break_even_rows(estimate(&plan), whole),
         matches,
+        batched,
         right_plan: Arc::new(plan),
         apply: Arc::new(Apply { kind, outer_refs: args, locks_rows: false, left_width, right_width }),
         target: LookupTarget::Table(table.clone()),
@@ -190,6 +218,7 @@ pub(super) fn of_query(
         },
         break_even_rows: break_even_rows(each, whole),
         matches: each.rows,
+        batched: None,
         always_uses_lookup: !has_keys && each.total < whole.rows * COMPARE,
     })
 }

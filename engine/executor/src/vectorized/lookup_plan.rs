@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use sextant_expr::rel::JoinKind;
 use sextant_expr::{EvalCx, Expr};
-use sextant_planner::{AccessPath, Apply, IndexAccess, KeyValues, Plan, Scan};
+use sextant_planner::{Apply, KeyValues, Plan, Scan};
 use sextant_session::SessionContext;
 use sextant_tables::txn::Snapshot;
 use sextant_values::Datum;
@@ -33,15 +33,9 @@ impl LookupPlan {
     /// Returns `None` if `right` must run once for each left row.
     pub(super) fn new(right: &Plan, apply: &Apply, cx: &ExecCx<'_>) -> Option<LookupPlan> {
         let (scan, mut outputs) = scan_and_columns(right)?;
-        let access = index_access(scan)?;
-        let is_plain = scan.locking.is_none()
-            && scan.may_fetch_in_table_order
-            && scan.table.materialized.as_ref().is_none_or(|view| view.populated)
-            && !access.equality_prefix.is_empty()
-            && access.next_column_ranges.is_empty()
-            && access.alternatives.is_empty()
-            && !access.is_backward;
-        if !is_plain || apply.kind == JoinKind::Full || outputs.len() != apply.right_width {
+        let access = scan.batched_key_access()?;
+        let is_populated = scan.table.materialized.as_ref().is_none_or(|view| view.populated);
+        if !is_populated || apply.kind == JoinKind::Full || outputs.len() != apply.right_width {
             return None;
         }
         if apply.kind.outputs_left_only() {
@@ -59,7 +53,7 @@ impl LookupPlan {
         });
         let outer_refs = outer_refs.collect::<Option<Vec<Expr>>>()?;
         let keys = access.equality_prefix.iter().map(|values| match values {
-            KeyValues::Values(one) if one.len() == 1 => detached(&one[0], &outer_refs, &compiler),
+            KeyValues::Values(one) => detached(one.first()?, &outer_refs, &compiler),
             _ => None,
         });
         let filter = match &scan.remaining_filter {
@@ -82,10 +76,6 @@ impl LookupPlan {
     pub(super) fn eval_context<'a>(&'a self, left: &'a [Datum]) -> EvalCx<'a> {
         EvalCx { outer_values: left, subplan_cache: Some(&self.cache), ..EvalCx::detached(&self.session) }
     }
-}
-
-pub(super) fn index_access(scan: &Scan) -> Option<&IndexAccess> {
-    if let AccessPath::Index(access) = &scan.access { Some(access) } else { None }
 }
 
 /// Returns the scan whose columns a plan passes on, and for each output the number of its column.

@@ -12,7 +12,7 @@ use sextant_tables::yielding::YieldCheck;
 use sextant_values::row::has_large_values;
 use sextant_values::{Datum, SqlError, key};
 
-use super::lookup_plan::{LookupPlan, index_access};
+use super::lookup_plan::LookupPlan;
 use crate::scan::decode::decode_any;
 use crate::scan::range::{Key, to_key};
 
@@ -69,7 +69,7 @@ pub(super) struct JoinedSlice {
 
 /// Joins the rows of `left`, and keeps their order.
 pub(super) async fn join_slice(plan: &LookupPlan, left: &RowBatch) -> Result<JoinedSlice, SliceFailure> {
-    let index = &*index_access(&plan.scan).ok_or(SliceFailure::Unsupported)?.index;
+    let index = &*plan.scan.batched_key_access().ok_or(SliceFailure::Unsupported)?.index;
     let mut join = SliceJoin {
         plan,
         index,

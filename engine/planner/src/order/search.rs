@@ -169,7 +169,8 @@ impl Search<'_> {
             let lookup = leaf.lookups.iter().filter(|lookup| lookup.from & !left == 0);
             let share = lookup.map(|lookup| lookup.share).reduce(f64::min);
             if let (Some(share), Some(all)) = (share, leaf.table_rows)
-                && (a.rows <= max_lookup_rows(all, share * all) || !self.graph.has_equality(left, right))
+                && (a.rows <= max_lookup_rows(all, share * all, true)
+                    || !self.graph.has_equality(left, right))
             {
                 return a.cost + a.rows * LOOKUP * (1.0 + share * all) + out;
             }

@@ -43,8 +43,8 @@ async fn lookups_continue_until_they_cost_as_much_as_a_scan() {
     // Without memory for the left rows, the lookups start at once, and the hash join takes over if the rows go on.
     c.sql("set work_mem = '64kB'").await;
     assert_eq!(rows_scanned(&mut c, "big", joins[3]).await, 12_000);
-    let many = "select count(*), sum(n) from generate_series(-9, 20000) g left join big on id = g";
-    assert_eq!(c.sql(many).await, "20010|20000");
+    let many = "select count(*), sum(n) from generate_series(-9, 80000) g left join big on id = g";
+    assert_eq!(c.sql(many).await, "80010|80000");
     assert!(rows_scanned(&mut c, "big", many).await > 300_000);
 }
 
