@@ -6,14 +6,14 @@ use sextant_expr::rel::{JoinKind, Rel};
 use sextant_session::session::planner_switches::Rewrite;
 use sextant_values::Comparison;
 
-use crate::estimate::estimate;
+use crate::estimate::{LOOKUP, estimate};
 use crate::join::{Side, keys, side};
 use crate::physical::build_rewritten;
 use crate::replanning::can_plan_join_input_again;
 use crate::system_join::is_catalog;
 use crate::{PlannerContext, Request, build_restricted, lookup};
 
-/// The subquery drives the join only if that costs less than this fraction of reading the outer rows.
+/// The subquery drives the join only if what that adds costs less than this fraction of reading the outer rows.
 const GAIN: f64 = 0.5;
 
 /// Returns the inner join that replaces `rel`, if that is a semi join which its subquery should drive.
@@ -22,7 +22,7 @@ pub(crate) fn as_driven_join(cx: &PlannerContext, rel: &Rel, request: &Request) 
     if request.order.is_required || !cx.allows_rewrite(Rewrite::DriveSemiJoin) || is_catalog(rel) {
         return None;
     }
-    let inner = as_inner_join(cx, (&**left, &**right), on, &request.filters)?;
+    let inner = as_inner_join(cx, (&**left, &**right), on, request)?;
     Some(Rel::Project(Box::new(inner), (0..left.width()).map(Expr::Column).collect()))
 }
 
@@ -30,7 +30,7 @@ fn as_inner_join(
     cx: &PlannerContext,
     (left, right): (&Rel, &Rel),
     on: &Expr,
-    filters: &[Expr],
+    request: &Request,
 ) -> Option<Rel> {
     if on.is_volatile()
         || on.has_subquery()
@@ -53,7 +53,7 @@ fn as_inner_join(
             .map(|(n, (key, _, ty))| Expr::Compare(Comparison::Eq, *ty, Box::new((key.clone(), value(n)))))
             .collect()
     };
-    let own = [filters, &of_left].concat();
+    let own = [&request.filters[..], &of_left[..]].concat();
     let keyed = [own.clone(), equalities(&Expr::Outer)].concat();
     lookup::indexed_share(cx, left, &keyed)?;
 
@@ -65,11 +65,14 @@ fn as_inner_join(
     let (values, types) =
         keys.iter().map(|(_, value, ty)| (value.clone(), ty.for_equality_comparison())).unzip();
     let distinct = Rel::Distinct(Box::new(Rel::Project(Box::new(rows), values)), types);
-    let cost =
-        |filters| estimate(&build_restricted(cx, left.clone(), Request::new(filters, &[])).restored()).total;
-    let (driver, budget) =
-        (estimate(&build_rewritten(cx, distinct.clone(), Request::default()).plan), GAIN * cost(own));
-    if driver.total >= budget || driver.total + driver.rows * cost(keyed) >= budget {
+    let of_outer =
+        |filters| estimate(&build_restricted(cx, left.clone(), Request::new(filters, &[])).restored());
+    let (driver, outer) =
+        (estimate(&build_rewritten(cx, distinct.clone(), Request::default()).plan), of_outer(own));
+    // A semi join that reads all outer rows computes the subquery too, or looks each of them up.
+    let shared = if request.row_goal.is_none() { driver.total.min(outer.rows * LOOKUP) } else { 0.0 };
+    let budget = GAIN * outer.total + shared;
+    if driver.total >= budget || driver.total + driver.rows * of_outer(keyed).total >= budget {
         return None;
     }
     of_left.extend(equalities(&|n| Expr::Column(width + n)));
