@@ -19,6 +19,8 @@ const SEPARATE_RUNS_MIN: usize = 3;
 struct Progress {
     /// The number of results that were asked for so far.
     runs: usize,
+    /// The number of separate runs that found no row.
+    misses: usize,
     keys: Option<Arc<KeySet>>,
 }
 
@@ -37,6 +39,11 @@ impl ExistsSets {
         Box::pin(self.look_up(query, cx, watch))
     }
 
+    /// Records that a separate run has found no row.
+    pub(crate) fn count_miss(&self, query: &Arc<CorrelatedSubquery>) {
+        self.0.lock().entry(Arc::as_ptr(query).addr()).or_default().misses += 1;
+    }
+
     async fn look_up(
         &self,
         query: &Arc<CorrelatedSubquery>,
@@ -44,7 +51,7 @@ impl ExistsSets {
         watch: Option<&Instrumentation>,
     ) -> SqlResult<Option<bool>> {
         let place = Arc::as_ptr(query).addr();
-        let Progress { runs, keys: known } = {
+        let Progress { runs, misses, keys: known } = {
             let mut all = self.0.lock();
             let progress = all.entry(place).or_default();
             progress.runs += 1;
@@ -54,12 +61,15 @@ impl ExistsSets {
             return Ok(None);
         }
         let hashed = sextant_resources::interruptible(|| query.hashed())?;
-        let Some(hashed) = hashed.filter(|hashed| runs > hashed.break_even_runs) else { return Ok(None) };
+        let Some(hashed) = hashed else { return Ok(None) };
+        if runs.saturating_add(misses.saturating_mul(hashed.extra_runs_per_miss)) <= hashed.break_even_runs {
+            return Ok(None);
+        }
         let keys = match known {
             Some(keys) => keys,
             None => {
                 let keys = Arc::new(collect_keys(hashed, cx, watch).await?);
-                self.0.lock().insert(place, Progress { runs, keys: Some(keys.clone()) });
+                self.0.lock().insert(place, Progress { runs, misses, keys: Some(keys.clone()) });
                 keys
             }
         };

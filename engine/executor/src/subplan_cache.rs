@@ -223,10 +223,14 @@ pub(crate) async fn run(
         SubqueryKind::Exists => remembered.exists_sets.answer(&query, &mut inner, watch).await.transpose(),
         _ => None,
     };
+    let is_separate_test = planned.kind == SubqueryKind::Exists && hashed.is_none();
     let value = match hashed {
         Some(exists) => exists.map(Datum::Bool),
         None => subquery::value(planned, &mut inner, watch, Some(remembered)).await,
     }?;
+    if is_separate_test && !value.is_true() {
+        remembered.exists_sets.count_miss(&query);
+    }
     remembered.remember(&query, (&args, field), value.clone(), cx);
     Ok(value)
 }

@@ -25,6 +25,8 @@ pub struct HashedExists {
     pub outer_keys: Vec<(Expr, SqlType)>,
     /// The estimated number of separate runs that cost as much as `plan`.
     pub break_even_runs: usize,
+    /// The number of further runs for which one counts that finds no row, because it cannot stop early.
+    pub extra_runs_per_miss: usize,
 }
 
 /// Plans the hashed form of a subquery whose only outer references are in equalities. `separate` is its plan for one outer row.
@@ -61,5 +63,6 @@ pub(super) fn build(cx: &PlannerContext, subquery: Rel, separate: &Plan) -> Opti
     let (all, each) = (estimate(&plan), estimate(separate));
     let until_first_row = START + each.startup + (each.total - each.startup) / each.rows;
     let break_even_runs = ((all.total + all.rows * BUILD) / until_first_row) as usize;
-    Some(HashedExists { plan, outer_keys, break_even_runs })
+    let extra_runs_per_miss = (((START + each.total) / until_first_row) as usize).saturating_sub(1);
+    Some(HashedExists { plan, outer_keys, break_even_runs, extra_runs_per_miss })
 }

@@ -262,8 +262,15 @@ fn compared(op: Comparison, filter: &Expr, pair: &(Expr, Expr), columns: Columns
     match op {
         Comparison::Eq => equal,
         Comparison::Ne => 1.0 - equal,
+        _ if are_of_one_table(pair, columns) => OTHER,
         _ => sampled_selectivity(filter, columns).unwrap_or(BEYOND),
     }
+}
+
+/// Whether both operands are columns of the same table, as in `shipped > ordered`.
+fn are_of_one_table(pair: &(Expr, Expr), columns: Columns<'_, '_>) -> bool {
+    let [a, b] = [&pair.0, &pair.1].map(|operand| column_of(operand).and_then(columns));
+    a.zip(b).is_some_and(|(a, b)| a.table.oid == b.table.oid && a.column != b.column)
 }
 
 fn equal_to_boolean(known: Option<TableColumn<'_>>, value: bool) -> f64 {
@@ -278,7 +285,7 @@ fn equal(known: Option<TableColumn<'_>>, value: Option<&Value>) -> f64 {
     let Some(known) = known else { return EQUAL };
     let any = 1.0 / known.distinct();
     let Some((statistics, value)) = value.and_then(|value| known.statistics_for(value)).zip(value) else {
-        return any;
+        return any * (1.0 - known.statistics().map_or(0.0, |known| known.nulls));
     };
     let is = |other: &Datum| value.order(other) == Some(Ordering::Equal);
     if let Some((_, share)) = statistics.common.iter().find(|(other, _)| is(other)) {
