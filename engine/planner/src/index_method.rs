@@ -36,29 +36,42 @@ impl MethodAccess {
     }
 }
 
+/// Where the order of a plan's rows comes from.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum OrderSource {
+    Exact,
+    /// An approximate search, which finds some rows too late for their order.
+    Approximate,
+    /// Such a search below an operator that may remove rows.
+    FilteredApproximate,
+}
+
 impl Plan {
     /// Whether the order of the rows comes from an approximate search.
     #[must_use]
     pub fn has_approximate_order(&self) -> bool {
-        match self {
-            Plan::Scan(scan) => matches!(&scan.access, AccessPath::Method(access)
-                if access.order.is_some() && access.index.entries == IndexEntryKind::Vectors),
-            Plan::Filter(input, _)
-            | Plan::Project(input, _)
-            | Plan::Join(input, ..)
-            | Plan::Apply(input, ..) => input.has_approximate_order(),
-            Plan::MergeAppend(inputs, ..) => inputs.iter().any(Plan::has_approximate_order),
-            _ => false,
-        }
+        self.order_source() != OrderSource::Exact
     }
 
-    /// Whether an operator may remove rows from those of an approximate search.
-    pub(super) fn filters_approximate_order(&self) -> bool {
+    /// Follows the inputs whose order the rows keep. A search that the executor's row limit does not reach on this way is exact.
+    pub(super) fn order_source(&self) -> OrderSource {
         match self {
-            Plan::Filter(..) | Plan::Join(..) | Plan::Apply(..) => self.has_approximate_order(),
-            Plan::Project(input, _) => input.filters_approximate_order(),
-            Plan::MergeAppend(inputs, ..) => inputs.iter().any(Plan::filters_approximate_order),
-            _ => false,
+            Plan::Scan(scan)
+                if matches!(&scan.access, AccessPath::Method(access)
+                    if access.order.is_some() && access.index.entries == IndexEntryKind::Vectors) =>
+            {
+                OrderSource::Approximate
+            }
+            Plan::Filter(input, _) | Plan::Join(input, ..) | Plan::Apply(input, ..)
+                if input.has_approximate_order() =>
+            {
+                OrderSource::FilteredApproximate
+            }
+            Plan::Project(input, _) => input.order_source(),
+            Plan::MergeAppend(inputs, ..) => {
+                inputs.iter().map(Plan::order_source).max().unwrap_or(OrderSource::Exact)
+            }
+            _ => OrderSource::Exact,
         }
     }
 }

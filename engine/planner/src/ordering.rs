@@ -190,7 +190,9 @@ pub(super) fn sort(cx: &PlannerContext, input: Rel, keys: Vec<SortKey>, mut requ
     };
     if avoids_sort || cost_of_first_rows(&streaming, goal, whole.rows) < whole.total {
         // An approximate search finds some rows too late for their order, and a filter may need them to fill the LIMIT.
-        if streaming.filters_approximate_order() && cx.allows(Method::IncrementalSort) {
+        if streaming.order_source() == index_method::OrderSource::FilteredApproximate
+            && cx.allows(Method::IncrementalSort)
+        {
             return Plan::Incremental(Box::new(Plan::Sort(Box::new(streaming), keys.clone())), keys);
         }
         return streaming;
