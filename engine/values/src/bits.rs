@@ -32,19 +32,58 @@ impl Bits {
         Some(Bits { bytes, len })
     }
 
+    /// Replaces the value by a stored one. Returns `None` if the bytes are not in the form that rows have.
+    pub(crate) fn read_stored(&mut self, stored: &[u8]) -> Option<()> {
+        let (len, digits) = stored.split_first_chunk()?;
+        let mut bytes = std::mem::take(&mut self.bytes);
+        bytes.clear();
+        bytes.extend_from_slice(digits);
+        *self = Bits::new(u32::from_be_bytes(*len), bytes)?;
+        Some(())
+    }
+
     /// Collects booleans into a bit string.
     pub(crate) fn from_bools(bits: impl IntoIterator<Item = bool>) -> Bits {
-        let (mut bytes, mut len) = (Vec::new(), 0u32);
-        for bit in bits {
+        let bits = bits.into_iter();
+        let (mut bytes, mut len, mut byte) = (Vec::with_capacity(bits.size_hint().0.div_ceil(8)), 0u32, 0u8);
+        bits.for_each(|bit| {
+            (byte, len) = (byte << 1 | u8::from(bit), len + 1);
             if len.is_multiple_of(8) {
-                bytes.push(0);
+                bytes.push(byte);
             }
-            if let (true, Some(last)) = (bit, bytes.last_mut()) {
-                *last |= 0x80 >> (len % 8);
-            }
-            len += 1;
+        });
+        if !len.is_multiple_of(8) {
+            bytes.push(byte << (8 - len % 8));
         }
         Bits { bytes, len }
+    }
+
+    /// Creates a string of `len` bits from a function that returns each byte.
+    pub(crate) fn from_fn(len: u32, byte: impl Fn(usize) -> u8) -> Bits {
+        let mut bytes: Vec<u8> = (0..(len as usize).div_ceil(8)).map(byte).collect();
+        if let (Some(last), 1..) = (bytes.last_mut(), len % 8) {
+            *last &= 0xff << (8 - len % 8);
+        }
+        Bits { bytes, len }
+    }
+
+    /// Returns eight bits from position `start` on. Those outside the string are zero.
+    #[inline]
+    pub(crate) fn byte_at(&self, start: i64) -> u8 {
+        let byte = |n: i64| usize::try_from(n).ok().and_then(|n| self.bytes.get(n)).copied().unwrap_or(0);
+        let pair = u16::from_be_bytes([byte(start >> 3), byte((start >> 3) + 1)]);
+        (pair >> (8 - (start & 7))) as u8
+    }
+
+    /// Returns `len` bits from position `start` on. Those outside the string are zero.
+    pub(crate) fn window(&self, start: i64, len: u32) -> Bits {
+        Bits::from_fn(len, |n| self.byte_at(start + 8 * n as i64))
+    }
+
+    /// Returns the concatenation.
+    pub(crate) fn followed_by(&self, tail: &Bits) -> Bits {
+        let byte = |n: usize| self.byte_at(8 * n as i64) | tail.byte_at(8 * n as i64 - i64::from(self.len));
+        Bits::from_fn(self.len.saturating_add(tail.len), byte)
     }
 
     /// Parses a bit string in binary (`101`, `b101`) or hexadecimal (`x1F`) notation.
@@ -107,7 +146,7 @@ impl Bits {
             return Ok(None);
         }
         if explicit {
-            return Ok(Some(Bits::from_bools((0..wanted).map(|n| self.get(n)))));
+            return Ok(Some(self.window(0, wanted)));
         }
         Err(match exact {
             true => {

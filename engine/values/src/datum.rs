@@ -138,6 +138,7 @@ impl Datum {
             D::Oid(_) | D::Date(_) | D::Timestamp(_) | D::TimestampTz(_) | D::Time(_) | D::Interval(_) => {
                 true
             }
+            D::Money(_) | D::TimeTz(_) | D::Uuid(_) | D::Inet(_) | D::MacAddr(_) | D::MacAddr8(_) => true,
             D::Numeric(n) => n.is_small(),
             _ => false,
         }

@@ -12,9 +12,12 @@
 
 use std::sync::Arc;
 
-use crate::array::Dimension;
+use crate::array::{Dimension, check_dimensions};
 use crate::row::{corrupt_row_error, get_fixed, get_var, head, put_fixed, put_var};
-use crate::{Array, Bound, Datum, Multirange, Range, Record, SqlResult, SqlType, TypeCatalog, UserTypes};
+use crate::{
+    Array, Bound, Datum, Multirange, Numeric, Range, Record, SqlResult, SqlType, Text, TypeCatalog,
+    UserTypes, oids,
+};
 
 const NULL: u32 = u32::MAX;
 
@@ -101,19 +104,114 @@ fn put_range(range: &Range, user_types: &UserTypes, out: &mut Vec<u8>) {
 
 /// Decodes a stored range or multirange of type `ty`.
 pub(crate) fn decode_stored_range(bytes: &[u8], ty: SqlType) -> SqlResult<Datum> {
+    let (family, _, element) = ty.range_family().ok_or_else(corrupt_row_error)?;
     let types = UserTypes::default();
-    if let Some(element) = ty.range_element() {
-        return Rest { bytes, user_types: &types }.range(element).map(|range| Datum::Range(range.into()));
+    if family.oid == ty.oid {
+        let mut range = Range::empty(element);
+        read_range(bytes, &types, &mut range).ok_or_else(corrupt_row_error)?;
+        return Ok(Datum::Range(range.into()));
     }
-    let element = ty.multirange_element().ok_or_else(corrupt_row_error)?;
-    let (mut rest, mut ranges) = (bytes, Vec::new());
+    let mut ranges = Multirange::new(element, Vec::new());
+    read_multirange(bytes, &types, &mut ranges).ok_or_else(corrupt_row_error)?;
+    Ok(Datum::Multirange(ranges.into()))
+}
+
+/// Splits off the bytes of the next value, which are `None` for NULL.
+#[inline(always)]
+fn next_value<'b>(rest: &mut &'b [u8]) -> Option<Option<&'b [u8]>> {
+    let (len, others) = rest.split_first_chunk()?;
+    let (value, others) = match u32::from_le_bytes(*len) {
+        NULL => (None, others),
+        len => others.split_at_checked(len as usize).map(|(value, others)| (Some(value), others))?,
+    };
+    *rest = others;
+    Some(value)
+}
+
+/// Returns a value that [`Datum::overwrite`] turns into one of type `ty` without the general decoder, or else NULL.
+#[inline]
+fn placeholder(ty: SqlType) -> Datum {
+    match ty.oid {
+        oids::INT4 => Datum::Int4(0),
+        oids::INT8 => Datum::Int8(0),
+        oids::FLOAT8 => Datum::Float8(0.0),
+        oids::DATE => Datum::Date(0),
+        oids::TIMESTAMP => Datum::Timestamp(0),
+        oids::TIMESTAMPTZ => Datum::TimestampTz(0),
+        oids::UUID => Datum::Uuid([0; 16]),
+        oids::NUMERIC => Datum::Numeric(Numeric::from_parts(0, 0)),
+        oids::TEXT | oids::VARCHAR => Datum::Text(Text::default()),
+        _ => Datum::Null,
+    }
+}
+
+/// Replaces a range by a stored one of the same type. Returns `None` for damaged bytes.
+#[inline]
+pub(crate) fn read_range(bytes: &[u8], user_types: &UserTypes, range: &mut Range) -> Option<()> {
+    let ((flags, mut rest), element) = (bytes.split_first()?, range.element);
+    if flags & EMPTY != 0 {
+        range.bounds = None;
+        return Some(());
+    }
+    let unbounded = || (Bound::lower(Datum::Null, false), Bound::upper(Datum::Null, false));
+    let (lower, upper) = range.bounds.get_or_insert_with(unbounded);
+    for (bound, flag) in [(lower, HAS_LOWER), (upper, HAS_UPPER)] {
+        let stored = next_value(&mut rest)?;
+        bound.inclusive = stored.is_some() && flags & flag != 0;
+        match stored {
+            Some(bytes) => {
+                bound
+                    .value
+                    .get_or_insert_with(|| placeholder(element))
+                    .overwrite(bytes, element, user_types)?;
+            }
+            None => bound.value = None,
+        }
+    }
+    Some(())
+}
+
+/// Like [`read_range`]. The ranges were sorted and merged before they were stored.
+pub(crate) fn read_multirange(mut rest: &[u8], user_types: &UserTypes, of: &mut Multirange) -> Option<()> {
+    let (element, mut count) = (of.element, 0);
+    let ranges = of.ranges_mut();
     while !rest.is_empty() {
-        let len = u32::from_le_bytes(head(rest)?) as usize;
-        let (range, others) = rest[4..].split_at_checked(len).ok_or_else(corrupt_row_error)?;
-        ranges.push(Rest { bytes: range, user_types: &types }.range(element)?);
-        rest = others;
+        if count == ranges.len() {
+            ranges.push(Range::empty(element));
+        }
+        read_range(next_value(&mut rest)??, user_types, &mut ranges[count])?;
+        ranges[count].bounds.as_ref()?;
+        count += 1;
     }
-    Ok(Datum::Multirange(Multirange::new(element, ranges).into()))
+    ranges.truncate(count);
+    Some(())
+}
+
+/// Replaces an array by a stored one of type `ty`. Returns `None` for damaged bytes.
+pub(crate) fn read_array(bytes: &[u8], ty: SqlType, user_types: &UserTypes, array: &mut Array) -> Option<()> {
+    let (element, (count, rest)) = (ty.element()?, bytes.split_first()?);
+    check_dimensions(usize::from(*count)).ok()?;
+    let (dims, mut rest) = rest.split_at_checked(8 * usize::from(*count))?;
+    let mut len = usize::from(!rest.is_empty());
+    array.dims.clear();
+    // An empty array has no dimensions.
+    for &[a, b, c, d, e, f, g, h] in dims.as_chunks::<8>().0.iter().filter(|_| !rest.is_empty()) {
+        let dim =
+            Dimension { len: i32::from_le_bytes([a, b, c, d]), lower: i32::from_le_bytes([e, f, g, h]) };
+        dim.lower.checked_add(dim.len)?;
+        len = len.checked_mul(usize::try_from(dim.len).ok()?).filter(|len| *len <= rest.len() / 4)?;
+        array.dims.push(dim);
+    }
+    array.items.reserve_exact(len.saturating_sub(array.items.len()));
+    array.items.resize_with(len, || placeholder(element));
+    for item in &mut array.items {
+        match next_value(&mut rest)? {
+            Some(bytes) => item.overwrite(bytes, element, user_types)?,
+            None => *item = Datum::Null,
+        }
+    }
+    sextant_resources::checkpoint_after(bytes.len());
+    rest.is_empty().then_some(())
 }
 
 fn put_value(datum: &Datum, ty: SqlType, user_types: &UserTypes, out: &mut Vec<u8>) {
@@ -134,21 +232,10 @@ fn put_value(datum: &Datum, ty: SqlType, user_types: &UserTypes, out: &mut Vec<u
 
 /// Decodes a stored array or composite value of type `ty`.
 pub(crate) fn decode_nested(bytes: &[u8], ty: SqlType, user_types: &UserTypes) -> SqlResult<Datum> {
-    let mut rest = Rest { bytes, user_types };
-    let Some(element) = ty.element() else { return rest.row(ty) };
-    let count = usize::from(rest.take::<1>()?[0]);
-    let mut dims = Vec::with_capacity(count);
-    for _ in 0..count {
-        dims.push(Dimension {
-            len: i32::from_le_bytes(rest.take()?),
-            lower: i32::from_le_bytes(rest.take()?),
-        });
-    }
-    let mut items = Vec::new();
-    while !rest.bytes.is_empty() {
-        items.push(rest.value(element)?);
-    }
-    Array::with_dims(element, dims, items).map(Datum::array).map_err(|_| corrupt_row_error())
+    let Some(element) = ty.element() else { return Rest { bytes, user_types }.row(ty) };
+    let mut array = Array::from_items(element, Vec::new());
+    read_array(bytes, ty, user_types, &mut array).ok_or_else(corrupt_row_error)?;
+    Ok(Datum::array(array))
 }
 
 struct Rest<'a> {
@@ -165,13 +252,7 @@ impl<'a> Rest<'a> {
 
     /// Returns the bytes of the next value, or `None` if it is NULL.
     fn value_bytes(&mut self) -> SqlResult<Option<&'a [u8]>> {
-        let len = u32::from_le_bytes(self.take()?);
-        if len == NULL {
-            return Ok(None);
-        }
-        let (bytes, rest) = self.bytes.split_at_checked(len as usize).ok_or_else(corrupt_row_error)?;
-        self.bytes = rest;
-        Ok(Some(bytes))
+        next_value(&mut self.bytes).ok_or_else(corrupt_row_error)
     }
 
     fn value(&mut self, ty: SqlType) -> SqlResult<Datum> {
@@ -181,16 +262,6 @@ impl<'a> Rest<'a> {
         } else {
             get_var(bytes, ty, self.user_types)
         }
-    }
-
-    fn range(&mut self, element: SqlType) -> SqlResult<Range> {
-        let [flags] = self.take::<1>()?;
-        if flags & EMPTY != 0 {
-            return Ok(Range::empty(element));
-        }
-        let lower = Bound::lower(self.value(element)?, flags & HAS_LOWER != 0);
-        let upper = Bound::upper(self.value(element)?, flags & HAS_UPPER != 0);
-        Range::as_given(element, lower, upper).map_err(|_| corrupt_row_error())
     }
 
     fn row(&mut self, ty: SqlType) -> SqlResult<Datum> {

@@ -18,7 +18,7 @@ use super::{
 };
 use crate::binary::{decode_numeric, encode_numeric};
 use crate::described_datum;
-use crate::{Numeric, TypeCatalog};
+use crate::{Numeric, TypeCatalog, as_utf8};
 
 /// The largest column count that the row header can hold. Table creation enforces PostgreSQL's lower limit of 1600.
 const MAX_COLUMNS: usize = !FLAGS_MASK as usize;
@@ -87,6 +87,11 @@ impl RowLayout {
     #[must_use]
     pub fn with_user_types(self, user_types: UserTypes) -> RowLayout {
         RowLayout { user_types: Arc::new(user_types), ..self }
+    }
+
+    #[must_use]
+    pub fn user_types(&self) -> &UserTypes {
+        &self.user_types
     }
 
     /// Makes this the layout of a scan that defers the reading of some columns.
@@ -313,7 +318,7 @@ impl RowLayout {
                     let stored =
                         self.places.var_column_bytes(bytes, ordinal, false).ok_or_else(corrupt_row_error)?;
                     match ty.oid {
-                        oids::TEXT | oids::VARCHAR if let Some(text) = crate::as_utf8(stored) => {
+                        oids::TEXT | oids::VARCHAR if let Some(text) = as_utf8(stored) => {
                             fill(place, Datum::Text(text.into()))
                         }
                         oids::NUMERIC if let Some(number) = Numeric::from_short_binary(stored) => {
@@ -496,6 +501,7 @@ pub(crate) fn put_var(datum: &Datum, ty: SqlType, user_types: &UserTypes, out: &
 
 pub(crate) fn get_var(bytes: &[u8], ty: SqlType, user_types: &UserTypes) -> SqlResult<Datum> {
     match ty.oid {
+        oids::TEXT | oids::VARCHAR => as_utf8(bytes).map(Datum::text).ok_or_else(corrupt_row_error),
         oids::BYTEA => Ok(Datum::Bytea(bytes.into())),
         oids::TID => Ok(Datum::Int8(i64::from_le_bytes(head(bytes)?))),
         oids::JSONB => Jsonb::from_stored(bytes).map(Datum::Jsonb).ok_or_else(corrupt_row_error),
@@ -512,7 +518,7 @@ pub(crate) fn get_var(bytes: &[u8], ty: SqlType, user_types: &UserTypes) -> SqlR
         _ if ty.is_array() || ty.is_row() => nested::decode_nested(bytes, ty, user_types),
         _ if ty.category() == TypeCategory::Range => nested::decode_stored_range(bytes, ty),
         _ => {
-            let text = std::str::from_utf8(bytes).map_err(|_| corrupt_row_error())?;
+            let text = as_utf8(bytes).ok_or_else(corrupt_row_error)?;
             Ok(if ty.oid == oids::BPCHAR { pad_stored(text, ty) } else { Datum::text(text) })
         }
     }

@@ -38,7 +38,7 @@ pub fn has_corrected_character(value: &Datum) -> bool {
     match value {
         Datum::Text(text) => text.contains('\\') || !text.is_ascii() && text.contains(is_corrected),
         Datum::Array(array) => array.items.iter().any(has_corrected_character),
-        Datum::Numeric(_) | Datum::Uuid(_) => false,
+        Datum::Numeric(_) => false,
         other => !other.is_plain(),
     }
 }
@@ -58,6 +58,7 @@ pub fn has_corrected_lower_case(value: &Datum) -> bool {
 #[must_use]
 pub fn may_contain_citext(ty: SqlType) -> bool {
     let ty = ty.element().unwrap_or(ty);
+    let ty = ty.range_family().map_or(ty, |(_, _, subtype)| subtype);
     ty.oid == oids::CITEXT || ty.is_row()
 }
 

@@ -15,11 +15,22 @@ use crate::{SqlError, SqlResult, sqlstate};
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Text(EcoString);
 
+/// Like `<[u8]>::is_ascii`, which tests the end of a string, and thus all of a short one, byte by byte.
+#[inline]
+pub(crate) fn is_ascii(bytes: &[u8]) -> bool {
+    let Some(last) = bytes.last_chunk::<8>() else {
+        return bytes.iter().fold(0, |all, byte| all | byte) < 0x80;
+    };
+    let words = bytes.as_chunks::<8>().0.iter();
+    words.fold(u64::from_ne_bytes(*last), |all, word| all | u64::from_ne_bytes(*word)) & 0x8080_8080_8080_8080
+        == 0
+}
+
 /// Checks that bytes are UTF-8. Most strings are short and ASCII, for which the full check costs several times as much.
 #[inline]
 #[must_use]
 pub fn as_utf8(bytes: &[u8]) -> Option<&str> {
-    if bytes.is_ascii() {
+    if is_ascii(bytes) {
         // SAFETY: ASCII is UTF-8.
         return Some(unsafe { std::str::from_utf8_unchecked(bytes) });
     }
@@ -67,6 +78,10 @@ impl Text {
     /// Replaces the contents, and reuses the memory unless it is shared.
     #[inline]
     pub fn assign(&mut self, text: &str) {
+        if text.len() > self.0.capacity() {
+            *self = Text::from(text);
+            return;
+        }
         self.0.clear();
         self.0.push_str(text);
     }

@@ -5,6 +5,7 @@ use std::fmt::Write;
 
 use bytes::{BufMut, BytesMut};
 
+use super::float_output::{write_float4, write_float8};
 use super::{
     Bits, Datum, FormatContext, IntervalFields, Multirange, Numeric, SqlError, SqlResult, SqlType, Text,
     TimeTz, array, datetime, described_datum, hstore, json, lsn, money, network, oids, range, record,
@@ -32,15 +33,20 @@ pub fn encode_text(datum: &Datum, ty: SqlType, f: &FormatContext<'_>, out: &mut 
             // Writing to a growing buffer cannot fail.
             let _ = write!(out, "{n}");
         }
-        _ => {
-            let mut text = text_in(SCRATCH.take(), datum, ty, f);
-            out.put_slice(text.as_bytes());
-            if text.capacity() <= SCRATCH_BYTES_MAX {
-                text.clear();
-                SCRATCH.replace(text);
-            }
-        }
+        _ => with_text(datum, ty, f, |text| out.put_slice(text.as_bytes())),
     }
+}
+
+/// Calls `then` with the text form of a value, which is built in the thread's buffer.
+#[inline]
+fn with_text<T>(datum: &Datum, ty: SqlType, f: &FormatContext<'_>, then: impl FnOnce(&str) -> T) -> T {
+    let mut text = text_in(SCRATCH.take(), datum, ty, f);
+    let result = then(&text);
+    if text.capacity() <= SCRATCH_BYTES_MAX {
+        text.clear();
+        SCRATCH.replace(text);
+    }
+    result
 }
 
 fn put_integer(n: i64, out: &mut BytesMut) {
@@ -55,7 +61,7 @@ pub(crate) fn output(datum: &Datum, ty: SqlType, f: &FormatContext<'_>) -> Text 
         Datum::Int4(n) => itoa::Buffer::new().format(*n).into(),
         Datum::Int8(n) if ty.oid == oids::INT8 => itoa::Buffer::new().format(*n).into(),
         Datum::Numeric(n) => Text::from_display(n),
-        _ => to_text(datum, ty, f).into(),
+        _ => with_text(datum, ty, f, |text| Text::from(text)),
     }
 }
 
@@ -70,27 +76,18 @@ fn text_in(mut s: String, datum: &Datum, ty: SqlType, f: &FormatContext<'_>) -> 
     match datum {
         Datum::Null => {}
         Datum::Bool(b) => s.push(if *b { 't' } else { 'f' }),
-        Datum::Int2(n) => s = n.to_string(),
-        Datum::Int4(n) => s = n.to_string(),
+        Datum::Int2(n) => s.push_str(itoa::Buffer::new().format(*n)),
+        Datum::Int4(n) => s.push_str(itoa::Buffer::new().format(*n)),
         Datum::Int8(n) if ty.oid == oids::TID => {
             let (block, offset) = tid::to_block_and_offset(*n);
             s = format!("({block},{offset})");
         }
         Datum::Int8(n) if ty.oid == oids::PG_LSN => s = lsn::text(*n),
         Datum::Int8(n) if ty.oid == oids::XID8 => s = xid::xid8_from_stored(*n).to_string(),
-        Datum::Int8(n) => s = n.to_string(),
+        Datum::Int8(n) => s.push_str(itoa::Buffer::new().format(*n)),
         Datum::Oid(n) => s = oid_text(*n, ty, f),
-        Datum::Float4(n) if f.styles.float_digits > 0 => {
-            s = float_text(f64::from(*n), || shortest_digits(*n), 6);
-        }
-        Datum::Float8(n) if f.styles.float_digits > 0 && is_displayed_alike(*n) => {
-            s.reserve(24);
-            // Writing to a string cannot fail.
-            let _ = write!(s, "{n}");
-        }
-        Datum::Float8(n) if f.styles.float_digits > 0 => s = float_text(*n, || shortest_digits(*n), 15),
-        Datum::Float4(n) => s = rounded_text(f64::from(*n), 6 + f.styles.float_digits),
-        Datum::Float8(n) => s = rounded_text(*n, 15 + f.styles.float_digits),
+        Datum::Float4(n) => write_float4(*n, f, &mut s),
+        Datum::Float8(n) => write_float8(*n, f, &mut s),
         Datum::Text(t) if ty.oid == oids::XML => s.push_str(&xml::output(t)),
         Datum::Text(t) => s.push_str(t),
         Datum::Enum(label) => s.push_str(&label.name),
@@ -146,21 +143,6 @@ fn oid_text(oid: u32, ty: SqlType, f: &FormatContext<'_>) -> String {
     }
 }
 
-/// Formats a float with `digits` significant digits, like C's `%.*g`. This applies when `extra_float_digits` is 0 or less.
-fn rounded_text(f: f64, digits: i32) -> String {
-    let digits = digits.max(1);
-    let scientific = || {
-        let text = format!("{f:.*e}", digits as usize - 1);
-        let (mantissa, exponent) = text.split_once('e').unwrap_or((&text, "0"));
-        let mantissa = match mantissa.contains('.') {
-            true => mantissa.trim_end_matches('0').trim_end_matches('.'),
-            false => mantissa,
-        };
-        format!("{mantissa}e{exponent}")
-    };
-    float_text(f, scientific, digits)
-}
-
 /// Formats bytes for `bytea_output = 'escape'`: printable ASCII as is, and other bytes as three-digit octal escapes.
 pub(crate) fn escaped_bytes(bytes: &[u8]) -> String {
     let mut text = String::with_capacity(bytes.len());
@@ -178,11 +160,11 @@ pub(crate) fn escaped_bytes(bytes: &[u8]) -> String {
 
 /// Converts a byte to a `"char"` value. A non-ASCII byte is held as a backslash and three octal digits.
 pub(crate) fn char_of_byte(byte: u8) -> Datum {
-    Datum::text(match byte {
-        0 => String::new(),
-        1..0x80 => char::from(byte).to_string(),
-        _ => format!("\\{byte:03o}"),
-    })
+    match byte {
+        0 => Datum::text(""),
+        1..0x80 => Datum::text(char::from(byte).encode_utf8(&mut [0; 4])),
+        _ => Datum::text(format!("\\{byte:03o}")),
+    }
 }
 
 /// Returns the byte of a `"char"` value or string: the decoded octal escape, such as `\101`, or else the first byte.
@@ -196,61 +178,12 @@ pub(crate) fn char_byte(text: &str) -> u8 {
     }
 }
 
-/// Whether Rust displays a double as PostgreSQL does: it needs no exponent, and is no tie for [`shortest_digits`].
-fn is_displayed_alike(n: f64) -> bool {
-    (1e-4..1e15).contains(&n.abs()) && (n.fract() == 0.0 || (n * f64::from(1 << 25)).fract() != 0.0)
-}
-
-/// Returns the shortest scientific notation that reads back as `n`. Of two that are equally near, it has the even last digit, as in
-/// PostgreSQL. Rust chooses the greater one.
-fn shortest_digits<F: Copy + PartialEq + Into<f64> + std::fmt::LowerExp + std::str::FromStr>(n: F) -> String {
-    let shortest = format!("{n:e}");
-    let decimals = shortest.split_once('.').and_then(|(_, rest)| rest.find('e')).unwrap_or(0);
-    // A tie has at most 18 exact digits, which 26 binary places already exceed.
-    if decimals < 6 || (n.into() * f64::from(1 << 25)).fract() != 0.0 {
-        return shortest;
-    }
-    Some(format!("{n:.decimals$e}")).filter(|even| even.parse::<F>().ok() == Some(n)).unwrap_or(shortest)
-}
-
 /// Converts each character to lower case by itself, as the C library does for PostgreSQL's text search and extensions.
 pub(crate) fn lowercase_letters(text: &str) -> String {
     if text.is_ascii() {
         return text.to_ascii_lowercase();
     }
     text.chars().map(crate::case::lower_letter).collect()
-}
-
-/// Formats a float from its digits in scientific notation. As in PostgreSQL 12 and later, values from 1e-4 up to 10^`plain_digits`
-/// are written in plain notation, and others with an exponent of at least two digits.
-fn float_text(f: f64, scientific: impl Fn() -> String, plain_digits: i32) -> String {
-    if f.is_nan() {
-        return "NaN".to_owned();
-    }
-    if f.is_infinite() {
-        return if f > 0.0 { "Infinity" } else { "-Infinity" }.to_owned();
-    }
-    if f == 0.0 {
-        return if f.is_sign_negative() { "-0" } else { "0" }.to_owned();
-    }
-    let text = scientific();
-    let (mantissa, exponent) = text.split_once('e').unwrap_or((&text, "0"));
-    let exponent: i32 = exponent.parse().unwrap_or(0);
-    let (sign, mantissa) = mantissa.strip_prefix('-').map_or(("", mantissa), |m| ("-", m));
-    let digits: String = mantissa.chars().filter(|c| *c != '.').collect();
-    if !(-4..plain_digits).contains(&exponent) {
-        let exponent_sign = if exponent < 0 { '-' } else { '+' };
-        return format!("{sign}{mantissa}e{exponent_sign}{:02}", exponent.abs());
-    }
-    if exponent < 0 {
-        return format!("{sign}0.{}{digits}", "0".repeat(exponent.unsigned_abs() as usize - 1));
-    }
-    let whole = exponent as usize + 1;
-    if digits.len() <= whole {
-        format!("{sign}{digits}{}", "0".repeat(whole - digits.len()))
-    } else {
-        format!("{sign}{}.{}", &digits[..whole], &digits[whole..])
-    }
 }
 
 /// Reads a value from its text form, as the type's input function does.
@@ -406,7 +339,7 @@ pub fn coerce_length(datum: Datum, ty: SqlType, explicit: bool) -> SqlResult<Dat
 
 /// Counts characters, with a fast path for ASCII strings.
 pub(crate) fn characters(s: &str) -> usize {
-    if s.is_ascii() { s.len() } else { s.chars().count() }
+    if crate::string::is_ascii(s.as_bytes()) { s.len() } else { s.chars().count() }
 }
 
 /// Appends `blanks` spaces to a string.
@@ -430,6 +363,11 @@ pub(crate) fn pad_stored(stored: &str, ty: SqlType) -> Datum {
 }
 
 fn parse_bool(text: &str) -> SqlResult<bool> {
+    match text {
+        "t" | "true" => return Ok(true),
+        "f" | "false" => return Ok(false),
+        _ => {}
+    }
     let t = text.trim().to_ascii_lowercase();
     let is_prefix = |word: &str, at_least: usize| t.len() >= at_least && word.starts_with(&t);
     if t == "1" || t == "on" || is_prefix("true", 1) || is_prefix("yes", 1) {

@@ -318,7 +318,7 @@ impl Compiler<'_> {
 }
 
 /// Returns the type of an expression that records it.
-fn result_type(expr: &Expr) -> Option<SqlType> {
+pub(super) fn result_type(expr: &Expr) -> Option<SqlType> {
     match expr {
         Expr::Call(call) => Some(call.result_type),
         Expr::Cast(cast) => Some(cast.target_type),

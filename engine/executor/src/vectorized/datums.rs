@@ -59,8 +59,9 @@ pub(super) fn vector_of(
     kind: VectorKind,
     texts: &TextArena,
 ) -> VectorResult<Vector<'_>> {
-    // Only regular stored rows can lend the bytes of their documents.
-    let kind = if (ty.oid, kind) == (oids::JSONB, VectorKind::Text) { VectorKind::Datum } else { kind };
+    // Only regular stored rows can lend the bytes of values that are not texts.
+    let is_lent = kind == VectorKind::Text && VectorKind::of_column(ty) != Some(VectorKind::Text);
+    let kind = if is_lent { VectorKind::Datum } else { kind };
     let has_null = values.iter().any(Datum::is_null);
     let nulls = if has_null { values.iter().map(Datum::is_null).collect() } else { Vec::new() };
     let values = match kind {

@@ -2,12 +2,11 @@
 
 use sextant_expr::Expr;
 use sextant_values::functions::JsonReader;
-use sextant_values::{Datum, SqlType, oids};
+use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids};
 
 use super::code::{Typed, VectorExpr};
 use super::compile::Compiler;
 use super::vector::{Values, Vector, VectorKind, place};
-use super::{RowFallback, VectorResult};
 
 impl Compiler<'_> {
     /// Recognizes a chain of calls with constant arguments over a `jsonb` column. Returns it with the input that loads the column.
@@ -16,7 +15,7 @@ impl Compiler<'_> {
         let (first, others) = call.args.split_first().filter(|_| is_document_call(expr))?;
         let (reader, input) = match first {
             Expr::Column(n) if self.column(*n)?.ty.oid == oids::JSONB => {
-                // A vector of texts holds the stored bytes of any variable-length column.
+                // A vector of texts holds the stored bytes of any column.
                 let kind = VectorKind::Text;
                 (
                     JsonReader::default(),
@@ -55,12 +54,13 @@ fn is_document_call(expr: &Expr) -> bool {
 
 /// Applies `reader` to the document of row `n`. The rows of a join, and irregular rows, hold their documents as `Datum`s.
 #[inline]
-pub(super) fn read(reader: &JsonReader, documents: &Vector<'_>, n: usize) -> VectorResult<Datum> {
-    let result = match &documents.values {
-        _ if documents.is_null(n) => return Ok(Datum::Null),
+pub(super) fn read(reader: &JsonReader, documents: &Vector<'_>, n: usize) -> SqlResult<Datum> {
+    match &documents.values {
+        _ if documents.is_null(n) => Ok(Datum::Null),
         Values::Texts(stored) => reader.read(stored[place(stored.len(), n)]),
-        Values::Datums(values) => reader.read_datum(&values[place(values.len(), n)]).ok_or(RowFallback)?,
-        _ => return Err(RowFallback),
-    };
-    result.map_err(|_| RowFallback)
+        Values::Datums(values) if let Some(result) = reader.read_datum(&values[place(values.len(), n)]) => {
+            result
+        }
+        _ => Err(SqlError::internal("only the row executor reads large values")),
+    }
 }

@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::ops::Range;
 
 use sextant_tables::table::RowId;
+use sextant_values::UserTypes;
 
 use super::calculate::calculate;
 use super::choose::choose;
@@ -32,6 +33,16 @@ pub(super) struct ChunkRows<'a> {
     batch: Batch<'a>,
     /// Holds the texts that vectors cannot borrow from the batch.
     pub(super) texts: &'a TextArena,
+}
+
+impl<'a> ChunkRows<'a> {
+    /// Returns the types with which the stored bytes of the rows are decoded.
+    pub(super) fn user_types(&self) -> Option<&'a UserTypes> {
+        match self.batch {
+            Batch::Stored(rows) => Some(rows.layout.user_types()),
+            Batch::Decoded(_) => None,
+        }
+    }
 }
 
 #[derive(Clone, Copy)]

@@ -61,6 +61,9 @@ impl<'a> Rows<'a> {
             (VectorKind::Text, ColumnLocation::Var { ordinal }) => {
                 Values::Texts(self.each(of, |row| offsets.var_column_bytes(row, ordinal, false))?)
             }
+            (VectorKind::Text, ColumnLocation::Fixed { at, len }) => {
+                Values::Texts(self.each(of, |row| row.get(at..at + len))?)
+            }
             (VectorKind::Decimal, ColumnLocation::Var { ordinal }) => {
                 let mut values = Decimals { values: Vec::with_capacity(picked.len()), ..Decimals::default() };
                 for bytes in self.each(of, |row| offsets.var_column_bytes(row, ordinal, false).map(Some))? {

@@ -14,7 +14,7 @@
 //! | `code`, `compile` | compiled expressions |
 //! | `semantics` | which types and collations vectors may compare |
 //! | `eval`, `calculate`, `compare`, `choose`, `functions` | expression evaluation |
-//! | `scalar` | expressions that have no vectorized form |
+//! | `scalar`, `per_row` | expressions that have no vectorized form |
 //! | `documents` | calls that read `jsonb` values inside the rows |
 //! | `pattern` | LIKE |
 //! | `filter` | the filter of a scan |
@@ -65,6 +65,7 @@ mod merge;
 mod nested_loop;
 mod parallel;
 mod pattern;
+mod per_row;
 mod pipeline;
 mod probe;
 mod pushdown;

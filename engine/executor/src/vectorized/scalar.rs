@@ -10,22 +10,23 @@ use sextant_session::SessionContext;
 use sextant_values::functions::partial::read_inline_json;
 use sextant_values::functions::{CallContext, JsonReader, ScalarBody};
 use sextant_values::large::is_deferred;
-use sextant_values::{Datum, SqlError, SqlResult, SqlType, as_utf8, oids};
+use sextant_values::operators::{Binary, Unary};
+use sextant_values::{Comparison, Datum, SqlError, SqlType, UserTypes, cast, compare, oids};
 
 use super::code::{Typed, VectorExpr};
-use super::compile::Compiler;
-use super::datums::vector_of;
+use super::compile::{Compiler, result_type};
 use super::eval::Chunk;
 use super::key_table::KeyTable;
 use super::keys::{COLUMNS_MAX, Keys};
-use super::vector::{Values, Vector, VectorKind, VectorRef, place};
+use super::per_row::{Arguments, Results};
+use super::vector::{Vector, VectorKind, VectorRef};
 use super::{RowFallback, VectorResult, documents};
 use crate::SubplanCache;
 
-/// A chunk whose results take more bytes than this falls back to the row executor, which holds fewer at a time.
-const RESULT_BYTES_MAX: usize = 4 << 20;
-/// Toward the next check for an interrupt, a call counts like processing this many bytes.
-const CALL_BYTES: usize = 2 << 10;
+/// A cast to a longer type may pad its result, and is left to the evaluator, which reserves the memory.
+const DIRECT_TYPMOD_MAX: i32 = 256;
+/// The compiler has already tried the operands of an operator or cast, so each level that runs directly doubles its work.
+const DIRECT_DEPTH_MAX: usize = 4;
 /// After a chunk of at least `SAMPLE_ROWS_MIN` rows with few duplicates, this many chunks are not searched for them.
 const CHUNKS_WITHOUT_SEARCH: u32 = 15;
 const SAMPLE_ROWS_MIN: usize = 256;
@@ -44,10 +45,56 @@ pub(super) struct Scalar {
 enum Body {
     /// An expression over a row of the inputs, and the cache of its hashed IN lists.
     Tree(Expr, Box<SubplanCache>),
-    /// A function call, with the values of its constant arguments. The inputs are the other arguments.
-    Call(ScalarBody, Call, Vec<Option<Datum>>),
+    /// One operation, with the values of its constant operands. The inputs are the other operands.
+    Direct(Operation, Vec<Option<Datum>>),
     /// Calls over the only input, which is a `jsonb` column.
     Document(JsonReader),
+}
+
+/// An operation that runs without the evaluator of expressions.
+enum Operation {
+    Call(ScalarBody, Call),
+    Compare(Comparison, SqlType),
+    Unary(&'static Unary),
+    Binary(&'static Binary),
+    Cast { from: SqlType, to: SqlType, explicit: bool },
+}
+
+impl Operation {
+    /// Returns the outermost operation of an expression, with each operand and its type if that is known.
+    fn of(expr: &Expr) -> Option<(Operation, Vec<(&Expr, Option<SqlType>)>)> {
+        Some(match expr {
+            Expr::Call(call) => {
+                let FunctionImpl::Values(run) = call.function.run else { return None };
+                // The row executor follows a chain such as `doc -> a ->> b` without building the values in between.
+                let is_chain = matches!(call.args.first(), Some(Expr::Call(inner))
+                    if call.partial_read().zip(inner.partial_read()).is_some_and(|(read, inner)| read.can_follow(inner)));
+                if is_chain || call.expands_variadic || call.args.len() != call.arg_types.len() {
+                    return None;
+                }
+                let operands = call.args.iter().zip(call.arg_types.iter().copied().map(Some));
+                (Operation::Call(run, Call::clone(call)), operands.collect())
+            }
+            _ if expr.depth() > DIRECT_DEPTH_MAX => return None,
+            // The evaluator reports rows whose fields cannot be compared.
+            Expr::Compare(op, ty, pair) if !ty.is_row() => {
+                (Operation::Compare(*op, *ty), vec![(&pair.0, None), (&pair.1, None)])
+            }
+            Expr::Unary(operator, of) => (Operation::Unary(operator), vec![(&**of, None)]),
+            Expr::Binary(operator, pair) => {
+                (Operation::Binary(operator), vec![(&pair.0, None), (&pair.1, None)])
+            }
+            Expr::Cast(of)
+                if of.enum_type.is_none()
+                    && (of.target_type.typmod <= DIRECT_TYPMOD_MAX
+                        || of.target_type.oid == oids::NUMERIC) =>
+            {
+                let (from, to, explicit) = (of.source_type, of.target_type, of.explicit);
+                (Operation::Cast { from, to, explicit }, vec![(&of.expr, Some(from))])
+            }
+            _ => return None,
+        })
+    }
 }
 
 impl Compiler<'_> {
@@ -71,17 +118,11 @@ impl Compiler<'_> {
         if tree.uses_session_state() || self.needs_statement(&tree) {
             return None;
         }
-        if let Expr::Call(call) = expr
-            && let Some(direct) = self.direct_call(call)
-        {
+        if let Some(direct) = self.direct(expr) {
             return Some(direct);
         }
-        let input = |leaf: &Expr| match leaf {
-            Expr::Column(n) => self.column(*n),
-            Expr::Call(call) => self.typed(leaf, call.result_type),
-            _ => None,
-        };
-        Some((Body::Tree(tree, Box::default()), leaves.iter().map(input).collect::<Option<_>>()?))
+        let inputs = leaves.iter().map(|leaf| self.operand(leaf, None)).collect::<Option<_>>()?;
+        Some((Body::Tree(tree, Box::default()), inputs))
     }
 
     /// Replaces row-independent parts by their values. Moves columns and reads of documents to `leaves`, and refers to them by their
@@ -104,25 +145,28 @@ impl Compiler<'_> {
         Some(())
     }
 
-    fn direct_call(&self, call: &Call) -> Option<(Body, Vec<Typed>)> {
-        let FunctionImpl::Values(run) = call.function.run else { return None };
-        if call.expands_variadic || call.args.len() != call.arg_types.len() {
-            return None;
+    fn direct(&self, expr: &Expr) -> Option<(Body, Vec<Typed>)> {
+        let (operation, operands) = Operation::of(expr)?;
+        let constants: Vec<Option<Datum>> = operands.iter().map(|(operand, _)| self.fixed(operand)).collect();
+        let others = operands.iter().zip(&constants).filter(|(_, value)| value.is_none());
+        let inputs = others.map(|((operand, ty), _)| self.operand(operand, *ty)).collect::<Option<_>>()?;
+        Some((Body::Direct(operation, constants), inputs))
+    }
+
+    /// Compiles an input in the representation from which its `Datum`s are cheapest to make.
+    fn operand(&self, expr: &Expr, ty: Option<SqlType>) -> Option<Typed> {
+        if let Expr::Column(n) = *expr {
+            let Typed { ty, kind, .. } = self.column(n)?;
+            // A vector of texts holds the stored bytes of any column.
+            let kind =
+                if matches!(kind, VectorKind::Datum | VectorKind::Decimal) { VectorKind::Text } else { kind };
+            return Some(Typed { code: VectorExpr::Column(n, kind), ty, kind });
         }
-        // The row executor follows a chain such as `doc -> 'a' ->> 'b'` without building the values in between.
-        if let Some(Expr::Call(inner)) = call.args.first()
-            && call
-                .partial_read()
-                .zip(inner.partial_read())
-                .is_some_and(|(read, inner)| read.can_follow(inner))
-        {
-            return None;
+        let mut typed = self.typed(expr, ty.or_else(|| result_type(expr))?)?;
+        if let (VectorExpr::Scalar(scalar), VectorKind::Decimal) = (&mut typed.code, typed.kind) {
+            (scalar.kind, typed.kind) = (VectorKind::Datum, VectorKind::Datum);
         }
-        let constants: Vec<Option<Datum>> = call.args.iter().map(|arg| self.fixed(arg)).collect();
-        let others =
-            call.args.iter().zip(&call.arg_types).zip(&constants).filter(|(_, value)| value.is_none());
-        let inputs = others.map(|((arg, ty), _)| self.typed(arg, *ty)).collect::<Option<_>>()?;
-        Some((Body::Call(run, call.clone(), constants), inputs))
+        Some(typed)
     }
 
     /// Whether an expression needs state of the running statement. A function that needs the database fails on a worker, so that
@@ -160,13 +204,16 @@ impl Scalar {
             self.inputs.iter().map(|input| input.code.eval(chunk)).collect::<VectorResult<Vec<_>>>()?;
         let (rows, places) = self.distinct_rows(&inputs, chunk.len())?;
         // A call that asks for a thread of its own is left to the row executor.
-        let results = sextant_resources::call(
+        let (mut results, no_types) = (Results::new(self.ty, self.kind, rows.len()), UserTypes::default());
+        let user_types = chunk.rows.user_types().unwrap_or(&no_types);
+        let outcome = sextant_resources::call(
             0,
             None,
-            || self.results(&inputs, &rows),
+            || self.run((&inputs, user_types), &rows, &mut results),
             || Box::new(|| Err(RowFallback)),
         );
-        let mut vector = vector_of(results.map_err(|_| RowFallback)??, self.ty, self.kind, chunk.rows.texts)?;
+        outcome.map_err(|_| RowFallback)??;
+        let mut vector = results.into_vector(chunk.rows.texts)?;
         if rows.len() < chunk.len() {
             vector.pick(&places);
         }
@@ -182,7 +229,7 @@ impl Scalar {
         // A function can tell equal values of the other kinds apart, such as 1.0 and 1.00.
         let is_exact = |input: &Typed| {
             matches!(input.kind, VectorKind::Int | VectorKind::Bool | VectorKind::Text)
-                && input.ty.oid != oids::JSONB
+                && VectorKind::of_column(input.ty) == Some(input.kind)
         };
         let to_skip = self.chunks_to_skip.load(Relaxed);
         if to_skip > 0 {
@@ -204,18 +251,41 @@ impl Scalar {
         Ok((rows, places))
     }
 
-    fn results(&self, inputs: &[VectorRef<'_, '_>], rows: &[usize]) -> VectorResult<Vec<Datum>> {
+    fn run(
+        &self,
+        (inputs, user_types): (&[VectorRef<'_, '_>], &UserTypes),
+        rows: &[usize],
+        results: &mut Results,
+    ) -> VectorResult<()> {
         let eval = EvalCx::detached(&self.session);
         match &self.body {
             Body::Tree(tree, cache) => {
                 let eval = EvalCx { subplan_cache: Some(&**cache), ..eval };
-                self.each(inputs, rows, &vec![None; inputs.len()], |row| {
-                    tree.eval(row, &eval).map(Cow::into_owned)
-                })
+                let args = Arguments::new(&vec![None; inputs.len()], (&self.inputs, inputs), user_types)?;
+                args.call_for(rows, false, results, |row| tree.eval(row, &eval).map(Cow::into_owned))
             }
-            Body::Document(reader) => self.collect(rows, |row| documents::read(reader, &inputs[0], row)),
-            Body::Call(run, call, constants) => {
-                let formatting = eval.format_context();
+            Body::Document(reader) => {
+                rows.iter().try_for_each(|row| results.push(|| documents::read(reader, &inputs[0], *row)))
+            }
+            Body::Direct(operation, constants) => {
+                let args = Arguments::new(constants, (&self.inputs, inputs), user_types)?;
+                operation.run(args, rows, &eval, results)
+            }
+        }
+    }
+}
+
+impl Operation {
+    fn run(
+        &self,
+        args: Arguments<'_, '_>,
+        rows: &[usize],
+        eval: &EvalCx<'_>,
+        results: &mut Results,
+    ) -> VectorResult<()> {
+        let formatting = eval.format_context();
+        match self {
+            Operation::Call(run, call) => {
                 let cx = CallContext {
                     formatting,
                     types: &call.arg_types,
@@ -223,82 +293,27 @@ impl Scalar {
                     declared: None,
                 };
                 let partial_read = call.partial_read();
-                self.each(inputs, rows, constants, |args| {
-                    if let Some(read) = partial_read.filter(|_| is_deferred(&args[0], call.arg_types[0])) {
-                        return match &args[0] {
-                            Datum::Bytea(stored) => {
-                                read_inline_json(stored, &[(read, args.len() - 1)], &args[1..])
-                            }
-                            _ => Err(SqlError::internal("only the row executor reads large values")),
-                        };
-                    }
-                    match call.function.strict && args.iter().any(Datum::is_null) {
-                        true => Ok(Datum::Null),
-                        false => run(&cx, args)?.checked_size(),
-                    }
+                args.call_for(rows, call.function.strict, results, |args| match partial_read {
+                    Some(read) if is_deferred(&args[0], call.arg_types[0]) => match &args[0] {
+                        Datum::Bytea(stored) => {
+                            read_inline_json(stored, &[(read, args.len() - 1)], &args[1..])
+                        }
+                        _ => Err(SqlError::internal("only the row executor reads large values")),
+                    },
+                    _ => run(&cx, args),
                 })
             }
+            Operation::Compare(op, ty) => args.call_for(rows, true, results, |args| {
+                let order = compare(&args[0], &args[1], *ty);
+                Ok(order.map_or(Datum::Null, |order| Datum::Bool(op.is_satisfied_by(order))))
+            }),
+            Operation::Unary(operator) => args.call_for(rows, true, results, |args| (operator.run)(&args[0])),
+            Operation::Binary(operator) => {
+                args.call_for(rows, true, results, |args| (operator.run)(&args[0], &args[1]))
+            }
+            Operation::Cast { from, to, explicit } => args.call_for(rows, true, results, |args| {
+                cast::cast(&args[0], *from, *to, *explicit, &formatting)
+            }),
         }
     }
-
-    /// Calls `f` for each of the `rows`, with the inputs filled into the gaps of `constants`.
-    fn each(
-        &self,
-        inputs: &[VectorRef<'_, '_>],
-        rows: &[usize],
-        constants: &[Option<Datum>],
-        f: impl Fn(&[Datum]) -> SqlResult<Datum>,
-    ) -> VectorResult<Vec<Datum>> {
-        let gaps: Vec<usize> = (0..constants.len()).filter(|n| constants[*n].is_none()).collect();
-        let mut args: Vec<Datum> = constants.iter().map(|value| value.clone().unwrap_or_default()).collect();
-        self.collect(rows, |row| {
-            for ((gap, vector), input) in gaps.iter().zip(inputs).zip(&self.inputs) {
-                load(vector, row, input.ty, &mut args[*gap])?;
-            }
-            if sextant_resources::is_large(args.iter().map(Datum::estimated_bytes)).is_some() {
-                return Err(RowFallback);
-            }
-            f(&args).map_err(|_| RowFallback)
-        })
-    }
-
-    /// Returns the results of `f` for the `rows`.
-    #[inline]
-    fn collect(
-        &self,
-        rows: &[usize],
-        mut f: impl FnMut(usize) -> VectorResult<Datum>,
-    ) -> VectorResult<Vec<Datum>> {
-        let (mut results, mut bytes) = (Vec::with_capacity(rows.len()), 0);
-        for row in rows {
-            sextant_resources::checkpoint_after(CALL_BYTES);
-            let result = f(*row)?;
-            if result.is_plain() {
-                results.push(result);
-            } else if self.kind == VectorKind::NullFlagOnly {
-                results.push(Datum::Bool(true));
-            } else {
-                bytes += result.heap_bytes();
-                if bytes > RESULT_BYTES_MAX {
-                    return Err(RowFallback);
-                }
-                results.push(result);
-            }
-        }
-        Ok(results)
-    }
-}
-
-/// Puts the value of row `n` into `arg`. A text reuses the memory of the previous one.
-#[inline]
-fn load(vector: &Vector<'_>, n: usize, ty: SqlType, arg: &mut Datum) -> VectorResult<()> {
-    if let (Values::Texts(texts), Datum::Text(text)) = (&vector.values, &mut *arg)
-        && ty.oid != oids::BPCHAR
-        && !vector.is_null(n)
-    {
-        text.assign(as_utf8(texts[place(texts.len(), n)]).ok_or(RowFallback)?);
-    } else {
-        *arg = vector.datum(n, ty)?;
-    }
-    Ok(())
 }

@@ -110,6 +110,11 @@ fn has(cx: &CallContext<'_>, whole: &Array, item: &Datum) -> bool {
         return whole.items.iter().any(|other| matches!(other, Datum::Int4(other) if other == n));
     }
     let element = compared(cx, whole);
+    if let (Datum::Text(text), crate::oids::TEXT | crate::oids::VARCHAR) = (item, element.oid)
+        && element.text_order().is_deterministic()
+    {
+        return whole.items.iter().any(|other| other.as_str() == Some(text.as_str()));
+    }
     whole.items.iter().any(|other| compare(item, other, element).is_some_and(|o| o.is_eq()))
 }
 
@@ -167,7 +172,8 @@ fn remove(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let Some(array) = a[0].as_array() else { return Ok(Datum::Null) };
     only_one_dimension(array, "removing elements from multidimensional arrays is not supported")?;
     let element = compared(cx, array);
-    let kept: Vec<Datum> = array.items.iter().filter(|item| !same(item, &a[1], element)).cloned().collect();
+    let mut kept = Vec::with_capacity(array.items.len());
+    kept.extend(array.items.iter().filter(|item| !same(item, &a[1], element)).cloned());
     if kept.len() == array.items.len() {
         return Ok(a[0].clone());
     }

@@ -15,20 +15,19 @@ fn bits(d: &Datum) -> &Bits {
     }
 }
 
-fn pairwise(a: &[Datum], symbol: &str, f: fn(bool, bool) -> bool) -> SqlResult<Datum> {
+fn pairwise(a: &[Datum], symbol: &str, f: impl Fn(u8, u8) -> u8) -> SqlResult<Datum> {
     let (a, b) = (bits(&a[0]), bits(&a[1]));
     if a.len() != b.len() {
         let message = format!("cannot {symbol} bit strings of different sizes");
         return Err(SqlError::new("22026", message));
     }
-    Ok(Datum::bits(Bits::from_bools(a.iter().zip(b.iter()).map(|(a, b)| f(a, b)))))
+    Ok(Datum::bits(Bits::from_fn(a.len(), |n| f(a.bytes()[n], b.bytes()[n]))))
 }
 
 /// Shifts left by `by` bits, or right if `by` is negative, filling with zeros.
 fn shift(d: &Datum, by: i64) -> Datum {
     let of = bits(d);
-    let from = |n: u32| u32::try_from(i64::from(n) + by).is_ok_and(|n| of.get(n));
-    Datum::bits(Bits::from_bools((0..of.len()).map(from)))
+    Datum::bits(of.window(by, of.len()))
 }
 
 fn substring(d: &Datum, start: i64, len: Option<i64>) -> SqlResult<Datum> {
@@ -38,7 +37,7 @@ fn substring(d: &Datum, start: i64, len: Option<i64>) -> SqlResult<Datum> {
     let of = bits(d);
     let end = len.map_or(i64::MAX, |len| start.saturating_add(len)).min(i64::from(of.len()) + 1);
     let start = start.max(1);
-    Ok(Datum::bits(Bits::from_bools((start..end).map(|n| of.get((n - 1) as u32)))))
+    Ok(Datum::bits(of.window(start - 1, end.saturating_sub(start).max(0) as u32)))
 }
 
 fn overlay(a: &[Datum]) -> SqlResult<Datum> {
@@ -48,9 +47,8 @@ fn overlay(a: &[Datum]) -> SqlResult<Datum> {
         return Err(SqlError::new("22011", "negative substring length not allowed"));
     }
     let (head, tail) = (start - 1, start.saturating_add(len) - 1);
-    let head = of.iter().take(head as usize);
-    let tail = of.iter().skip(tail.max(0) as usize);
-    Ok(Datum::bits(Bits::from_bools(head.chain(new.iter()).chain(tail).collect::<Vec<_>>())))
+    let [head, tail] = [head, tail].map(|n| n.clamp(0, of.len().into()) as u32);
+    Ok(Datum::bits(of.window(0, head).followed_by(new).followed_by(&of.window(tail.into(), of.len() - tail))))
 }
 
 /// Returns the 1-based position of `what` in `of`, or 0 if it does not occur.
@@ -80,20 +78,21 @@ pub(super) fn new_bit(d: &Datum) -> SqlResult<bool> {
 }
 
 pub(super) static ALL: &[Function<ScalarBody>] = &[
-    function!("||", [VARBIT, VARBIT] -> VARBIT, |_, a| {
-        Ok(Datum::bits(Bits::from_bools(bits(&a[0]).iter().chain(bits(&a[1]).iter()).collect::<Vec<_>>())))
-    }),
+    function!("||", [VARBIT, VARBIT] -> VARBIT, |_, a| Ok(Datum::bits(bits(&a[0]).followed_by(bits(&a[1]))))),
     function!("&", [BIT, BIT] -> BIT, |_, a| pairwise(a, "AND", |a, b| a & b)),
     function!("|", [BIT, BIT] -> BIT, |_, a| pairwise(a, "OR", |a, b| a | b)),
     function!("#", [BIT, BIT] -> BIT, |_, a| pairwise(a, "XOR", |a, b| a ^ b)),
-    function!("~", [BIT] -> BIT, |_, a| Ok(Datum::bits(Bits::from_bools(bits(&a[0]).iter().map(|bit| !bit))))),
+    function!("~", [BIT] -> BIT, |_, a| {
+        let of = bits(&a[0]);
+        Ok(Datum::bits(Bits::from_fn(of.len(), |n| !of.bytes()[n])))
+    }),
     function!("<<", [BIT, INT4] -> BIT, |_, a| Ok(shift(&a[0], int(&a[1])))),
     function!(">>", [BIT, INT4] -> BIT, |_, a| Ok(shift(&a[0], -int(&a[1])))),
     function!("length", [BIT] -> INT4, |_, a| int4_from_usize(bits(&a[0]).len() as usize)),
     function!("bit_length", [BIT] -> INT4, |_, a| int4_from_usize(bits(&a[0]).len() as usize)),
     function!("octet_length", [BIT] -> INT4, |_, a| int4_from_usize(bits(&a[0]).bytes().len())),
     function!("bit_count", [BIT] -> INT8, |_, a| {
-        Ok(Datum::Int8(bits(&a[0]).iter().filter(|bit| *bit).count() as i64))
+        Ok(Datum::Int8(bits(&a[0]).bytes().iter().map(|byte| i64::from(byte.count_ones())).sum()))
     }),
     function!("position", [BIT, BIT] -> INT4, |_, a| int4_from_usize(position(bits(&a[0]), bits(&a[1])))),
     function!("substring", [BIT, INT4] -> BIT, |_, a| substring(&a[0], int(&a[1]), None)),
@@ -107,6 +106,7 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("set_bit", [BIT, INT4, INT4] -> BIT, |_, a| {
         let of = bits(&a[0]);
         let (at, new) = (checked_index(int(&a[1]), of.len())?, new_bit(&a[2])?);
-        Ok(Datum::bits(Bits::from_bools((0..of.len()).map(|n| if n == at { new } else { of.get(n) }))))
+        let changed = if of.get(at) == new { 0 } else { 0x80u8 >> (at % 8) };
+        Ok(Datum::bits(Bits::from_fn(of.len(), |n| of.bytes()[n] ^ if n == at as usize / 8 { changed } else { 0 })))
     }),
 ];

@@ -68,10 +68,14 @@ fn at_path(a: &[Datum]) -> SqlResult<Option<Document<'_>>> {
 fn type_name(a: &[Datum]) -> SqlResult<Datum> {
     Ok(Datum::text(match document(a)? {
         Document::Encoded(json) => json.type_name(),
-        json => match json.contents()? {
-            JsonContents::Scalar(name) => name,
-            JsonContents::Array(_) => "array",
-            JsonContents::Object(_) => "object",
+        // The text has been validated, so its first character decides.
+        Document::JsonText(text) => match text.trim_ascii_start().as_bytes().first() {
+            Some(b'{') => "object",
+            Some(b'[') => "array",
+            Some(b'"') => "string",
+            Some(b't' | b'f') => "boolean",
+            Some(b'n') => "null",
+            _ => "number",
         },
     }))
 }

@@ -5,7 +5,7 @@ use super::{CallContext, Function, Rows, ScalarBody, SetReturningFunction, one_c
 use crate::json::{Json, Node};
 use crate::textsearch::{
     BuiltinDictionary, Configuration, DEFAULT_WEIGHTS, Dictionary, Lexeme, LexemePosition, Lexized,
-    Node as QueryNode, Options, Token, TokenKind, Tokens, TsQuery, TsVector, headline, rank,
+    Node as QueryNode, Options, Positions, Token, TokenKind, Tokens, TsQuery, TsVector, headline, rank,
     rank_cover_density,
 };
 use crate::{Array, Datum, SqlError, SqlResult, SqlType, function, sqlstate};
@@ -210,15 +210,14 @@ fn phrase(a: &[Datum], distance: i64) -> SqlResult<Datum> {
 
 /// Whether every lexeme of `part` occurs in `whole`.
 fn contains(whole: &TsQuery, part: &TsQuery) -> Datum {
-    let words = |of: &TsQuery| {
-        let mut words = Vec::new();
-        if let Some(root) = &of.root {
-            root.for_each_operand(&mut |word| words.push(word.text.clone()));
-        }
-        words
+    let mut has_all = true;
+    let mut look_up = |word: &str| {
+        let mut is_found = false;
+        whole.root.iter().for_each(|root| root.for_each_operand(&mut |own| is_found |= *own.text == *word));
+        has_all &= is_found;
     };
-    let whole = words(whole);
-    Datum::Bool(words(part).iter().all(|word| whole.contains(word)))
+    part.root.iter().for_each(|root| root.for_each_operand(&mut |word| look_up(&word.text)));
+    Datum::Bool(has_all)
 }
 
 /// Converts a weight letter to its number, from 0 for D to 3 for A.
@@ -247,24 +246,25 @@ fn set_weight(a: &[Datum]) -> SqlResult<Datum> {
     let weight = weight(&a[1])?;
     let only = a.get(2).map(|only| array(only).and_then(texts)).transpose()?;
     let change = |lexeme: &Lexeme| match &only {
-        Some(only) if !only.contains(&&*lexeme.word) => lexeme.places.clone(),
+        Some(only) if !only.contains(&&*lexeme.word) => Positions::from_slice(&lexeme.places),
         _ => lexeme.places.iter().map(|place| LexemePosition::new(place.position().into(), weight)).collect(),
     };
     of_vector(vector(&a[0])?.with_positions(change))
 }
 
 fn delete(a: &[Datum]) -> SqlResult<Datum> {
-    let gone: std::collections::HashSet<&str> = match &a[1] {
-        Datum::Array(array) => texts(array)?.into_iter().collect(),
-        other => [text(other)].into(),
+    let mut gone = match &a[1] {
+        Datum::Array(array) => texts(array)?,
+        other => vec![text(other)],
     };
-    of_vector(vector(&a[0])?.filter_lexemes(|lexeme| !gone.contains(&*lexeme.word)))
+    gone.sort_unstable();
+    of_vector(vector(&a[0])?.filter_lexemes(|lexeme| gone.binary_search(&lexeme.word.as_str()).is_err()))
 }
 
 fn filter(a: &[Datum]) -> SqlResult<Datum> {
     let weights = array(&a[1])?.items.iter().map(weight).collect::<SqlResult<Vec<_>>>()?;
     let kept = |lexeme: &Lexeme| {
-        lexeme.places.iter().filter(|place| weights.contains(&place.weight())).copied().collect()
+        lexeme.places.iter().filter(|place| weights.contains(&place.weight())).copied().collect::<Positions>()
     };
     of_vector(vector(&a[0])?.with_positions(kept).filter_lexemes(|lexeme| !lexeme.places.is_empty()))
 }
@@ -274,7 +274,7 @@ fn from_array(words: &Array) -> SqlResult<Datum> {
     if words.contains(&"") {
         return Err(SqlError::new("2200F", "lexeme array may not contain empty strings"));
     }
-    let lexeme = |word: &str| Lexeme { word: word.into(), places: Vec::new() };
+    let lexeme = |word: &str| Lexeme { word: word.into(), places: Positions::new() };
     of_vector(TsVector::new(words.into_iter().map(lexeme).collect())?)
 }
 
@@ -407,7 +407,7 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("@>", [TSQUERY, TSQUERY] -> BOOL, |_, a| Ok(contains(query(&a[0])?, query(&a[1])?))),
     function!("<@", [TSQUERY, TSQUERY] -> BOOL, |_, a| Ok(contains(query(&a[1])?, query(&a[0])?))),
     function!("length", [TSVECTOR] -> INT4, |_, a| Ok(Datum::Int4(vector(&a[0])?.lexemes().len() as i32))),
-    function!("strip", [TSVECTOR] -> TSVECTOR, |_, a| of_vector(vector(&a[0])?.with_positions(|_| Vec::new()))),
+    function!("strip", [TSVECTOR] -> TSVECTOR, |_, a| of_vector(vector(&a[0])?.with_positions(|_| Positions::new()))),
     function!("setweight", [TSVECTOR, CHAR] -> TSVECTOR, |_, a| set_weight(a)),
     Function {
         args: &[SqlType::TSVECTOR, SqlType::CHAR, TEXTS],

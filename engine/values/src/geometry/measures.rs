@@ -1,5 +1,7 @@
 //! Geometric measurements (area, center, length), conversions between shapes, translation and rotation.
 
+use smallvec::{SmallVec, smallvec};
+
 use super::{Point, Shape, same};
 use crate::{SqlError, SqlResult, sqlstate};
 
@@ -73,11 +75,15 @@ impl Point {
 impl Shape {
     /// Returns the bounding box, or `None` for an infinite line.
     pub(crate) fn bounds(&self) -> Option<[Point; 2]> {
-        if let Shape::Circle(center, radius) = self {
-            let by = Point::new(*radius, *radius);
-            return Some([center.plus(by), center.minus(by)]);
-        }
-        let points = self.points();
+        let points = match self {
+            Shape::Point(point) => return Some([*point, *point]),
+            Shape::Box(corners) => return Some(*corners),
+            Shape::Circle(center, radius) => {
+                let by = Point::new(*radius, *radius);
+                return Some([center.plus(by), center.minus(by)]);
+            }
+            _ => self.points(),
+        };
         let first = *points.first()?;
         let wider = |[high, low]: [Point; 2], point: &Point| {
             let high = Point::new(high.x.max(point.x), high.y.max(point.y));
@@ -115,23 +121,21 @@ impl Shape {
     }
 
     /// Returns the edges of a path, polygon, box or line segment.
-    pub(super) fn edges(&self) -> Vec<[Point; 2]> {
+    pub(super) fn edges(&self) -> SmallVec<[[Point; 2]; 8]> {
         let (points, closed) = match self {
-            Shape::Segment(ends) => return vec![*ends],
+            Shape::Segment(ends) => return smallvec![*ends],
             Shape::Box([high, low]) => {
                 let (left, right) = (Point::new(low.x, high.y), Point::new(high.x, low.y));
-                return vec![[*low, left], [left, *high], [*high, right], [right, *low]];
+                return smallvec![[*low, left], [left, *high], [*high, right], [right, *low]];
             }
             Shape::Path(points, closed) => (points, *closed),
             Shape::Polygon(points) => (points, true),
-            _ => return Vec::new(),
+            _ => return SmallVec::new(),
         };
-        let mut sides: Vec<[Point; 2]> = points.windows(2).map(|pair| [pair[0], pair[1]]).collect();
-        if closed && let (Some(first), Some(last)) = (points.first(), points.last()) {
-            // The closing edge comes first, so that lengths are summed in PostgreSQL's order.
-            sides.insert(0, [*last, *first]);
-        }
-        sides
+        // The closing edge comes first, so that lengths are summed in PostgreSQL's order.
+        let closing =
+            points.last().zip(points.first()).filter(|_| closed).map(|(last, first)| [*last, *first]);
+        closing.into_iter().chain(points.windows(2).map(|pair| [pair[0], pair[1]])).collect()
     }
 
     /// Returns the total length of the edges.
@@ -146,13 +150,15 @@ impl Shape {
 
     /// Returns the shape with `f` applied to each of its points.
     pub(crate) fn map_points(&self, mut f: impl FnMut(Point) -> SqlResult<Point>) -> SqlResult<Shape> {
-        let mut all = |points: &[Point]| points.iter().map(|point| f(*point)).collect::<SqlResult<Vec<_>>>();
         Ok(match self {
-            Shape::Box(ends) => {
-                let ends = all(ends)?;
-                Shape::box_from_corners(ends[0], ends[1])
+            Shape::Box([high, low]) => Shape::box_from_corners(f(*high)?, f(*low)?),
+            Shape::Path(points, closed) => {
+                let mut points = points.clone();
+                for point in &mut points {
+                    *point = f(*point)?;
+                }
+                Shape::Path(points, *closed)
             }
-            Shape::Path(points, closed) => Shape::Path(all(points)?, *closed),
             Shape::Circle(center, radius) => Shape::Circle(f(*center)?, *radius),
             Shape::Point(point) => Shape::Point(f(*point)?),
             other => other.clone(),

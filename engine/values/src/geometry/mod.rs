@@ -169,26 +169,21 @@ impl Shape {
             oids::POLYGON => bytes.split_at_checked(4)?,
             _ => (&[][..], bytes),
         };
-        if rest.len() % 8 != 0 {
-            return None;
-        }
-        let number = |bytes: &[u8]| bytes.try_into().map_or(0.0, f64::from_be_bytes);
-        let numbers: Vec<f64> = rest.chunks_exact(8).map(number).collect();
-        let points: Vec<Point> = numbers.chunks_exact(2).map(|pair| Point::new(pair[0], pair[1])).collect();
-        let count = |bytes: &[u8]| bytes.try_into().ok().map(u32::from_be_bytes);
-        let is_whole = |count: Option<u32>| {
-            numbers.len().is_multiple_of(2) && !points.is_empty() && count == u32::try_from(points.len()).ok()
+        let (numbers, []) = rest.as_chunks::<8>() else { return None };
+        let number = |n: usize| f64::from_be_bytes(numbers[n]);
+        let point = |n: usize| Point::new(number(2 * n), number(2 * n + 1));
+        let points = |count: &[u8]| {
+            let count = u32::from_be_bytes(count.try_into().ok()?) as usize;
+            (count > 0 && numbers.len() == 2 * count).then(|| (0..count).map(point).collect::<Vec<_>>())
         };
-        Some(match (ty.oid, &numbers[..], &points[..]) {
-            (oids::POINT, [_, _], [point]) => Shape::Point(*point),
-            (oids::LINE, [a, b, c], _) if *a != 0.0 || *b != 0.0 => Shape::Line([*a, *b, *c]),
-            (oids::LSEG, [_, _, _, _], [a, b]) => Shape::Segment([*a, *b]),
-            (oids::BOX, [_, _, _, _], [a, b]) => Shape::box_from_corners(*a, *b),
-            (oids::CIRCLE, [x, y, radius], _) if *radius >= 0.0 || radius.is_nan() => {
-                Shape::Circle(Point::new(*x, *y), *radius)
-            }
-            (oids::PATH, ..) if is_whole(count(&head[1..])) => Shape::Path(points, head[0] != 0),
-            (oids::POLYGON, ..) if is_whole(count(head)) => Shape::Polygon(points),
+        Some(match (ty.oid, numbers.len()) {
+            (oids::POINT, 2) => Shape::Point(point(0)),
+            (oids::LINE, 3) if number(0) != 0.0 || number(1) != 0.0 => Shape::Line([0, 1, 2].map(number)),
+            (oids::LSEG, 4) => Shape::Segment([point(0), point(1)]),
+            (oids::BOX, 4) => Shape::box_from_corners(point(0), point(1)),
+            (oids::CIRCLE, 3) if number(2) >= 0.0 || number(2).is_nan() => Shape::Circle(point(0), number(2)),
+            (oids::PATH, _) => Shape::Path(points(&head[1..])?, head[0] != 0),
+            (oids::POLYGON, _) => Shape::Polygon(points(head)?),
             _ => return None,
         })
     }

@@ -1,8 +1,9 @@
 //! Text input and output for the geometric types.
 
 use super::{Point, Shape, measures, same};
+use crate::float_output::write_float8;
 use crate::text::parse_float8;
-use crate::{Datum, FormatContext, SqlError, SqlResult, SqlType, oids, sqlstate, to_text};
+use crate::{FormatContext, SqlError, SqlResult, SqlType, oids, sqlstate};
 
 /// A cursor over the unparsed rest of a geometric literal.
 struct ShapeParser<'t> {
@@ -126,22 +127,31 @@ impl Shape {
 
     /// Appends the text form of the shape.
     pub fn write(&self, f: &FormatContext<'_>, out: &mut String) {
-        let number = |n: f64| to_text(&Datum::Float8(n), SqlType::FLOAT8, f);
-        let all = |points: &[Point]| {
-            let shown = points.iter().map(|point| format!("({},{})", number(point.x), number(point.y)));
-            shown.collect::<Vec<_>>().join(",")
+        let (open, close) = match self {
+            Shape::Line(_) => ("{", "}"),
+            Shape::Circle(..) => ("<", ">"),
+            Shape::Point(_) | Shape::Box(_) => ("", ""),
+            Shape::Segment(_) | Shape::Path(_, false) => ("[", "]"),
+            Shape::Path(_, true) | Shape::Polygon(_) => ("(", ")"),
         };
-        match self {
-            Shape::Line([a, b, c]) => {
-                out.push_str(&format!("{{{},{},{}}}", number(*a), number(*b), number(*c)))
-            }
-            Shape::Circle(_, radius) => {
-                out.push_str(&format!("<{},{}>", all(self.points()), number(*radius)))
-            }
-            Shape::Point(_) | Shape::Box(_) => out.push_str(&all(self.points())),
-            Shape::Segment(_) | Shape::Path(_, false) => out.push_str(&format!("[{}]", all(self.points()))),
-            Shape::Path(_, true) | Shape::Polygon(_) => out.push_str(&format!("({})", all(self.points()))),
+        let number = |before: &str, n: f64, out: &mut String| {
+            out.push_str(before);
+            write_float8(n, f, out);
+        };
+        out.push_str(open);
+        for (n, point) in self.points().iter().enumerate() {
+            number(if n == 0 { "(" } else { ",(" }, point.x, out);
+            number(",", point.y, out);
+            out.push(')');
         }
+        match self {
+            Shape::Line(all) => {
+                ["", ",", ","].into_iter().zip(all).for_each(|(before, n)| number(before, *n, out))
+            }
+            Shape::Circle(_, radius) => number(",", *radius, out),
+            _ => {}
+        }
+        out.push_str(close);
     }
 }
 

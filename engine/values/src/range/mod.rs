@@ -233,7 +233,7 @@ fn canonical(bound: Bound, includes: bool) -> SqlResult<Bound> {
 }
 
 /// The built-in range types, each with its multirange type and subtype.
-const TYPES: [(SqlType, SqlType, SqlType); 6] = [
+static TYPES: [(SqlType, SqlType, SqlType); 6] = [
     (SqlType::INT4RANGE, SqlType::INT4MULTIRANGE, SqlType::INT4),
     (SqlType::INT8RANGE, SqlType::INT8MULTIRANGE, SqlType::INT8),
     (SqlType::NUMRANGE, SqlType::NUMMULTIRANGE, SqlType::NUMERIC),
@@ -266,9 +266,10 @@ impl SqlType {
     #[must_use]
     pub fn range_family(self) -> Option<(SqlType, SqlType, SqlType)> {
         if !self.is_user_range() {
-            return TYPES
-                .into_iter()
-                .find(|(range, multirange, _)| [range.oid, multirange.oid].contains(&self.oid));
+            let mut all = TYPES.iter();
+            return all
+                .find(|(range, multirange, _)| range.oid == self.oid || multirange.oid == self.oid)
+                .copied();
         }
         let element = SqlType::from_oid((self.oid - FIRST_USER_RANGE_OID) >> SERIAL_BITS)?;
         Some((SqlType::from_oid_unchecked(self.oid & !1), SqlType::from_oid_unchecked(self.oid | 1), element))

@@ -40,6 +40,11 @@ impl Multirange {
         &self.ranges
     }
 
+    /// Returns the ranges for a caller that keeps them sorted, non-empty and apart.
+    pub(crate) fn ranges_mut(&mut self) -> &mut Vec<Range> {
+        &mut self.ranges
+    }
+
     /// Compares range by range. If one multirange is a prefix of the other, the shorter sorts first.
     #[must_use]
     pub fn compare(&self, other: &Multirange) -> Ordering {

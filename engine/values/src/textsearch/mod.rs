@@ -30,7 +30,7 @@ pub use headline::{Options, headline};
 pub use lexer::{Token, TokenKind, Tokens};
 pub use query::{Node, QueryOperand, TsQuery};
 pub use rank::{DEFAULT_WEIGHTS, rank, rank_cover_density};
-pub use vector::{Lexeme, LexemePosition, TsVector};
+pub use vector::{Lexeme, LexemePosition, Positions, TsVector};
 
 // Names that release 0.2.0 exported.
 #[deprecated(since = "0.3.0", note = "renamed to `DEFAULT_WEIGHTS`")]

@@ -3,6 +3,7 @@
 use std::cmp::Ordering;
 
 use bytes::{BufMut, BytesMut};
+use smallvec::SmallVec;
 
 use super::reading;
 use super::vector::{POSITION_MAX, write_word};
@@ -82,34 +83,33 @@ impl Node {
     }
 
     /// Returns the direct children of the node.
-    fn parts(&self) -> Vec<&Node> {
-        match self {
-            Node::Word(_) => Vec::new(),
-            Node::Not(node) => vec![node],
-            Node::All(parts) | Node::Any(parts) => parts.iter().collect(),
-            Node::Phrase(parts) => parts.iter().map(|(_, part)| part).collect(),
-        }
+    fn parts(&self) -> impl Iterator<Item = &Node> {
+        let (plain, phrase): (&[Node], &[(u16, Node)]) = match self {
+            Node::Word(_) => (&[], &[]),
+            Node::Not(node) => (std::slice::from_ref(&**node), &[]),
+            Node::All(parts) | Node::Any(parts) => (parts, &[]),
+            Node::Phrase(parts) => (&[], parts),
+        };
+        plain.iter().chain(phrase.iter().map(|(_, part)| part))
     }
 
     /// Calls `f` for each operand in the tree.
     pub fn for_each_operand<'n>(&'n self, f: &mut dyn FnMut(&'n QueryOperand)) {
         match self {
             Node::Word(word) => f(word),
-            other => other.parts().into_iter().for_each(|part| part.for_each_operand(f)),
+            other => other.parts().for_each(|part| part.for_each_operand(f)),
         }
     }
 
     /// Counts the operands and operators, like `numnode`.
     #[must_use]
     pub fn node_count(&self) -> usize {
-        let parts = self.parts();
-        let operators = if parts.len() == 1 { 1 } else { parts.len().saturating_sub(1) };
-        let own = if parts.is_empty() { 1 } else { operators };
-        own + parts.into_iter().map(Node::node_count).sum::<usize>()
+        let own = self.parts().count().saturating_sub(1).max(1);
+        own + self.parts().map(Node::node_count).sum::<usize>()
     }
 
     fn depth(&self) -> usize {
-        1 + self.parts().into_iter().map(Node::depth).max().unwrap_or(0)
+        1 + self.parts().map(Node::depth).max().unwrap_or(0)
     }
 
     fn write(&self, around: u8, out: &mut String) {
@@ -139,7 +139,7 @@ impl Node {
                 }
             }
             other => {
-                for (n, part) in other.parts().into_iter().enumerate() {
+                for (n, part) in other.parts().enumerate() {
                     out.push_str(if n > 0 { between } else { "" });
                     part.write(own, out);
                 }
@@ -187,8 +187,15 @@ impl Node {
 
 /// Concatenates the operands of two nodes, flattening each node that `open` accepts.
 fn joined(left: Node, right: Node, open: fn(Node) -> Result<Vec<Node>, Node>) -> Vec<Node> {
-    let mut parts = open(left).unwrap_or_else(|other| vec![other]);
-    parts.extend(open(right).unwrap_or_else(|other| vec![other]));
+    let mut parts = open(left).unwrap_or_else(|other| {
+        let mut parts = Vec::with_capacity(2);
+        parts.push(other);
+        parts
+    });
+    match open(right) {
+        Ok(others) => parts.extend(others),
+        Err(other) => parts.push(other),
+    }
     parts
 }
 
@@ -247,12 +254,12 @@ impl TsQuery {
     #[must_use]
     pub fn decode(bytes: &[u8]) -> Option<TsQuery> {
         let (count, mut rest) = bytes.split_first_chunk()?;
-        let mut items = Vec::new();
+        let mut items: SmallVec<[Item; 8]> = SmallVec::new();
         for _ in 0..u32::from_be_bytes(*count) {
             items.push(Item::take(&mut rest)?);
         }
         // The items are in prefix order. In reverse, the operands therefore precede their operator, with the left operand first.
-        let mut nodes: Vec<(usize, Node)> = Vec::new();
+        let mut nodes: SmallVec<[(usize, Node); 4]> = SmallVec::new();
         for item in items.into_iter().rev() {
             let (below, node) = match item {
                 Item::Word(word) => (0, Node::Word(word)),
@@ -260,9 +267,10 @@ impl TsQuery {
                 Item::Pair(make, distance) => {
                     let ((right_depth, right), (left_depth, left)) = (nodes.pop()?, nodes.pop()?);
                     // A left operand with the same operator is flattened, so it adds no depth.
-                    let is_chain = std::mem::discriminant(&left)
-                        == std::mem::discriminant(&make(Node::Any(Vec::new()), 0, Node::Any(Vec::new())));
-                    (right_depth.max(left_depth - usize::from(is_chain)), make(left, distance, right))
+                    let left_kind = std::mem::discriminant(&left);
+                    let node = make(left, distance, right);
+                    let is_chain = left_kind == std::mem::discriminant(&node);
+                    (right_depth.max(left_depth - usize::from(is_chain)), node)
                 }
             };
             if below >= DEPTH_MAX {
@@ -280,9 +288,9 @@ impl TsQuery {
     /// Returns a sort key, in which queries with fewer nodes come first.
     #[must_use]
     pub fn sort_key(&self) -> Vec<u8> {
-        let mut out = BytesMut::new();
+        let mut out = BytesMut::with_capacity(64);
         self.encode(&mut out);
-        out.to_vec()
+        out.into()
     }
 
     /// Compares two queries by their sort keys.

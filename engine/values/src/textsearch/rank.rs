@@ -2,7 +2,7 @@
 
 use super::matching::{WordLookup, holds};
 use super::query::{Node, QueryOperand, TsQuery};
-use super::vector::{Lexeme, LexemePosition, POSITION_MAX, TsVector};
+use super::vector::{Lexeme, LexemePosition, POSITION_MAX, Positions, TsVector};
 
 /// The default values of the weights D, C, B and A.
 pub const DEFAULT_WEIGHTS: [f32; 4] = [0.1, 0.2, 0.4, 1.0];
@@ -21,9 +21,13 @@ mod norm {
 }
 
 /// Returns the positions of a lexeme. A stripped lexeme gets the single placeholder position `nowhere`.
-fn places(lexeme: &Lexeme, nowhere: LexemePosition) -> Vec<LexemePosition> {
+fn places(lexeme: &Lexeme, nowhere: LexemePosition) -> Positions {
     sextant_resources::checkpoint();
-    if lexeme.places.is_empty() { vec![nowhere] } else { lexeme.places.clone() }
+    if lexeme.places.is_empty() {
+        Positions::from_slice(&[nowhere])
+    } else {
+        Positions::from_slice(&lexeme.places)
+    }
 }
 
 /// Returns the distinct words of a query, sorted bytewise.
@@ -62,7 +66,7 @@ fn by_nearness(weights: &[f32; 4], vector: &TsVector, words: &[&QueryOperand]) -
     let nowhere = LexemePosition::new(usize::from(POSITION_MAX), 0);
     let weight = |place: &LexemePosition| weights[usize::from(place.weight())];
     let mut rank = -1.0_f32;
-    let mut before: Vec<(Vec<LexemePosition>, bool)> = Vec::new();
+    let mut before: Vec<(Positions, bool)> = Vec::new();
     for word in words {
         let mut own = None;
         for lexeme in vector.matching_lexemes(word) {

@@ -3,10 +3,11 @@
 use std::cmp::Ordering;
 
 use bytes::{BufMut, BytesMut};
+use smallvec::{SmallVec, smallvec};
 
 use super::configuration::{Configuration, NormalizedToken};
 use super::lexer::Tokens;
-use crate::{SqlError, SqlResult, sqlstate};
+use crate::{SqlError, SqlResult, Text, as_utf8, sqlstate};
 
 /// The maximum word position. All later words get this position.
 pub(super) const POSITION_MAX: u16 = (1 << 14) - 1;
@@ -42,12 +43,15 @@ impl LexemePosition {
     }
 }
 
+/// The positions of a lexeme. Most have few, which need no allocation.
+pub type Positions = SmallVec<[LexemePosition; 8]>;
+
 /// A normalized word of a tsvector, with its positions.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Lexeme {
-    pub word: Box<str>,
+    pub word: Text,
     /// The positions in ascending order. Empty in a stripped tsvector.
-    pub places: Vec<LexemePosition>,
+    pub places: Positions,
 }
 
 /// A `tsvector` value. Its lexemes are unique and sorted bytewise.
@@ -112,7 +116,10 @@ impl TsVector {
                 NormalizedToken::Lexeme(word) => {
                     *offset += 1;
                     if !word.is_empty() && word.len() <= WORD_MAX {
-                        out.push(Lexeme { word: word.into(), places: vec![LexemePosition::new(*offset, 0)] });
+                        out.push(Lexeme {
+                            word: word.into(),
+                            places: smallvec![LexemePosition::new(*offset, 0)],
+                        });
                     }
                 }
             }
@@ -158,7 +165,7 @@ impl TsVector {
         while !rest.is_empty() {
             let bad = || SqlError::syntax(format!("syntax error in tsvector: \"{text}\""));
             let (word, behind) = read_word(rest, |_| false).ok_or_else(bad)?;
-            let mut places = Vec::new();
+            let mut places = Positions::new();
             rest = behind;
             if let Some(behind) = rest.strip_prefix(':') {
                 rest = read_places(behind, &mut places).map_err(|wrong| match wrong {
@@ -187,7 +194,7 @@ impl TsVector {
             write_word(&lexeme.word, out);
             for (n, place) in lexeme.places.iter().enumerate() {
                 out.push(if n == 0 { ':' } else { ',' });
-                out.push_str(&place.position().to_string());
+                out.push_str(itoa::Buffer::new().format(place.position()));
                 out.push_str(["", "C", "B", "A"][usize::from(place.weight())]);
             }
         }
@@ -207,24 +214,37 @@ impl TsVector {
     /// Decodes the binary form. Returns `None` for invalid input.
     #[must_use]
     pub fn decode(bytes: &[u8]) -> Option<TsVector> {
+        let mut vector = TsVector::default();
+        vector.read(bytes)?;
+        if vector.is_sorted() { Some(vector) } else { TsVector::new(vector.lexemes).ok() }
+    }
+
+    /// Replaces the value by a binary form. Returns `None` if that is invalid or its lexemes are not sorted.
+    pub(crate) fn read_sorted(&mut self, bytes: &[u8]) -> Option<()> {
+        self.read(bytes).filter(|()| self.is_sorted())
+    }
+
+    fn is_sorted(&self) -> bool {
+        self.lexemes.is_sorted_by(|a, b| a.word.bytes().lt(b.word.bytes()))
+    }
+
+    fn read(&mut self, bytes: &[u8]) -> Option<()> {
         let (count, mut rest) = bytes.split_first_chunk()?;
-        let mut lexemes = Vec::new();
-        for _ in 0..u32::from_be_bytes(*count) {
-            let end = memchr::memchr(0, rest)?;
-            let word = std::str::from_utf8(&rest[..end]).ok()?;
+        // A lexeme takes at least three bytes.
+        let count = Some(u32::from_be_bytes(*count) as usize).filter(|count| *count <= rest.len() / 3)?;
+        self.lexemes.resize_with(count, Lexeme::default);
+        for lexeme in &mut self.lexemes {
+            let end = rest.iter().position(|byte| *byte == 0)?;
+            lexeme.word.assign(as_utf8(&rest[..end])?);
             let (places, behind) = rest[end + 1..].split_first_chunk()?;
             let (places, behind) = behind.split_at_checked(2 * usize::from(u16::from_be_bytes(*places)))?;
-            let places =
-                places.chunks_exact(2).map(|raw| LexemePosition(u16::from_be_bytes([raw[0], raw[1]])));
-            lexemes.push(Lexeme { word: word.into(), places: places.collect() });
+            lexeme.places.clear();
+            for raw in places.as_chunks::<2>().0 {
+                lexeme.places.push(LexemePosition(u16::from_be_bytes(*raw)));
+            }
             rest = behind;
         }
-        let is_ordered = lexemes.is_sorted_by(|a, b| a.word.as_bytes() < b.word.as_bytes());
-        match is_ordered {
-            true if rest.is_empty() => Some(TsVector { lexemes }),
-            false if rest.is_empty() => TsVector::new(lexemes).ok(),
-            _ => None,
-        }
+        rest.is_empty().then_some(())
     }
 
     /// Returns a sort key. As in PostgreSQL, vectors are compared by size first.
@@ -247,21 +267,41 @@ impl TsVector {
         out
     }
 
-    /// Compares two vectors by their sort keys.
+    /// Compares two vectors in the order of their sort keys.
     #[must_use]
     pub fn compare(&self, other: &TsVector) -> Ordering {
-        self.sort_key().cmp(&other.sort_key())
+        let size = |of: &TsVector| {
+            let words = of.lexemes.iter().fold(0, |sum, lexeme| sum + lexeme.bytes(sum));
+            (words + 4 * of.lexemes.len(), of.lexemes.len())
+        };
+        let key = |place: &LexemePosition| (place.position(), place.weight());
+        let order = |(a, b): (&Lexeme, &Lexeme)| {
+            (a.places.is_empty(), a.word.as_bytes())
+                .cmp(&(b.places.is_empty(), b.word.as_bytes()))
+                .then_with(|| b.places.len().cmp(&a.places.len()))
+                .then_with(|| b.places.iter().map(key).cmp(a.places.iter().map(key)))
+        };
+        size(self).cmp(&size(other)).then_with(|| {
+            self.lexemes
+                .iter()
+                .zip(&other.lexemes)
+                .map(order)
+                .find(|order| order.is_ne())
+                .unwrap_or(Ordering::Equal)
+        })
     }
 
     /// Returns a copy in which `places` supplies the positions of each lexeme.
-    pub fn with_positions(&self, places: impl Fn(&Lexeme) -> Vec<LexemePosition>) -> TsVector {
-        let change = |lexeme: &Lexeme| Lexeme { word: lexeme.word.clone(), places: places(lexeme) };
+    pub fn with_positions<P: Into<Positions>>(&self, places: impl Fn(&Lexeme) -> P) -> TsVector {
+        let change = |lexeme: &Lexeme| Lexeme { word: lexeme.word.clone(), places: places(lexeme).into() };
         TsVector { lexemes: self.lexemes.iter().map(change).collect() }
     }
 
     /// Returns a copy with only the lexemes for which `keeps` is true.
     pub fn filter_lexemes(&self, keeps: impl Fn(&Lexeme) -> bool) -> TsVector {
-        TsVector { lexemes: self.lexemes.iter().filter(|lexeme| keeps(lexeme)).cloned().collect() }
+        let mut lexemes = Vec::with_capacity(self.lexemes.len());
+        lexemes.extend(self.lexemes.iter().filter(|lexeme| keeps(lexeme)).cloned());
+        TsVector { lexemes }
     }
 
     /// Implements `tsvector || tsvector`, shifting the positions of `next` to follow this vector's.
@@ -275,7 +315,7 @@ impl TsVector {
         let moved = |place: &LexemePosition| {
             LexemePosition::new(usize::from(place.position()) + offset, place.weight())
         };
-        let next = next.with_positions(|lexeme| lexeme.places.iter().map(moved).collect());
+        let next = next.with_positions(|lexeme| lexeme.places.iter().map(moved).collect::<Positions>());
         TsVector::new(self.lexemes.iter().cloned().chain(next.lexemes).collect())
     }
 }
@@ -332,7 +372,7 @@ pub(super) fn write_word(word: &str, out: &mut String) {
 
 /// Parses a position list such as `1A,2`, and returns the remaining input. Fails with `Err(true)` for position 0, and with
 /// `Err(false)` for a syntax error.
-fn read_places<'t>(text: &'t str, places: &mut Vec<LexemePosition>) -> Result<&'t str, bool> {
+fn read_places<'t>(text: &'t str, places: &mut Positions) -> Result<&'t str, bool> {
     let mut rest = text;
     loop {
         let len = rest.find(|c: char| !c.is_ascii_digit()).unwrap_or(rest.len());
@@ -407,6 +447,8 @@ mod tests {
             prop_assert_eq!(TsVector::parse(&shown(&vector)).unwrap(), vector.clone());
             let mut bytes = BytesMut::new();
             vector.encode(&mut bytes);
+            let other = TsVector::parse("a:2B b:1,5").unwrap();
+            prop_assert_eq!(vector.compare(&other), vector.sort_key().cmp(&other.sort_key()));
             prop_assert_eq!(TsVector::decode(&bytes), Some(vector));
         }
 
