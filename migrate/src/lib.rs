@@ -42,6 +42,7 @@ mod server;
 mod slot;
 mod start;
 mod subscription;
+mod time_limit;
 mod verify;
 
 pub use catalog::Difference;

@@ -10,10 +10,10 @@ use sextant_client::{ConnectionMode, quote_literal};
 use crate::carry::{BEGIN_SNAPSHOT, large_objects};
 use crate::catalog::Difference;
 use crate::checksum::{Contents, JOIN_EXTENSION, Table, batches, list_tables};
-use crate::cutover::{too_late, within};
 use crate::error::{MigrateError, Result, refused};
 use crate::migration::Migration;
 use crate::server::{OF_USER, RELATIONS, Server};
+use crate::time_limit::{too_late, within};
 
 /// The most snapshots with which a table is compared.
 const ROUNDS_MAX: usize = 3;

@@ -4,15 +4,16 @@ use std::time::{Duration, Instant};
 
 use tokio::time::timeout;
 
+use super::CutoverReport;
 use super::bypass::LATE_WRITES;
 use super::state::{Part, Phase};
-use super::{CutoverReport, too_late, within};
 use crate::carry::Baseline;
 use crate::catalog::{Difference, Differences};
 use crate::error::{Result, refused};
 use crate::migration::Migration;
 use crate::options::CutoverOptions;
 use crate::server::Server;
+use crate::time_limit::{too_late, within};
 
 const DIFFERENCES_SHOWN: usize = 10;
 const BEHIND: &str = "the target has not caught up";

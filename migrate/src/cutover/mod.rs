@@ -69,19 +69,6 @@ impl CutoverReport {
     }
 }
 
-pub(crate) fn too_late<T>(what: &str, limit: Duration) -> Result<T> {
-    refused(format!("{what} within {} s", limit.as_secs()))
-}
-
-/// Abandons `work` after `limit`. Its connections must then be replaced.
-pub(crate) async fn within<T>(
-    limit: Duration,
-    late: &str,
-    work: impl Future<Output = Result<T>>,
-) -> Result<T> {
-    tokio::time::timeout(limit, work).await.unwrap_or_else(|_| too_late(late, limit))
-}
-
 /// Runs a step, after ending the pause of a killed command. That must not wait for the target, which may be down.
 pub(crate) fn run_after_recovery<'a, T: 'a>(
     urls: Urls<'a>,

@@ -4,11 +4,12 @@ use std::time::{Duration, Instant};
 
 use sextant_client::quote_literal;
 
-use super::{POLL, within};
+use super::POLL;
 use crate::error::{Result, refused};
 use crate::migration::Migration;
 use crate::options::CutoverOptions;
 use crate::server::{self, Server};
+use crate::time_limit::within;
 
 /// The least time for the probe. PostgreSQL may start a worker only every 5 s.
 const PROBE_PATIENCE: Duration = Duration::from_secs(15);

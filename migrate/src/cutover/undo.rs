@@ -3,10 +3,11 @@
 use std::time::Duration;
 
 use super::state::{Decision, Part, Phase};
-use super::{CutoverReport, UNRELATED, within};
+use super::{CutoverReport, UNRELATED};
 use crate::error::{MigrateError, Result, refused};
 use crate::migration::Migration;
 use crate::server::Server;
+use crate::time_limit::within;
 
 /// The time for a server on which the writes depend.
 const PATIENCE: Duration = Duration::from_secs(30);
