@@ -1,6 +1,7 @@
 //! Built-in casts (`pg_cast`): which casts exist, in which context each applies, and how values are converted.
 
 use crate::datetime::cast_datetime;
+use crate::functions::convert_shape;
 use crate::json::Json;
 use crate::operators::checked_float4;
 use crate::text::{char_byte, char_of_byte, output};
@@ -74,6 +75,20 @@ const CASTS: &[(u32, u32, Context)] = {
         (oids::JSONB, oids::JSON, A),
         (oids::JSONB, oids::BOOL, E),
         (oids::XID8, oids::XID, E),
+        (oids::POINT, oids::BOX, A),
+        (oids::LSEG, oids::POINT, E),
+        (oids::PATH, oids::POLYGON, A),
+        (oids::BOX, oids::POINT, E),
+        (oids::BOX, oids::LSEG, E),
+        (oids::BOX, oids::POLYGON, A),
+        (oids::BOX, oids::CIRCLE, E),
+        (oids::POLYGON, oids::POINT, E),
+        (oids::POLYGON, oids::PATH, A),
+        (oids::POLYGON, oids::BOX, E),
+        (oids::POLYGON, oids::CIRCLE, E),
+        (oids::CIRCLE, oids::POINT, E),
+        (oids::CIRCLE, oids::BOX, E),
+        (oids::CIRCLE, oids::POLYGON, E),
         // Releases showed privileges as text, so their views and queries apply string operators to them.
         (oids::ACLITEM, oids::TEXT, I),
         (oids::HSTORE, oids::JSON, E),
@@ -189,6 +204,9 @@ pub fn cast(
         (Datum::MacAddr8(address), oids::MACADDR) => Datum::MacAddr(network::macaddr8_to_macaddr(*address)?),
         (Datum::Range(range), _) if to.multirange_element().is_some() => {
             Datum::Multirange(Multirange::new(range.element, vec![(**range).clone()]).into())
+        }
+        (Datum::Shape(shape), _) if to.category() == TypeCategory::Geometric && shape.ty().oid != to.oid => {
+            return convert_shape(value, to);
         }
         (Datum::Jsonb(_), oids::JSON) => Datum::text(to_text(value, from, f)),
         (Datum::Jsonb(json), _) if !to.is_string() => from_json(json.root(), to)?,

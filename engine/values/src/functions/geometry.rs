@@ -1,9 +1,9 @@
 //! Functions and operators of geometric types.
 
 use super::args::{float, int};
-use super::{Function, ScalarBody};
+use super::{CallContext, Function, ScalarBody};
 use crate::geometry::{Point, Shape, line_through, slope};
-use crate::{Datum, SqlError, SqlResult, function, sqlstate};
+use crate::{Datum, SqlError, SqlResult, SqlType, function, oids, sqlstate};
 
 fn shape(datum: &Datum) -> SqlResult<&Shape> {
     match datum {
@@ -114,6 +114,31 @@ fn bounds(of: &Shape) -> SqlResult<Datum> {
     shape_or_null(of.bounds().map(Shape::Box))
 }
 
+/// Converts a shape to another geometric type, for the casts and for the functions that are named after the types.
+pub(crate) fn convert_shape(value: &Datum, to: SqlType) -> SqlResult<Datum> {
+    let of = shape(value)?;
+    match (of, to.oid) {
+        (_, oids::POINT) => shape_or_null(of.center().map(Shape::Point)),
+        (_, oids::LSEG) => shape_datum(Shape::Segment(ends(value)?)),
+        (_, oids::BOX) => bounds(of),
+        (_, oids::PATH) => path(of, None),
+        (_, oids::POLYGON) => polygon(of, 12),
+        (Shape::Box([high, low]), oids::CIRCLE) => {
+            let center = Point::new((high.x + low.x) / 2.0, (high.y + low.y) / 2.0);
+            shape_datum(Shape::Circle(center, (high.x - center.x).hypot(high.y - center.y)))
+        }
+        _ => shape_or_null(of.approximating_circle()),
+    }
+}
+
+fn converted(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
+    convert_shape(&a[0], cx.result)
+}
+
+fn closest(_: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
+    shape_or_null(shape(&a[1])?.nearest_to_shape(shape(&a[0])?).map(Shape::Point))
+}
+
 /// Declares a boolean operator for each of the given pairs of geometric types.
 macro_rules! asks {
     ($symbol:literal, $f:expr; $($a:ident $b:ident),*) => {
@@ -208,6 +233,9 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("##", [POINT, BOX] -> POINT, |_, a| shape_or_null(shape(&a[1])?.nearest_to(point(&a[0])?).map(Shape::Point))),
     function!("##", [POINT, LSEG] -> POINT, |_, a| shape_or_null(shape(&a[1])?.nearest_to(point(&a[0])?).map(Shape::Point))),
     function!("##", [POINT, LINE] -> POINT, |_, a| shape_or_null(shape(&a[1])?.nearest_to(point(&a[0])?).map(Shape::Point))),
+    function!("##", [LINE, LSEG] -> POINT, closest),
+    function!("##", [LSEG, LSEG] -> POINT, closest),
+    function!("##", [LSEG, BOX] -> POINT, closest),
     function!("@@", [BOX] -> POINT, |_, a| shape_or_null(shape(&a[0])?.center().map(Shape::Point))),
     function!("@@", [LSEG] -> POINT, |_, a| shape_or_null(shape(&a[0])?.center().map(Shape::Point))),
     function!("@@", [POLYGON] -> POINT, |_, a| shape_or_null(shape(&a[0])?.center().map(Shape::Point))),
@@ -248,10 +276,10 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("npoints", [PATH] -> INT4, |_, a| Ok(Datum::Int4(shape(&a[0])?.point_count() as i32))),
     function!("npoints", [POLYGON] -> INT4, |_, a| Ok(Datum::Int4(shape(&a[0])?.point_count() as i32))),
     function!("point", [FLOAT8, FLOAT8] -> POINT, |_, a| shape_datum(Shape::Point(Point::new(float(&a[0]), float(&a[1]))))),
-    function!("point", [BOX] -> POINT, |_, a| shape_or_null(shape(&a[0])?.center().map(Shape::Point))),
-    function!("point", [LSEG] -> POINT, |_, a| shape_or_null(shape(&a[0])?.center().map(Shape::Point))),
-    function!("point", [POLYGON] -> POINT, |_, a| shape_or_null(shape(&a[0])?.center().map(Shape::Point))),
-    function!("point", [CIRCLE] -> POINT, |_, a| shape_or_null(shape(&a[0])?.center().map(Shape::Point))),
+    function!("point", [BOX] -> POINT, converted),
+    function!("point", [LSEG] -> POINT, converted),
+    function!("point", [POLYGON] -> POINT, converted),
+    function!("point", [CIRCLE] -> POINT, converted),
     function!("line", [POINT, POINT] -> LINE, |_, a| {
         let (a, b) = (point(&a[0])?, point(&a[1])?);
         if Shape::Point(a).is_same(&Shape::Point(b)) {
@@ -261,15 +289,15 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
         shape_datum(line_through(a, slope(a, b)))
     }),
     function!("lseg", [POINT, POINT] -> LSEG, |_, a| shape_datum(Shape::Segment([point(&a[0])?, point(&a[1])?]))),
-    function!("lseg", [BOX] -> LSEG, |_, a| shape_datum(Shape::Segment(ends(&a[0])?))),
+    function!("lseg", [BOX] -> LSEG, converted),
     function!("box", [POINT, POINT] -> BOX, |_, a| shape_datum(Shape::box_from_corners(point(&a[0])?, point(&a[1])?))),
-    function!("box", [POINT] -> BOX, |_, a| shape_datum(Shape::box_from_corners(point(&a[0])?, point(&a[0])?))),
-    function!("box", [POLYGON] -> BOX, |_, a| bounds(shape(&a[0])?)),
-    function!("box", [CIRCLE] -> BOX, |_, a| bounds(shape(&a[0])?)),
-    function!("path", [POLYGON] -> PATH, |_, a| path(shape(&a[0])?, None)),
-    function!("polygon", [BOX] -> POLYGON, |_, a| polygon(shape(&a[0])?, 4)),
-    function!("polygon", [PATH] -> POLYGON, |_, a| polygon(shape(&a[0])?, 0)),
-    function!("polygon", [CIRCLE] -> POLYGON, |_, a| polygon(shape(&a[0])?, 12)),
+    function!("box", [POINT] -> BOX, converted),
+    function!("box", [POLYGON] -> BOX, converted),
+    function!("box", [CIRCLE] -> BOX, converted),
+    function!("path", [POLYGON] -> PATH, converted),
+    function!("polygon", [BOX] -> POLYGON, converted),
+    function!("polygon", [PATH] -> POLYGON, converted),
+    function!("polygon", [CIRCLE] -> POLYGON, converted),
     function!("polygon", [INT4, CIRCLE] -> POLYGON, |_, a| polygon(shape(&a[1])?, int(&a[0]))),
     function!("circle", [POINT, FLOAT8] -> CIRCLE, |_, a| {
         let radius = float(&a[1]);
@@ -278,10 +306,6 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
         }
         shape_datum(Shape::Circle(point(&a[0])?, radius))
     }),
-    function!("circle", [BOX] -> CIRCLE, |_, a| {
-        let [high, low] = ends(&a[0])?;
-        let center = Point::new((high.x + low.x) / 2.0, (high.y + low.y) / 2.0);
-        shape_datum(Shape::Circle(center, (high.x - center.x).hypot(high.y - center.y)))
-    }),
-    function!("circle", [POLYGON] -> CIRCLE, |_, a| shape_or_null(shape(&a[0])?.approximating_circle())),
+    function!("circle", [BOX] -> CIRCLE, converted),
+    function!("circle", [POLYGON] -> CIRCLE, converted),
 ];

@@ -35,6 +35,7 @@ pub mod partial;
 mod partitions;
 mod patterns;
 mod ranges;
+mod record_images;
 mod regexp;
 pub mod resolve;
 mod send;
@@ -52,6 +53,7 @@ use crate::{Datum, FormatContext, RowShape, SqlResult, SqlType};
 
 pub use arrays::{ARRAY, SLICE, SUBSCRIPT};
 pub use extensions::{UNACCENT_DICTIONARY, is_extension_function};
+pub(crate) use geometry::convert_shape;
 pub use json_reader::JsonReader;
 pub use send::send;
 
@@ -169,6 +171,7 @@ pub fn all() -> impl Iterator<Item = &'static Function<ScalarBody>> {
         bytes::ALL,
         ciphers::ALL,
         citext::ALL,
+        record_images::ALL,
         datetime::ALL,
         extensions::ALL,
         extremes::ALL,

@@ -2,7 +2,7 @@
 
 use super::args::text;
 use super::{CallContext, Function, Rows, ScalarBody, SetReturningFunction, one_column};
-use crate::json::{Json, Node};
+use crate::json::{Json, Node, map_strings, text_with_mapped_strings};
 use crate::textsearch::{
     BuiltinDictionary, Configuration, DEFAULT_WEIGHTS, Dictionary, Lexeme, LexemePosition, Lexized,
     Node as QueryNode, Options, Positions, Token, TokenKind, Tokens, TsQuery, TsVector, headline, rank,
@@ -347,7 +347,15 @@ fn shown(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let (configuration, rest) = configured(cx, a)?;
     let options = rest.get(2).map(|options| Options::parse(text(options))).transpose()?;
     let options = options.unwrap_or_default();
-    Ok(Datum::text(headline(configuration, text(&rest[0]), query(&rest[1])?, &options)))
+    let wanted = query(&rest[1])?;
+    let mark = |text: &str| headline(configuration, text, wanted, &options);
+    match &rest[0] {
+        Datum::Jsonb(json) => map_strings(json.root(), &mark).encode().map(Datum::Jsonb),
+        json if cx.result.oid == SqlType::JSON.oid => {
+            text_with_mapped_strings(text(json), &mark).map(Datum::text)
+        }
+        document => Ok(Datum::text(mark(text(document)))),
+    }
 }
 
 /// Implements `ts_lexize`, which returns NULL for a word that the dictionary does not recognize.
@@ -381,6 +389,10 @@ pub(super) static WITH_REGCONFIG: &[Function<ScalarBody>] = configured! {
     "websearch_to_tsquery" [TEXT] TSQUERY |cx, a| read(cx, a, TsQuery::from_websearch);
     "ts_headline" [TEXT, TSQUERY] TEXT shown;
     "ts_headline" [TEXT, TSQUERY, TEXT] TEXT shown;
+    "ts_headline" [JSON, TSQUERY] JSON shown;
+    "ts_headline" [JSON, TSQUERY, TEXT] JSON shown;
+    "ts_headline" [JSONB, TSQUERY] JSONB shown;
+    "ts_headline" [JSONB, TSQUERY, TEXT] JSONB shown;
 };
 
 pub(super) static ALL: &[Function<ScalarBody>] = &[

@@ -73,12 +73,22 @@ pub(crate) fn closest_point_on_segment(point: Point, segment: [Point; 2]) -> Poi
     }
 }
 
-fn apart(one: [Point; 2], other: [Point; 2]) -> f64 {
-    if segment_intersection(one, other).is_some() {
-        return 0.0;
+/// Returns the point of the segment `on` that is closest to the segment `to`, and their distance.
+fn closest_to_segment(on: [Point; 2], to: [Point; 2]) -> (Point, f64) {
+    if let Some(point) = segment_intersection(on, to) {
+        return (point, 0.0);
     }
-    let to = |point: Point, segment| point.distance_to(closest_point_on_segment(point, segment));
-    to(one[0], other).min(to(one[1], other)).min(to(other[0], one)).min(to(other[1], one))
+    let [a, b] = to.map(|end| {
+        let foot = closest_point_on_segment(end, on);
+        (foot, end.distance_to(foot))
+    });
+    let [c, d] = on.map(|end| (end, end.distance_to(closest_point_on_segment(end, to))));
+    [b, c, d].into_iter().fold(a, nearer)
+}
+
+/// Returns the first of two points with their distances, unless the second is nearer.
+fn nearer(first: (Point, f64), second: (Point, f64)) -> (Point, f64) {
+    if second.1 < first.1 || first.1.is_nan() { second } else { first }
 }
 
 /// Whether a point is inside a polygon or on its boundary, by the ray casting test.
@@ -176,7 +186,8 @@ impl Shape {
             }
             (a, b) => {
                 let (a, b) = (a.edges(), b.edges());
-                let pairs = a.iter().flat_map(|one| b.iter().map(move |other| apart(*one, *other)));
+                let pairs =
+                    a.iter().flat_map(|one| b.iter().map(move |other| closest_to_segment(*one, *other).1));
                 pairs.reduce(f64::min)?
             }
         })
@@ -319,6 +330,40 @@ impl Shape {
             }
             (Shape::Segment(a), Shape::Segment(b)) => segment_intersection(*a, *b).map(Shape::Point),
             (Shape::Line(a), Shape::Line(b)) => crossing(*a, *b).map(Shape::Point),
+            _ => None,
+        }
+    }
+
+    /// Implements `##` for a line or a segment: returns the point of this segment or box that is closest to it. Parallel ones have
+    /// none.
+    pub(crate) fn nearest_to_shape(&self, other: &Shape) -> Option<Point> {
+        match (self, other) {
+            (Shape::Segment(ends), Shape::Line(line)) => {
+                let [a, b, _] = *line;
+                let line_slope = match (same(a, 0.0), same(b, 0.0)) {
+                    (true, _) => 0.0,
+                    (_, true) => f64::INFINITY,
+                    _ => a / -b,
+                };
+                if slope(ends[0], ends[1]) == line_slope {
+                    return None;
+                }
+                let [first, second] = ends.map(|end| (end, end.distance_to(nearest_of_line(end, *line))));
+                let met = crossing(line_of(*ends), *line).filter(|point| is_on(*point, *ends));
+                met.or(Some(nearer(second, first).0))
+            }
+            (Shape::Segment(on), Shape::Segment(to)) => {
+                (slope(on[0], on[1]) != slope(to[0], to[1])).then(|| closest_to_segment(*on, *to).0)
+            }
+            (Shape::Box(_), Shape::Segment(to)) if other.overlaps(self) => {
+                Some(closest_point_on_segment(self.center()?, *to))
+            }
+            (Shape::Box(_), Shape::Segment(to)) => {
+                let edges = self.edges();
+                // PostgreSQL prefers the left, the upper, the lower and the right edge, in this order.
+                let all = [0, 1, 3, 2].map(|n: usize| closest_to_segment(edges[n], *to));
+                all.into_iter().reduce(nearer).map(|(point, _)| point)
+            }
             _ => None,
         }
     }

@@ -179,6 +179,32 @@ fn opened(text: &str) -> SqlResult<JsonContents<'_>> {
 
 /// Implements `json_strip_nulls`: removes object members whose value is null.
 pub(super) fn text_without_nulls(text: &str) -> SqlResult<String> {
+    rewrite_text(text, false, &quote)
+}
+
+/// Replaces each string of a json value, except for the keys.
+pub(crate) fn text_with_mapped_strings(text: &str, map: &dyn Fn(&str) -> String) -> SqlResult<String> {
+    rewrite_text(text, true, &|string, out| quote(&map(string), out))
+}
+
+/// Replaces each string of a jsonb value, except for the keys.
+pub(crate) fn map_strings<'a>(json: Json<'a>, map: &dyn Fn(&str) -> String) -> Node<'a> {
+    match json {
+        Json::String(text) => Node::String(map(text).into()),
+        Json::Array(items) => Node::Array(items.iter().map(|item| map_strings(item, map)).collect()),
+        Json::Object(members) => {
+            Node::Object(members.iter().map(|(key, value)| (key.into(), map_strings(value, map))).collect())
+        }
+        other => other.into(),
+    }
+}
+
+/// Writes a json value again without white space. `write_string` writes the strings that are not keys.
+fn rewrite_text(
+    text: &str,
+    keeps_nulls: bool,
+    write_string: &dyn Fn(&str, &mut String),
+) -> SqlResult<String> {
     let (mut scanner, mut out) = (Scanner::new(text), String::new());
     // Hold each key back until its value is known not to be null.
     let (mut key, mut is_first) = (None, true);
@@ -188,7 +214,7 @@ pub(super) fn text_without_nulls(text: &str) -> SqlResult<String> {
             continue;
         }
         let pending = key.take();
-        if pending.is_some() && event == Event::Null {
+        if !keeps_nulls && pending.is_some() && event == Event::Null {
             continue;
         }
         let is_end = matches!(event, Event::ObjectEnd | Event::ArrayEnd);
@@ -200,7 +226,7 @@ pub(super) fn text_without_nulls(text: &str) -> SqlResult<String> {
             out.push(':');
         }
         match event {
-            Event::String(raw) => quote(&scanner.unescaped(raw)?, &mut out),
+            Event::String(raw) => write_string(&scanner.unescaped(raw)?, &mut out),
             _ => out.push_str(&text[scanner.start()..scanner.end()]),
         }
         is_first = matches!(event, Event::ObjectStart | Event::ArrayStart);

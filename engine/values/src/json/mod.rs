@@ -30,7 +30,7 @@ mod write;
 use crate::{SqlError, SqlResult, sqlstate};
 
 pub use assign::assign_subscript;
-pub(crate) use document::{Document, JsonContents};
+pub(crate) use document::{Document, JsonContents, map_strings, text_with_mapped_strings};
 pub(crate) use edit::{Change, Step, concatenated, set_path, without_nulls};
 pub use encoded::{Elements, Json, Jsonb, Members, Number};
 pub use from_sql::{append_json, json_key};

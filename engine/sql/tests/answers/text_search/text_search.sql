@@ -104,3 +104,9 @@ select 'fat cats'::tsvector = 'cats fat'::tsvector, 'a'::tsvector < 'b'::tsvecto
 
 select cardinality(positions) from unnest(to_tsvector('simple', repeat('a ', 300)));
 --> 255
+
+select ts_headline('english', '{"a": "the fat cats", "b" : [1.50, "cat \u00e4", null, {"cat": true}], "c": {}, "e": "", "n": null}'::json, 'cat');
+--> {"a":"the fat <b>cats</b>","b":[1.50,"<b>cat</b> ä",null,{"cat":true}],"c":{},"e":"","n":null}
+
+select ts_headline('english', '{"a": "the fat cats", "b": [1.50, "cat", null, {"cat": true}]}'::jsonb, 'cat', 'StartSel=<, StopSel=>'), ts_headline('"a cat"'::jsonb, 'cat'), ts_headline('1'::json, 'cat');
+--> {"a": "the fat <cats>", "b": [1.50, "<cat>", null, {"cat": true}]}|"a <b>cat</b>"|1
