@@ -4,6 +4,9 @@ use unicode_normalization::UnicodeNormalization;
 use unicode_normalization::char::{canonical_combining_class, is_combining_mark};
 
 use super::CaseLanguage::{self, Armenian, Dutch, Greek, Lithuanian, Turkic};
+use super::classes::{
+    CONNECTORS, FORMATS, MODIFIER_LETTERS, UNSPACED_LETTERS, WORD_PUNCTUATION, WORD_SYMBOLS,
+};
 use super::{is_digit, is_letter_or_digit, lower_letter, upper_letter};
 
 const DOT_ABOVE: char = '\u{307}';
@@ -67,9 +70,11 @@ fn is_cased(c: char) -> bool {
     c.is_lowercase() || c.is_uppercase() || lower_letter(c) != c
 }
 
-/// Whether the first character that is neither a mark nor punctuation inside a word has a case.
+/// Whether the first character that is neither a mark, a modifier nor punctuation inside a word has a case.
 fn starts_cased(mut chars: impl Iterator<Item = char>) -> bool {
-    chars.find(|c| !is_combining_mark(*c) && !joins_letters(*c)).is_some_and(is_cased)
+    chars
+        .find(|c| !is_ignored(*c) && !joins_letters(*c) && !MODIFIER_LETTERS.contains(*c))
+        .is_some_and(is_cased)
 }
 
 /// Greek capitals have no accents. Where an accent kept two vowels apart, the second one gets a diaeresis.
@@ -81,7 +86,9 @@ fn greek_upper(text: &str) -> String {
     while let Some(c) = rest.next() {
         let before = &text[..text.len() - rest.as_str().len() - c.len_utf8()];
         let was_after_accent = std::mem::take(&mut is_after_accent);
-        if !matches!(c, '\u{370}'..='\u{3ff}' | '\u{1f00}'..='\u{1fff}') || !is_cased(c) {
+        if !matches!(c, '\u{370}'..='\u{3e1}' | '\u{3f0}'..='\u{3ff}' | '\u{1f00}'..='\u{1fff}')
+            || !is_cased(c)
+        {
             out.extend(c.to_uppercase());
             continue;
         }
@@ -99,7 +106,11 @@ fn greek_upper(text: &str) -> String {
         let is_alone = || !starts_cased(before.chars().rev()) && !starts_cased(rest.clone());
         match letter {
             // The word "or" keeps its accent.
-            'Η' if has_accent && iotas == 0 && is_alone() => out.extend([letter, '\u{301}']),
+            'Η' if has_accent && iotas == 0 && is_alone() => {
+                out.extend(
+                    std::iter::once(letter).chain(has_diaeresis.then_some(DIAERESIS)).chain(['\u{301}']),
+                );
+            }
             'Ι' if is_composed => out.push('Ϊ'),
             'Υ' if is_composed => out.push('Ϋ'),
             _ => out.extend(std::iter::once(letter).chain(has_diaeresis.then_some(DIAERESIS))),
@@ -112,19 +123,33 @@ fn greek_upper(text: &str) -> String {
 /// Whether a character between two letters is part of their word.
 fn joins_letters(c: char) -> bool {
     matches!(c, '\'' | '.' | '·' | '‘' | '’' | '\u{387}' | '\u{5f4}' | '\u{2024}' | '\u{2027}')
+        || matches!(c, '\u{55f}' | '\u{fe13}' | '\u{fe52}' | '\u{ff07}' | '\u{ff0e}')
+}
+
+/// Whether a character belongs to the one before it.
+fn is_ignored(c: char) -> bool {
+    is_combining_mark(c) || FORMATS.contains(c)
+}
+
+/// Whether a character takes the title case of its word. The characters before it stay as they are.
+fn is_initial(c: char) -> bool {
+    let is_letter = is_letter_or_digit(c) && !is_combining_mark(c);
+    is_letter && (is_cased(c) || !MODIFIER_LETTERS.contains(c)) || WORD_SYMBOLS.contains(c)
 }
 
 /// Whether a character is a letter of a script that separates its words with spaces.
 fn is_word_letter(c: char) -> bool {
-    c.is_alphabetic()
-        && !matches!(c, '\u{3006}'..='\u{30ff}' | '\u{3400}'..='\u{9fff}' | '\u{ac00}'..='\u{d7a3}')
+    if c.is_ascii() {
+        return c.is_ascii_alphabetic();
+    }
+    c.is_alphabetic() && !is_combining_mark(c) && !UNSPACED_LETTERS.contains(c)
+        || WORD_SYMBOLS.contains(c)
+        || WORD_PUNCTUATION.contains(c)
 }
 
 /// Returns the length of the word or the single other character at the start of a text (Unicode's annex 29).
 fn word_length(text: &str) -> usize {
-    let is_inside = |c: char| is_word_letter(c) || is_digit(c) || c == '_';
-    let is_ignored =
-        |c: char| is_combining_mark(c) || matches!(c, '\u{ad}' | '\u{200c}'..='\u{200f}' | '\u{2060}');
+    let is_inside = |c: char| is_word_letter(c) || is_digit(c) || CONNECTORS.contains(c);
     let mut chars = text.char_indices().filter(|(at, c)| *at == 0 || !is_ignored(*c)).peekable();
     let Some((_, mut last)) = chars.next() else { return 0 };
     while let Some((at, c)) = chars.next() {
@@ -167,7 +192,7 @@ pub(super) fn title(text: &str, language: Option<CaseLanguage>) -> String {
         sextant_resources::checkpoint();
         let (word, after) = rest.split_at(word_length(rest));
         rest = after;
-        let (lead, word) = word.split_at(word.find(is_letter_or_digit).unwrap_or(word.len()));
+        let (lead, word) = word.split_at(word.find(is_initial).unwrap_or(word.len()));
         out.push_str(lead);
         let mut chars = word.chars();
         let Some(first) = chars.next() else { continue };

@@ -1,5 +1,6 @@
 //! Letter case: the rules of `upper`, `lower`, `initcap` and ILIKE for each kind of collation.
 
+mod classes;
 mod icu;
 
 use std::borrow::Cow;

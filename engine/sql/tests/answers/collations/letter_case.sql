@@ -43,6 +43,10 @@ select 'ILIK' collate "tr-x-icu" ilike 'ılık', 'ILIK' collate "tr-x-icu" ilike
 select upper('άλφα ή Μάιος ΐ προϊόν ᾠδή' collate "el-x-icu"), initcap('ijssel' collate "nl-x-icu"), upper('և' collate "hy-x-icu");
 --> ΑΛΦΑ Ή ΜΑΪΟΣ Ϊ ΠΡΟΪΟΝ ΩΙΔΗ|IJssel|ԵՎ
 
+select initcap(U&'\02bbokina \093ea a\203fb a\02c2b a\feffb a\ff66b \02c2a' collate "en-x-icu") = U&'\02bbOkina \093eA A\203fb A\02c2b A\feffb A\ff66B \02c2a',
+upper(U&'\03ae\0308 \03e3\0301 \03ae\037a' collate "el-x-icu") = U&'\0397\0308\0301 \03e2\0301 \0397\0301\037a';
+--> t|t
+
 select lower(U&'\00cc J\0301 I' collate "lt-x-icu") = U&'i\0307\0300 j\0307\0301 i', upper(U&'i\0307\0300' collate "lt-x-icu") = U&'I\0300';
 --> t|t
 
