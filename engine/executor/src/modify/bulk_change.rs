@@ -52,8 +52,7 @@ impl ModifyTable {
 
     fn choose_buffering(&self, cx: &ExecCx<'_>) -> Option<DeferrableKeys> {
         // A DELETE must never come back to a row, and RETURNING may read the `xmin` of the new version.
-        if cx.has_modifying_cte
-            || matches!(&self.kind, ModifyKind::Delete(rows) if !matches!(rows, TargetRows::Scan(..)))
+        if matches!(&self.kind, ModifyKind::Delete(rows) if !matches!(rows, TargetRows::Scan(..)))
             || self.returning.iter().any(Expr::is_costly)
         {
             return None;

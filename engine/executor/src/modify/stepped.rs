@@ -87,7 +87,9 @@ impl State {
 }
 
 impl SteppedChange {
-    pub(super) fn new(change: Arc<ModifyTable>, changed: ModifyProgress) -> SteppedChange {
+    pub(super) fn new(change: Arc<ModifyTable>, mut changed: ModifyProgress) -> SteppedChange {
+        // The rest of the statement runs between two rows, and may change the same ones.
+        changed.buffering = Some(None);
         let state = State { changed, source: None, reader: None, found: VecDeque::new(), is_over: false };
         SteppedChange { change, state: Mutex::new(Some(Box::new(state))), failure: OnceLock::new() }
     }
