@@ -1,0 +1,2 @@
+drop function old();
+create view totals as select sum(n) from tallies;

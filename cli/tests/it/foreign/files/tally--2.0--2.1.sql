@@ -1,0 +1,2 @@
+create table half_done ();
+select 1 / 0;
