@@ -29,7 +29,7 @@ create table whole (k int) partition by list (k);
 create foreign table part partition of whole for values in (1) server far;
 merge into items using whole on false when not matched then do nothing;
 select ctid from items;
-alter server far options (passfile 'passwords');
+alter server far options (service 'other');
 begin;
 select count(*) from items;
 prepare transaction 'never';
