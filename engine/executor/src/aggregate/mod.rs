@@ -3,6 +3,7 @@
 //! aggregate calls go through one sort shared by all groups, as do DISTINCT arguments that do not fit in memory.
 
 mod folded;
+mod group_key;
 mod slot;
 mod sorted;
 pub(crate) mod user_defined;
@@ -10,8 +11,8 @@ pub(crate) mod user_defined;
 use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
+use sextant_expr::EvalCx;
 use sextant_expr::rel::AggregateCall;
-use sextant_expr::{EvalCx, Expr};
 use sextant_planner::{Aggregation, Plan};
 use sextant_tables::spill::Budget;
 use sextant_tables::yielding::YieldCheck;
@@ -19,6 +20,7 @@ use sextant_values::key::KeyOrder;
 use sextant_values::{Datum, SqlError, SqlResult, key};
 
 use self::folded::VectorizedGroups;
+use self::group_key::KeySource;
 use self::slot::{STATE_BYTES, Slot, compute_args, is_sorted, put_args, put_slot_number};
 pub(super) use self::slot::{accepts, plain_args, state_cx, with_args};
 use self::sorted::SortedInputs;
@@ -207,7 +209,8 @@ struct Pass {
     groups: Vec<Group>,
     /// The encoded keys of `groups`, with the same numbers. It is empty without GROUP BY.
     by_key: KeyIndex,
-    /// The grouping keys of the current row that are not plain columns.
+    sources: Vec<KeySource>,
+    /// The grouping keys of the current row that had to be computed.
     computed: Vec<Datum>,
     /// The encoded grouping keys of the current row.
     key: Vec<u8>,
@@ -232,6 +235,7 @@ impl Pass {
         }
         Pass {
             sorted: SortedInputs::new(&plan.calls, budget.empty_with_same_limit()),
+            sources: plan.group_keys.iter().map(|(key, _)| KeySource::of(key)).collect(),
             plan,
             budget,
             level: 0,
@@ -252,9 +256,9 @@ impl Pass {
             yield_between_rows!(pace);
             self.computed.clear();
             self.key.clear();
-            for (expr, ty) in &plan.group_keys {
-                if let Expr::Column(n) = expr {
-                    key::encode(&row[*n], *ty, KeyOrder::default(), &mut self.key);
+            for (n, (expr, ty)) in plan.group_keys.iter().enumerate() {
+                if let Some(value) = self.sources[n].value(row) {
+                    key::encode(value, *ty, KeyOrder::default(), &mut self.key);
                     continue;
                 }
                 let value = evaluate!(cx, &eval, expr, row);
@@ -320,9 +324,9 @@ impl Pass {
             return None;
         }
         let mut computed = self.computed.iter_mut().map(std::mem::take);
-        let keys = self.plan.group_keys.iter().map(|(expr, _)| match expr {
-            Expr::Column(n) => row[*n].clone(),
-            _ => computed.next().unwrap_or_default(),
+        let keys = self.sources.iter().map(|source| match source.value(row) {
+            Some(value) => value.clone(),
+            None => computed.next().unwrap_or_default(),
         });
         let keys = keys.collect();
         Some(self.add_group(keys, missing))

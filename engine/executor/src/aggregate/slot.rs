@@ -62,6 +62,9 @@ pub(crate) fn plain_args<'r>(call: &AggregateCall, row: &'r [Datum]) -> Option<&
     match (&call.filter, &call.args[..]) {
         (None, []) => Some(&[]),
         (None, [Expr::Column(n)]) => Some(std::slice::from_ref(&row[*n])),
+        (None, [Expr::Column(first), Expr::Column(second)]) if first + 1 == *second => {
+            Some(&row[*first..=*second])
+        }
         _ => None,
     }
 }
