@@ -7,9 +7,10 @@ use bytes::{BufMut, BytesMut};
 
 use crate::array::{compare_nulls_last, put_length_prefixed};
 use crate::binary::Reader;
+use crate::text::append_nested;
 use crate::{
     Datum, FormatContext, SqlError, SqlResult, SqlType, TypeCatalog, compare, decode_binary, decode_text,
-    sqlstate, to_text,
+    sqlstate,
 };
 
 /// A field of a composite type.
@@ -138,28 +139,14 @@ pub(crate) fn write(record: &Record, f: &FormatContext<'_>, out: &mut String) {
             out.push(',');
         }
         if !value.is_null() {
-            quote(&to_text(value, field.ty, f), out);
+            append_nested((value, field.ty), f, (needs_quotes, None), out);
         }
     }
     out.push(')');
 }
 
-fn quote(text: &str, out: &mut String) {
-    let is_special = |c: char| matches!(c, '"' | '\\' | '(' | ')' | ',') || c.is_ascii_whitespace();
-    if !text.is_empty() && !text.contains(is_special) {
-        return out.push_str(text);
-    }
-    // Quoting can double the text at each level of nesting.
-    sextant_resources::reserve(2 * text.len());
-    out.push('"');
-    for c in text.chars() {
-        sextant_resources::checkpoint();
-        if matches!(c, '"' | '\\') {
-            out.push(c);
-        }
-        out.push(c);
-    }
-    out.push('"');
+fn needs_quotes(text: &[u8]) -> bool {
+    text.iter().any(|byte| matches!(byte, b'"' | b'\\' | b'(' | b')' | b',') || byte.is_ascii_whitespace())
 }
 
 /// Parses a literal of a named composite type.
@@ -263,6 +250,7 @@ pub(crate) fn decode(bytes: &[u8], ty: SqlType, f: &FormatContext<'_>) -> SqlRes
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::to_text;
     use crate::{EnumType, TypeCatalog, types::ROW_TYPE_OID_OFFSET};
 
     /// A test catalog with a single composite type, (a int4, b text).

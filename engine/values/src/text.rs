@@ -40,7 +40,8 @@ pub fn encode_text(datum: &Datum, ty: SqlType, f: &FormatContext<'_>, out: &mut 
 /// Calls `then` with the text form of a value, which is built in the thread's buffer.
 #[inline]
 fn with_text<T>(datum: &Datum, ty: SqlType, f: &FormatContext<'_>, then: impl FnOnce(&str) -> T) -> T {
-    let mut text = text_in(SCRATCH.take(), datum, ty, f);
+    let mut text = SCRATCH.take();
+    append_text(datum, ty, f, &mut text);
     let result = then(&text);
     if text.capacity() <= SCRATCH_BYTES_MAX {
         text.clear();
@@ -68,11 +69,13 @@ pub(crate) fn output(datum: &Datum, ty: SqlType, f: &FormatContext<'_>) -> Text 
 /// Returns the text form of a value, or an empty string for NULL.
 #[must_use]
 pub fn to_text(datum: &Datum, ty: SqlType, f: &FormatContext<'_>) -> String {
-    text_in(String::new(), datum, ty, f)
+    let mut text = String::new();
+    append_text(datum, ty, f, &mut text);
+    text
 }
 
-/// Like [`to_text`], using the empty buffer `s` if possible.
-fn text_in(mut s: String, datum: &Datum, ty: SqlType, f: &FormatContext<'_>) -> String {
+/// Appends the text form of a value.
+pub(crate) fn append_text(datum: &Datum, ty: SqlType, f: &FormatContext<'_>, s: &mut String) {
     match datum {
         Datum::Null => {}
         Datum::Bool(b) => s.push(if *b { 't' } else { 'f' }),
@@ -80,48 +83,82 @@ fn text_in(mut s: String, datum: &Datum, ty: SqlType, f: &FormatContext<'_>) -> 
         Datum::Int4(n) => s.push_str(itoa::Buffer::new().format(*n)),
         Datum::Int8(n) if ty.oid == oids::TID => {
             let (block, offset) = tid::to_block_and_offset(*n);
-            s = format!("({block},{offset})");
+            // Writing to a string cannot fail.
+            let _ = write!(s, "({block},{offset})");
         }
-        Datum::Int8(n) if ty.oid == oids::PG_LSN => s = lsn::text(*n),
-        Datum::Int8(n) if ty.oid == oids::XID8 => s = xid::xid8_from_stored(*n).to_string(),
+        Datum::Int8(n) if ty.oid == oids::PG_LSN => s.push_str(&lsn::text(*n)),
+        Datum::Int8(n) if ty.oid == oids::XID8 => s.push_str(&xid::xid8_from_stored(*n).to_string()),
         Datum::Int8(n) => s.push_str(itoa::Buffer::new().format(*n)),
-        Datum::Oid(n) => s = oid_text(*n, ty, f),
-        Datum::Float4(n) => write_float4(*n, f, &mut s),
-        Datum::Float8(n) => write_float8(*n, f, &mut s),
+        Datum::Oid(n) => s.push_str(&oid_text(*n, ty, f)),
+        Datum::Float4(n) => write_float4(*n, f, s),
+        Datum::Float8(n) => write_float8(*n, f, s),
         Datum::Text(t) if ty.oid == oids::XML => s.push_str(&xml::output(t)),
         Datum::Text(t) => s.push_str(t),
         Datum::Enum(label) => s.push_str(&label.name),
-        Datum::Bytea(b) if f.styles.bytea_escape => s = escaped_bytes(b),
+        Datum::Bytea(b) if f.styles.bytea_escape => s.push_str(&escaped_bytes(b)),
         Datum::Bytea(b) => {
             s.push_str("\\x");
-            write_hex(b, &mut s);
+            write_hex(b, s);
         }
-        Datum::Date(d) => datetime::write_date(*d, f.styles, &mut s),
-        Datum::Timestamp(t) => datetime::write_timestamp(*t, None, f.styles, &mut s),
-        Datum::TimestampTz(t) => datetime::write_timestamp(*t, Some(f.timezone()), f.styles, &mut s),
-        Datum::Time(t) => datetime::write_time(*t, &mut s),
-        Datum::TimeTz(t) => datetime::write_timetz(*t, &mut s),
-        Datum::Interval(i) => datetime::write_interval(*i, f.styles.interval_style, &mut s),
-        Datum::Bits(bits) => s = bits.to_string(),
-        Datum::Money(cents) => s = money::text(*cents),
-        Datum::Numeric(n) => s = n.to_string(),
-        Datum::Uuid(id) => uuid::write(id, &mut s),
-        Datum::Array(items) if ty.is_int2vector_or_oidvector() => array::write_vector(items, f, &mut s),
+        Datum::Date(d) => datetime::write_date(*d, f.styles, s),
+        Datum::Timestamp(t) => datetime::write_timestamp(*t, None, f.styles, s),
+        Datum::TimestampTz(t) => datetime::write_timestamp(*t, Some(f.timezone()), f.styles, s),
+        Datum::Time(t) => datetime::write_time(*t, s),
+        Datum::TimeTz(t) => datetime::write_timetz(*t, s),
+        Datum::Interval(i) => datetime::write_interval(*i, f.styles.interval_style, s),
+        Datum::Bits(bits) => s.extend(bits.iter().map(|bit| if bit { '1' } else { '0' })),
+        Datum::Money(cents) => s.push_str(&money::text(*cents)),
+        Datum::Numeric(n) => drop(write!(s, "{n}")),
+        Datum::Uuid(id) => uuid::write(id, s),
+        Datum::Array(items) if ty.is_int2vector_or_oidvector() => array::write_vector(items, f, s),
         Datum::Jsonb(value) => {
             s.reserve(value.bytes().len());
-            json::write(value.root(), &mut s);
+            json::write(value.root(), s);
         }
-        described_datum!() => datum.described().into_iter().for_each(|value| value.write_text(f, &mut s)),
-        Datum::Inet(inet) => network::write(*inet, ty.oid == oids::CIDR, &mut s),
-        Datum::MacAddr(address) => network::write_mac(address, &mut s),
-        Datum::MacAddr8(address) => network::write_mac(address, &mut s),
-        Datum::Range(of) => range::write(of, f, &mut s),
-        Datum::Multirange(of) => of.write(f, &mut s),
-        Datum::Array(items) => array::write(items, f, &mut s),
-        Datum::Record(row) => record::write(row, f, &mut s),
+        described_datum!() => datum.described().into_iter().for_each(|value| value.write_text(f, s)),
+        Datum::Inet(inet) => network::write(*inet, ty.oid == oids::CIDR, s),
+        Datum::MacAddr(address) => network::write_mac(address, s),
+        Datum::MacAddr8(address) => network::write_mac(address, s),
+        Datum::Range(of) => range::write(of, f, s),
+        Datum::Multirange(of) => of.write(f, s),
+        Datum::Array(items) => array::write(items, f, s),
+        Datum::Record(row) => record::write(row, f, s),
         Datum::Large(_) => s.push_str("..."),
     }
-    s
+}
+
+/// Appends a value inside an array, row or range. It is quoted if `needs_quotes` says so for its text. Inside the quotes, a quote
+/// or backslash follows `escape`, or else is doubled.
+#[inline]
+pub(crate) fn append_nested(
+    (datum, ty): (&Datum, SqlType),
+    f: &FormatContext<'_>,
+    (needs_quotes, escape): (impl Fn(&[u8]) -> bool, Option<char>),
+    out: &mut String,
+) {
+    sextant_resources::checkpoint();
+    let start = out.len();
+    append_text(datum, ty, f, out);
+    let text = &out.as_bytes()[start..];
+    if !text.is_empty() && !needs_quotes(text) {
+        return;
+    }
+    // Quoting can double the text at each level of nesting.
+    sextant_resources::reserve(2 * text.len());
+    if text.iter().any(|byte| matches!(byte, b'"' | b'\\')) {
+        let text = out.split_off(start);
+        out.push('"');
+        for c in text.chars() {
+            sextant_resources::checkpoint();
+            if matches!(c, '"' | '\\') {
+                out.push(escape.unwrap_or(c));
+            }
+            out.push(c);
+        }
+    } else {
+        out.insert(start, '"');
+    }
+    out.push('"');
 }
 
 /// Appends two lowercase hexadecimal digits for each byte.
@@ -478,8 +515,13 @@ fn parse_bytea(text: &str) -> SqlResult<Vec<u8>> {
 fn parse_hex(hex: &str) -> SqlResult<Vec<u8>> {
     let code = |message: String| SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message);
     let mut bytes = Vec::with_capacity(hex.len() / 2);
+    let digit = |byte: u8| char::from(byte).to_digit(16).map(|digit| digit as u8);
+    bytes.extend(
+        hex.as_bytes().as_chunks::<2>().0.iter().map_while(|[a, b]| Some(digit(*a)? << 4 | digit(*b)?)),
+    );
+    // The rest has white space or a fault.
     let mut high: Option<u8> = None;
-    for c in hex.chars().filter(|c| !c.is_ascii_whitespace()) {
+    for c in hex[2 * bytes.len()..].chars().filter(|c| !c.is_ascii_whitespace()) {
         let digit = c.to_digit(16).ok_or_else(|| code(format!("invalid hexadecimal digit: \"{c}\"")))? as u8;
         match high.take() {
             None => high = Some(digit),

@@ -287,7 +287,6 @@ static BUILTIN_INDEX_BY_OID: [u8; FIRST_USER_OID as usize] = {
 
 /// Looks up a built-in type by OID. The flag is true if the OID is that of the entry's array type.
 #[inline]
-#[inline]
 fn known(oid: u32) -> Option<(&'static BuiltinType, bool)> {
     let place = *BUILTIN_INDEX_BY_OID.get(oid as usize)?;
     let n = usize::from(place & 0x7f).checked_sub(1)?;

@@ -9,16 +9,16 @@ pub(crate) fn parse(text: &str) -> SqlResult<[u8; 16]> {
 
 fn read(text: &str) -> Option<[u8; 16]> {
     let mut rest = match text.strip_prefix('{') {
-        Some(inner) => inner.strip_suffix('}')?,
-        None => text,
+        Some(inner) => inner.strip_suffix('}')?.as_bytes(),
+        None => text.as_bytes(),
     };
+    let digit = |byte: &u8| char::from(*byte).to_digit(16).map(|digit| digit as u8);
     let mut uuid = [0; 16];
     for (n, byte) in uuid.iter_mut().enumerate() {
-        let digits = rest.get(..2).filter(|digits| digits.bytes().all(|b| b.is_ascii_hexdigit()))?;
-        *byte = u8::from_str_radix(digits, 16).ok()?;
-        rest = &rest[2..];
+        let ([high, low], others) = rest.split_first_chunk::<2>()?;
+        (*byte, rest) = (digit(high)? << 4 | digit(low)?, others);
         if n % 2 == 1 && n < 15 {
-            rest = rest.strip_prefix('-').unwrap_or(rest);
+            rest = rest.strip_prefix(b"-").unwrap_or(rest);
         }
     }
     rest.is_empty().then_some(uuid)

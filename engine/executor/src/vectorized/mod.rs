@@ -15,6 +15,7 @@
 //! | `semantics` | which types and collations vectors may compare |
 //! | `eval`, `calculate`, `compare`, `choose`, `functions` | expression evaluation |
 //! | `scalar`, `per_row` | expressions that have no vectorized form |
+//! | `stored_order` | comparisons of values whose stored bytes sort like them |
 //! | `documents` | calls that read `jsonb` values inside the rows |
 //! | `pattern` | LIKE |
 //! | `filter` | the filter of a scan |
@@ -72,6 +73,7 @@ mod pushdown;
 mod scalar;
 mod semantics;
 mod stages;
+mod stored_order;
 mod stream;
 mod subqueries;
 mod sums;

@@ -82,7 +82,7 @@ impl<'v, 'a> Arguments<'v, 'a> {
         let gaps = (0..constants.len()).filter(|n| constants[*n].is_none());
         let inputs: Vec<Input<'v, 'a>> = gaps
             .zip(inputs.iter().zip(vectors))
-            .map(|(position, (input, vector))| Input { position, vector: &**vector, ty: input.ty })
+            .map(|(position, (input, vector))| Input { position, vector, ty: input.ty })
             .collect();
         let sizes = constants.iter().flatten().map(Datum::estimated_bytes);
         if sextant_resources::is_large(sizes.chain(inputs.iter().map(Input::largest_bytes))).is_some() {

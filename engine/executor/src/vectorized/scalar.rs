@@ -19,6 +19,7 @@ use super::eval::Chunk;
 use super::key_table::KeyTable;
 use super::keys::{COLUMNS_MAX, Keys};
 use super::per_row::{Arguments, Results};
+use super::stored_order::StoredPair;
 use super::vector::{Vector, VectorKind, VectorRef};
 use super::{RowFallback, VectorResult, documents};
 use crate::SubplanCache;
@@ -60,9 +61,12 @@ enum Operation {
     Cast { from: SqlType, to: SqlType, explicit: bool },
 }
 
+/// An operand, with its type if that is known.
+type Operand<'e> = (&'e Expr, Option<SqlType>);
+
 impl Operation {
-    /// Returns the outermost operation of an expression, with each operand and its type if that is known.
-    fn of(expr: &Expr) -> Option<(Operation, Vec<(&Expr, Option<SqlType>)>)> {
+    /// Returns the outermost operation of an expression, with its operands.
+    fn of(expr: &Expr) -> Option<(Operation, Vec<Operand<'_>>)> {
         Some(match expr {
             Expr::Call(call) => {
                 let FunctionImpl::Values(run) = call.function.run else { return None };
@@ -266,6 +270,11 @@ impl Scalar {
             }
             Body::Document(reader) => {
                 rows.iter().try_for_each(|row| results.push(|| documents::read(reader, &inputs[0], *row)))
+            }
+            Body::Direct(Operation::Compare(op, ty), constants)
+                if let Some(pair) = StoredPair::new(*ty, constants, (&self.inputs, inputs)) =>
+            {
+                pair.compare(*op, rows, results)
             }
             Body::Direct(operation, constants) => {
                 let args = Arguments::new(constants, (&self.inputs, inputs), user_types)?;

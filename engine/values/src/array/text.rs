@@ -1,7 +1,9 @@
 //! Arrays as text: `{1,2}`, `{{a,"b c"},{NULL,""}}`, `[0:1]={1,2}`.
 
+use std::borrow::Cow;
+
 use super::{Array, DIMENSIONS_MAX, Dimension, check_dimensions};
-use crate::text::output;
+use crate::text::append_nested;
 use crate::{Datum, FormatContext, SqlError, SqlResult, SqlType, decode_text, sqlstate, to_text};
 
 /// Appends the text form of an array, like `array_out`.
@@ -27,11 +29,16 @@ fn level(
     let Some((dim, inner)) = dims.split_first() else {
         return match items.next() {
             Some(Datum::Null) | None => out.push_str("NULL"),
-            Some(item) => quote(&output(item, element, f), element.array_delimiter(), out),
+            Some(Datum::Int4(n)) => out.push_str(itoa::Buffer::new().format(*n)),
+            Some(item) => {
+                let quoting = (|text: &[u8]| needs_quotes(text, element.array_delimiter()), Some('\\'));
+                append_nested((item, element), f, quoting, out);
+            }
         };
     };
     out.push('{');
     for n in 0..dim.len {
+        sextant_resources::checkpoint();
         if n > 0 {
             out.push(element.array_delimiter());
         }
@@ -40,22 +47,9 @@ fn level(
     out.push('}');
 }
 
-fn quote(text: &str, delimiter: char, out: &mut String) {
+fn needs_quotes(text: &[u8], delimiter: char) -> bool {
     let is_special = |c: char| matches!(c, '"' | '\\' | '{' | '}') || c == delimiter || is_blank(c);
-    if !text.is_empty() && !text.eq_ignore_ascii_case("null") && !text.contains(is_special) {
-        return out.push_str(text);
-    }
-    // Quoting can double the text at each level of nesting.
-    sextant_resources::reserve(2 * text.len());
-    out.push('"');
-    for c in text.chars() {
-        sextant_resources::checkpoint();
-        if matches!(c, '"' | '\\') {
-            out.push('\\');
-        }
-        out.push(c);
-    }
-    out.push('"');
+    text.eq_ignore_ascii_case(b"null") || text.iter().any(|byte| is_special(char::from(*byte)))
 }
 
 fn is_blank(c: char) -> bool {
@@ -79,7 +73,7 @@ pub(crate) fn parse_vector(text: &str, element: SqlType, f: &FormatContext<'_>) 
 /// Parses an array literal with the given element type, like `array_in`.
 pub(crate) fn parse(text: &str, element: SqlType, f: &FormatContext<'_>) -> SqlResult<Array> {
     let delimiter = element.array_delimiter();
-    let mut reader = Reader { text, rest: text, delimiter, lens: Vec::new(), items: Vec::new() };
+    let mut reader = Reader { text, rest: text, delimiter, lens: Vec::new(), items: Vec::with_capacity(8) };
     let declared = reader.bounds()?;
     reader.skip_blanks();
     if !reader.rest.starts_with('{') {
@@ -93,11 +87,13 @@ pub(crate) fn parse(text: &str, element: SqlType, f: &FormatContext<'_>) -> SqlR
     if !reader.rest.is_empty() {
         return Err(reader.malformed("Junk after closing right brace."));
     }
-    let read = |item: &Option<String>| match item {
-        None => Ok(Datum::Null),
-        Some(text) => decode_text(text, element, f),
-    };
-    let items = reader.items.iter().map(read).collect::<SqlResult<Vec<_>>>()?;
+    let mut items = Vec::with_capacity(reader.items.len());
+    for item in &reader.items {
+        items.push(match item {
+            None => Datum::Null,
+            Some(text) => decode_text(text, element, f)?,
+        });
+    }
     if items.is_empty() {
         return Ok(Array::from_items(element, items));
     }
@@ -117,10 +113,10 @@ struct Reader<'t> {
     /// The length of the sub-arrays at each nesting depth.
     lens: Vec<usize>,
     /// The elements' texts, `None` for NULL.
-    items: Vec<Option<String>>,
+    items: Vec<Option<Cow<'t, str>>>,
 }
 
-impl Reader<'_> {
+impl<'t> Reader<'t> {
     fn malformed(&self, detail: &str) -> SqlError {
         let message = format!("malformed array literal: \"{}\"", self.text);
         SqlError::new(sqlstate::INVALID_TEXT, message).detail(detail)
@@ -221,9 +217,27 @@ impl Reader<'_> {
         Ok(())
     }
 
-    fn item(&mut self) -> SqlResult<Option<String>> {
+    /// Takes an element that has no escapes and no white space outside quotes, and so needs no copy.
+    fn plain_item(&mut self, quoted: bool) -> Option<&'t str> {
+        let rest = &self.rest[usize::from(quoted)..];
+        let ends = |c: char| {
+            matches!(c, '"' | '\\')
+                || !quoted && (matches!(c, '{' | '}') || c == self.delimiter || is_blank(c))
+        };
+        let (item, rest) = rest.split_at(rest.bytes().position(|byte| ends(char::from(byte)))?);
+        self.rest = match quoted {
+            true => rest.strip_prefix('"')?,
+            false => rest.starts_with(['}', self.delimiter]).then_some(rest)?,
+        };
+        Some(item)
+    }
+
+    fn item(&mut self) -> SqlResult<Option<Cow<'t, str>>> {
         sextant_resources::checkpoint();
         let quoted = self.rest.starts_with('"');
+        if let Some(item) = self.plain_item(quoted) {
+            return Ok((quoted || !item.eq_ignore_ascii_case("null")).then_some(Cow::Borrowed(item)));
+        }
         let mut chars = self.rest.char_indices().skip(usize::from(quoted));
         // `kept` is the length of `item` without its trailing unquoted whitespace.
         let (mut item, mut kept, mut escaped) = (String::new(), 0, false);
@@ -250,7 +264,7 @@ impl Reader<'_> {
         self.rest = &self.rest[end..];
         item.truncate(kept);
         let is_null = !quoted && !escaped && item.eq_ignore_ascii_case("null");
-        Ok((!is_null).then_some(item))
+        Ok((!is_null).then_some(Cow::Owned(item)))
     }
 }
 

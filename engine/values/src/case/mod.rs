@@ -64,21 +64,21 @@ impl CaseRules {
         match self {
             CaseRules::Ascii => true,
             CaseRules::TurkicLetters | CaseRules::Icu(Some(CaseLanguage::Turkic)) => false,
-            _ => text.is_ascii(),
+            _ => crate::string::is_ascii(text.as_bytes()),
         }
     }
 
     pub(crate) fn lower(self, text: &str) -> String {
         match self {
             CaseRules::Icu(language) => icu::lower(text, language),
-            _ => text.chars().map(|c| self.lower_letter(c)).collect(),
+            _ => mapped(text, |c| self.lower_letter(c)),
         }
     }
 
     pub(crate) fn upper(self, text: &str) -> String {
         match self {
             CaseRules::Icu(language) => icu::upper(text, language),
-            _ => text.chars().map(|c| self.upper_letter(c)).collect(),
+            _ => mapped(text, |c| self.upper_letter(c)),
         }
     }
 
@@ -87,12 +87,11 @@ impl CaseRules {
             return icu::title(text, language);
         }
         let mut is_in_word = false;
-        let mapped = |c: char| {
+        mapped(text, |c: char| {
             let c = if is_in_word { self.lower_letter(c) } else { self.upper_letter(c) };
             is_in_word = (c.is_ascii() || self != CaseRules::Ascii) && is_letter_or_digit(c);
             c
-        };
-        text.chars().map(mapped).collect()
+        })
     }
 
     #[inline]
@@ -112,6 +111,13 @@ impl CaseRules {
             _ => upper_letter(c),
         }
     }
+}
+
+/// Maps each character. Unlike `collect`, it allocates only once for most texts.
+fn mapped(text: &str, map: impl FnMut(char) -> char) -> String {
+    let mut out = String::with_capacity(text.len());
+    out.extend(text.chars().map(map));
+    out
 }
 
 /// Returns the form in which `citext` compares a text.

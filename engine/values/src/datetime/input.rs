@@ -1,7 +1,7 @@
 //! Input functions for dates, times and timestamps.
 
 use super::fields::{DateTimeParseError, Fields, SpecialValue, Zone};
-use super::{EPOCH_DAYS, TimeTz, TimeZone, USECS_PER_DAY, checked_timestamp, token};
+use super::{EPOCH_DAYS, TimeTz, TimeZone, USECS_PER_DAY, checked_timestamp, iso, token};
 use crate::{FormatContext, SqlError, SqlResult, sqlstate};
 
 /// The earliest date that PostgreSQL supports: Julian day 0, which is 4714-11-24 BC.
@@ -20,6 +20,9 @@ enum ParsedDateTime {
 }
 
 fn interpret(text: &str, type_name: &str, f: &FormatContext<'_>) -> SqlResult<ParsedDateTime> {
+    if let Some((days, time, offset)) = iso::timestamp(text.as_bytes()) {
+        return Ok(ParsedDateTime::Point { days, time, zone: offset.map(Zone::Offset) });
+    }
     let lower = text.trim().to_ascii_lowercase();
     let point = || {
         let fields = Fields::read(
@@ -98,6 +101,9 @@ pub(crate) fn parse_timestamptz(text: &str, f: &FormatContext<'_>) -> SqlResult<
 
 /// Parses a time of day. A leading date and a zone are ignored.
 pub(crate) fn parse_time(text: &str, f: &FormatContext<'_>) -> SqlResult<i64> {
+    if let Some((time, [])) = iso::time(text.as_bytes()) {
+        return Ok(time);
+    }
     time_of_day(text, "time", f).map(|time| time.time)
 }
 

@@ -10,6 +10,7 @@ mod convert;
 mod fields;
 mod input;
 mod interval;
+mod iso;
 pub(crate) mod output;
 mod parts;
 #[cfg(test)]

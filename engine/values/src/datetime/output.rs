@@ -74,6 +74,12 @@ pub(crate) fn write_padded(n: i64, width: usize, out: &mut String) {
         out.push(char::from(b'0' + n as u8 % 10));
         return;
     }
+    if width == 4 && (0..10_000).contains(&n) {
+        for power in [1000, 100, 10, 1] {
+            out.push(char::from(b'0' + (n as u32 / power % 10) as u8));
+        }
+        return;
+    }
     let mut buffer = itoa::Buffer::new();
     let digits = buffer.format(n.unsigned_abs());
     if n < 0 {

@@ -228,7 +228,7 @@ fn objects<'a>(array: Document<'a>, name: &str) -> SqlResult<Vec<Document<'a>>> 
             Err(invalid(format!("cannot call {name} on a non-array")))
         }
         JsonContents::Object(_) => Err(invalid(format!("cannot call {name} on an object"))),
-        JsonContents::Scalar(_) => Err(invalid(format!("cannot call {name} on a scalar"))),
+        JsonContents::Scalar => Err(invalid(format!("cannot call {name} on a scalar"))),
     }
 }
 

@@ -5,17 +5,21 @@ use smallvec::SmallVec;
 use super::args::{int, int4_from_usize, text};
 use super::{CallContext, Function, ScalarBody};
 use crate::case::CaseRules;
+use crate::string::is_ascii;
 use crate::text::{characters, output};
 use crate::{Datum, SqlError, SqlResult, Text, function, sqlstate, trim_blanks};
 
 /// The maximum size of a string result in bytes, which is PostgreSQL's limit for a value.
 pub(super) const BYTES_MAX: usize = Text::BYTES_MAX;
 
+/// In a string of at most this many bytes, a search simply tries each occurrence of the first byte.
+const SHORT_SEARCH_BYTES: usize = 128;
+
 /// Splits a string after `count` characters, or at its end.
 #[inline(always)]
 fn split_after(s: &str, count: usize) -> (&str, &str) {
     match s.split_at_checked(count.min(s.len())) {
-        Some((head, tail)) if head.is_ascii() => (head, tail),
+        Some((head, tail)) if count >= s.len() || is_ascii(head.as_bytes()) => (head, tail),
         _ => s.split_at(s.char_indices().nth(count).map_or(s.len(), |(at, _)| at)),
     }
 }
@@ -75,6 +79,9 @@ pub(super) fn substring_range(start: i64, len: Option<i64>) -> SqlResult<std::op
 fn find(s: &str, what: &str) -> Option<usize> {
     match what.as_bytes() {
         [byte] => memchr::memchr(*byte, s.as_bytes()),
+        bytes @ [first, ..] if s.len() <= SHORT_SEARCH_BYTES => {
+            memchr::memchr_iter(*first, s.as_bytes()).find(|at| s.as_bytes()[*at..].starts_with(bytes))
+        }
         bytes => memchr::memmem::find(s.as_bytes(), bytes),
     }
 }
@@ -181,9 +188,9 @@ fn overlay(a: &[Datum]) -> SqlResult<Datum> {
     if start <= 0 {
         return Err(SqlError::new("22011", "negative substring length not allowed"));
     }
-    let head = substring(s, 1, Some(start - 1))?;
-    let tail = substring(s, start.saturating_add(len), None)?;
-    Ok(Datum::text(Text::concat(&[text(&head), new, text(&tail)])))
+    let head = split_after(s, (start - 1) as usize).0;
+    let tail = split_after(s, (start.saturating_add(len).max(1) - 1) as usize).1;
+    Ok(Datum::text(Text::concat(&[head, new, tail])))
 }
 
 /// Normalizes a string to the named Unicode normalization form.

@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 
+use super::parts::Parts;
 use super::{Event, Json, Jsonb, Node, Scanner, quote, write};
 use crate::{Datum, SqlError, SqlResult};
 
@@ -17,8 +18,7 @@ pub(crate) enum Document<'a> {
 /// The top-level contents of a JSON value.
 #[derive(Debug, Clone)]
 pub(crate) enum JsonContents<'a> {
-    /// A scalar, with its JSON type name.
-    Scalar(&'static str),
+    Scalar,
     Array(Vec<Document<'a>>),
     Object(Vec<(Cow<'a, str>, Document<'a>)>),
 }
@@ -82,7 +82,7 @@ impl<'a> Document<'a> {
                     let member = |(key, value)| (Cow::Borrowed(key), Document::Encoded(value));
                     JsonContents::Object(members.iter().map(member).collect())
                 }
-                scalar => JsonContents::Scalar(scalar.type_name()),
+                _ => JsonContents::Scalar,
             },
         })
     }
@@ -92,12 +92,19 @@ impl<'a> Document<'a> {
         match self {
             Document::Encoded(Json::Object(members)) => Ok(members.get(key).map(Document::Encoded)),
             Document::Encoded(_) => Ok(None),
-            Document::JsonText(_) => Ok(match self.contents()? {
-                JsonContents::Object(members) => {
-                    members.into_iter().rev().find(|(own, _)| own == key).map(|(_, value)| value)
+            Document::JsonText(text) => {
+                let Some(mut parts) = Parts::of(text).filter(|parts| parts.is_object) else {
+                    return Ok(None);
+                };
+                // The last of several members with one key counts.
+                let mut found = None;
+                while let Some((own, value)) = parts.next_member()? {
+                    if own == key {
+                        found = Some(Document::JsonText(value));
+                    }
                 }
-                _ => None,
-            }),
+                Ok(found)
+            }
         }
     }
 
@@ -138,43 +145,15 @@ impl<'a> Document<'a> {
 
 /// Splits JSON text into its top-level elements or members.
 fn opened(text: &str) -> SqlResult<JsonContents<'_>> {
-    let mut scanner = Scanner::new(text);
-    let (mut keys, mut values) = (Vec::new(), Vec::new());
-    let (mut first, mut depth, mut start) = (Event::Null, 0, 0);
-    while let Some(event) = scanner.event()? {
-        if depth == 0 {
-            first = event;
-        }
-        match event {
-            Event::Key(raw) => {
-                if depth == 1 {
-                    keys.push(scanner.unescaped(raw)?);
-                }
-                continue;
-            }
-            Event::ObjectStart | Event::ArrayStart => {
-                if depth == 1 {
-                    start = scanner.start();
-                }
-                depth += 1;
-                continue;
-            }
-            Event::ObjectEnd | Event::ArrayEnd => depth -= 1,
-            _ if depth == 1 => start = scanner.start(),
-            _ => {}
-        }
-        if depth == 1 {
-            values.push(Document::JsonText(&text[start..scanner.end()]));
-        }
+    let Some(mut parts) = Parts::of(text) else { return Ok(JsonContents::Scalar) };
+    if !parts.is_object {
+        return Ok(JsonContents::Array(parts.map(Document::JsonText).collect()));
     }
-    Ok(match first {
-        Event::Null => JsonContents::Scalar("null"),
-        Event::Bool(_) => JsonContents::Scalar("boolean"),
-        Event::Number(_) => JsonContents::Scalar("number"),
-        Event::String(_) => JsonContents::Scalar("string"),
-        Event::ArrayStart => JsonContents::Array(values),
-        _ => JsonContents::Object(keys.into_iter().zip(values).collect()),
-    })
+    let mut members = Vec::with_capacity(8);
+    while let Some((key, value)) = parts.next_member()? {
+        members.push((key, Document::JsonText(value)));
+    }
+    Ok(JsonContents::Object(members))
 }
 
 /// Implements `json_strip_nulls`: removes object members whose value is null.

@@ -3,6 +3,7 @@
 //! | module | purpose |
 //! | --- | --- |
 //! | `scan`, `string` | the streaming JSON parser and its errors |
+//! | `parts` | the top-level parts of a json text that is known to be valid |
 //! | `encoded` | the binary jsonb format, with random access to members and elements |
 //! | `locate` | the same access to a value that is not in memory |
 //! | `node` | a tree for building jsonb values |
@@ -22,6 +23,7 @@ mod from_sql;
 mod locate;
 mod node;
 mod order;
+mod parts;
 mod scan;
 mod string;
 mod to_sql;

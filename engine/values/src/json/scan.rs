@@ -2,6 +2,8 @@
 
 use std::borrow::Cow;
 
+use smallvec::SmallVec;
+
 use super::check_depth;
 use super::string::{EscapeError, unescape};
 use crate::{SqlError, SqlResult, sqlstate};
@@ -58,7 +60,7 @@ pub(crate) struct Scanner<'t> {
     /// The byte offset after the last token.
     end: usize,
     /// The stack of open containers: true for an object, false for an array.
-    open: Vec<bool>,
+    open: SmallVec<[bool; 16]>,
     expected: Expected,
 }
 
@@ -71,7 +73,7 @@ pub(crate) fn validate_json(text: &str) -> SqlResult<()> {
 
 impl<'t> Scanner<'t> {
     pub(crate) fn new(text: &'t str) -> Scanner<'t> {
-        Scanner { text, start: 0, end: 0, open: Vec::new(), expected: Expected::Value }
+        Scanner { text, start: 0, end: 0, open: SmallVec::new(), expected: Expected::Value }
     }
 
     /// Returns the byte offset at which the last event's token starts.
@@ -115,7 +117,7 @@ impl<'t> Scanner<'t> {
 
     /// Decodes the escapes of a raw string that this scanner returned.
     pub(crate) fn unescaped(&self, raw: &'t str) -> SqlResult<Cow<'t, str>> {
-        if !raw.contains('\\') {
+        if !raw.bytes().any(|byte| byte == b'\\') {
             return Ok(Cow::Borrowed(raw));
         }
         unescape(raw).map(Cow::Owned).map_err(|(end, fault)| {
@@ -163,13 +165,14 @@ impl<'t> Scanner<'t> {
 
     fn colon(&mut self, key: &'t str) -> SqlResult<Event<'t>> {
         let token = self.token()?;
-        if token != Token::Colon {
+        if !matches!(token, Token::Colon) {
             return Err(self.unexpected(token, "\":\""));
         }
         self.expected = Expected::Value;
         Ok(Event::Key(key))
     }
 
+    #[inline(always)]
     fn token(&mut self) -> SqlResult<Token<'t>> {
         sextant_resources::checkpoint();
         let bytes = self.text.as_bytes();
@@ -193,6 +196,7 @@ impl<'t> Scanner<'t> {
         })
     }
 
+    #[inline]
     fn string(&mut self) -> SqlResult<&'t str> {
         let bytes = self.text.as_bytes();
         let mut at = self.start + 1;

@@ -74,11 +74,15 @@ fn implied_bits(octets: &[u8]) -> u8 {
 /// Appends an address. The `/length` suffix is omitted for a single host unless `full` is set.
 pub(crate) fn write(inet: Inet, full: bool, out: &mut String) {
     match inet.bytes() {
-        [a, b, c, d] => drop(write!(out, "{a}.{b}.{c}.{d}")),
+        octets @ [_, _, _, _] => {
+            for (before, octet) in ["", ".", ".", "."].into_iter().zip(octets) {
+                out.extend([before, itoa::Buffer::new().format(*octet)]);
+            }
+        }
         bytes => write_v6(bytes, out),
     }
     if full || inet.bits() != inet.bits_max() {
-        let _ = write!(out, "/{}", inet.bits());
+        out.extend(["/", itoa::Buffer::new().format(inet.bits())]);
     }
 }
 

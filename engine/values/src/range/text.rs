@@ -1,7 +1,10 @@
 //! Text input and output for ranges, such as `[1,5)`, and multiranges, such as `{[1,5),[7,9)}`.
 
+use std::borrow::Cow;
+
 use super::{Bound, Multirange, Range, subtype};
-use crate::{Datum, FormatContext, SqlError, SqlResult, SqlType, decode_text, sqlstate, to_text};
+use crate::text::append_nested;
+use crate::{Datum, FormatContext, SqlError, SqlResult, SqlType, decode_text, sqlstate};
 
 /// Appends the text form of a range.
 pub(crate) fn write(range: &Range, f: &FormatContext<'_>, out: &mut String) {
@@ -12,28 +15,16 @@ pub(crate) fn write(range: &Range, f: &FormatContext<'_>, out: &mut String) {
             out.push(',');
         }
         if let Some(value) = &bound.value {
-            quote(&to_text(value, range.element, f), out);
+            append_nested((value, range.element), f, (needs_quotes, None), out);
         }
     }
     out.push(if upper.inclusive { ']' } else { ')' });
 }
 
-fn quote(text: &str, out: &mut String) {
-    let is_special = |c: char| "\"\\()[],".contains(c) || c.is_ascii_whitespace();
-    if !text.is_empty() && !text.contains(is_special) {
-        return out.push_str(text);
-    }
-    // Quoting can double the text at each level of nesting.
-    sextant_resources::reserve(2 * text.len());
-    out.push('"');
-    for c in text.chars() {
-        sextant_resources::checkpoint();
-        if matches!(c, '"' | '\\') {
-            out.push(c);
-        }
-        out.push(c);
-    }
-    out.push('"');
+fn needs_quotes(text: &[u8]) -> bool {
+    text.iter().any(|byte| {
+        matches!(byte, b'"' | b'\\' | b'(' | b')' | b'[' | b']' | b',') || byte.is_ascii_whitespace()
+    })
 }
 
 /// Parses a literal of the range type `ty`, or a member of the multirange type `ty`.
@@ -63,7 +54,8 @@ pub(crate) fn parse(text: &str, ty: SqlType, f: &FormatContext<'_>) -> SqlResult
     if !behind.trim_start().is_empty() {
         return Err(malformed("Junk after right parenthesis or bracket."));
     }
-    let value = |text: Option<String>| text.map_or(Ok(Datum::Null), |text| decode_text(&text, element, f));
+    let value =
+        |text: Option<Cow<'_, str>>| text.map_or(Ok(Datum::Null), |text| decode_text(&text, element, f));
     let lower = Bound::lower(value(low)?, trimmed.starts_with('['));
     let upper = Bound::upper(value(high)?, rest.starts_with(']'));
     Range::of_type(ty, lower, upper)
@@ -71,16 +63,21 @@ pub(crate) fn parse(text: &str, ty: SqlType, f: &FormatContext<'_>) -> SqlResult
 
 /// Parses one bound, and returns its text (`None` if unbounded) with the remaining input. Returns `None` if the bound is
 /// unterminated.
-fn bound(text: &str) -> Option<(Option<String>, &str)> {
+fn bound(text: &str) -> Option<(Option<Cow<'_, str>>, &str)> {
     if text.starts_with([',', ')', ']']) {
         return Some((None, text));
     }
-    let (mut value, mut quoted) = (String::new(), false);
+    let (plain, rest) =
+        text.split_at(text.bytes().position(|byte| matches!(byte, b',' | b')' | b']' | b'"' | b'\\'))?);
+    if !rest.starts_with(['"', '\\']) {
+        return Some((Some(plain.into()), rest));
+    }
+    let (mut value, mut quoted) = (String::with_capacity(32), false);
     let mut chars = text.char_indices().peekable();
     loop {
         let (at, c) = chars.next()?;
         match c {
-            ',' | ')' | ']' if !quoted => return Some((Some(value), &text[at..])),
+            ',' | ')' | ']' if !quoted => return Some((Some(value.into()), &text[at..])),
             '\\' => value.push(chars.next()?.1),
             '"' if quoted && chars.next_if(|(_, next)| *next == '"').is_some() => value.push('"'),
             '"' => quoted = !quoted,
@@ -161,6 +158,7 @@ fn range_end(text: &str) -> Option<usize> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::to_text;
 
     #[test]
     fn ranges_are_read_and_written_as_in_postgresql() {

@@ -9,6 +9,7 @@ use foldhash::HashSet;
 use pagefind_stem::{Algorithm, Stemmer};
 use sextant_resources::Lazy;
 
+use super::stem_cache;
 use crate::functions::UNACCENT_DICTIONARY;
 use crate::unaccent::unaccented;
 use crate::{SqlError, SqlResult, sqlstate};
@@ -101,6 +102,10 @@ impl Language {
 
     /// Returns the stem of a word, or the word itself if nothing of it would remain.
     fn stem(&self, word: String) -> String {
+        stem_cache::stem(self.configuration_oid, word, |word| self.compute_stem(word))
+    }
+
+    fn compute_stem(&self, word: String) -> String {
         if let Cow::Owned(stem) = Stemmer::create((self.stemmer)()).stem(&word)
             && !stem.is_empty()
         {

@@ -222,7 +222,12 @@ fn read(text: &str) -> Option<(TokenKind, usize)> {
 fn word(text: &str) -> (TokenKind, usize) {
     let len = run(text, is_part);
     let own = &text[..len];
-    if own.bytes().all(|b| b.is_ascii_alphabetic()) && text[len..].starts_with("://") {
+    let is_ascii_word = own.bytes().all(|b| b.is_ascii_alphabetic());
+    // No longer token continues with one of these characters.
+    if is_ascii_word && matches!(byte(text, len), 0 | b' ' | b'\n' | b',') {
+        return (TokenKind::AsciiWord, len);
+    }
+    if is_ascii_word && text[len..].starts_with("://") {
         return (TokenKind::Protocol, len + 3);
     }
     if text.as_bytes()[0].is_ascii() {

@@ -4,7 +4,7 @@
 //! | --- | --- |
 //! | `lexer` | splitting text into tokens |
 //! | `configuration` | choosing the dictionaries for a token |
-//! | `dictionary`, `stop_words` | normalizing a token to a lexeme, with stemming and stop words |
+//! | `dictionary`, `stop_words`, `stem_cache` | normalizing a token to a lexeme, with stemming and stop words |
 //! | `vector` | `tsvector`, the lexemes of a document |
 //! | `query`, `reading` | `tsquery` and its parsers |
 //! | `data_types` | the type descriptors of both |
@@ -21,6 +21,7 @@ mod query;
 mod rank;
 mod reading;
 mod rewrite;
+mod stem_cache;
 mod stop_words;
 mod vector;
 

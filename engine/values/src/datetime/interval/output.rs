@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use super::{Interval, MONTHS_PER_YEAR};
 use crate::IntervalStyle;
-use crate::datetime::output::write_fraction;
+use crate::datetime::output::{write_fraction, write_padded};
 
 /// An interval broken down into its display units.
 struct Parts {
@@ -47,7 +47,7 @@ impl Parts {
 
     /// Writes the unsigned seconds and their fraction, zero-padded to `width` digits before the decimal point.
     fn write_seconds(&self, width: usize, out: &mut String) {
-        let _ = write!(out, "{:0width$}", self.seconds.abs());
+        write_padded(self.seconds.abs(), width, out);
         write_fraction(self.fraction.abs(), out);
     }
 }
@@ -74,7 +74,14 @@ fn plain(parts: &Parts, out: &mut String) {
         }
         let blank = if out.len() > start { " " } else { "" };
         let sign = if after_negative && part > 0 { "+" } else { "" };
-        let _ = write!(out, "{blank}{sign}{part} {unit}{}", if part == 1 { "" } else { "s" });
+        out.extend([
+            blank,
+            sign,
+            itoa::Buffer::new().format(part),
+            " ",
+            unit,
+            if part == 1 { "" } else { "s" },
+        ]);
         after_negative = part < 0;
     }
     if out.len() > start && !parts.has_time() {
@@ -86,7 +93,11 @@ fn plain(parts: &Parts, out: &mut String) {
         (_, true) => "+",
         _ => "",
     };
-    let _ = write!(out, "{blank}{sign}{:02}:{:02}:", parts.hours.abs(), parts.minutes.abs());
+    out.extend([blank, sign]);
+    for part in [parts.hours, parts.minutes] {
+        write_padded(part.abs(), 2, out);
+        out.push(':');
+    }
     parts.write_seconds(2, out);
 }
 
