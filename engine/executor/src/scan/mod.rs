@@ -7,6 +7,7 @@ mod method;
 pub(crate) mod prefetch;
 pub(crate) mod range;
 mod row_ids;
+mod sample;
 mod sequential;
 mod skip;
 

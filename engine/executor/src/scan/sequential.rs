@@ -12,6 +12,7 @@ use sextant_values::SqlResult;
 use sextant_values::row::has_large_values;
 
 use super::decode::{decode_any, decode_large};
+use super::sample::Sample;
 use super::{FETCH_MAX, FIRST_ROWS};
 use crate::ExecCx;
 use crate::eval::keep_last_if;
@@ -27,6 +28,8 @@ pub(super) struct Reading {
     /// The positions of rows that have passed the vectorized filter and that the row executor must still test.
     candidates: std::vec::IntoIter<u32>,
     sieve: VectorFilterState,
+    /// The random test with which the filter starts. It is looked for when the vectorized filter is compiled.
+    sample: Option<Box<Sample>>,
     /// The row id ranges to scan after the current one, if only part of the table is read.
     parts: std::vec::IntoIter<(RowId, RowId)>,
 }
@@ -47,6 +50,7 @@ impl Reading {
             taken: 0,
             candidates: Vec::new().into_iter(),
             sieve: VectorFilterState::Later,
+            sample: None,
             parts: Vec::new().into_iter(),
         }
     }
@@ -92,6 +96,8 @@ impl Reading {
         if is_worth_it && !is_pending && matches!(self.sieve, VectorFilterState::Later) {
             let sieve = VectorFilter::new(scan, wanted, &cx.eval_context());
             self.sieve = sieve.map_or(VectorFilterState::No, |sieve| VectorFilterState::Yes(Box::new(sieve)));
+            self.sample =
+                scan.filter.as_ref().and_then(|all| Sample::of(all, &cx.eval_context())).map(Box::new);
         }
         if !(is_pending && self.batch.is_empty()) {
             self.select(scan, cx);
@@ -120,6 +126,7 @@ impl Reading {
             out.reserve(most.min(self.batch.len() - self.taken));
         }
         let (eval, mut pace, mut fetched) = (cx.eval_context(), YieldCheck::default(), 0);
+        let filter = self.sample.as_ref().map_or(&scan.filter, |sample| &sample.other_conditions);
         while out.len() < most && fetched < FETCH_MAX && !pace.should_yield() {
             let position = match self.candidates.next() {
                 Some(position) => position as usize,
@@ -129,14 +136,18 @@ impl Reading {
                     self.taken - 1
                 }
             };
+            if self.sample.as_ref().is_some_and(|sample| !sample.keeps(cx.ctx.random())) {
+                cx.count_removed(1);
+                continue;
+            }
             let (id, bytes) = self.batch.get(position);
             let passes = if has_large_values(bytes) {
-                let len = Box::pin(decode_large(scan, scan.filter.as_ref(), id, bytes, cx, out)).await?;
+                let len = Box::pin(decode_large(scan, filter.as_ref(), id, bytes, cx, out)).await?;
                 fetched += len.unwrap_or(0);
                 len.is_some()
             } else {
                 out.push_with(|data| decode_any(scan, id, bytes, data))?;
-                keep_last_if!(cx, &eval, &scan.filter, out)
+                keep_last_if!(cx, &eval, filter, out)
             };
             if passes {
                 ids.push(id);

@@ -148,6 +148,19 @@ async fn joins_without_an_equality_are_vectorized() {
 }
 
 #[tokio::test]
+async fn a_sample_draws_the_same_rows_on_every_path() {
+    let mut c = tables().await;
+    for from in ["r tablesample bernoulli (10)", "r where random() < 0.25 and id % 2 = 0"] {
+        let mut results = Vec::new();
+        for path in ["off", "auto", "force"] {
+            c.run(&[&format!("set sextant.debug_vectorized = {path}"), "select setseed(0.5)"]).await;
+            results.push(c.sql(&format!("select count(*) between 1500 and 3000, sum(id) from {from}")).await);
+        }
+        assert!(results[0].starts_with("t|") && results.iter().all(|one| *one == results[0]), "{results:?}");
+    }
+}
+
+#[tokio::test]
 async fn aggregates_over_any_node_agree_with_the_row_executor() {
     let mut c = tables().await;
     let union = "(select k, price, tag, s from r union all select 1, 'NaN', 'x', null) u";
