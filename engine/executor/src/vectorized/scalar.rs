@@ -272,7 +272,7 @@ impl Scalar {
                 rows.iter().try_for_each(|row| results.push(|| documents::read(reader, &inputs[0], *row)))
             }
             Body::Direct(Operation::Compare(op, ty), constants)
-                if let Some(pair) = StoredPair::new(*ty, constants, (&self.inputs, inputs)) =>
+                if let Some(pair) = StoredPair::new((*op, *ty), constants, (&self.inputs, inputs)) =>
             {
                 pair.compare(*op, rows, results)
             }

@@ -35,16 +35,17 @@ pub(super) struct StoredPair<'v, 'a> {
 impl<'v, 'a> StoredPair<'v, 'a> {
     /// Fills the gaps of `constants` with the inputs. Returns `None` if the type or the form of a vector does not allow it.
     pub(super) fn new(
-        ty: SqlType,
+        (op, ty): (Comparison, SqlType),
         constants: &'v [Option<Datum>],
         (inputs, vectors): (&[Typed], &'v [VectorRef<'_, 'a>]),
     ) -> Option<StoredPair<'v, 'a>> {
-        let sorts_bytewise = match ty.oid {
+        let is_bytewise = match ty.oid {
             oids::BYTEA | oids::UUID | oids::MACADDR | oids::MACADDR8 | oids::TSQUERY => true,
             oids::BPCHAR | oids::NAME => ty.text_order().is_byte_order(),
-            _ => false,
+            // A label is stored as its OID, which has no order.
+            _ => ty.is_enum() && matches!(op, Comparison::Eq | Comparison::Ne),
         };
-        let ([left, right], true) = (constants, sorts_bytewise) else { return None };
+        let ([left, right], true) = (constants, is_bytewise) else { return None };
         let mut inputs = inputs.iter().zip(vectors);
         let mut side = |constant: &'v Option<Datum>| match constant {
             Some(Datum::Null) => None,

@@ -63,6 +63,9 @@ select sum(ascii(s)), sum(length(concat(k, s, padded, loose))), sum(num_nulls(k,
 count(*) filter (where id < 'a0000000-0000-0000-0000-000000000000'), sum(length(bytes || bytes)), sum(k::int2), max(mood::text), count(*) filter (where mood > 'sad') from things;
 --> 279600|28286|889|3000|1500|31699|31699|810|4496|4497|sad|1000
 
+select count(*) filter (where mood = 'calm'), count(*) filter (where 'sad' <> mood), count(*) filter (where bytes >= 'ab'), count(*) filter (where loose < 'a  '), count(*) filter (where loose <= padded), count(id = null) from things;
+--> 500|1000|749|0|0|0
+
 select sum(cardinality(ints)), max(array_dims(ints)), count(*) filter (where ints @> '{2}'), max(array_to_string(words, '|', '-')), count(*) filter (where words && '{"a word that is long"}'), max(ints::text) from things;
 --> 1875|[1:2][1:2]|500|a word that is long|-|a word that is long|-||1000|{}
 
