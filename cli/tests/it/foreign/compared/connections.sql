@@ -31,6 +31,7 @@ insert into notes values (1);
 commit;
 select count(*) from here;
 
+select count(*) from notes;
 select * from postgres_fdw_get_connections();
 select postgres_fdw_disconnect('far');
 select postgres_fdw_disconnect_all();

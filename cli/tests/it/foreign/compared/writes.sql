@@ -29,7 +29,6 @@ delete from accounts a using gifts g where g.id + 2 = a.id and g.cents = 5 retur
 with gone as (delete from accounts where id = 14 returning id, cents) insert into gifts select * from gone returning *;
 select * from accounts order by id;
 
--- Rows of different partitions can have the same ctid. Sextant also compares the tableoid.
 update parts set v = v + 1 where k = 1;
 select * from parts order by k;
 
