@@ -101,7 +101,7 @@ fn size(cx: &EvalCx<'_>, relation: u32, part: Part) -> Step<Datum> {
     let view = cx.catalog_snapshot()?;
     let trees: Vec<Tree> = match view.relation(relation) {
         None if relation >= FIRST_USER_OID => return Ok(Datum::Null),
-        Some(Relation::Table(table)) => {
+        Some(Relation::Table(table)) if !table.is_foreign => {
             let own = (part != Part::Indexes && table.partitioning.is_none()).then_some(table.store.tree);
             let indexes = table.indexes.iter().filter(|_| part != Part::Own).map(|index| index.store.tree);
             own.into_iter().chain(indexes).collect()

@@ -195,7 +195,7 @@ fn user_tables<'s>(
     seen: &'s SystemScanContext<'_>,
 ) -> impl Iterator<Item = (&'s Arc<TableInfo>, Vec<Datum>)> {
     seen.relations().filter_map(|relation| match relation {
-        Relation::Table(table) if table.namespace != PG_CATALOG => Some((
+        Relation::Table(table) if table.namespace != PG_CATALOG && !table.is_foreign => Some((
             table,
             vec![Datum::Oid(table.oid), Datum::text(table.schema.as_str()), Datum::text(table.name.as_str())],
         )),

@@ -55,7 +55,8 @@ fn play(script: &Path, near: u16, far: u16) -> String {
     psql.env("PGHOST", "127.0.0.1").env("PGPORT", near.to_string()).env("PGUSER", "postgres");
     let (status, printed) = output(&mut psql);
     assert!(status.success(), "{printed}");
-    printed
+    // This message names the port, if that has changed.
+    printed.split_inclusive('\n').filter(|line| !line.starts_with("You are now connected")).collect()
 }
 
 #[track_caller]

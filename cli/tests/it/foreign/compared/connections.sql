@@ -3,6 +3,13 @@
 create table notes (id int unique deferrable initially deferred);
 insert into notes values (1);
 create view slow as select pg_sleep(60)::text as slept;
+create procedure end_foreign_sessions() language plpgsql as $$ begin
+    loop
+        perform pg_terminate_backend(pid) from pg_stat_activity where application_name = 'postgres_fdw';
+        exit when not found;
+        perform pg_sleep(0.01), pg_stat_clear_snapshot();
+    end loop;
+end $$;
 
 \connect :near
 create extension postgres_fdw;
@@ -37,11 +44,9 @@ select postgres_fdw_disconnect('far');
 select postgres_fdw_disconnect_all();
 
 -- A lost connection is replaced between transactions.
-create function end_far_sessions() returns void language plpgsql as $$ begin
-    perform pg_terminate_backend(pid, 5000) from pg_stat_activity where datname = 'far';
-end $$;
 select count(*) from notes;
-select end_far_sessions();
+\setenv FAR :far
+\! psql -Xq -c "call end_foreign_sessions()" "$FAR"
 select count(*) from notes;
 
 -- Only a superuser may connect without a password that the server asks for.

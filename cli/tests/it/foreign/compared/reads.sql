@@ -76,3 +76,7 @@ select name from renamed where n = 4;
 alter foreign table renamed options (set table_name 'missing');
 select n from renamed;
 select count(*) from items;
+
+-- A foreign table has no storage.
+select pg_total_relation_size('items'), (select count(*) from pg_stat_user_tables where relname = 'items');
+reindex table items;

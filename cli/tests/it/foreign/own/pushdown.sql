@@ -17,6 +17,7 @@ explain (verbose, costs off) select name from items where id = 1 and price > 0;
 explain (verbose, costs off) select id from items order by id desc limit 5;
 explain (verbose, costs off) select id from items where twice(id) = 2 limit 5;
 explain (verbose, costs off) update items set price = price + 1 where id = 1;
+explain (verbose, costs off) update items set name = 'x' where id = 1;
 explain (verbose, costs off) delete from items where twice(id) = 2;
 
 -- Both rows have the same ctid, in different partitions.

@@ -217,7 +217,7 @@ impl Ddl<'_> {
             let found = find_relation(&self.view(), self.ctx, schema.as_deref(), name)?;
             let is_table = spec.of == ReindexObjectKind::Table;
             let oid = match (&found, is_table) {
-                (Some(Relation::Table(table)), true) => table.oid,
+                (Some(Relation::Table(table)), true) if !table.is_foreign => table.oid,
                 (Some(Relation::Index(index)), false) => index.table,
                 (None, _) => return Err(undefined(schema.as_deref(), name)),
                 (Some(_), table) => {
