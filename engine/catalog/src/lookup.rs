@@ -261,6 +261,11 @@ impl<'a> NameResolver<'a> {
         Some(vec![view.namespace_name(namespace)?.to_owned(), name])
     }
 
+    /// Whether the search path finds a collation. Returns `None` if the OID does not exist.
+    pub fn collation_is_visible(&self, oid: u32) -> Option<bool> {
+        self.collation_parts(oid).map(|parts| parts.len() == 1)
+    }
+
     /// Returns a collation's name quoted for SQL, schema-qualified if necessary.
     pub fn collation_display_name(&self, oid: u32) -> Option<String> {
         let parts = self.collation_parts(oid)?;

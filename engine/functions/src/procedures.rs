@@ -238,6 +238,8 @@ fn io_name(ty: SqlType, direction: Direction) -> String {
         Direction::Send => "send",
         Direction::ModifierIn => "typmod_in",
         Direction::ModifierOut => "typmod_out",
+        Direction::Subscript => "subscript_handler",
+        Direction::Analyze => "typanalyze",
     };
     let between = if extensions::defining(ty).is_some() { "_" } else { "" };
     format!("{}{between}{word}", ty.catalog_name())

@@ -281,8 +281,10 @@ pub(super) static ALL: &[SessionFunction] = &[
         ..function!(volatile "set_config", [TEXT, TEXT, BOOL] -> TEXT, |cx, a| set_config(cx, a))
     },
     function!(stable "pg_table_is_visible", [OID] -> BOOL, |cx, a| Ok(found(cx.name_resolver.relation_is_visible(oid(&a[0]))))),
+    function!(stable "pg_collation_is_visible", [OID] -> BOOL, |cx, a| {
+        Ok(found(cx.name_resolver.collation_is_visible(oid(&a[0]))))
+    }),
     // These objects are always reported as visible, as if they were all in `pg_catalog`.
-    function!(stable "pg_collation_is_visible", [OID] -> BOOL, |_, _| Ok(Datum::Bool(true))),
     function!(stable "pg_conversion_is_visible", [OID] -> BOOL, |_, _| Ok(Datum::Bool(true))),
     function!(stable "pg_opfamily_is_visible", [OID] -> BOOL, |_, _| Ok(Datum::Bool(true))),
     function!(stable "pg_operator_is_visible", [OID] -> BOOL, |cx, a| is_operator_visible(cx, oid(&a[0]))),

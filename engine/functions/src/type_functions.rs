@@ -22,6 +22,8 @@ pub enum Direction {
     Send,
     ModifierIn,
     ModifierOut,
+    Subscript,
+    Analyze,
 }
 
 /// A line of `type_functions.txt`.
@@ -44,6 +46,8 @@ fn parse(line: &'static str) -> Option<TypeFunction> {
         "send" => Direction::Send,
         "modin" => Direction::ModifierIn,
         "modout" => Direction::ModifierOut,
+        "subscript" => Direction::Subscript,
+        "analyze" => Direction::Analyze,
         _ => return None,
     };
     let name = words.next()?;

@@ -13,6 +13,7 @@
 //! | `locked_classes` | `pg_class` under a locking clause |
 //! | `properties` | storage parameters and other properties of relations and columns |
 //! | `types` | types, enum labels, operator classes |
+//! | `type_facts` | the layout and operators of a type, for several catalogs |
 //! | `casts` | casts |
 //! | `procedures`, `aggregates` | functions, aggregates, operators |
 //! | `dependencies` | dependencies between objects |
@@ -67,6 +68,7 @@ mod sources;
 mod statistics;
 mod subscriptions;
 mod text_search;
+mod type_facts;
 pub mod typed_views;
 mod types;
 pub mod usage_views;

@@ -8,9 +8,9 @@ use sextant_catalog::rows::CatalogRow;
 use sextant_catalog::shown_oids::{shown_key, shown_oid};
 use sextant_catalog::stored_expr::to_stored;
 use sextant_catalog::{
-    EXTENSIONS, FIRST_USER_OID, IndexClauses, IndexInfo, ObjectAddress, ObjectKey, OperatorClass, PG_CATALOG,
-    PG_EXTENSION, PUBLIC_NAMESPACE, PartitionBound, Relation, TEMP_SCHEMA_PREFIX, TableInfo, ViewInfo,
-    attrdef_oid, from_stored_type, is_shared_class, operators, rows,
+    AccessMethod, EXTENSIONS, FIRST_USER_OID, ForeignKeyInfo, IndexClauses, IndexInfo, ObjectAddress,
+    ObjectKey, OperatorClass, PG_CATALOG, PG_EXTENSION, PUBLIC_NAMESPACE, PartitionBound, Relation, Strategy,
+    TEMP_SCHEMA_PREFIX, TableInfo, TypeKind, ViewInfo, attrdef_oid, from_stored_type, is_shared_class, rows,
 };
 use sextant_functions::{
     FIRST_MULTIXACT_ID, PUBLIC_SCHEMA_COMMENT, binder_of, derived_columns, frozen_id, shown_default,
@@ -21,6 +21,7 @@ use sextant_resources::sync::Mutex;
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{Array, Datum, SqlResult, SqlType, to_text};
 
+use super::type_facts::{alignment, by_value, operator_oid};
 use super::types::collation_of;
 use super::{Definition, SystemRelation, SystemScanContext, all, char, node_tree, properties, put};
 
@@ -283,7 +284,13 @@ fn classes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
             && info.enum_type().is_none()
             && !SqlType::from_oid_unchecked(info.oid).is_user_range()
     }) {
+        let fields = match &info.kind {
+            TypeKind::Composite(fields) => fields.len(),
+            _ => 0,
+        };
         rows.push(relation.row(&[
+            ("relnatts", Datum::Int2(fields as i16)),
+            ("relispopulated", Datum::Bool(true)),
             ("oid", Datum::Oid(info.oid)),
             ("relname", Datum::text(info.name.as_str())),
             ("relnamespace", Datum::Oid(info.namespace)),
@@ -350,11 +357,12 @@ fn attributes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRes
 
     let (of, number, acl) = (place("attrelid"), place("attnum"), place("attacl"));
     let (modifier, missing) = (place("atttypmod"), place("attmissingval"));
+    let (byval, align, offset) = (place("attbyval"), place("attalign"), place("attcacheoff"));
     let (name, times, local) = (place("attname"), place("attinhcount"), place("attislocal"));
     for row in &mut rows {
         if let (&Datum::Oid(oid), &Datum::Int2(n)) = (&row[of], &row[number]) {
             row[acl] = seen.acl(ObjectAddress::Relation(oid, i32::from(n)));
-            row[times] = Datum::Int4(0);
+            (row[times], row[offset]) = (Datum::Int4(0), Datum::Int4(-1));
             properties::complete_attribute(relation, row, &seen.view, (oid, n as usize));
             let column =
                 seen.view.table(oid).and_then(|table| table.columns.get(usize::try_from(n - 1).ok()?));
@@ -378,6 +386,7 @@ fn attributes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRes
         if let Some(of) = of {
             row[ty] = Datum::Oid(seen.view.type_oid(of));
             row[modifier] = Datum::Int4(of.typmod);
+            (row[byval], row[align]) = (by_value(of), alignment(of));
         }
 
         // The default collation is stored as 0.
@@ -400,6 +409,9 @@ fn attributes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRes
                 ("atttypmod", Datum::Int4(ty.typmod)),
                 ("attlen", Datum::Int2(ty.len())),
                 ("attnum", Datum::Int2(n as i16 + 1)),
+                ("attcacheoff", Datum::Int4(-1)),
+                ("attbyval", by_value(ty)),
+                ("attalign", alignment(ty)),
                 ("attcollation", collation_of(ty)),
                 ("attstorage", char(rows::toast_strategy(ty))),
                 ("attstattarget", Datum::Int4(-1)),
@@ -424,6 +436,9 @@ fn builtin_attributes(relation: &SystemRelation) -> Vec<Vec<Datum>> {
                 ("atttypmod", Datum::Int4(-1)),
                 ("attlen", Datum::Int2(ty.len())),
                 ("attnum", Datum::Int2(n as i16 + 1)),
+                ("attcacheoff", Datum::Int4(-1)),
+                ("attbyval", by_value(*ty)),
+                ("attalign", alignment(*ty)),
                 ("attcollation", collation_of(*ty)),
                 ("attstorage", char(rows::toast_strategy(*ty))),
                 ("attstattarget", Datum::Int4(-1)),
@@ -485,6 +500,12 @@ fn constraints(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRe
                 let numbers = set.split(' ').filter_map(|n| n.parse().ok()).map(Datum::Int2).collect();
                 put(relation, row, "confdelsetcols", Datum::array(Array::from_items(SqlType::INT2, numbers)));
             }
+            if let Datum::Oid(table) = row[on]
+                && let Some(table) = seen.view.table(table)
+                && let Some(key) = table.foreign_keys.iter().find(|key| key.oid == oid)
+            {
+                put_equality_operators(relation, row, seen, (table, key));
+            }
             // Mark a foreign key that a partition inherits from its parent, so that dumps omit it.
             if let Datum::Oid(table) = row[on]
                 && let Some(above) = seen.view.parent_foreign_key(table, oid)
@@ -501,6 +522,7 @@ fn constraints(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRe
             && above.constraint
         {
             put(relation, row, "conparentid", Datum::Oid(above.oid));
+            put(relation, row, "connoinherit", Datum::Bool(false));
             put(relation, row, "conislocal", Datum::Bool(false));
             put(relation, row, "coninhcount", Datum::Int4(1));
         }
@@ -509,8 +531,7 @@ fn constraints(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRe
         {
             let operator = |n: &usize| {
                 let ty = index.columns[*n].ty;
-                let known = operators::find_exact(&of.operators[*n], &[ty, ty]);
-                Datum::Oid(known.map_or(0, |operator| operator.oid))
+                Datum::Oid(operator_oid(&of.operators[*n], [ty, ty]).unwrap_or(0))
             };
             let all = of.written.iter().map(operator).collect();
             put(relation, row, "conexclop", Datum::array(Array::from_items(SqlType::OID, all)));
@@ -538,6 +559,28 @@ fn constraints(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRe
         }
     }
     Ok(with_shown_oids(relation, rows, &["oid", "conparentid"]))
+}
+
+/// Sets the operators that compare the referenced and the referencing columns of a foreign key.
+fn put_equality_operators(
+    relation: &SystemRelation,
+    row: &mut [Datum],
+    seen: &SystemScanContext<'_>,
+    (table, key): (&TableInfo, &ForeignKeyInfo),
+) {
+    let Some(parent) = seen.view.table(key.parent) else { return };
+    let columns = ["conpfeqop", "conppeqop", "conffeqop"];
+    for (n, column) in columns.into_iter().enumerate().filter(|(_, column)| seen.reads(column)) {
+        let operator = |(own, referenced): (&usize, &usize)| {
+            let (own, referenced) = (table.columns.get(*own)?.ty, parent.columns.get(*referenced)?.ty);
+            // Without an operator for both types, the referencing value is cast.
+            let own = if operator_oid("=", [referenced, own]).is_some() { own } else { referenced };
+            operator_oid("=", [[referenced, own], [referenced; 2], [own; 2]][n]).map(Datum::Oid)
+        };
+        if let Some(all) = key.columns.iter().zip(&key.parent_columns).map(operator).collect() {
+            put(relation, row, column, Datum::array(Array::from_items(SqlType::OID, all)));
+        }
+    }
 }
 
 /// Returns the columns that a CHECK constraint refers to, or `None` if the table has no CHECK with this OID.
@@ -626,8 +669,26 @@ fn partitioned_tables(relation: &SystemRelation, seen: &SystemScanContext<'_>) -
     let mut rows = stored(relation, seen)?;
     for row in &mut rows {
         let Datum::Oid(oid) = row[0] else { continue };
-        if let Some(by) = seen.view.table(oid).and_then(|table| table.partitioning.as_ref()) {
+        if let Some(table) = seen.view.table(oid)
+            && let Some(by) = &table.partitioning
+        {
             put(relation, row, "partstrat", Datum::text(by.strategy.letter()));
+            let clauses = seen.view.partition_key_clauses(table);
+            let method =
+                if matches!(by.strategy, Strategy::Hash) { AccessMethod::Hash } else { AccessMethod::Btree };
+            let (mut classes, mut collations) = (Vec::new(), Vec::new());
+            for (n, key) in by.keys.iter().enumerate() {
+                let own = clauses.for_key_column(n);
+                let class =
+                    own.explicit_operator_class(key).or_else(|| OperatorClass::default_for(method, key.ty));
+                classes.push(Datum::Oid(class.map_or(0, |class| class.oid)));
+                collations.push(own.collation_oid.map_or_else(|| collation_of(key.ty), Datum::Oid));
+            }
+            for (column, items) in [("partclass", classes), ("partcollation", collations)] {
+                let mut vector = Array::from_items(SqlType::OID, items);
+                vector.dims.iter_mut().for_each(|dim| dim.lower = 0);
+                put(relation, row, column, Datum::array(vector));
+            }
         }
         let is_default = |part: &TableInfo| {
             part.partition_of.as_ref().is_some_and(|of| matches!(of.bound, PartitionBound::Default))

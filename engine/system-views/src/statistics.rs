@@ -3,10 +3,10 @@
 use sextant_catalog::stored_expr::list_to_stored;
 use sextant_catalog::{
     ColumnStatistics, ExtendedStatistics, ObjectAddress, PG_STATISTIC_EXT, PrivilegeSet, Relation, TableInfo,
-    operators,
 };
 use sextant_values::{Array, Datum, FormatContext, SqlResult, SqlType, decode_text, to_text};
 
+use super::type_facts::operator_oid;
 use super::types::collation_of;
 use super::{Definition, SystemRelation, SystemScanContext, put};
 
@@ -163,8 +163,7 @@ fn slots(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<V
         let filled =
             kinds.into_iter().filter(|(.., numbers, values)| !numbers.is_null() || !values.is_null());
         for ((kind, symbol, numbers, values), slot) in filled.zip(1..=3) {
-            let operand = if of.ty.oid == SqlType::VARCHAR.oid { SqlType::TEXT } else { of.ty };
-            let operator = operators::find_exact(symbol, &[operand; 2]).map_or(0, |operator| operator.oid);
+            let operator = operator_oid(symbol, [of.ty; 2]).unwrap_or(0);
             for (column, value) in [
                 ("stakind", Datum::Int2(kind)),
                 ("staop", Datum::Oid(operator)),

@@ -9,6 +9,7 @@ use sextant_values::types::{ARRAY_TYPE_OID_OFFSET, ROW_TYPE_OID_OFFSET};
 use sextant_values::{Datum, SqlResult, SqlType, TypeCategory};
 
 use super::relations::listed;
+use super::type_facts::{alignment, by_value};
 use super::{Definition, SystemRelation, SystemScanContext, char, extensions};
 
 pub(super) const ALL: &[Definition] = &[
@@ -47,6 +48,10 @@ pub(super) const ALL: &[Definition] = &[
     ),
 ];
 
+/// The columns of `pg_type` that name a function.
+const FUNCTION_COLUMNS: [&str; 8] =
+    ["typinput", "typoutput", "typreceive", "typsend", "typmodin", "typmodout", "typsubscript", "typanalyze"];
+
 /// The `pg_type` fields that differ between kinds of types.
 struct TypeDescription {
     ty: SqlType,
@@ -59,13 +64,12 @@ struct TypeDescription {
 
 fn types(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let mut rows = Vec::new();
-    let has_io = ["typinput", "typoutput", "typreceive", "typsend", "typmodin", "typmodout"]
-        .iter()
-        .any(|column| seen.reads(column));
+    let has_io = FUNCTION_COLUMNS.iter().any(|column| seen.reads(column));
     let mut show = |shown: &TypeDescription, more: &[(&'static str, Datum)]| {
         let mut set = described(shown, has_io);
         set.extend(more.iter().cloned());
-        let on = ObjectAddress::Type(shown.ty.oid);
+        let on =
+            ObjectAddress::Type(if shown.kind == "c" { seen.view.type_oid(shown.ty) } else { shown.ty.oid });
         set.extend([("typowner", Datum::Oid(seen.view.owner_of(on))), ("typacl", seen.acl(on))]);
         set.reverse();
         rows.push(relation.row(&set));
@@ -90,7 +94,9 @@ fn types(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<V
         match info.domain() {
             None if ty.is_user_range() => show(&own(ty, name(""), rows::range_kind(ty), array.oid), &[]),
             None if info.enum_type().is_none() => {
-                show(&own(ty, name(""), "c", array.oid), &[("typrelid", Datum::Oid(info.oid))]);
+                // The OID alone would make it an enum type.
+                let shown = [("oid", Datum::Oid(info.oid)), ("typrelid", Datum::Oid(info.oid))];
+                show(&own(info.value_type(), name(""), "c", array.oid), &shown);
             }
             None => show(&own(ty, name(""), "e", array.oid), &[]),
             Some(domain) => {
@@ -109,6 +115,8 @@ fn types(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<V
                     &own(ty, name(""), "d", array.oid),
                     &[
                         ("typlen", Datum::Int2(base.len())),
+                        ("typbyval", by_value(base)),
+                        ("typalign", alignment(base)),
                         ("typcategory", char(base.category().letter())),
                         ("typbasetype", Datum::Oid(below)),
                         ("typtypmod", Datum::Int4(if domain.below.is_some() { -1 } else { base.typmod })),
@@ -126,7 +134,12 @@ fn types(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<V
                 );
             }
         }
-        show(&own(array, name("_"), "b", 0), &[("typcollation", collation_of(info.value_type()))]);
+        let element = info.value_type();
+        let aligned = alignment(element.array_of_domain().unwrap_or(array));
+        show(
+            &own(array, name("_"), "b", 0),
+            &[("typcollation", collation_of(element)), ("typalign", aligned)],
+        );
     }
     // The stored system tables are shown with PostgreSQL's definitions instead.
     let stored = seen.relations().filter(|of| match of {
@@ -151,18 +164,12 @@ fn described(shown: &TypeDescription, has_io: bool) -> Vec<(&'static str, Datum)
     let io = |direction| {
         Datum::Oid(if has_io { procedures::io_function_oid(ty, shown.kind, direction) } else { 0 })
     };
-    let align = match ty.len() {
-        1 | 64 => "c",
-        2 => "s",
-        8 | 16 => "d",
-        _ => "i",
-    };
     vec![
         ("oid", Datum::Oid(ty.oid)),
         ("typname", Datum::text(shown.name.as_str())),
         ("typnamespace", Datum::Oid(shown.namespace)),
         ("typlen", Datum::Int2(ty.len())),
-        ("typbyval", Datum::Bool((1..=8).contains(&ty.len()))),
+        ("typbyval", by_value(ty)),
         ("typtype", char(shown.kind)),
         ("typcategory", char(ty.category().letter())),
         ("typispreferred", Datum::Bool(ty.is_preferred())),
@@ -176,7 +183,9 @@ fn described(shown: &TypeDescription, has_io: bool) -> Vec<(&'static str, Datum)
         ("typsend", io(Direction::Send)),
         ("typmodin", io(Direction::ModifierIn)),
         ("typmodout", io(Direction::ModifierOut)),
-        ("typalign", char(align)),
+        ("typsubscript", io(Direction::Subscript)),
+        ("typanalyze", io(Direction::Analyze)),
+        ("typalign", alignment(ty)),
         ("typstorage", char(if shown.kind == "c" { "x" } else { rows::toast_strategy(ty) })),
         ("typtypmod", Datum::Int4(-1)),
         ("typcollation", collation_of(ty)),
