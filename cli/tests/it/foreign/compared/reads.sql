@@ -80,3 +80,16 @@ select count(*) from items;
 -- A foreign table has no storage.
 select pg_total_relation_size('items'), (select count(*) from pg_stat_user_tables where relname = 'items');
 reindex table items;
+
+-- A rollback removes only the remote cursors that were declared after its savepoint.
+begin;
+declare outside cursor for select id from items where id > 0 order by id;
+fetch 1 from outside;
+savepoint a;
+declare inside cursor for select id from items;
+move 1 in inside;
+close inside;
+rollback to a;
+move 200 in outside;
+fetch 1 from outside;
+commit;

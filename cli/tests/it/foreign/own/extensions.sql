@@ -78,3 +78,12 @@ select sextant_add_extension('bad', '[]');
 select sextant_add_extension('ends', '{"ends.control": "default_version = 1", "ends--1.sql": "commit"}');
 create extension ends;
 select pg_extension_config_dump('extra', '');
+
+-- A placeholder becomes a quoted name, unless that could end a string.
+select sextant_add_extension('quoted', json_build_object('quoted.control', 'default_version = 1',
+    'quoted--1.sql', 'create table @extschema@.t (); grant all on t to @extowner@'));
+create schema "it's";
+create extension quoted schema "it's";
+create schema "My Tools";
+create extension quoted schema "My Tools";
+\dx+ quoted

@@ -254,17 +254,3 @@ impl Ddl<'_> {
         self.db.catalog.put_installed_extension(self.txn, &extension).await.map(|()| extension)
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn placeholders_become_quoted_names() {
-        let text = "\\echo stop \\quit\ngrant all on @extschema@.t to @extowner@";
-        let control = ExtensionControl::default();
-        assert_eq!(expanded(text, &control, ["My s", "me"]).unwrap(), "\ngrant all on \"My s\".t to me");
-        assert!(expanded(text, &control, ["a'b", "me"]).is_err());
-        assert!(expanded("select 1", &control, ["a'b", "me"]).is_ok());
-    }
-}
