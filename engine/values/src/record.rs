@@ -146,7 +146,7 @@ pub(crate) fn write(record: &Record, f: &FormatContext<'_>, out: &mut String) {
 }
 
 fn needs_quotes(text: &[u8]) -> bool {
-    text.iter().any(|byte| matches!(byte, b'"' | b'\\' | b'(' | b')' | b',') || byte.is_ascii_whitespace())
+    text.iter().any(|byte| matches!(byte, b'"' | b'\\' | b'(' | b')' | b',' | b' ' | b'\t'..=b'\r'))
 }
 
 /// Parses a literal of a named composite type.

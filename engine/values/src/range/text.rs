@@ -22,9 +22,8 @@ pub(crate) fn write(range: &Range, f: &FormatContext<'_>, out: &mut String) {
 }
 
 fn needs_quotes(text: &[u8]) -> bool {
-    text.iter().any(|byte| {
-        matches!(byte, b'"' | b'\\' | b'(' | b')' | b'[' | b']' | b',') || byte.is_ascii_whitespace()
-    })
+    text.iter()
+        .any(|byte| matches!(byte, b'"' | b'\\' | b'(' | b')' | b'[' | b']' | b',' | b' ' | b'\t'..=b'\r'))
 }
 
 /// Parses a literal of the range type `ty`, or a member of the multirange type `ty`.

@@ -135,3 +135,6 @@ select 'J2147483647.9'::timetz is not null;
 
 select md5(stddev(x)::text) from (values (1e2000 + 1e-250), (3e2000)) v(x);
 --> 911f32cd9768031fdbeffe660498985d
+
+select translate(row(chr(11))::text, chr(11), '_');
+--> ("_")
