@@ -176,6 +176,7 @@ mod tests {
         let refused = regex_matches("a", "a(", false).unwrap_err();
         assert_eq!(refused.sqlstate, sqlstate::INVALID_REGULAR_EXPRESSION);
         assert_eq!(refused.message, "invalid regular expression: parentheses () not balanced");
+        assert_eq!(regex_matches("a", "(?b)a", false).unwrap_err().sqlstate, sqlstate::FEATURE_NOT_SUPPORTED);
         for n in 0..100 {
             assert!(regex_matches(&n.to_string(), &format!("^{n}$"), false).unwrap());
             assert!(!regex_matches("x", &format!("^{n}$"), false).unwrap());

@@ -70,7 +70,10 @@ fn without_options(text: &str, flags: Flags) -> SqlResult<(&str, Flags)> {
     let text = text.strip_prefix("***:").unwrap_or(text);
     match text.strip_prefix("(?").and_then(|rest| rest.split_once(')')) {
         Some((letters, rest)) if !letters.is_empty() && letters.bytes().all(|b| b.is_ascii_lowercase()) => {
-            Ok((rest, flags.with(letters).map_err(|_| invalid("invalid embedded option"))?))
+            // The option `b` is valid but unsupported, and keeps its own error.
+            let reword =
+                |error| if letters.contains('b') { error } else { invalid("invalid embedded option") };
+            Ok((rest, flags.with(letters).map_err(reword)?))
         }
         _ => Ok((text, flags)),
     }
