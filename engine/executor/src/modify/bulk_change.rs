@@ -4,6 +4,8 @@
 //! A unique key is checked late, but must have the result that it would have had at once. So the buffer is flushed:
 //! - before a row gives up a key that a buffered row may have taken;
 //! - before a row is written on its own, if buffered rows take or give up keys.
+//!
+//! A row is buffered only if its new unique keys are free. Otherwise it must wait or fail before later rows are locked.
 
 use std::collections::BTreeMap;
 use std::hash::BuildHasher;
@@ -11,10 +13,10 @@ use std::sync::Arc;
 
 use foldhash::quality::FixedState;
 use sextant_catalog::relation::{self, DeferrableKeys, DeferrableUpdate};
-use sextant_catalog::{TableInfo, TriggerEventSet};
+use sextant_catalog::{IndexInfo, TableInfo, TriggerEventSet};
 use sextant_expr::Expr;
 use sextant_session::SessionContext;
-use sextant_tables::table::{KeyChange, RowId};
+use sextant_tables::table::{KeyChange, KeyProbe, KeyState, RowId};
 use sextant_tables::txn::Transaction;
 use sextant_values::{Datum, SqlResult};
 
@@ -93,6 +95,51 @@ impl ModifyTable {
         allowed.unique &= self.before_row_triggers(leaf, TriggerEventSet::UPDATE).is_none();
         relation::deferrable_update_of(&self.leaf_tables.get(leaf).table, id, versions, allowed)
     }
+}
+
+async fn is_free(txn: &mut Transaction, table: &TableInfo, index: &IndexInfo, key: &[u8]) -> SqlResult<bool> {
+    let mut probe = KeyProbe::default();
+    let state = index.store.probe_key(txn, &table.store, key, &mut probe).await?;
+    Ok(state == KeyState::Free)
+}
+
+/// Whether no other row has, or may get, a unique key that an update gives its row.
+pub(super) async fn are_new_keys_free(
+    txn: &mut Transaction,
+    table: &TableInfo,
+    update: &DeferrableUpdate,
+) -> SqlResult<bool> {
+    for (at, change) in &update.keys {
+        let index = &table.indexes[*at];
+        if index.unique
+            && let Some(key) = &change.new
+            && !is_free(txn, table, index, key).await?
+        {
+            return Ok(false);
+        }
+    }
+    Ok(true)
+}
+
+/// Like [`are_new_keys_free`], for a row that is about to be inserted.
+pub(super) async fn are_keys_free(
+    txn: &mut Transaction,
+    table: &TableInfo,
+    row: &[Datum],
+) -> SqlResult<bool> {
+    let mut key = Vec::new();
+    for index in &table.indexes {
+        if !index.unique || !index.ready {
+            continue;
+        }
+        key.clear();
+        // The row raises this error when it is written on its own.
+        let Ok(has_null) = index.encode_key(row, &mut key) else { return Ok(false) };
+        if has_null == Some(false) && !is_free(txn, table, index, &key).await? {
+            return Ok(false);
+        }
+    }
+    Ok(true)
 }
 
 /// Hashes a key of the table's index at position `at`, if that index is unique.

@@ -369,17 +369,29 @@ impl ModifyTable {
         check_unchanged(&leaf.table, id, self.verb(), cx).await?;
         self.record_modified(leaf, id, cx);
         let old = leaf.to_leaf_layout_with_stored_columns(id, before, cx).await?;
-        if from != to && self.can_move_later((from, to), &new, changed, cx) {
+        if from != to
+            && self.can_move_later((from, to), &new, changed, cx)
+            && Box::pin(bulk_change::are_keys_free(cx.txn, &self.leaf_tables.get(to).table, &new)).await?
+        {
             changed.count += 1;
             let (leaves, policies) = (&self.leaf_tables, &self.policy_checks.updated_row_checks[..]);
             return Box::pin(move_row_later(leaves, (from, id, &old[..]), (to, &new[..]), policies, cx))
                 .await;
         }
         let mut place = None;
-        let deferred = match from == to {
+        let mut deferred = match from == to {
             true => self.deferred_update((from, id), (&old[..], &new[..]), changed, cx)?,
             false => None,
         };
+        let must_wait = match &deferred {
+            Some(update) if !update.keys.is_empty() => {
+                !Box::pin(bulk_change::are_new_keys_free(cx.txn, &leaf.table, update)).await?
+            }
+            _ => false,
+        };
+        if must_wait {
+            deferred = None;
+        }
         if deferred.is_none() && changed.count > 0 && bulk_change::affects_unique_keys(cx.txn) {
             bulk_insert::flush_pending_keys(cx.txn).await?;
         }

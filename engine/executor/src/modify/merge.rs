@@ -15,10 +15,10 @@ use sextant_tables::table::RowId;
 use sextant_tables::txn::RowLock;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
-use super::bulk_change;
 use super::dml::{ModifyProgress, ModifyTable, SetClause};
 use super::policies::{PolicyRowKind, check_policies};
 use super::target::{Target, TargetRows, TargetVersion};
+use super::{bulk_change, bulk_insert};
 use crate::ExecCx;
 
 /// A planned MERGE.
@@ -319,7 +319,13 @@ impl ModifyTable {
         let row = cx.values(values, beside).await?;
         let command = cx.txn.command_id();
         let Some(routed) = self.row_to_insert(row, cx).await? else { return Ok(()) };
-        let may_wait = self.buffering(changed, cx).is_some() && cx.txn.command_id() == command;
+        let is_buffering = self.buffering(changed, cx).is_some();
+        let mut may_wait = is_buffering && cx.txn.command_id() == command;
+        let table = &self.leaf_tables.get(routed.0).table;
+        if is_buffering && !bulk_change::are_keys_free(cx.txn, table, &routed.1).await? {
+            bulk_insert::flush_pending_keys(cx.txn).await?;
+            may_wait = false;
+        }
         let joined = if self.returning.is_empty() { &[] } else { &beside[self.table.columns.len()..] };
         self.insert_row(routed, (joined, may_wait), cx, changed).await
     }

@@ -132,6 +132,31 @@ async fn a_waiting_batch_holds_no_later_key() {
     assert_eq!(b.sql("select id, n from t where n <> 1 order by id").await, "5|11\n50|21");
 }
 
+#[tokio::test]
+async fn a_long_statement_waits_for_a_unique_key_before_its_later_rows() {
+    let (mut a, b) = table().await;
+    a.sql("insert into t select k, 'k' || k, 0 from generate_series(1, 200) k").await;
+    a.begin(Isolation::ReadCommitted);
+    a.sql("update t set tag = 'other' where id = 150").await;
+    let update = "update t set tag = case id when 60 then 'k150' else tag || '+' end where id < 100";
+    let (b, result) = behind(b, update, async {
+        a.sql("update t set n = 1 where id = 90").await;
+        a.commit().await;
+    })
+    .await;
+    assert_eq!(result.unwrap(), "UPDATE 99");
+    a.begin(Isolation::ReadCommitted);
+    a.sql("insert into t values (260)").await;
+    let merge =
+        "merge into t using generate_series(201, 300) k on id = k when not matched then insert values (k)";
+    let (_, result) = behind(b, merge, async {
+        a.sql("insert into t values (280)").await;
+        a.commit().await;
+    })
+    .await;
+    assert_eq!(result.unwrap_err().sqlstate, "23505");
+}
+
 /// The lookups of a batch precede its wait for a row lock, and are outdated after it.
 #[tokio::test]
 async fn a_batch_notices_what_changed_after_its_lookups() {
