@@ -306,6 +306,7 @@ pub fn plan_target_scan(
         Some(cx) => access::choose(&cx, &table, &filters, access::Output::default()),
         None => AccessPath::Table,
     };
+    placement::guards_first(&mut filters);
     Arc::new(Scan {
         needed_columns: vec![true; table.columns.len()],
         detoasted_columns: (0..table.columns.len()).map(|n| looked_at.contains(&n)).collect(),

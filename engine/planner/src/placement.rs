@@ -2,6 +2,8 @@
 
 use sextant_expr::Expr;
 
+use super::fallibility::may_fail;
+
 /// Whether a condition is evaluated after the joins and the other conditions, for as few rows as possible: it has
 /// a correlated subquery, or a costly call that is volatile.
 pub(super) fn runs_last(condition: &Expr) -> bool {
@@ -13,6 +15,51 @@ pub(super) fn order_by_cost(conditions: &mut [Expr]) {
     if conditions.iter().any(Expr::is_costly) {
         conditions.sort_by_cached_key(|condition| !is_leakproof(condition) || condition.can_wait());
     }
+}
+
+/// Moves the conditions of a scan that cannot fail before costlier ones. PostgreSQL evaluates the cheapest first, so queries rely on
+/// `d <> 0` guarding `n / d > 1` in either order. A condition that can fail never moves forward, because an earlier one may guard it.
+pub(super) fn guards_first(conditions: &mut Vec<Expr>) {
+    if conditions.len() < 2 || !conditions.iter().any(may_fail) {
+        return;
+    }
+    let (mut highest, mut floor) = (0_usize, 0_usize);
+    let mut ranked: Vec<(usize, Expr)> = Vec::with_capacity(conditions.len());
+    for condition in std::mem::take(conditions) {
+        let cost = operator_count(&condition).max(floor);
+        highest = highest.max(cost);
+        let is_barrier = condition.is_volatile() || condition.is_runtime_constant();
+        if is_barrier {
+            floor = highest;
+        }
+        let stays = is_barrier || may_fail(&condition) || condition.can_wait();
+        ranked.push((if stays { highest } else { cost }, condition));
+    }
+    ranked.sort_by_key(|(rank, _)| *rank);
+    conditions.extend(ranked.into_iter().map(|(_, condition)| condition));
+}
+
+/// Returns the cost of an expression for one row, in calls of an operator, about as PostgreSQL counts them.
+fn operator_count(expr: &Expr) -> usize {
+    let mut count: usize = match expr {
+        Expr::Cast(_) => 2 * usize::from(may_fail(expr)),
+        Expr::In(_, list, ..) => list.len().div_ceil(2),
+        Expr::Compare(..)
+        | Expr::Distinct(..)
+        | Expr::Unary(..)
+        | Expr::Binary(..)
+        | Expr::Call(_)
+        | Expr::Routine(_)
+        | Expr::Quantified(_) => 1,
+        _ => 0,
+    };
+    let mut reads_row = false;
+    expr.for_each_child(&mut |part| {
+        let of_part = operator_count(part);
+        reads_row = reads_row || of_part > 0 || !part.is_runtime_constant();
+        count += of_part;
+    });
+    if reads_row { count } else { 0 }
 }
 
 /// Whether a condition reveals nothing about a row, by an error or otherwise, except through its result.

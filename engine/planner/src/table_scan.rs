@@ -7,7 +7,7 @@ use sextant_expr::Expr;
 use sextant_expr::rel::RowLocking;
 
 use super::access::{self, Output};
-use super::placement::runs_last;
+use super::placement::{guards_first, runs_last};
 use super::{Plan, PlannerContext, Request, Scan, filtered};
 
 pub(super) fn build(
@@ -45,6 +45,7 @@ pub(super) fn build(
             access::choose(cx, &table, &[of_id, filters.clone()].concat(), Output { order, columns: None })
         }
     };
+    guards_first(&mut filters);
     let covering = access.index().filter(|access| access.is_index_only);
     let remaining_filter = access.remaining_filter(&filters);
     let entry_decoder = covering.map(|access| access.decoder(&table, remaining_filter.as_ref(), &needed));

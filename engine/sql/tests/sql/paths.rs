@@ -128,9 +128,9 @@ async fn storage_filters_can_be_forced() {
         for query in ["select id from t where k = 1", "select count(*) from t where s like 'row 1%'"] {
             switches(&c, settings, query, || store.filtered_page_count()).await;
         }
-        // The query divides by zero unless storage filters on `k = 9` first, so success proves that the
-        // filter was pushed down.
-        let guarded = "select count(*) from t where 1 / (k - 1) = 7 and k = 9";
+        // The query divides by zero unless storage filters on the list first, so success proves that the
+        // filter was pushed down. The list is too long for the planner to test it before the division.
+        let guarded = "select count(*) from t where 1 / (k - 1) = 7 and k in (9, 10, 11, 12, 13, 14, 15, 16)";
         assert_eq!(c.err(guarded).await.sqlstate, "22012");
         c.sql("set sextant.debug_storage_filters = force").await;
         assert_eq!(c.sql(guarded).await, "0");

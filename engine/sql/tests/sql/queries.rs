@@ -18,6 +18,31 @@ async fn with_rows() -> Client {
 }
 
 #[tokio::test]
+async fn a_cheap_condition_guards_a_costlier_one_in_either_order() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create table ev (kind varchar(5), j jsonb, val text, n int, d int)",
+        r#"insert into ev values ('num', '{"v": 200}', '200', 4, 2), ('str', '{"v": "x"}', 'x', 4, 0)"#,
+    ])
+    .await;
+    for (risky, guard) in [
+        ("(j ->> 'v')::int > 100", "kind = 'num'"),
+        ("val::int > 100", "kind = 'num'"),
+        ("n / d > 1", "d <> 0"),
+    ] {
+        for condition in [format!("{risky} and {guard}"), format!("{guard} and {risky}")] {
+            assert_eq!(
+                c.sql(&format!("select count(*) from ev where {condition}")).await,
+                "1",
+                "{condition}"
+            );
+            c.sql(&format!("update ev set n = n + 1 where {condition}")).await;
+        }
+    }
+    assert_eq!(c.sql("select n from ev order by kind").await, "10\n4");
+}
+
+#[tokio::test]
 async fn order_limit_distinct() {
     let mut c = with_rows().await;
     c.check(&[
