@@ -9,17 +9,12 @@ pub(super) fn by_value(ty: SqlType) -> Datum {
 }
 
 fn alignment_letter(ty: SqlType) -> &'static str {
-    let inner = ty.element().or_else(|| Some(ty.range_family()?.2));
+    if matches!(ty.category(), TypeCategory::Array | TypeCategory::Range)
+        && let Some(inner) = ty.element().or_else(|| Some(ty.range_family()?.2))
+    {
+        return if alignment_letter(inner) == "d" { "d" } else { "i" };
+    }
     match (ty.oid, ty.len()) {
-        _ if let Some(inner) =
-            inner.filter(|_| matches!(ty.category(), TypeCategory::Array | TypeCategory::Range)) =>
-        {
-            if alignment_letter(inner) == "d" {
-                "d"
-            } else {
-                "i"
-            }
-        }
         (oids::MACADDR8, _) => "i",
         (oids::UUID, _) | (_, 1 | 64 | -2) => "c",
         (oids::TID, _) | (_, 2) => "s",
