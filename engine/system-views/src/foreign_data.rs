@@ -71,7 +71,7 @@ fn rows(seen: &SystemScanContext<'_>, kind: ForeignKind) -> Vec<Vec<Datum>> {
 }
 
 /// Returns a row of `pg_user_mappings`. The options hold a password, so a role sees only those of its own mapping,
-/// and the server's owner those for PUBLIC. A superuser sees all, and in a query of the past nobody else sees any.
+/// and the server's owner those for PUBLIC. A superuser sees all. In a query of the past, other roles see none.
 fn shown_mapping(seen: &SystemScanContext<'_>, mapping: &ForeignObject) -> Option<Vec<Datum>> {
     let ForeignDefinition::UserMapping { role, server } = mapping.definition else { return None };
     let (view, current, on) =

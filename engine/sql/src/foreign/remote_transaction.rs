@@ -24,7 +24,7 @@ pub(super) struct RemoteTransaction {
     /// The command that a local rollback has made due. It can safely run twice.
     undo: Option<String>,
     cursors: Vec<u64>,
-    /// The cursors that nobody reads any more, and that the server still has.
+    /// The cursors that are still open on the foreign server, but that no scan reads.
     unused_cursors: Vec<u64>,
     next_cursor: u64,
 }
