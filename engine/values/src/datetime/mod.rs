@@ -44,6 +44,8 @@ use crate::{SqlError, SqlResult, sqlstate};
 pub const USECS_PER_DAY: i64 = 86_400_000_000;
 /// 2000-01-01 in days since 1970-01-01.
 const EPOCH_DAYS: i64 = 10_957;
+/// The Unix time of 2000-01-01, from which timestamps count.
+pub const EPOCH_UNIX_SECONDS: i64 = EPOCH_DAYS * 86_400;
 
 /// A time of day with an offset from UTC.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
