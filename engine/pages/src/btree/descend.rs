@@ -29,6 +29,11 @@ pub struct PositionHint {
 }
 
 impl PositionHint {
+    /// Returns a hint to the first entry of a leaf.
+    pub(super) fn start_of(leaf: Option<FrameLocation>) -> PositionHint {
+        PositionHint { leaf, ..PositionHint::default() }
+    }
+
     /// Whether the last two keys looked up are far apart in the tree, which suggests a random access pattern.
     #[must_use]
     pub fn is_random_access(&self) -> bool {

@@ -8,7 +8,7 @@ use sextant_redo::{PAGE_SIZE, PageId};
 use super::node::Node;
 use super::read::resume_after;
 use super::shape::start_of_child;
-use super::{Resume, Tree};
+use super::{PositionHint, Resume, Tree};
 use crate::buffer::{BufferPool, FrameLocation, Step};
 
 /// A read-only view of the entries in a copied leaf.
@@ -32,6 +32,7 @@ impl<'a> Leaf<'a> {
     }
 
     /// Returns each entry's key suffix and the byte range of its value in the page.
+    #[inline]
     pub fn entries(&self) -> impl Iterator<Item = (&'a [u8], Range<usize>)> + use<'a> {
         let node = self.node;
         (self.first..node.count()).map(move |n| {
@@ -40,7 +41,7 @@ impl<'a> Leaf<'a> {
             // In a damaged page, a value that would extend beyond the page is treated as empty.
             let value =
                 if start + cell.value_len <= PAGE_SIZE { start..start + cell.value_len } else { 0..0 };
-            (node.suffix(n), value)
+            (node.0.get(cell.key_offset()..start).unwrap_or_default(), value)
         })
     }
 }
@@ -70,9 +71,27 @@ pub struct UpcomingLeaves {
 impl Tree {
     /// Appends to `out` a copy of the leaf page that holds the first key at or after the bound.
     pub fn copy_leaf(&self, pool: &BufferPool, from: Bound<&[u8]>, out: &mut Vec<u8>) -> Step<CopiedLeaf> {
-        let (leaf, first) = self.leaf_from(pool, from)?;
+        self.copy_next_leaf(pool, from, &mut PositionHint::default(), out)
+    }
+
+    /// Like [`Tree::copy_leaf`], for a scan. It looks at `near` first, and points that to the right sibling.
+    pub fn copy_next_leaf(
+        &self,
+        pool: &BufferPool,
+        from: Bound<&[u8]>,
+        near: &mut PositionHint,
+        out: &mut Vec<u8>,
+    ) -> Step<CopiedLeaf> {
+        let (leaf, Ok(first) | Err(first)) = match from {
+            Bound::Included(key) => self.find_near(pool, key, near)?,
+            _ => self.leaf_from(pool, from).map(|(leaf, first)| (leaf, Ok(first)))?,
+        };
         out.extend_from_slice(&leaf[..]);
-        Ok(CopiedLeaf { first, next: resume_after(Node(&leaf)), guest: leaf.bulk_read_location() })
+        let copied = CopiedLeaf { first, next: resume_after(Node(&leaf)), guest: leaf.bulk_read_location() };
+        let right = Node(&leaf).right();
+        drop(leaf);
+        *near = PositionHint::start_of(right.and_then(|page| pool.prefetch_resident(page)));
+        Ok(copied)
     }
 
     /// Returns up to `most` leaves from `key` on, and up to `end` if given, that are children of a single parent node.

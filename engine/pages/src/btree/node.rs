@@ -158,8 +158,21 @@ impl<'a> Node<'a> {
             None if key > self.prefix() => return Err(self.count()),
             None => return Err(0),
         };
+        if let Some(n) = self.dense_position(key)
+            && compare_keys(self.suffix(n), suffix).is_eq()
+        {
+            return Ok(n);
+        }
         let (from, to) = self.bracket(suffix);
         self.search_between(suffix, from, to)
+    }
+
+    /// Returns the position that an eight-byte key has if the node holds every number from its low fence on.
+    /// Most leaves of tables do, and their searches then read a single cell.
+    #[inline]
+    fn dense_position(&self, key: &[u8]) -> Option<usize> {
+        let distance = u64::from_be_bytes(key.try_into().ok()?).checked_sub(window(self.low(), 0))?;
+        usize::try_from(distance).ok().filter(|n| *n < self.count())
     }
 
     /// Binary-searches the entries `from..to`, given that earlier entries are smaller and later ones are greater.

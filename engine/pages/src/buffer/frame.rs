@@ -260,7 +260,7 @@ impl Arena {
         Some((page, pinned))
     }
 
-    /// Issues CPU prefetches for the descriptor of frame `n` and the start of its page.
+    /// Issues CPU prefetches for the descriptor of frame `n`, the start of its page, and the fences at its end.
     #[inline]
     pub(super) fn prefetch(&self, n: u32) {
         if let Some(frame) = self.frames.get(n as usize) {
@@ -268,16 +268,17 @@ impl Arena {
             let page = self.at(n).cast::<u8>();
             prefetch(page);
             prefetch(page.wrapping_add(LINE));
+            prefetch(page.wrapping_add(2 * LINE));
+            prefetch(page.wrapping_add(PAGE_SIZE - LINE));
         }
     }
 
-    /// Like [`Arena::prefetch`], and also for the end of the page, which has the fences, and for `bytes` bytes from a line on.
+    /// Like [`Arena::prefetch`], and also for `bytes` bytes from a line on.
     #[inline]
     pub(super) fn prefetch_entry(&self, n: u32, line: u8, bytes: usize) {
         if (n as usize) < self.frames.len() {
             self.prefetch(n);
             let (page, first) = (self.at(n).cast::<u8>(), usize::from(line) * LINE);
-            prefetch(page.wrapping_add(PAGE_SIZE - LINE));
             prefetch_range(page.wrapping_add(first), bytes + LINE);
         }
     }

@@ -254,6 +254,13 @@ impl BufferPool {
         (page == spot.page).then(|| ReadGuard { shared: pinned.read() })
     }
 
+    /// Returns the location of a resident page that will be read soon, and issues CPU prefetches for it.
+    pub(crate) fn prefetch_resident(&self, page: PageId) -> Option<FrameLocation> {
+        let frame = *self.table.shard(page).frames.get(&page)?;
+        self.arena.prefetch(frame);
+        Some(FrameLocation { page, frame })
+    }
+
     /// Reads a page if it is resident, for callers that have a fallback.
     pub(crate) fn read_resident(&self, page: PageId) -> Option<ReadGuard<'_>> {
         let shared = self.pin_resident(page)?.read();

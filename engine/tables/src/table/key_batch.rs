@@ -193,6 +193,9 @@ impl Index {
         let (pool, mut near) = (table.system.pool(), PositionHint::default());
         let (mut prefetch, mut leaves, mut misses) = (SortedPrefetch::new(&table.system, self.tree), 0, 0);
         for (n, key) in keys.iter().enumerate() {
+            if near.is_random_access() {
+                self.tree.prefetch(pool, keys.get(n + FAR).copied(), keys.get(n + SOON).copied());
+            }
             let end =
                 found.entries.len().saturating_add(options.entries_per_key).min(options.entries_max + 1);
             let (mut next_leaf, mut is_truncated): (Option<Vec<u8>>, bool) = (None, false);

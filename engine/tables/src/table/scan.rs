@@ -4,7 +4,7 @@
 use std::ops::Bound;
 use std::sync::Arc;
 
-use sextant_pages::btree::{CopiedLeaf, Leaf, Resume};
+use sextant_pages::btree::{CopiedLeaf, Leaf, PositionHint, Resume};
 use sextant_pages::buffer::StorageError;
 use sextant_redo::PAGE_SIZE;
 use sextant_redo::excerpt::{ROWS_END, Selection, row_id_lower_bound};
@@ -29,6 +29,8 @@ pub struct TableScan {
     /// The positions in the batch of rows whose visible version is not determined yet.
     unsettled: Vec<usize>,
     last: Last,
+    /// The place where the next leaf is expected.
+    next_leaf: PositionHint,
     ahead: ReadAhead,
     /// The pushdown state, which replaces normal prefetching while storage nodes filter the leaves.
     selecting: Option<Box<PushdownScan>>,
@@ -74,6 +76,7 @@ impl TableScan {
             unsettled: Vec::new(),
             // No row has transaction id 0, so this initial cache entry never matches.
             last: Last { id: TxId(0), seen: false },
+            next_leaf: PositionHint::default(),
             ahead: ReadAhead::default(),
             selecting: None,
             is_told: false,
@@ -245,9 +248,9 @@ impl TableScan {
             self.ahead.next(table, &from);
         }
         let start = out.arena_len();
-        let copy = |out: &mut RowBatch| {
+        let mut copy = |out: &mut RowBatch| {
             let from = from.as_ref().map(Vec::as_slice);
-            table.tree.copy_leaf(system.pool(), from, out.arena())
+            table.tree.copy_next_leaf(system.pool(), from, &mut self.next_leaf, out.arena())
         };
         let at_once = copy(out);
         table.stats.table.count_block(at_once.as_ref().is_ok_and(|leaf| leaf.guest.is_none()));
@@ -289,7 +292,11 @@ impl TableScan {
             if prefix.len() + suffix.len() != size_of::<u64>() {
                 continue;
             }
-            let row = suffix.iter().fold(base, |id, byte| id << 8 | u64::from(*byte));
+            let row = match *suffix {
+                [only] => base << 8 | u64::from(only),
+                [high, low] => base << 16 | u64::from(u16::from_be_bytes([high, low])),
+                _ => suffix.iter().fold(base, |id, byte| id << 8 | u64::from(*byte)),
+            };
             if row >= self.end {
                 self.gap_end = row;
                 return;
