@@ -146,7 +146,9 @@ impl Decimals {
     fn push_parts(&mut self, (value, scale, shown): (i128, u32, u16)) -> VectorResult<()> {
         let value = if scale == self.scale { value } else { self.fit(value, scale)? };
         self.values.push(value);
-        self.show(shown);
+        if self.display_scale != [shown] {
+            self.show(shown);
+        }
         Ok(())
     }
 

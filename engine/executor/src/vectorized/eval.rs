@@ -9,13 +9,16 @@ use sextant_values::UserTypes;
 use super::calculate::calculate;
 use super::choose::choose;
 use super::code::VectorExpr;
-use super::compare::{compare, is_text};
+use super::compare::{compare, is_among, is_text};
 use super::datums::{DecodedRows, TextArena};
 use super::decimal::Decimals;
 use super::join_table::ColumnarJoinTable;
 use super::load::Rows;
 use super::vector::{Values, Vector, VectorKind, VectorRef, either, place};
 use super::{RowFallback, VectorResult};
+
+/// An expression that fewer than one in this many rows need is computed for a copy of those rows.
+const SPARSE_SHARE: usize = 8;
 
 /// The rows of a batch that have passed the filters so far, and the columns loaded for them.
 #[derive(Clone)]
@@ -182,15 +185,22 @@ impl<'a> Chunk<'a> {
 /// Returns the positions at which a boolean vector is true.
 pub(super) fn true_at(vector: &Vector<'_>, len: usize) -> VectorResult<Vec<u32>> {
     let Values::Bools(values) = &vector.values else { return Err(RowFallback) };
-    // This loop is branch-free, to avoid mispredictions.
-    let mut places = vec![0; len];
-    let mut count = 0;
-    for n in 0..len {
+    Ok(match &vector.nulls[..] {
+        [] if values.len() == len => positions(values.iter().copied()),
+        _ => positions((0..len).map(|n| values[place(values.len(), n)] & !vector.is_null(n))),
+    })
+}
+
+/// Returns the positions of the flags that are set. The loop is branch-free, to avoid mispredictions.
+#[inline]
+pub(super) fn positions(flags: impl ExactSizeIterator<Item = bool>) -> Vec<u32> {
+    let (mut places, mut count) = (vec![0; flags.len()], 0);
+    for (n, flag) in flags.enumerate() {
         places[count] = n as u32;
-        count += usize::from(values[place(values.len(), n)] && !vector.is_null(n));
+        count += usize::from(flag);
     }
     places.truncate(count);
-    Ok(places)
+    places
 }
 
 impl VectorExpr {
@@ -207,17 +217,16 @@ impl VectorExpr {
         if (0..chunk.len()).all(&wanted) {
             return self.eval(chunk).map(Some);
         }
-        // Computing a plain vector for all rows costs less than copying some of them.
-        if !self.has_scalar()
+        // Computing a plain vector for all rows costs less than copying many of them.
+        let is_sparse = (0..chunk.len()).filter(|n| wanted(*n)).count() < chunk.len() / SPARSE_SHARE;
+        if !is_sparse
+            && !self.has_scalar()
             && let Ok(all) = self.eval(chunk)
         {
             return Ok(Some(all));
         }
-        let (mut kept, mut places) = (Vec::new(), vec![0; chunk.len()]);
-        for n in (0..chunk.len()).filter(|n| wanted(*n)) {
-            places[n] = kept.len() as u32;
-            kept.push(n as u32);
-        }
+        let (kept, mut places) = (positions((0..chunk.len()).map(wanted)), vec![0; chunk.len()]);
+        kept.iter().zip(0..).for_each(|(n, place)| places[*n as usize] = place);
         let mut some = self.eval(&chunk.subset(&kept, self))?.into_owned();
         some.pick(&places);
         Ok(Some(Cow::Owned(some)))
@@ -257,11 +266,7 @@ impl VectorExpr {
             VectorExpr::InTexts(not, of, items) => {
                 let of = of.eval(chunk)?;
                 let Values::Texts(texts) = &of.values else { return Err(RowFallback) };
-                let is_in = |text: &&[u8]| {
-                    items.binary_search_by(|item| (item.len(), &item[..]).cmp(&(text.len(), text))).is_ok()
-                        != *not
-                };
-                bools(texts.iter().map(is_in).collect(), of.nulls.clone())
+                bools(texts.iter().map(|text| is_among(text, items) != *not).collect(), of.nulls.clone())
             }
             VectorExpr::InInts(not, of, items) => {
                 let of = of.eval(chunk)?;
@@ -310,10 +315,15 @@ fn junction<'v, 'a>(
     decides: bool,
 ) -> VectorResult<VectorRef<'v, 'a>> {
     let len = chunk.len();
-    let (mut decided, mut unknown) = (vec![false; len], vec![false; len]);
+    let (mut decided, mut unknown) = (vec![false; len], Vec::new());
     for part in parts {
         let Some(part) = part.eval_where(chunk, |n| !decided[n])? else { break };
         let Values::Bools(values) = &part.values else { return Err(RowFallback) };
+        if part.nulls.is_empty() && values.len() == len {
+            decided.iter_mut().zip(values).for_each(|(decided, value)| *decided |= *value == decides);
+            continue;
+        }
+        unknown.resize(len, false);
         for n in 0..len {
             let is_null = part.is_null(n);
             decided[n] |= !is_null & (values[place(values.len(), n)] == decides);

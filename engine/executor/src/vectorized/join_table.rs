@@ -17,8 +17,10 @@ use super::{RowFallback, VectorResult};
 
 /// The row index that means "no row".
 pub(super) const NONE: u32 = u32::MAX;
-/// The memory overhead per row, in bytes: its key, its chain link and its share of the bucket heads.
-const ROW: usize = 8 + 4 + 12;
+/// The memory overhead per row, in bytes: its key, its chain link, and its share of the bucket heads and key bits.
+const ROW: usize = 8 + 4 + 12 + 3;
+/// The least number of bits in the Bloom filter for each row.
+const FILTER_BITS: usize = 16;
 /// Up to this many buckets, most are kept empty, so that a probe without a match takes a predictable branch.
 const SPARSE_BUCKETS_MAX: usize = 1 << 15;
 
@@ -63,6 +65,8 @@ pub(crate) struct ColumnarJoinTable {
     key_ends: Vec<u32>,
     heads: Vec<u32>,
     next: Vec<u32>,
+    /// A Bloom filter of the keys with one hash function, which fits in the CPU cache when `heads` does not.
+    key_bits: Vec<u64>,
 }
 
 /// The join key of a row.
@@ -79,6 +83,12 @@ impl Key<'_> {
             Key::Bytes(bytes) => FixedState::with_seed(0x5e87_a417).hash_one(bytes) as i64,
         }
     }
+}
+
+/// Hashes a key by multiplication, which spreads runs of consecutive integers.
+#[inline]
+fn spread(key: i64) -> usize {
+    ((key as u64).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32) as usize
 }
 
 impl Column {
@@ -247,11 +257,8 @@ impl ColumnarJoinTable {
     /// Adds a row. On failure, the table is unchanged.
     pub(super) fn push(&mut self, row: &[Datum], key: Key<'_>) -> VectorResult<()> {
         let columns = self.columns.iter_mut().zip(row);
-        let pushed = columns.filter_map(|(column, value)| Some((column.as_mut()?, value)));
-        if pushed
-            .map(|(column, value)| column.push(self.len, value))
-            .collect::<VectorResult<Vec<()>>>()
-            .is_err()
+        let mut pushed = columns.filter_map(|(column, value)| Some((column.as_mut()?, value)));
+        if pushed.any(|(column, value)| column.push(self.len, value).is_err())
             || u32::try_from(self.len + 1).is_err()
         {
             self.columns.iter_mut().flatten().for_each(|column| column.truncate(self.len));
@@ -267,9 +274,21 @@ impl ColumnarJoinTable {
     }
 
     fn head(&self, key: i64) -> usize {
-        // Multiplicative hashing spreads runs of consecutive integers over the buckets.
-        let product = (key as u64).wrapping_mul(0x9e37_79b9_7f4a_7c15);
-        (product >> 32) as usize & (self.heads.len() - 1)
+        spread(key) & (self.heads.len() - 1)
+    }
+
+    /// Returns the word and the bit of a key in `key_bits`.
+    #[inline]
+    fn key_bit(&self, key: i64) -> (usize, u64) {
+        let bit = spread(key);
+        ((bit / 64) & (self.key_bits.len() - 1), 1 << (bit % 64))
+    }
+
+    /// Whether a row may have this integer key. The test has no branch.
+    #[inline]
+    pub(super) fn may_have(&self, key: i64) -> bool {
+        let (word, bit) = self.key_bit(key);
+        self.key_bits[word] & bit != 0
     }
 
     /// Builds the bucket chains after the last row has been added. Lookups work only after this call.
@@ -277,9 +296,11 @@ impl ColumnarJoinTable {
         let buckets = (self.len * 16).min(SPARSE_BUCKETS_MAX).max(self.len * 2);
         self.heads = vec![NONE; buckets.next_power_of_two()];
         self.next = vec![NONE; self.len];
+        self.key_bits = vec![0; (self.len * FILTER_BITS / 64).next_power_of_two()];
         // Insert in reverse, so that each chain is in insertion order.
         for n in (0..self.len).rev() {
-            let head = self.head(self.keys[n]);
+            let (head, (word, bit)) = (self.head(self.keys[n]), self.key_bit(self.keys[n]));
+            self.key_bits[word] |= bit;
             self.next[n] = std::mem::replace(&mut self.heads[head], n as u32);
         }
     }

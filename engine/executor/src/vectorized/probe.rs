@@ -8,7 +8,7 @@ use sextant_planner::Join;
 use sextant_values::{Datum, SqlType, key};
 
 use super::code::VectorExpr;
-use super::eval::{Chunk, Joined};
+use super::eval::{Chunk, Joined, positions};
 use super::join_table::{ColumnarJoinTable, Key, NONE, PipelineColumn};
 use super::load::bare;
 use super::nested_loop::NestedLoop;
@@ -189,11 +189,19 @@ impl VectorJoin {
             _ => None,
         };
         let (mut places, mut found) = (Vec::with_capacity(chunk.len()), Vec::with_capacity(chunk.len()));
-        let mut bytes = Vec::new();
-        for n in 0..chunk.len() {
+        let candidates = match ints {
+            Some(values)
+                if values.len() == chunk.len() && matches!(kind, JoinKind::Inner | JoinKind::Semi) =>
+            {
+                positions(values.iter().map(|key| self.right.may_have(*key)))
+            }
+            _ => (0..chunk.len() as u32).collect(),
+        };
+        let (mut bytes, has_nulls) = (Vec::new(), keys.iter().any(|key| !key.nulls.is_empty()));
+        for n in candidates.into_iter().map(|n| n as usize) {
             let before = found.len();
             // A NULL key matches nothing.
-            if !keys.iter().any(|key| key.is_null(n)) {
+            if !(has_nulls && keys.iter().any(|key| key.is_null(n))) {
                 let key = match ints {
                     Some(values) => Key::Int(values[place(values.len(), n)]),
                     None => {

@@ -15,9 +15,19 @@ pub(super) struct DecimalSum {
 
 impl DecimalSum {
     /// Adds `value`, which is the sum of `rows` rows.
-    #[inline]
+    #[inline(always)]
     pub(super) fn add(&mut self, value: Decimal, rows: i64) {
         self.rows += rows;
+        let has_same_scales = self.sum.scale == value.scale && self.sum.display_scale == value.display_scale;
+        match self.sum.value.checked_add(value.value) {
+            Some(sum) if has_same_scales => self.sum.value = sum,
+            _ => self.add_with_rescaling(value.value, value.scale, value.display_scale),
+        }
+    }
+
+    #[inline(never)]
+    fn add_with_rescaling(&mut self, value: i128, scale: u32, display_scale: u16) {
+        let value = Decimal { value, scale, display_scale };
         if let Some((a, b, scale)) = self.sum.aligned(value)
             && let Some(sum) = a.checked_add(b)
         {
