@@ -221,10 +221,12 @@ impl ApplyNode {
         }
     }
 
-    /// Returns the number of rows in `batch` and in the left batch that is waiting after it.
+    /// Returns the number of rows in `batch` and in the left batches that are waiting after it.
     fn known_left_rows(&self, batch: &RowBatch) -> usize {
         match &self.left {
-            Node::ReadAhead(later, _) => batch.len() + later.front().map_or(0, RowBatch::len),
+            Node::ReadAhead(later, _) => {
+                batch.len() + later.iter().take(BATCH).map(RowBatch::len).sum::<usize>()
+            }
             _ => batch.len(),
         }
     }

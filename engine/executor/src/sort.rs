@@ -89,7 +89,7 @@ impl SortNode {
     }
 
     async fn sort(&mut self, cx: &mut ExecCx<'_>, keep: usize) -> SqlResult<InOrder> {
-        if tree::is_worthwhile(&mut self.input, cx).await? {
+        if tree::has_join(&self.input) || tree::is_worthwhile(&mut self.input, cx).await? {
             // Without a join, the scan itself discards the rows that a LIMIT does not need.
             match keep < usize::MAX && !tree::has_join(&self.input) {
                 true => Box::pin(preselect_top_rows(&mut self.input, &self.keys, keep, cx)).await?,

@@ -159,6 +159,11 @@ impl JoinNode {
         }
     }
 
+    /// Whether the join has been rescanned, and so keeps what it can for its next run.
+    pub(super) fn is_rescanned(&self) -> bool {
+        self.kept.is_some()
+    }
+
     /// Returns mutable references to the two inputs, or `None` if execution has started.
     pub(super) fn sides_mut(&mut self) -> Option<(&mut Node, &mut Node)> {
         match &mut self.later[..] {
@@ -285,7 +290,7 @@ impl JoinNode {
         }
         cx.count(NodeCounter::HashBuilds, 1);
         if let Some(node) = right.node_mut()
-            && tree::is_sequential(node, cx)
+            && (tree::has_join(node) || tree::is_sequential(node, cx))
         {
             run_ahead(node, cx).await?;
         }

@@ -22,6 +22,7 @@ use super::eval::Chunk;
 use super::groups::{Groups, is_full};
 use super::keys::{COLUMNS_MAX, Keys, group_of_pair};
 use super::parallel::{Parallelism, ROWS_PER_WORKER};
+use super::rounds::{RoundEnd, Rounds, RowOrder};
 use super::{MergedGroups, Pipeline, ROWS, VectorResult, stream, tree};
 use crate::ExecCx;
 use crate::node::Node;
@@ -132,20 +133,29 @@ impl VectorAggregation {
         };
         let Some(program) = program else { return Ok(None) };
         let budget = hash_budget(cx).divided_by(ROW_GROUP_FACTOR);
-        let mut sink = PartialAggregation::new(&program, budget.empty_with_same_limit(), true);
-        if !sink.can_be_continued() {
+        let new_sink = || PartialAggregation::new(&program, budget.empty_with_same_limit(), true);
+        let mut sinks = vec![new_sink()];
+        if !sinks[0].can_be_continued() {
             return Ok(None);
         }
-        let (nodes, mut counts) = (tree::statistics(input), Vec::new());
+        let nodes = tree::statistics(input);
         let (stages, building) = Work::of(build_stream_tables(stages, input, cx)).await;
         let Some(stages) = stages? else { return Ok(None) };
-        let (is_complete, work) = Work::of(stream::drain(input, &stages, (&mut sink, &mut counts), cx)).await;
-        let (is_complete, workers) = (is_complete?, Parallelism::NONE.reserve());
-        if !is_complete {
-            tree::restore_stages(stages, input);
+        let order =
+            if program.calls.iter().any(Call::adds_floats) { RowOrder::Serial } else { RowOrder::Any };
+        let (mut rounds, mut end, mut work) =
+            (Rounds::new(stages, order), RoundEnd::Passed, opening.plus(building));
+        while end == RoundEnd::Passed {
+            let (ended, more) = Work::of(rounds.run(input, (&mut sinks, &new_sink), cx)).await;
+            (end, work) = (ended?, work.plus(more));
         }
-        tree::record(nodes, opening.plus(building).plus(work), &counts, workers.count());
-        Ok(Some((MergedGroups::new(program, vec![sink], &workers, budget).await?, is_complete)))
+        tree::record(nodes, work, &rounds.counts, rounds.workers);
+        let is_complete = end == RoundEnd::SourceEnded;
+        if !is_complete {
+            rounds.restore(input)?;
+        }
+        let groups = MergedGroups::new(program, sinks, &Parallelism::NONE.reserve(), budget).await?;
+        Ok(Some((groups, is_complete)))
     }
 }
 

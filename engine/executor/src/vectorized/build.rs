@@ -9,7 +9,7 @@ use super::gather::{gather, outputs};
 use super::parallel::Parallelism;
 use super::stages::Stages;
 use super::tree::LoadedBuildRows;
-use super::{Pipeline, tree};
+use super::{Pipeline, streamed_join, tree};
 use crate::ExecCx;
 use crate::join::lookup_threshold;
 use crate::node::Node;
@@ -105,12 +105,12 @@ async fn choose_method(mut pipeline: Pipeline, left: &mut Node, cx: &ExecCx<'_>)
         }
         _ => return Ok(Method::Hash(pipeline)),
     };
-    if pipeline.scan.table.store.max_stored_rows().await? <= few as u64 {
-        return Ok(Method::Lookups(Some(pipeline)));
-    }
     // All rows of an unfiltered table are probably too many, so they are only counted.
     let is_filtered = pipeline.is_filtered();
     let outputs = outputs(&pipeline, &given, &cx.eval_context()).filter(|_| is_filtered);
+    if outputs.is_none() && pipeline.scan.table.store.max_stored_rows().await? <= few as u64 {
+        return Ok(Method::Lookups(Some(pipeline)));
+    }
     let rows = gather(pipeline, outputs.clone().unwrap_or_default(), Some(few), cx).await?;
     Ok(if rows.found > few {
         Method::Hash(rows.pipeline)
@@ -122,9 +122,20 @@ async fn choose_method(mut pipeline: Pipeline, left: &mut Node, cx: &ExecCx<'_>)
     })
 }
 
-/// Computes the rows of `node`, all of which its consumer reads, with a pipeline if it has joins or a filter that workers can share.
-/// Projections and filters that the pipeline cannot compute stay in the row executor.
+/// Computes the rows of `node`, all of which its consumer reads, with vectorized stages where that pays.
 pub(crate) fn run_ahead<'a>(node: &'a mut Node, cx: &'a mut ExecCx<'_>) -> BoxFuture<'a, SqlResult<()>> {
+    Box::pin(async move {
+        run_scan_ahead(node, cx).await?;
+        match streamed_join::find(node, cx) {
+            Some(join) => Box::pin(streamed_join::start(join, cx)).await,
+            None => Ok(()),
+        }
+    })
+}
+
+/// Runs a pipeline over the sequential scan of `node`, if it has joins or a filter that workers can share.
+/// Projections and filters that the pipeline cannot compute stay in the row executor.
+fn run_scan_ahead<'a>(node: &'a mut Node, cx: &'a mut ExecCx<'_>) -> BoxFuture<'a, SqlResult<()>> {
     Box::pin(async move {
         sextant_resources::check_stack()?;
         if !tree::is_worthwhile(node, cx).await?
@@ -138,8 +149,8 @@ pub(crate) fn run_ahead<'a>(node: &'a mut Node, cx: &'a mut ExecCx<'_>) -> BoxFu
         });
         let Some((pipeline, outputs)) = compiled else {
             return match node.bare_mut() {
-                Node::Project(projection) => run_ahead(projection.input_mut(), cx).await,
-                Node::Filter(input, _) => run_ahead(input, cx).await,
+                Node::Project(projection) => run_scan_ahead(projection.input_mut(), cx).await,
+                Node::Filter(input, _) => run_scan_ahead(input, cx).await,
                 _ => Ok(()),
             };
         };

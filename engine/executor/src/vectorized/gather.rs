@@ -14,16 +14,18 @@ use sextant_tables::table::RowId;
 use sextant_values::{Datum, SqlError, SqlResult};
 
 use super::code::Typed;
+use super::compile::Compiler;
 use super::drive::{Driven, Sink, drive};
 use super::eval::Chunk;
 use super::parallel::Parallelism;
+use super::streamed_join::StreamedJoin;
 use super::{Pipeline, ROWS, RowFallback, VectorResult, tree};
 use crate::ExecCx;
 use crate::node::Node;
 use crate::spill::{hash_budget, row_size};
 
 /// A resumed pipeline pauses after this many bytes of rows, so that they are still in the CPU cache for the consumer.
-const RESUMED_BYTES: usize = 2 << 20;
+pub(super) const RESUMED_BYTES: usize = 2 << 20;
 
 /// A chunk whose rows take more bytes than this falls back, because a join has multiplied them.
 const CHUNK_BYTES_MAX: usize = 6 << 20;
@@ -33,13 +35,18 @@ pub(super) type Outputs = Arc<[Option<Typed>]>;
 
 /// Compiles the output expressions of a pipeline. Returns `None` if one of them computes a value.
 pub(super) fn outputs(pipeline: &Pipeline, given: &[Expr], eval: &EvalCx<'_>) -> Option<Outputs> {
+    let is_unread = |n| pipeline.scan.needed_columns.get(n) == Some(&false) && n < pipeline.scan.width();
+    output_columns(pipeline.compiler(eval), given, is_unread)
+}
+
+/// Like [`outputs`], for stages above any source, whose unread columns are NULL.
+pub(super) fn output_columns(
+    compiler: Compiler<'_>,
+    given: &[Expr],
+    is_unread: impl Fn(usize) -> bool,
+) -> Option<Outputs> {
     let output = |expr: &Expr| match expr {
-        Expr::Column(n)
-            if pipeline.scan.needed_columns.get(*n) == Some(&false) && *n < pipeline.scan.width() =>
-        {
-            Some(None)
-        }
-        Expr::Column(n) => Some(pipeline.compiler(eval).column(*n)),
+        Expr::Column(n) => Some(compiler.column(*n).filter(|_| !is_unread(*n))),
         Expr::Const(Datum::Null) => Some(None),
         _ => None,
     };
@@ -124,9 +131,7 @@ impl Gathered {
         let rest = match self.rest {
             None => Node::Spent(Box::new(input)),
             Some(rest) if self.can_resume => {
-                let paused =
-                    PausedPipeline { pipeline: Some(self.pipeline), outputs: self.outputs, rest, input };
-                Node::PausedPipeline(Box::new(paused))
+                PausedPipeline::node(Paused::Scan(self.pipeline, self.outputs, rest), input)
             }
             Some(rest) => {
                 tree::restore(self.pipeline, &mut input);
@@ -143,20 +148,33 @@ impl Gathered {
 /// The executor node for the remaining rows of a pipeline that has filled its memory.
 pub struct PausedPipeline {
     /// The pipeline, until it resumes.
-    pipeline: Option<Pipeline>,
-    outputs: Outputs,
-    rest: RowId,
+    state: Option<Paused>,
     /// The tree from which the pipeline was made, or after resuming, the node for the remaining rows.
     input: Node,
 }
 
+/// What a paused pipeline needs to continue.
+pub(super) enum Paused {
+    /// A pipeline over a table, with the first row that it has not read.
+    Scan(Pipeline, Outputs, RowId),
+    Stream(StreamedJoin),
+}
+
 impl PausedPipeline {
+    pub(super) fn node(state: Paused, input: Node) -> Node {
+        Node::PausedPipeline(Box::new(PausedPipeline { state: Some(state), input }))
+    }
+
     /// Runs the pipeline until it pauses again, and returns the node for all remaining rows.
-    pub(crate) async fn resume(&mut self, cx: &ExecCx<'_>) -> SqlResult<Node> {
-        let lost = || SqlError::internal("a vectorized pipeline was resumed after an error");
-        let (pipeline, outputs) = (self.pipeline.take().ok_or_else(lost)?, self.outputs.clone());
-        gather_from(pipeline, outputs, (None, Some(self.rest)), cx).await?.replace(&mut self.input, cx);
-        Ok(std::mem::replace(&mut self.input, Node::One(true)))
+    pub(crate) async fn resume(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Node> {
+        match self.state.take() {
+            Some(Paused::Scan(pipeline, outputs, rest)) => {
+                gather_from(pipeline, outputs, (None, Some(rest)), cx).await?.replace(&mut self.input, cx)
+            }
+            Some(Paused::Stream(join)) => join.advance(&mut self.input, cx).await?,
+            None => return Err(SqlError::internal("a vectorized pipeline was resumed after an error")),
+        }
+        Ok(self.input.detach())
     }
 }
 
@@ -197,7 +215,10 @@ impl Sink for RowSink {
 }
 
 /// Returns the output rows of a chunk, and their size in bytes.
-fn rows_of<'a>(mut chunk: Chunk<'a>, outputs: &'a [Option<Typed>]) -> VectorResult<(RowBatch, usize)> {
+pub(super) fn rows_of<'a>(
+    mut chunk: Chunk<'a>,
+    outputs: &'a [Option<Typed>],
+) -> VectorResult<(RowBatch, usize)> {
     outputs.iter().flatten().try_for_each(|output| chunk.load(&output.code))?;
     let vectors = outputs
         .iter()

@@ -27,12 +27,12 @@
 //! | `nested_loop` | joins without an equality |
 //! | `lookup_plan`, `lookup_slice`, `lookups` | the index lookups of a join, in batches |
 //! | `pipeline`, `stages` | a sequential scan, and the filters and joins above it |
-//! | `stream` | the rows of any other node as the source of such stages |
+//! | `stream`, `rounds` | the rows of any other node as the source of such stages, and their workers |
 //! | `tree` | converting a tree of executor nodes to a pipeline |
 //! | `subqueries` | running the subqueries whose results a pipeline needs |
 //! | `parallel`, `drive` | parallel workers, and running a pipeline on them |
 //! | `aggregate`, `merge` | aggregation by each worker, and merging their groups |
-//! | `gather` | a pipeline's output as rows |
+//! | `gather`, `streamed_join` | the output of a pipeline or a stream as rows |
 //! | `top_n` | finding the rows for ORDER BY with LIMIT |
 
 mod aggregate;
@@ -70,11 +70,13 @@ mod per_row;
 mod pipeline;
 mod probe;
 mod pushdown;
+mod rounds;
 mod scalar;
 mod semantics;
 mod stages;
 mod stored_order;
 mod stream;
+mod streamed_join;
 mod subqueries;
 mod sums;
 mod top_n;

@@ -1,22 +1,17 @@
 //! Feeds vectorized operators with the rows of any executor node, such as an index scan, a join by index lookups or a CTE. That node
-//! is the source, and the filters and hash joins above it become the stages of a pipeline that runs on the session's thread.
+//! is the source, and the filters and hash joins above it become the stages of a pipeline that runs [in rounds](super::rounds).
 //!
 //! The first rows of the source are read ahead. They show whether there are enough rows, and which types their columns have.
 
 use std::collections::VecDeque;
-use std::time::Instant;
 
 use sextant_catalog::RowBatch;
 use sextant_expr::Expr;
 use sextant_planner::{AccessPath, IndexAccess, Join, KeyValues};
 use sextant_session::session::debug_switches::ExecutionPathSwitch;
-use sextant_tables::yielding;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType};
 use sextant_volume_interface::BoxFuture;
 
-use super::datums::{DecodedRows, TextArena};
-use super::drive::{FIRST_ROWS, Sink, add_counts, next_chunk_rows};
-use super::eval::Chunk;
 use super::stages::{Stages, is_supported};
 use super::vector::int_of;
 use super::{PipelineColumn, tree};
@@ -52,15 +47,13 @@ pub(crate) fn may_stream(node: &Node, cx: &ExecCx<'_>) -> bool {
         ExecutionPathSwitch::Force => true,
         ExecutionPathSwitch::Off => false,
     };
-    let has_effects = |expr: &Expr| expr.is_volatile() || expr.uses_session_state();
     let mut is_sequential = true;
     for node in tree::spine(node).take_while(|_| is_allowed) {
         match node {
-            Node::Project(_) | Node::Filter(..) if own_exprs(node).iter().any(has_effects) => return false,
             Node::Project(_) | Node::Filter(..) => is_sequential &= own_exprs(node).iter().all(is_plain),
             Node::Scan(scanner) => {
                 return match &scanner.scan().access {
-                    AccessPath::Table => !is_sequential,
+                    AccessPath::Table => !is_sequential || !scanner.scan().filter.iter().all(is_plain),
                     AccessPath::Index(access) => !is_one_key(access),
                     _ => true,
                 };
@@ -83,7 +76,7 @@ fn is_one_key(access: &IndexAccess) -> bool {
 }
 
 /// Returns the expressions of a projection or a filter.
-fn own_exprs(node: &Node) -> &[Expr] {
+pub(super) fn own_exprs(node: &Node) -> &[Expr] {
     match node {
         Node::Project(projection) => projection.fresh().map(|(_, exprs)| &exprs[..]).unwrap_or_default(),
         Node::Filter(_, condition) => std::slice::from_ref(&**condition),
@@ -152,11 +145,11 @@ fn find_source<'a>(node: &'a mut Node, cx: &'a mut ExecCx<'_>) -> BoxFuture<'a, 
     })
 }
 
-fn source_of(node: &mut Node) -> SqlResult<&mut Node> {
+pub(super) fn source_of(node: &mut Node) -> SqlResult<&mut Node> {
     tree::end_of_spine(node).ok_or_else(lost_source)
 }
 
-fn lost_source() -> SqlError {
+pub(super) fn lost_source() -> SqlError {
     SqlError::internal("could not find the source of a vectorized pipeline")
 }
 
@@ -228,50 +221,4 @@ fn type_of(value: &Datum) -> Option<SqlType> {
         Datum::Text(_) => SqlType::TEXT,
         other => int_of(other)?.1,
     })
-}
-
-/// Passes the rows of the source of `node` through `stages` to `sink`, and adds the rows of each stage to `counts`. Returns false if
-/// a chunk has fallen back or the sink is full. The source then returns the remaining rows.
-pub(super) async fn drain(
-    node: &mut Node,
-    stages: &Stages,
-    (sink, counts): (&mut impl Sink, &mut Vec<u64>),
-    cx: &mut ExecCx<'_>,
-) -> SqlResult<bool> {
-    let (source, mut chunk_rows) = (source_of(node)?, FIRST_ROWS);
-    while !source.is_exhausted()
-        && let Some(mut batch) = source.next_boxed(cx).await?
-    {
-        let mut at = 0;
-        while at < batch.len() {
-            let has_room = sink.make_room(true).await?;
-            let (began, end) = (Instant::now(), batch.len().min(at + chunk_rows));
-            let passed = if has_room { pass_chunk(stages, (&batch, at..end), sink) } else { None };
-            let Some(passed) = passed else {
-                let Node::ReadAhead(batches, _) = source else { return Err(lost_source()) };
-                batch.skip(at);
-                batches.push_front(batch);
-                return Ok(false);
-            };
-            add_counts(counts, &passed);
-            (at, chunk_rows) = (end, next_chunk_rows(chunk_rows, began, &passed));
-            yielding::yield_if_due().await;
-        }
-    }
-    Ok(true)
-}
-
-/// Returns the rows of each stage, or `None` if the chunk falls back.
-fn pass_chunk(
-    stages: &Stages,
-    (batch, positions): (&RowBatch, std::ops::Range<usize>),
-    sink: &mut impl Sink,
-) -> Option<Vec<u64>> {
-    #[cfg(feature = "testing")]
-    super::counters::VECTORIZED_BATCHES.set(super::counters::VECTORIZED_BATCHES.get() + 1);
-    let (texts, mut counts) = (TextArena::default(), Vec::new());
-    let mut chunk = Chunk::of_decoded(DecodedRows { batch, columns: &stages.columns }, &texts, positions);
-    let is_taken =
-        stages.apply(&mut chunk, &mut counts).is_ok() && (chunk.len() == 0 || sink.take(chunk).is_ok());
-    is_taken.then_some(counts)
 }

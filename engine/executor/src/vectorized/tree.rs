@@ -11,6 +11,7 @@ use sextant_session::session::debug_switches::ExecutionPathSwitch;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType};
 
 use super::stages::Stages;
+use super::vector::int_of;
 use super::{ColumnarJoinTable, Pipeline, PipelineColumn};
 use crate::ExecCx;
 use crate::node::{BATCH, Node};
@@ -124,6 +125,7 @@ pub(super) fn known_types(node: &Node) -> Option<Vec<PipelineColumn>> {
             Some(both)
         }
         Node::Filter(input, _) => known_types(input),
+        Node::Values { rows, width, .. } => Some((0..*width).map(|n| constant_type(rows, n)).collect()),
         Node::Aggregate(aggregate) => {
             let plan = aggregate.plan();
             let calls = plan.calls.iter().map(|call| call.result_type);
@@ -131,6 +133,16 @@ pub(super) fn known_types(node: &Node) -> Option<Vec<PipelineColumn>> {
         }
         _ => None,
     }
+}
+
+/// Returns the type of column `n` of a VALUES list, if all its values are constants that vectors hold as integers.
+fn constant_type(rows: &[Vec<Expr>], n: usize) -> PipelineColumn {
+    let mut types = rows.iter().map(|row| match &row[n] {
+        Expr::Const(value) => int_of(value).map(|(_, ty)| ty),
+        _ => None,
+    });
+    let first = types.next().flatten();
+    first.filter(|_| types.all(|ty| ty == first)).map_or(PipelineColumn::OPAQUE, PipelineColumn::Used)
 }
 
 fn scan_types(scan: &Scan) -> Vec<PipelineColumn> {

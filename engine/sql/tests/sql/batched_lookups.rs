@@ -131,6 +131,47 @@ async fn hash_joins_above_lookups_and_index_scans_are_vectorized() {
 }
 
 #[tokio::test]
+async fn workers_share_the_hash_joins_above_lookups_and_keep_the_order_of_their_rows() {
+    let mut c = tables().await;
+    c.sql("create table t as select n % 20 as v, 'name ' || n as name from generate_series(1, 100) n").await;
+    // This makes the first join use lookups. The second has no index.
+    c.sql("set enable_hashjoin = off").await;
+    let from = "l left join r on r.k = l.k left join t on t.v = r.v";
+    // The sort key has ties, so the result shows the order in which the join has returned its rows.
+    let queries = [
+        format!("select l.id, r.s, r.tag, r.price, name from {from} order by r.v"),
+        format!("select name, count(*), sum(price), min(tag) from {from} group by 1 order by 1"),
+    ];
+    // The row executor takes over at a NaN, which is first in a late worker's share and then in an early one's.
+    for nan_key in [None, Some(215), Some(70)] {
+        if let Some(key) = nan_key {
+            c.sql(&format!("update r set price = 'NaN' where k = {key} and v = 3")).await;
+        }
+        for sql in &queries {
+            c.run(&["set sextant.debug_vectorized = off", "set sextant.debug_parallel = auto"]).await;
+            let wanted = c.sql(sql).await;
+            c.run(&["set sextant.debug_vectorized = auto", "set sextant.debug_parallel = force"]).await;
+            assert!(c.sql(sql).await == wanted, "{nan_key:?}: {sql}");
+            let plan = analyzed(&mut c, sql).await;
+            let (_, join) = plan.split_once("Hash Left Join").expect(&plan);
+            let (details, _) = join.split_once("->  Nested Loop").expect(&plan);
+            assert!(details.contains("Workers Launched") && details.contains("rows=24156 "), "{plan}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn an_aggregation_above_a_volatile_filter_evaluates_it_once_for_each_row() {
+    let mut c = tables().await;
+    c.sql("create sequence q").await;
+    let batches = || sextant_executor::vectorized::counters::VECTORIZED_BATCHES.get();
+    let before = batches();
+    assert_eq!(c.sql("select count(*), sum(id) from r where nextval('q') % 2 = 0").await, "10000|100010000");
+    assert!(batches() > before);
+    assert_eq!(c.sql("select currval('q')").await, "20000");
+}
+
+#[tokio::test]
 async fn joins_without_an_equality_are_vectorized() {
     let mut c = tables().await;
     let queries = [
