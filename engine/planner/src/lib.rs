@@ -22,6 +22,7 @@ mod element_selectivity;
 mod estimate;
 pub mod explain;
 mod fallibility;
+mod folding;
 mod foreign_scan;
 mod guards;
 mod hashed_exists;
@@ -315,7 +316,7 @@ pub fn plan_target_scan(
         remaining_filter: access.remaining_filter(&filters),
         entry_decoder: None,
         access,
-        filter: Expr::from_conjuncts(filters),
+        filter: Expr::from_conjuncts(filters).map(folding::with_folded_operands),
         locking: None,
         outputs_row_id: false,
         is_dml_target: true,

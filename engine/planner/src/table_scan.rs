@@ -7,6 +7,7 @@ use sextant_expr::Expr;
 use sextant_expr::rel::RowLocking;
 
 use super::access::{self, Output};
+use super::folding::with_folded_operands;
 use super::placement::{guards_first, runs_last};
 use super::{Plan, PlannerContext, Request, Scan, filtered};
 
@@ -60,7 +61,7 @@ pub(super) fn build(
         entry_decoder,
         may_fetch_in_table_order: !request.order.is_served_by(access.sorted_prefix(&request.order.keys)),
         access,
-        filter: Expr::from_conjuncts(filters),
+        filter: Expr::from_conjuncts(filters).map(with_folded_operands),
         detoasted_columns: needed.clone(),
         needed_columns: needed,
         locking,

@@ -24,6 +24,7 @@ pub(crate) use self::index::Bound;
 use self::index::VALUES_FEW;
 pub use self::index::{Bounds, IndexAccess, KeyValues};
 pub(crate) use self::row_id_range::range_share;
+use super::folding::with_folded_operands;
 use super::index_method::MethodAccess;
 use super::ordering::WantedOrder;
 use super::term::{Term, TermKind, has_all_rows, terms};
@@ -71,6 +72,7 @@ impl AccessPath {
     /// Returns the conjunction of the `filters` that the scan of [`AccessPath::index`] does not enforce.
     pub(super) fn remaining_filter(&self, filters: &[Expr]) -> Option<Expr> {
         Expr::from_conjuncts(self.index()?.remaining_filters(filters).cloned().collect())
+            .map(with_folded_operands)
     }
 
     /// Returns the number of leading `keys` by which the path's rows are sorted.

@@ -6,6 +6,7 @@ use sextant_expr::immutable::index_expr_tree;
 use sextant_values::SqlType;
 
 use super::{ExplainOutput, Name, Value};
+use crate::folding::with_folded_operands;
 use crate::{AccessPath, Bounds, IndexAccess, KeyValues, MethodAccess, NodeCounter, Scan};
 
 /// Adds the nodes of a scan through an index method.
@@ -39,7 +40,10 @@ fn explain_method(
     }
     let mut others = Vec::new();
     scan.filter.iter().for_each(|filter| filter.clone().collect_conjuncts(&mut others));
-    others.retain(|filter| access.conditions.iter().all(|(condition, _)| condition != filter));
+    for (condition, _) in &access.conditions {
+        let answered = with_folded_operands(condition.clone());
+        others.retain(|filter| *filter != answered);
+    }
     if let Some(others) = Expr::from_conjuncts(others) {
         shown.filter(others.to_text(&names), place);
     }

@@ -23,6 +23,11 @@ explain (costs off) select id from orders where customer = 7 or placed + 1 = 14;
 --> Seq Scan on orders
 -->   Filter: ((customer = 7) OR ((placed + 1) = 14))
 
+-- A constant operand is computed once, unless it fails.
+explain (costs off) select id from orders where placed + 1 = abs(7 - 21) or placed + 2 = 1 / 0;
+--> Seq Scan on orders
+-->   Filter: (((placed + 1) = 14) OR ((placed + 2) = (1 / 0)))
+
 -- An OR within one index keeps its order.
 explain (costs off) select customer from orders where customer = 7 or customer in (9, 8) order by customer;
 --> Index Only Scan using orders_customer_placed_id_idx on orders
