@@ -1,6 +1,6 @@
 //! Samples the active sessions once a second for the load history. Sessions do no work for it.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -48,7 +48,7 @@ impl Server {
         let active = self.registry.active_sessions();
         let awaited = if active.is_empty() { HashMap::new() } else { self.database.txns.awaited_objects() };
         // The waiters for one object share their blocker, so a long queue is searched only once.
-        let mut blockers = HashMap::new();
+        let mut heads = HashMap::new();
         let mut samples = Vec::new();
         for session in &active {
             let event = session.activity.waits.current();
@@ -56,23 +56,30 @@ impl Server {
                 continue;
             }
             let lock = session.activity.owner().and_then(|owner| Some((owner, *awaited.get(&owner)?)));
-            let blocker = lock.and_then(|(owner, object)| {
-                let find = || Some(self.blocker(head_of_chain(&self.database.txns, &awaited, owner)?));
-                blockers.entry(object).or_insert_with(find).clone()
+            let head = lock.and_then(|(owner, object)| {
+                *heads.entry(object).or_insert_with(|| head_of_chain(&self.database.txns, &awaited, owner))
             });
             let wait = lock.map(|(_, object)| ("Lock", object.type_name())).or(event.map(WaitEvent::names));
-            samples.push(SampledActivity { wait, statement: Some(statement_of(session)), blocker });
+            samples.push((wait, statement_of(session), head));
         }
-        samples
+        let blockers = self.blockers(&heads.into_values().flatten().collect());
+        let samples = samples.into_iter().map(|(wait, statement, head)| SampledActivity {
+            wait,
+            statement: Some(statement),
+            blocker: head.and_then(|head| blockers.get(&head).cloned()),
+        });
+        samples.collect()
     }
 
-    fn blocker(&self, owner: LockOwner) -> Blocker {
-        let session = self.registry.session_of(owner);
-        Blocker {
-            pid: session.as_ref().map_or(0, |session| session.pid),
-            state: session.as_ref().map(|session| session.activity.state().name()),
-            statement: session.as_ref().map(statement_of),
-        }
+    /// Describes the owners of locks, with one pass over the sessions.
+    fn blockers(&self, owners: &HashSet<LockOwner>) -> HashMap<LockOwner, Blocker> {
+        let sessions = if owners.is_empty() { HashMap::new() } else { self.registry.sessions_of(owners) };
+        let blocker = |session: Option<&SampledSession>| Blocker {
+            pid: session.map_or(0, |session| session.pid),
+            state: session.map(|session| session.activity.state().name()),
+            statement: session.map(statement_of),
+        };
+        owners.iter().map(|owner| (*owner, blocker(sessions.get(owner)))).collect()
     }
 }
 

@@ -1,7 +1,7 @@
 //! The registry of connected sessions, used for cancel requests, shutdown and the connection limit.
 
-use std::collections::BTreeMap;
 use std::collections::hash_map::RandomState;
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::hash::BuildHasher;
 use std::net::SocketAddr;
 use std::sync::{Arc, OnceLock};
@@ -265,11 +265,13 @@ impl Registry {
         active.map(|(pid, entry)| entry.sampled(*pid)).collect()
     }
 
-    /// Returns the session with this identity in the lock table.
-    pub(super) fn session_of(&self, owner: LockOwner) -> Option<SampledSession> {
+    /// Returns the sessions with these identities in the lock table.
+    pub(super) fn sessions_of(&self, owners: &HashSet<LockOwner>) -> HashMap<LockOwner, SampledSession> {
         let inner = self.inner.lock();
-        let (pid, entry) = inner.sessions.iter().find(|(_, entry)| entry.activity.owner() == Some(owner))?;
-        Some(entry.sampled(*pid))
+        let found = inner.sessions.iter().filter_map(|(pid, entry)| {
+            Some((entry.activity.owner().filter(|owner| owners.contains(owner))?, entry.sampled(*pid)))
+        });
+        found.collect()
     }
 
     fn stop(&self, process: i32, stop: impl FnOnce(&Interrupt)) -> bool {
