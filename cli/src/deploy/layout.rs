@@ -29,6 +29,9 @@ pub(super) struct Layout {
     pub(super) hosts: Vec<Host>,
     /// The highest member ID that any layout of this cluster has used.
     pub(super) last_member: u32,
+    /// The archive of the plan that this layout belongs to.
+    #[serde(default)]
+    pub(super) archive: Option<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -74,7 +77,11 @@ impl Layout {
 
 /// Lays out the listed hosts, as a change of `before` if the cluster was planned already.
 pub(super) fn assign(listed: &[ListedHost], before: Option<&Layout>) -> Result<Layout, String> {
-    let mut layout = Layout { hosts: Vec::new(), last_member: before.map_or(0, |before| before.last_member) };
+    let mut layout = Layout {
+        archive: None,
+        hosts: Vec::new(),
+        last_member: before.map_or(0, |before| before.last_member),
+    };
     for (az, zone) in number_zones(listed, before)?.into_iter().enumerate() {
         let in_zone: Vec<&ListedHost> = listed.iter().filter(|host| host.zone == zone).collect();
         let mut hosts: Vec<Host> = in_zone.iter().map(|host| keep(host, az, before)).collect();

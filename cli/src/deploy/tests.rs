@@ -187,3 +187,14 @@ fn drives_and_settings_reach_the_files() {
     }
     assert!(!files.contains_key("etc/archive.env") && !layout.hosts[0].runs(Role::Controller));
 }
+
+#[test]
+fn another_archive_must_get_the_contents_of_the_last() {
+    let spec = Spec::parse(THREE.as_bytes(), &look_up).expect("valid");
+    let layout = plan(THREE, None).expect("valid");
+    for (last, is_copied) in [(spec.archive.as_str(), false), ("/srv/archive", true)] {
+        let before = Layout { archive: Some(last.to_owned()), ..layout.clone() };
+        let report = super::Report::new("plan".as_ref(), &spec, (Some(&before), &layout), None);
+        assert_eq!(report.to_string().contains("copy all of the archive"), is_copied);
+    }
+}
