@@ -6,7 +6,7 @@ use std::time::Duration;
 use sextant_catalog::{TEMP_SCHEMA_PREFIX, TableInfo};
 use sextant_session::OpenDatabase;
 use sextant_tables::txn::Transaction;
-use sextant_values::SqlResult;
+use sextant_values::{Datum, FormatContext, SqlResult, SqlType, decode_text};
 
 use super::{build_due_visibility_maps, compute_statistics, is_analyzable, store_statistics};
 
@@ -81,8 +81,12 @@ pub async fn giving_way<F: Future + Unpin>(
 
 /// Whether a table is permanent and does not have `autovacuum_enabled = false`.
 pub(super) fn allows_maintenance(table: &TableInfo) -> bool {
-    let is_off =
-        |option: &String| matches!(option.split_once('='), Some(("autovacuum_enabled", "false" | "off")));
+    let is_off = |option: &String| {
+        let value = option.strip_prefix("autovacuum_enabled=");
+        value.is_some_and(|value| {
+            matches!(decode_text(value, SqlType::BOOL, &FormatContext::default()), Ok(Datum::Bool(false)))
+        })
+    };
     !table.schema.starts_with(TEMP_SCHEMA_PREFIX) && !table.options.iter().any(is_off)
 }
 
