@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
 use serde::Serialize;
+use sextant_engine::catalog::ExtensionControl;
 use tokio_postgres::Client;
 use tokio_postgres::error::SqlState;
 
@@ -26,7 +27,8 @@ const STORED: &str = "SELECT name::text, default_version, installed_version FROM
 pub(crate) enum Verb {
     /// Store the files of an extension, so that CREATE EXTENSION can install it. They replace its earlier files
     Add {
-        /// The control file, NAME.control. The scripts NAME--*.sql are read from the same folder
+        /// The control file, NAME.control. The scripts NAME--*.sql are read from the same folder, or from its
+        /// `directory`
         #[arg(value_name = "FILE")]
         control_file: PathBuf,
         #[command(flatten)]
@@ -113,6 +115,7 @@ enum Action {
     Add {
         name: String,
         files: String,
+        warning: Option<String>,
     },
     List,
     Remove {
@@ -120,14 +123,21 @@ enum Action {
     },
 }
 
-/// Reads a control file, and the other files of its extension beside it.
+/// Reads a control file, and the other files of its extension.
 fn read_files(control_file: &Path) -> Result<Action, ExtensionError> {
     let name = control_file.file_name().and_then(|file| file.to_str()?.strip_suffix(".control"));
     let name = name.ok_or_else(|| ExtensionError::NotControlFile(control_file.to_owned()))?;
     let failed = |path: &Path, error| ExtensionError::Read { path: path.to_owned(), error };
     let read = |path: &Path| std::fs::read_to_string(path).map_err(|error| failed(path, error));
-    let mut files = BTreeMap::from([(format!("{name}.control"), read(control_file)?)]);
+    let (file, text) = (format!("{name}.control"), read(control_file)?);
+    // The engine reports the mistakes of the file.
+    let control = ExtensionControl::default().with_file(&file, &text).unwrap_or_default();
+    let mut files = BTreeMap::from([(file, text)]);
     let folder = control_file.parent().filter(|path| !path.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    // A relative `directory` starts at PostgreSQL's share folder, which contains the folder of the control
+    // files.
+    let named = control.directory.as_ref().map(|directory| folder.join("..").join(directory));
+    let folder = named.as_deref().unwrap_or(folder);
     let prefix = format!("{name}--");
     for entry in std::fs::read_dir(folder).map_err(|error| failed(folder, error))? {
         let entry = entry.map_err(|error| failed(folder, error))?;
@@ -136,7 +146,11 @@ fn read_files(control_file: &Path) -> Result<Action, ExtensionError> {
             files.insert(file, read(&entry.path())?);
         }
     }
-    Ok(Action::Add { name: name.to_owned(), files: serde_json::json!(files).to_string() })
+    Ok(Action::Add {
+        name: name.to_owned(),
+        files: serde_json::json!(files).to_string(),
+        warning: control.refused_permission(),
+    })
 }
 
 /// Returns the stored extensions of a database: all, or only the one named.
@@ -167,7 +181,7 @@ async fn apply(
 ) -> Result<Vec<Stored>, tokio_postgres::Error> {
     client.batch_execute(SESSION).await?;
     match action {
-        Action::Add { name, files } => {
+        Action::Add { name, files, .. } => {
             client.execute("SELECT sextant_add_extension($1::text, $2::text::json)", &[name, files]).await?;
             stored(client, database, Some(name.as_str())).await
         }
@@ -209,12 +223,31 @@ pub(crate) async fn run(verb: Verb) -> Result<(), ExtensionError> {
             .extend(apply(&action, &client, database).await.map_err(|error| explained(database, &error))?);
     }
     let last_line = match action {
-        Action::Add { name, .. } => {
-            format!("the files are stored; CREATE EXTENSION \"{name}\" installs the extension")
+        Action::Add { name, warning, .. } => {
+            let warning = warning.map(|text| format!(". {text}")).unwrap_or_default();
+            format!("the files are stored; CREATE EXTENSION \"{name}\" installs the extension{warning}")
         }
         Action::List => String::new(),
         Action::Remove { name } if extensions.is_empty() => return Err(ExtensionError::NotStored(name)),
         Action::Remove { .. } => "these files were removed".to_owned(),
     };
     Ok(place.ask.output.print(&Report { extensions, last_line })?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn scripts_come_from_the_directory_that_the_control_file_names() {
+        let share = tempfile::tempdir().unwrap();
+        for (folder, file, text) in
+            [("extension", "e.control", "directory = scripts"), ("scripts", "e--1.sql", "")]
+        {
+            std::fs::create_dir(share.path().join(folder)).unwrap();
+            std::fs::write(share.path().join(folder).join(file), text).unwrap();
+        }
+        let read = read_files(&share.path().join("extension/e.control"));
+        assert!(matches!(read, Ok(Action::Add { files, .. }) if files.contains("e--1.sql")));
+    }
 }

@@ -4,7 +4,7 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use crate::identifiers;
 
-/// The parameters of a control file that have an effect in Sextant.
+/// The parameters of a control file.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ExtensionControl {
     pub default_version: Option<String>,
@@ -16,6 +16,11 @@ pub struct ExtensionControl {
     pub is_relocatable: bool,
     /// The only schema in which the extension can be installed.
     pub schema: Option<String>,
+    /// The folder of the scripts, which `sextant extension add` reads.
+    pub directory: Option<String>,
+    pub is_trusted: bool,
+    /// Whether the file says `superuser = false`.
+    pub waives_superuser: bool,
 }
 
 fn invalid(message: String) -> SqlError {
@@ -24,7 +29,7 @@ fn invalid(message: String) -> SqlError {
 
 impl ExtensionControl {
     /// Returns these parameters, overridden by those of the control file `file` with the contents `text`.
-    pub(super) fn with_file(mut self, file: &str, text: &str) -> SqlResult<ExtensionControl> {
+    pub fn with_file(mut self, file: &str, text: &str) -> SqlResult<ExtensionControl> {
         for (n, line) in text.lines().map(str::trim).enumerate().filter(|(_, line)| !is_blank(line)) {
             let malformed = || SqlError::syntax(format!("syntax error in file \"{file}\" line {}", n + 1));
             let (name, value) = parameter(line).ok_or_else(malformed)?;
@@ -36,6 +41,15 @@ impl ExtensionControl {
             ));
         }
         Ok(self)
+    }
+
+    /// Returns a sentence that refuses the parameter with which the file would let other roles than
+    /// superusers run its scripts, if it has one.
+    pub fn refused_permission(&self) -> Option<String> {
+        let parameter = if self.waives_superuser { "superuser = false" } else { "trusted = true" };
+        (self.waives_superuser || self.is_trusted).then(|| {
+            format!("The control file says \"{parameter}\", but only a superuser can install this extension.")
+        })
     }
 
     fn set(&mut self, file: &str, name: &str, value: String) -> SqlResult<()> {
@@ -60,10 +74,9 @@ impl ExtensionControl {
                     invalid("parameter \"requires\" must be a list of extension names".to_owned())
                 })?
             }
-            // Only a superuser installs these extensions, whatever their files allow.
-            "superuser" | "trusted" => _ = flag()?,
-            // The scripts were given together with the control file.
-            "directory" => {}
+            "superuser" => self.waives_superuser = !flag()?,
+            "trusted" => self.is_trusted = flag()?,
+            "directory" => self.directory = Some(value),
             "encoding" if matches!(value.to_ascii_uppercase().as_str(), "UTF8" | "UTF-8" | "SQL_ASCII") => {}
             "encoding" => {
                 return Err(SqlError::unsupported(format!("an extension script in the encoding {value}"))

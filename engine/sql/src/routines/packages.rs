@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use sextant_catalog::Extension;
+use sextant_session::Notice;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::runner::Runner;
@@ -25,6 +26,12 @@ impl Runner<'_> {
             SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message).detail(error.to_string())
         })?;
         self.db.catalog.add_extension_package(self.txn, name, files).await?;
+        let package = self.db.catalog.view(Some(self.txn)).extension_package(name);
+        if let Some(refused) = package.and_then(|package| package.control().ok()?.refused_permission()) {
+            let message = format!("extension \"{name}\" needs a superuser in Sextant");
+            let fields = SqlError::new(sqlstate::WARNING, message).detail(refused);
+            self.ctx.queue_notice(Notice { severity: "WARNING", fields });
+        }
         crate::ddl::check_default_scripts(self.db, self.txn, name).await
     }
 

@@ -87,3 +87,9 @@ create extension quoted schema "it's";
 create schema "My Tools";
 create extension quoted schema "My Tools";
 \dx+ quoted
+
+-- A control file cannot let other roles install its extension.
+\set VERBOSITY default
+select sextant_add_extension('open', '{"open.control": "default_version = 1\ntrusted = on", "open--1.sql": ""}');
+set role pg_monitor;
+create extension open;

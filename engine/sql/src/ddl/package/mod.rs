@@ -42,8 +42,11 @@ fn wanted_version(package: &ExtensionPackage, given: Option<&String>) -> SqlResu
 fn check_may_run_scripts(view: &CatalogSnapshot, role: u32, verb: &str, name: &str) -> SqlResult<()> {
     if !view.is_superuser(role) {
         let message = format!("permission denied to {verb} extension \"{name}\"");
-        return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message)
-            .hint(format!("Must be superuser to {verb} this extension.")));
+        let error = SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message)
+            .hint(format!("Must be superuser to {verb} this extension."));
+        let refused =
+            view.extension_package(name).and_then(|package| package.control().ok()?.refused_permission());
+        return Err(refused.into_iter().fold(error, SqlError::detail));
     }
     match view.installed_extensions().any(|one| one.is_in_script) {
         true => Err(SqlError::unsupported(if verb == "create" {
