@@ -10,7 +10,9 @@ use sextant_pages::buffer::BufferPool;
 use sextant_redo::{BranchCopyMode, ClusterId, Lsn, Origin, VolumeId};
 use sextant_sql::Database;
 use sextant_tables::txn::TxnError;
-use sextant_values::{Datum, FormatContext, SqlError, SqlResult, SqlType, sqlstate, to_text};
+use sextant_values::{
+    Datum, EPOCH_UNIX_SECONDS, FormatContext, SqlError, SqlResult, SqlType, sqlstate, to_text,
+};
 use sextant_volume::past::{
     PointError, PointInTimeReader, RecoveryTarget, VolumeHistoryError, point_in_time_store,
     restore_point_for_engine,
@@ -28,8 +30,6 @@ const POINTS_RESERVED: usize = 4;
 /// The number of those that any other role can open.
 const POINTS_PER_ROLE_MAX: usize = 4;
 
-/// The seconds from the Unix epoch (1970) to PostgreSQL's epoch (2000).
-pub(crate) const EPOCH: i64 = 946_684_800;
 const INSUFFICIENT_RESOURCES: &str = "53000";
 
 /// A log position in this volume or in a volume from which it was cloned or restored, with that volume's identity.
@@ -162,6 +162,6 @@ fn point_error(error: PointError) -> SqlError {
 
 /// Formats a Unix time in microseconds as a UTC timestamp.
 fn timestamp_text(micros: u64) -> String {
-    let at = Datum::TimestampTz(micros as i64 - EPOCH * 1_000_000);
+    let at = Datum::TimestampTz(micros as i64 - EPOCH_UNIX_SECONDS * 1_000_000);
     to_text(&at, SqlType::TIMESTAMPTZ, &FormatContext::default())
 }

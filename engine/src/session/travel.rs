@@ -8,7 +8,7 @@ use sextant_sql::{Database, DatabaseConnection};
 use sextant_values::{Datum, FormatContext, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::{Failure, Session};
-use crate::time_travel::{EPOCH, TimeTravel};
+use crate::time_travel::TimeTravel;
 use crate::wire::Wire;
 
 /// The name of the time travel setting.
@@ -157,7 +157,7 @@ impl Session {
         else {
             return Err(SqlError::internal("parsing a timestamp returned a value of another type"));
         };
-        u64::try_from(micros.saturating_add(EPOCH * 1_000_000)).map_err(|_| {
+        u64::try_from(micros.saturating_add(sextant_values::EPOCH_UNIX_SECONDS * 1_000_000)).map_err(|_| {
             SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, format!("no history is available for {time}"))
         })
     }

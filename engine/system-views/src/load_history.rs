@@ -4,13 +4,10 @@ use std::collections::HashMap;
 
 use sextant_catalog::rows::BOOTSTRAP_OWNER;
 use sextant_session::load_history::{SampledActivity, SampledStatement};
-use sextant_values::{Datum, SqlResult};
+use sextant_values::{Datum, EPOCH_UNIX_SECONDS, SqlResult};
 
 use super::cluster::INSUFFICIENT_PRIVILEGE_TEXT;
 use super::{Definition, SystemRelation, SystemScanContext};
-
-/// The Unix time at which SQL's timestamps begin.
-const EPOCH_2000: i64 = 946_684_800;
 
 pub(super) const ALL: &[Definition] = &[(
     12_470,
@@ -30,7 +27,7 @@ fn rows(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Ve
         for (activity, samples) in &period.samples {
             let known = columns.entry(std::sync::Arc::as_ptr(activity));
             let mut row = known.or_insert_with(|| relation.row(&describe(seen, activity))).clone();
-            row[0] = Datum::TimestampTz((period.start - EPOCH_2000) * 1_000_000);
+            row[0] = Datum::TimestampTz((period.start - EPOCH_UNIX_SECONDS) * 1_000_000);
             row[1] = Datum::Int4(period.seconds as i32);
             row[2] = Datum::Int4(samples.cast_signed());
             rows.push(row);

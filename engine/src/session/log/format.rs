@@ -7,8 +7,6 @@ use std::net::SocketAddr;
 use sextant_node::printable::printable;
 use sextant_values::{Datum, FormatContext, SqlType, TimeZone, to_text};
 
-use crate::time_travel::EPOCH;
-
 /// The widest padding of an escape.
 const WIDTH_MAX: usize = 256;
 const MICROS_PER_S: i64 = 1_000_000;
@@ -50,7 +48,7 @@ impl PrefixValues<'_> {
     }
 
     fn value(&self, letter: char, line: u64) -> String {
-        let unix_seconds = |time: i64| time.div_euclid(MICROS_PER_S) + EPOCH;
+        let unix_seconds = |time: i64| time.div_euclid(MICROS_PER_S) + sextant_values::EPOCH_UNIX_SECONDS;
         let millis = format!(".{:03}", self.now.rem_euclid(MICROS_PER_S) / 1000);
         match letter {
             'a' if self.application.is_empty() => "[unknown]".to_owned(),
