@@ -77,7 +77,9 @@ pub use model::{
 pub use objects::access_method::{AccessMethod, IndexEntryKind};
 pub use objects::activity::TableActivity;
 pub use objects::aggregate::{AggregateFunctions, AggregateInfo};
-pub use objects::builtin_routines::{CHECK_DEFINITIONS_OID, CHECK_ROWS_OID, builtin_routines};
+pub use objects::builtin_routines::{
+    CHECK_DEFINITIONS_OID, CHECK_ROWS_OID, all_builtin_routines, builtin_routines,
+};
 pub use objects::cast::{CAST_ROUTINE_NAME, CastInfo};
 pub use objects::collation::{
     CollationInfo, DatabaseLocale, icu_locale_for_libc, is_byte_order_locale, is_name_type,

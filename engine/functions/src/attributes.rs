@@ -21,6 +21,15 @@ pub fn derived_columns(view: &CatalogSnapshot, relation: &Relation) -> Vec<(Stri
     }
 }
 
+/// Returns the domain of the table column that the zero-based column `n` of an index holds, if it has one.
+pub fn index_column_domain(view: &CatalogSnapshot, relation: &Relation, n: usize) -> Option<u32> {
+    let Relation::Index(index) = relation else { return None };
+    let keys = index.columns_in_declared_order().into_iter().map(|key| key.column());
+    let position = keys.chain(index.include.iter().copied().map(Some)).nth(n)??;
+    let column = view.table(index.table)?.columns.get(position)?;
+    column.domain().and(column.declared_type_oid())
+}
+
 /// Returns the column names of a relation or composite type in the order of their numbers, with `None` for a dropped
 /// column. Returns `None` if the OID belongs to neither.
 pub(crate) fn column_names(view: &CatalogSnapshot, oid: u32) -> SqlResult<Option<Vec<Option<String>>>> {

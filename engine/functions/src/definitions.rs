@@ -424,6 +424,19 @@ fn of_statistics(cx: &EvalCx<'_>, oid: u32, whole: bool) -> SqlResult<Datum> {
     )))
 }
 
+fn statistics_expressions(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
+    let view = cx.catalog_snapshot()?;
+    let Some(of) = view.statistics_object(oid(&a[0])).filter(|of| !of.expressions.is_empty()) else {
+        return Ok(Datum::Null);
+    };
+    let (binder, over) = (binder_of(&view)?, DeparseScope::table(&of.table));
+    let shown = of
+        .expressions
+        .iter()
+        .map(|text| binder.deparse_expression(cx, &view, over, text, false).map(Datum::text));
+    Ok(Datum::array(sextant_values::Array::from_items(SqlType::TEXT, shown.collect::<SqlResult<_>>()?)))
+}
+
 fn shown_expressions(
     cx: &EvalCx<'_>,
     view: &Arc<CatalogSnapshot>,
@@ -542,6 +555,7 @@ pub(super) static ALL: &[SessionFunction] = &[
         oid(&a[0]),
         false
     )),
+    function!(stable "pg_get_statisticsobjdef_expressions", [OID] -> TEXT_ARRAY, statistics_expressions),
     definition_function!("pg_get_expr", [TEXT, OID], |cx, a| { of_expression(cx, &a[0], oid(&a[1]), false) }),
     definition_function!("pg_get_expr", [TEXT, OID, BOOL], |cx, a| {
         of_expression(cx, &a[0], oid(&a[1]), a[2].is_true())

@@ -4,15 +4,18 @@
 //! | module | job |
 //! | --- | --- |
 //! | `procedures`, `triggers` | the OIDs and signatures of the built-in functions |
+//! | `casts` | the built-in casts and their functions |
 //! | `binder` | the interface to the binder, for functions such as `pg_get_viewdef` |
 //! | `attributes` | the columns of every kind of relation |
 //! | `common_type`, `defaults` | typing rules that the binder and the system views also use |
 //! | the others | one family of functions each |
 
 mod advisory;
+mod aliases;
 mod assign;
 mod attributes;
 mod binder;
+pub mod casts;
 mod clock;
 mod common_type;
 mod counters;
@@ -42,7 +45,7 @@ mod uuids;
 use std::collections::HashMap;
 
 pub use assign::{ASSIGN_ELEMENT, ASSIGN_MEMBER, ASSIGN_SLICE};
-pub use attributes::{SYSTEM_COLUMNS, derived_columns};
+pub use attributes::{SYSTEM_COLUMNS, derived_columns, index_column_domain};
 pub use binder::{DefinitionBinder, DeparseScope, Style, UpdatableColumns, binder_of};
 pub use common_type::{common_type, privileges_as_text};
 pub use counters::live_tuples;
@@ -57,6 +60,7 @@ pub use sextant_expr::{Function, FunctionImpl};
 use sextant_expr::{SessionBody, WaitingBody, of_values, resolve_overload};
 use sextant_resources::Lazy;
 use sextant_values::functions::SetReturningFunction;
+use sextant_values::functions::generations::EarlierOverloads;
 use sextant_values::functions::resolve::{OverloadError, ResolvedBuiltin, resolve};
 use sextant_values::{SqlError, SqlType, extensions, functions, sqlstate};
 pub use system::PUBLIC_SCHEMA_COMMENT;
@@ -70,7 +74,11 @@ type WaitingFunction = functions::Function<WaitingBody>;
 /// The overloads of each function name, in declaration order.
 static BY_NAME: Lazy<HashMap<&'static str, Vec<Function>>> = Lazy::new(|| {
     let of_types = type_functions::all().filter_map(type_functions::TypeFunction::callable);
-    let values = functions::all().copied().chain(of_types).map(|f| f.with_body(FunctionImpl::Values(f.run)));
+    let values = functions::all()
+        .chain(casts::WITH_MODIFIER)
+        .copied()
+        .chain(of_types)
+        .map(|f| f.with_body(FunctionImpl::Values(f.run)));
     let session = system::ALL
         .iter()
         .chain(sequences::ALL)
@@ -101,6 +109,7 @@ static BY_NAME: Lazy<HashMap<&'static str, Vec<Function>>> = Lazy::new(|| {
     for f in values.chain(session.map(|f| f.with_body(FunctionImpl::Session(f.run)))).chain(waiting) {
         by_name.entry(f.name).or_default().push(f);
     }
+    aliases::add(&mut by_name);
     by_name
 });
 
@@ -110,7 +119,10 @@ pub(crate) fn set_returning_of_extensions() -> impl Iterator<Item = &'static Set
 
 /// Resolves a call to a built-in function or operator by name and argument types.
 pub fn find(name: &str, given: &[SqlType]) -> Result<ResolvedBuiltin<'static, FunctionImpl>, OverloadError> {
-    resolve_overload(&BY_NAME, name, given)
+    static EARLIER: Lazy<EarlierOverloads<FunctionImpl>> =
+        Lazy::new(|| EarlierOverloads::new(&BY_NAME, procedures::generation));
+    let earlier = EARLIER.resolve(name, given).filter(|_| !sextant_expr::has_extension_type(given));
+    earlier.map_or_else(|| resolve_overload(&BY_NAME, name, given), Ok)
 }
 
 /// The overloads of each built-in set-returning function, by name.
@@ -129,7 +141,11 @@ pub fn find_set_returning(
     name: &str,
     given: &[SqlType],
 ) -> Result<ResolvedBuiltin<'static, &'static SetReturningFunction>, OverloadError> {
-    resolve(ROWS_BY_NAME.get(name).into_iter().flatten(), given)
+    static EARLIER: Lazy<EarlierOverloads<&'static SetReturningFunction>> =
+        Lazy::new(|| EarlierOverloads::new(&ROWS_BY_NAME, procedures::generation));
+    EARLIER
+        .resolve(name, given)
+        .map_or_else(|| resolve(ROWS_BY_NAME.get(name).into_iter().flatten(), given), Ok)
 }
 
 /// Whether a built-in set-returning function has this name.

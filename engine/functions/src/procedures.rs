@@ -3,16 +3,19 @@
 //! `builtin_functions.txt` has the released OIDs. A function that it lacks is numbered after them, and is added to it before
 //! a release. The functions of extensions have the OIDs of their definitions or of `extension_functions.txt`, under which
 //! their privileges are stored.
+//!
+//! Each paragraph of `builtin_functions.txt` is one [generation](sextant_values::functions::generations).
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
-use sextant_catalog::{Extension, NameResolver, operators};
+use sextant_catalog::{Extension, NameResolver, operators, quote_if_needed};
 use sextant_expr::aggregates;
 use sextant_expr::aggregates::WindowFunction;
 use sextant_resources::Lazy;
-use sextant_values::functions::Volatility;
-use sextant_values::{SqlType, extensions};
+use sextant_values::functions::{Function, Volatility};
+use sextant_values::{SqlType, extensions, oids};
 
+use crate::casts::{self, BuiltinCast};
 use crate::type_functions;
 pub use crate::type_functions::Direction;
 
@@ -40,109 +43,156 @@ pub struct BuiltinProc {
     pub is_strict: bool,
     pub gives_rows: bool,
     pub volatility: Volatility,
+    /// The extension, if the name and the parameters do not tell it.
+    declared_extension: Option<&'static Extension>,
 }
 
 const DIRECTIONS: [Direction; 4] = [Direction::In, Direction::Out, Direction::Receive, Direction::Send];
 
-static KNOWN: Lazy<Vec<BuiltinProc>> = Lazy::new(|| {
-    let called =
-        crate::all().chain(sextant_expr::of_extensions()).filter(|f| !f.is_operator()).map(|f| BuiltinProc {
-            oid: 0,
-            name: f.name.to_owned(),
-            prokind: "f",
-            args: f.args.to_vec(),
-            result: f.result,
-            is_strict: f.strict,
-            gives_rows: false,
-            volatility: f.volatility,
-        });
-    let rows = sextant_values::functions::all_set_returning()
-        .chain(crate::set_returning_of_extensions())
-        .map(|rows| BuiltinProc {
-            oid: 0,
-            name: rows.function.name.to_owned(),
-            prokind: "f",
-            args: rows.function.args.to_vec(),
-            result: rows.function.result,
-            is_strict: rows.function.strict,
-            gives_rows: true,
-            volatility: rows.function.volatility,
-        });
-    let of_types = type_functions::all().filter(|function| function.callable().is_none());
-    let uncallable = of_types.map(|function| BuiltinProc {
+/// The OID and the generation of each listed signature.
+static LISTED: Lazy<HashMap<&'static str, (u32, usize)>> = Lazy::new(|| {
+    let paragraphs = include_str!("builtin_functions.txt").split("\n\n").enumerate();
+    let mut listed = HashMap::new();
+    for (generation, text) in paragraphs.chain([(0, include_str!("extension_functions.txt"))]) {
+        let lines = text.lines().filter_map(|line| line.split_once(' '));
+        listed
+            .extend(lines.filter_map(|(oid, signature)| Some((signature, (oid.parse().ok()?, generation)))));
+    }
+    listed
+});
+
+fn signature(name: &str, args: &[SqlType]) -> String {
+    let args: Vec<&str> = args.iter().map(|ty| ty.name()).collect();
+    format!("{name}({})", args.join(","))
+}
+
+/// Returns the generation of a function. One that is not listed yet is later than all others.
+pub(crate) fn generation(name: &str, args: &[SqlType]) -> usize {
+    match LISTED.get(signature(name, args).as_str()) {
+        Some((_, generation)) => *generation,
+        None if extensions::member(name, args).is_some() => 0,
+        None => usize::MAX,
+    }
+}
+
+/// Whether a function is later than the first generation. `parameters` may repeat a variadic parameter.
+pub fn is_later_addition(name: &str, parameters: &[SqlType]) -> bool {
+    let fitting = named(name).iter().filter(|known| parameters.starts_with(&known.args));
+    fitting.max_by_key(|known| known.args.len()).is_some_and(|known| generation(name, &known.args) > 0)
+}
+
+/// Describes a strict, immutable scalar function.
+fn plain(name: impl Into<String>, args: &[SqlType], result: SqlType) -> BuiltinProc {
+    BuiltinProc {
         oid: 0,
-        name: function.name.to_owned(),
+        name: name.into(),
         prokind: "f",
-        args: function.args.clone(),
-        result: function.result,
-        is_strict: true,
-        gives_rows: false,
-        volatility: function.volatility,
-    });
-    let io = [SqlType::HSTORE, SqlType::CITEXT].map(|ty| DIRECTIONS.map(|direction| io_name(ty, direction)));
-    let estimators = [false, true].into_iter().flat_map(selectivity_estimators);
-    let internal = io.into_iter().flatten().chain(estimators).map(|name| BuiltinProc {
-        oid: 0,
-        name,
-        prokind: "f",
-        args: vec![SqlType::ANY],
-        result: SqlType::ANY,
-        is_strict: true,
-        gives_rows: false,
-        volatility: Volatility::Immutable,
-    });
-    let of_types =
-        extensions::types().flat_map(|(_, ty)| DIRECTIONS.map(|direction| (ty.sql_type(), direction)));
-    let internal = internal.chain(of_types.map(|(ty, direction)| BuiltinProc {
-        oid: 0,
-        name: io_name(ty, direction),
-        prokind: "f",
-        args: vec![ty],
-        result: SqlType::ANY,
-        is_strict: true,
-        gives_rows: false,
-        volatility: Volatility::Immutable,
-    }));
-    let mut of_operators: Vec<&operators::Operator> =
-        operators::all().iter().filter(|operator| !crate::exists(operator.function_name)).collect();
-    of_operators.sort_by_key(|operator| operator.function_name);
-    of_operators.dedup_by_key(|operator| operator.function_name);
-    let of_operators = of_operators.into_iter().map(|operator| BuiltinProc {
-        oid: 0,
-        name: operator.function_name.to_owned(),
-        prokind: "f",
-        args: operator.operand_types.clone(),
-        result: operator.result_type,
-        is_strict: true,
-        gives_rows: false,
-        volatility: Volatility::Immutable,
-    });
-    let over_many = aggregates::all().map(|of| (of.name, "a", of.args, of.result, of.strict));
-    let windowed = WindowFunction::all().map(|of| (of.name, "w", of.args, of.result, of.strict));
-    let over_many = over_many.chain(windowed).map(|(name, kind, args, result, is_strict)| BuiltinProc {
-        oid: 0,
-        name: name.to_owned(),
-        prokind: kind,
         args: args.to_vec(),
         result,
-        is_strict,
+        is_strict: true,
         gives_rows: false,
         volatility: Volatility::Immutable,
+        declared_extension: None,
+    }
+}
+
+fn described<Run>(of: &Function<Run>) -> BuiltinProc {
+    BuiltinProc { is_strict: of.strict, volatility: of.volatility, ..plain(of.name, of.args, of.result) }
+}
+
+/// Returns the functions that the registries resolve.
+fn registered() -> Vec<BuiltinProc> {
+    let scalar = crate::all().chain(sextant_expr::of_extensions()).filter(|f| !f.is_operator());
+    let mut all: Vec<BuiltinProc> = scalar.map(described).collect();
+    let sets = crate::ROWS_BY_NAME.values().flatten();
+    all.extend(sets.map(|of| BuiltinProc { gives_rows: true, ..described(of) }));
+    let over_many = aggregates::all().map(|of| (of.name, "a", of.args, of.result, of.strict));
+    let windowed = WindowFunction::all().map(|of| (of.name, "w", of.args, of.result, of.strict));
+    all.extend(over_many.chain(windowed).map(|(name, prokind, args, result, is_strict)| BuiltinProc {
+        prokind,
+        is_strict,
+        volatility: match name {
+            "json_agg" | "json_object_agg" | "jsonb_agg" => Volatility::Stable,
+            _ => Volatility::Immutable,
+        },
+        ..plain(name, args, result)
+    }));
+    all.extend(sextant_catalog::all_builtin_routines().map(|of| {
+        let args: Vec<SqlType> = of.inputs().map(|input| input.of.ty).collect();
+        let (is_strict, gives_rows, volatility) = (of.strict, of.gives_rows, of.volatility);
+        BuiltinProc { is_strict, gives_rows, volatility, ..plain(&of.name, &args, of.result.ty) }
+    }));
+    all
+}
+
+/// Returns the functions that types, operators and languages name, but that SQL cannot call.
+fn uncallable() -> Vec<BuiltinProc> {
+    use SqlType as T;
+    let of_types = type_functions::all().filter(|function| function.callable().is_none());
+    let mut all: Vec<BuiltinProc> = of_types
+        .map(|of| BuiltinProc { volatility: of.volatility, ..plain(of.name, &of.args, of.result) })
+        .collect();
+    let (internal, cstring) = (T::INTERNAL, T::CSTRING);
+    for ty in extensions::types().map(|(_, ty)| ty.sql_type()).chain([T::HSTORE, T::CITEXT]) {
+        let declared_extension = Extension::providing_type(ty.oid);
+        let signatures = [(cstring, ty), (ty, cstring), (internal, ty), (ty, T::BYTEA)];
+        for (direction, (arg, result)) in DIRECTIONS.into_iter().zip(signatures) {
+            all.push(BuiltinProc { declared_extension, ..plain(io_name(ty, direction), &[arg], result) });
+        }
+    }
+    for (for_join, more) in [(false, &[T::INT4][..]), (true, &[T::INT2, internal][..])] {
+        let args = [&[internal, T::OID, internal][..], more].concat();
+        let estimator =
+            |name: String| BuiltinProc { volatility: Volatility::Stable, ..plain(name, &args, T::FLOAT8) };
+        all.extend(selectivity_estimators(for_join).map(estimator));
+    }
+    let of_plpgsql = [
+        BuiltinProc { is_strict: false, ..plain("plpgsql_call_handler", &[], T::LANGUAGE_HANDLER) },
+        plain("plpgsql_inline_handler", &[internal], T::VOID),
+        plain("plpgsql_validator", &[T::OID], T::VOID),
+    ];
+    all.extend(of_plpgsql.map(|function| BuiltinProc { volatility: Volatility::Volatile, ..function }));
+    all
+}
+
+/// Returns the volatility of an operator's function, which is stable if it depends on the session's settings.
+fn operator_volatility(of: &operators::Operator) -> Volatility {
+    let zoned = of.operand_types.iter().filter(|ty| ty.oid == oids::TIMESTAMPTZ).count();
+    let uses_text_form =
+        matches!(of.function_name, "anytextcat" | "textanycat" | "ts_match_tq" | "ts_match_tt");
+    if zoned == 1 || uses_text_form { Volatility::Stable } else { Volatility::Immutable }
+}
+
+/// Returns the functions whose calls the binder turns into an operator or a cast.
+fn of_operators_and_casts() -> impl Iterator<Item = BuiltinProc> {
+    let mut named = HashSet::new();
+    let of_operators = operators::all()
+        .iter()
+        .filter(move |of| !crate::exists(of.function_name) && named.insert(of.function_name));
+    let of_operators = of_operators.map(|of| BuiltinProc {
+        volatility: operator_volatility(of),
+        ..plain(of.function_name, &of.operand_types, of.result_type)
     });
-    let mut all: Vec<BuiltinProc> =
-        called.chain(rows).chain(uncallable).chain(internal).chain(of_operators).chain(over_many).collect();
+    of_operators.chain(casts::all().iter().filter_map(|cast| {
+        let (name, args, result) = cast.function()?;
+        let (volatility, declared_extension) = (cast.volatility(), cast.extension());
+        Some(BuiltinProc { volatility, declared_extension, ..plain(name, &args, result) })
+    }))
+}
+
+static KNOWN: Lazy<Vec<BuiltinProc>> = Lazy::new(|| {
+    let mut all = registered();
+    all.extend(uncallable().into_iter().chain(of_operators_and_casts()));
     all.sort_by_cached_key(BuiltinProc::signature);
-    let lists = [include_str!("builtin_functions.txt"), include_str!("extension_functions.txt")];
-    let lines = lists.into_iter().flat_map(str::lines).filter_map(|line| line.split_once(' '));
-    let mut fixed: HashMap<&str, u32> =
-        lines.filter_map(|(oid, signature)| Some((signature, oid.parse().ok()?))).collect();
-    let mut unreleased = fixed.values().fold(FIRST_OID, |next, oid| next.max(oid + 1))..;
+    all.dedup_by(|next, first| next.name == first.name && next.args == first.args);
+    let mut unreleased = LISTED.values().fold(FIRST_OID, |next, (oid, _)| next.max(oid + 1))..;
     for procedure in &mut all {
         let defined = extensions::member(&procedure.name, &procedure.args).map(|member| member.oid);
-        let known = defined.or_else(|| fixed.remove(procedure.signature().as_str()));
+        let known = defined.or_else(|| Some(LISTED.get(procedure.signature().as_str())?.0));
         procedure.oid = known.or_else(|| unreleased.next()).unwrap_or_default();
         debug_assert!(
             procedure.supports_grants()
+                || procedure.declared_extension.is_some()
                 || procedure.extension().is_none_or(|extension| extension.definition().is_some())
                 || procedure.name.starts_with('_'),
             "extension_functions.txt lacks {}",
@@ -160,7 +210,7 @@ impl BuiltinProc {
 
     /// Returns the extension that the function belongs to.
     pub fn extension(&self) -> Option<&'static Extension> {
-        Extension::providing_function(&self.name, &self.args)
+        self.declared_extension.or_else(|| Extension::providing_function(&self.name, &self.args))
     }
 
     /// Whether GRANT and REVOKE apply to the function, which needs a fixed OID.
@@ -211,11 +261,22 @@ pub fn of_operator(operator: &operators::Operator) -> u32 {
 }
 
 impl BuiltinProc {
-    /// Returns the name with the argument types, as `regprocedure` prints it.
+    /// Returns the name with the argument types, as the lists of OIDs have it.
     pub fn signature(&self) -> String {
-        let args: Vec<&str> = self.args.iter().map(|ty| ty.name()).collect();
-        format!("{}({})", self.name, args.join(","))
+        signature(&self.name, &self.args)
     }
+
+    /// Returns the signature as `regprocedure` prints it.
+    pub fn quoted_signature(&self) -> String {
+        signature(&quote_if_needed(&self.name), &self.args)
+    }
+}
+
+/// Returns the OID of the function of a built-in cast, or 0 if it needs none.
+pub fn of_cast(cast: &BuiltinCast) -> u32 {
+    let found =
+        cast.function().and_then(|(name, args, _)| named(&name).iter().find(|known| known.args == args));
+    found.map_or(0, |known| known.oid)
 }
 
 /// Returns the OID of one of a type's functions, or 0 if it has none. `kind` is the type's `typtype`.
@@ -241,6 +302,6 @@ fn io_name(ty: SqlType, direction: Direction) -> String {
         Direction::Subscript => "subscript_handler",
         Direction::Analyze => "typanalyze",
     };
-    let between = if extensions::defining(ty).is_some() { "_" } else { "" };
+    let between = if ty.oid == oids::CITEXT { "" } else { "_" };
     format!("{}{between}{word}", ty.catalog_name())
 }

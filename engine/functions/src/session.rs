@@ -9,6 +9,7 @@ use sextant_expr::{EvalCx, Statement, Step, wait};
 use sextant_pages::btree::Tree;
 use sextant_pages::wait_events::WaitEvent;
 use sextant_session::database::sessions::undefined_database;
+use sextant_session::{Notice, SessionContext};
 use sextant_tables::table::RowId;
 use sextant_tables::txn::{LockOwner, TransactionSystem};
 use sextant_values::functions::Function;
@@ -18,6 +19,7 @@ use super::{SessionFunction, WaitingFunction};
 
 /// The maximum sleep time in seconds, which is about three centuries.
 const SLEEP_MAX_S: f64 = 1e10;
+const TERMINATION_POLL: Duration = Duration::from_millis(5);
 const USECS_PER_S: f64 = 1e6;
 
 /// Returns the result of a function of type `void`.
@@ -59,21 +61,46 @@ fn sleep(seconds: f64) -> Step<Datum> {
     })
 }
 
-/// Cancels or terminates a session. A statement that signals its own session yields, so that it stops at this call.
-fn signal(cx: &EvalCx<'_>, pid: &Datum, terminates: bool) -> Step<Datum> {
-    let pid = pid.as_i64().and_then(|n| i32::try_from(n).ok()).unwrap_or_default();
+fn warn(ctx: &SessionContext, message: String) {
+    ctx.queue_notice(Notice { severity: "WARNING", fields: SqlError::new(sqlstate::WARNING, message) });
+}
+
+/// Cancels or terminates a session. A second argument is the number of milliseconds to wait for its end. A
+/// statement that signals its own session yields, so that it stops at this call.
+fn signal(cx: &EvalCx<'_>, a: &[Datum], terminates: bool) -> Step<Datum> {
+    let pid = a[0].as_i64().and_then(|n| i32::try_from(n).ok()).unwrap_or_default();
+    let timeout_ms = u64::try_from(a.get(1).and_then(Datum::as_i64).unwrap_or(0))
+        .map_err(|_| SqlError::new("22003", "\"timeout\" must not be negative"))?;
     super::privileges::may_signal(cx, pid, if terminates { "terminate" } else { "cancel" })?;
-    let is_sent =
-        cx.ctx.sessions().is_some_and(|all| if terminates { all.terminate(pid) } else { all.cancel(pid) });
-    if pid != cx.ctx.session().backend_pid {
-        return Ok(Datum::Bool(is_sent));
+    if !cx.ctx.sessions().is_some_and(|all| if terminates { all.terminate(pid) } else { all.cancel(pid) }) {
+        warn(cx.ctx, format!("PID {pid} is not a PostgreSQL backend process"));
+        return Ok(Datum::Bool(false));
     }
-    wait(move |_| {
+    if timeout_ms == 0 && pid != cx.ctx.session().backend_pid {
+        return Ok(Datum::Bool(true));
+    }
+    wait(move |host| {
+        let ctx = host.statement().ctx;
         Box::pin(async move {
             tokio::task::yield_now().await;
-            Ok(Datum::Bool(is_sent))
+            Ok(Datum::Bool(timeout_ms == 0 || ends_within(ctx, pid, timeout_ms).await))
         })
     })
+}
+
+/// Waits for the end of a session, and warns if that does not come in time.
+async fn ends_within(ctx: &SessionContext, pid: i32, timeout_ms: u64) -> bool {
+    let gone = async {
+        // Repeating the request changes nothing, and tells whether the session still exists.
+        while ctx.sessions().is_some_and(|all| all.terminate(pid)) {
+            tokio::time::sleep(TERMINATION_POLL).await;
+        }
+    };
+    let has_ended = tokio::time::timeout(Duration::from_millis(timeout_ms), gone).await.is_ok();
+    if !has_ended {
+        warn(ctx, format!("backend with PID {pid} did not terminate within {timeout_ms} milliseconds"));
+    }
+    has_ended
 }
 
 fn set_seed(cx: &EvalCx<'_>, seed: &Datum) -> SqlResult<Datum> {
@@ -313,8 +340,9 @@ pub(super) static ALL: &[SessionFunction] = &[
 ];
 
 pub(super) static WAITING: &[WaitingFunction] = &[
-    function!(volatile "pg_cancel_backend", [INT4] -> BOOL, |cx, a| signal(cx, &a[0], false)),
-    function!(volatile "pg_terminate_backend", [INT4] -> BOOL, |cx, a| signal(cx, &a[0], true)),
+    function!(volatile "pg_cancel_backend", [INT4] -> BOOL, |cx, a| signal(cx, a, false)),
+    function!(volatile "pg_terminate_backend", [INT4] -> BOOL, |cx, a| signal(cx, a, true)),
+    function!(volatile "pg_terminate_backend", [INT4, INT8] -> BOOL, |cx, a| signal(cx, a, true)),
     function!(volatile "pg_sleep", [FLOAT8] -> VOID, |_, a| {
         sleep(if let Datum::Float8(seconds) = a[0] { seconds } else { 0.0 })
     }),

@@ -134,8 +134,9 @@ impl TypeFunction {
     }
 }
 
-fn input(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
-    let given = SqlType { typmod: a.get(2).and_then(Datum::as_i64).map_or(-1, |n| n as i32), ..cx.result };
+/// Returns a type with the modifier that a function was given as an argument.
+pub(crate) fn with_checked_modifier(ty: SqlType, typmod: Option<&Datum>) -> SqlResult<SqlType> {
+    let given = SqlType { typmod: typmod.and_then(Datum::as_i64).map_or(-1, |n| n as i32), ..ty };
     // Any integer can be passed, so the modifier is taken apart and checked like one in a type name.
     let numbers: Vec<i64> = match (given.precision_and_scale(), given.max_characters()) {
         _ if given.typmod < 0 => Vec::new(),
@@ -144,7 +145,11 @@ fn input(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
         _ if given.oid == oids::INTERVAL => vec![(given.typmod >> 16).into(), (given.typmod & 0xffff).into()],
         _ => given.bit_length().or(given.time_precision()).into_iter().map(i64::from).collect(),
     };
-    let ty = if numbers.is_empty() { cx.result } else { with_modifier(cx.result, &numbers)? };
+    if numbers.is_empty() { Ok(ty) } else { with_modifier(ty, &numbers) }
+}
+
+fn input(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
+    let ty = with_checked_modifier(cx.result, a.get(2))?;
     decode_text(a[0].as_str().unwrap_or_default(), ty, &cx.formatting)
 }
 

@@ -219,7 +219,7 @@ impl QueryLayer for BuiltinQueryLayer {
     }
 
     fn function_signature(&self, oid: u32) -> Option<String> {
-        procedures::by_oid(oid).map(|procedure| procedure.signature())
+        procedures::by_oid(oid).map(|procedure| procedure.quoted_signature())
     }
 
     fn functions_of(&self, extension: &sextant_catalog::Extension) -> Vec<u32> {

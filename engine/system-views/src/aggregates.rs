@@ -31,17 +31,22 @@ pub(super) const ALL: &[Definition] = &[
     ),
 ];
 
-/// Returns the function OID and the argument count of a stored call expression.
-pub(super) fn stored_call_target(text: &str) -> (u32, usize) {
+/// Returns the function OID and the argument count of a stored call expression. A built-in function is stored
+/// by name, so the types of the first arguments choose among its overloads.
+fn stored_call_target(text: &str, types: &[u32]) -> (u32, usize) {
     let Ok(tree) = stored_expr::parse_stored_expression(text) else { return (0, 0) };
     let ExprKind::Call(call) = &tree.kind else { return (0, 0) };
-    let systems = || procedures::named(call.name.name()).first().map_or(0, |known| known.oid);
+    let fit = |args: &[SqlType]| {
+        (args.len() == call.args.len(), args.iter().zip(types).filter(|(ty, oid)| ty.oid == **oid).count())
+    };
+    let overloads = procedures::named(call.name.name()).iter().rev();
+    let systems = || overloads.max_by_key(|known| fit(&known.args)).map_or(0, |known| known.oid);
     (stored_expr::routine_oid_in_name(&call.name).unwrap_or_else(systems), call.args.len())
 }
 
 /// Returns the function OID of a stored call, or 0 if there is none.
-fn function(text: Option<&String>) -> Datum {
-    Datum::Oid(text.map_or(0, |text| stored_call_target(text).0))
+pub(super) fn function(text: Option<&String>, types: &[u32]) -> Datum {
+    Datum::Oid(text.map_or(0, |text| stored_call_target(text, types).0))
 }
 
 fn builtin_aggregates(relation: &SystemRelation) -> Vec<Vec<Datum>> {
@@ -76,12 +81,15 @@ fn made_row(relation: &SystemRelation, routine: &RoutineInfo, of: &AggregateInfo
     // FINALFUNC_EXTRA is inferred from the final function having extra arguments after the state.
     let given = 1 + of.direct.map_or(0, |(count, _)| count);
     let sees_types = |steps: &AggregateFunctions| {
-        steps.finish.as_ref().is_some_and(|call| stored_call_target(call).1 > given)
+        steps.finish.as_ref().is_some_and(|call| stored_call_target(call, &[]).1 > given)
     };
     let sort_operator = of.sort_operator.as_ref().and_then(|symbol| {
         let side = routine.inputs().next()?.of.ty;
         operators::find_exact(symbol, &[side, side]).map(|operator| operator.oid)
     });
+    let step = |call: Option<&String>, steps: &AggregateFunctions| {
+        function(call, &[vec![steps.state.oid], routine.input_oids()].concat())
+    };
     let mut row = vec![
         ("aggfnoid", Datum::Oid(routine.oid)),
         (
@@ -93,9 +101,9 @@ fn made_row(relation: &SystemRelation, routine: &RoutineInfo, of: &AggregateInfo
             }),
         ),
         ("aggnumdirectargs", Datum::Int2(of.direct.map_or(0, |(count, _)| count as i16))),
-        ("aggtransfn", function(Some(&of.plain.transition))),
-        ("aggfinalfn", function(of.plain.finish.as_ref())),
-        ("aggcombinefn", function(of.parts[0].as_ref())),
+        ("aggtransfn", step(Some(&of.plain.transition), &of.plain)),
+        ("aggfinalfn", step(of.plain.finish.as_ref(), &of.plain)),
+        ("aggcombinefn", step(of.parts[0].as_ref(), &of.plain)),
         ("aggfinalextra", Datum::Bool(sees_types(&of.plain))),
         ("aggfinalmodify", char(&of.plain.modify)),
         ("aggmfinalmodify", char(of.moving.as_ref().map_or("r", |moving| moving.modify.as_str()))),
@@ -106,9 +114,9 @@ fn made_row(relation: &SystemRelation, routine: &RoutineInfo, of: &AggregateInfo
     ];
     if let Some(moving) = &of.moving {
         row.extend([
-            ("aggmtransfn", function(Some(&moving.transition))),
-            ("aggminvtransfn", function(moving.inverse.as_ref())),
-            ("aggmfinalfn", function(moving.finish.as_ref())),
+            ("aggmtransfn", step(Some(&moving.transition), moving)),
+            ("aggminvtransfn", step(moving.inverse.as_ref(), moving)),
+            ("aggmfinalfn", step(moving.finish.as_ref(), moving)),
             ("aggmfinalextra", Datum::Bool(sees_types(moving))),
             ("aggmtranstype", Datum::Oid(moving.state.oid)),
             ("aggmtransspace", Datum::Int4(moving.space)),
@@ -186,7 +194,7 @@ fn of_operators(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlR
             ("oprresult", Datum::Oid(routine.result.oid)),
             ("oprcom", Datum::Oid(other(&of.commutator, true).unwrap_or(0))),
             ("oprnegate", Datum::Oid(other(&of.negator, false).unwrap_or(0))),
-            ("oprcode", function(Some(&of.call))),
+            ("oprcode", function(Some(&of.call), &types)),
             ("oprrest", named(&of.restrict)),
             ("oprjoin", named(&of.join)),
         ]))

@@ -19,7 +19,6 @@ pub(super) const ALL: &[(u32, &str, &str)] = &[
         "oid oid, conname name, connamespace oid, conowner oid, conforencoding int4, contoencoding int4, conproc regproc, \
          condefault bool",
     ),
-    (2753, "pg_opfamily", "oid oid, opfmethod oid, opfname name, opfnamespace oid, opfowner oid"),
     (2613, "pg_largeobject", "loid oid, pageno int4, data bytea"),
     (2995, "pg_largeobject_metadata", "oid oid, lomowner oid, lomacl _aclitem"),
     (3576, "pg_transform", "oid oid, trftype oid, trflang oid, trffromsql regproc, trftosql regproc"),

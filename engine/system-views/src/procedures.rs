@@ -93,6 +93,14 @@ fn of_user(
     if routine.aggregate().is_some() {
         put("prolang", Datum::Oid(INTERNAL));
         put("prosrc", Datum::text("aggregate_dummy"));
+    } else if routine.is_range_constructor() {
+        // Schema differs would try to create and drop a function in SQL apart from its type.
+        let kind = if routine.result.ty.range_element().is_some() { "range" } else { "multirange" };
+        let number = every.len() + usize::from(last.is_some());
+        put("prolang", Datum::Oid(INTERNAL));
+        put("procost", Datum::Float4(1.0));
+        put("prosrc", Datum::text(format!("{kind}_constructor{number}")));
+        put("prosqlbody", Datum::Null);
     }
     let on = ObjectAddress::Routine(routine.oid);
     put("proowner", Datum::Oid(seen.view.owner_of(on)));
@@ -145,6 +153,7 @@ fn builtin_procedures(relation: &SystemRelation) -> Vec<Vec<Datum>> {
             ("proowner", Datum::Oid(rows::BOOTSTRAP_OWNER)),
             ("prolang", Datum::Oid(INTERNAL)),
             ("procost", Datum::Float4(1.0)),
+            ("prorows", Datum::Float4(if procedure.gives_rows { 1000.0 } else { 0.0 })),
             ("prokind", char(procedure.prokind)),
             ("proisstrict", Datum::Bool(procedure.is_strict)),
             ("proretset", Datum::Bool(procedure.gives_rows)),
@@ -169,6 +178,7 @@ fn builtin_procedures(relation: &SystemRelation) -> Vec<Vec<Datum>> {
             ("provolatile", char("v")),
             ("proparallel", char("s")),
             ("prorettype", Datum::Oid(oids::TRIGGER)),
+            ("proargtypes", Datum::array(Array::from_items(SqlType::OID, Vec::new()))),
             ("prosrc", Datum::text(name)),
         ]));
     }

@@ -187,7 +187,7 @@ fn rules(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<V
                 && let Some(Relation::View(view)) = seen.view.relation(oid)
             {
                 let columns = binder_of(&seen.view)?.view_column_origins(seen.cx, &seen.view, view);
-                put(relation, row, "ev_action", Datum::text(node_tree::query(&columns)));
+                put(relation, row, "ev_action", Datum::text(node_tree::query(&seen.view, oid, &columns)));
             }
         }
     }
@@ -381,16 +381,21 @@ fn attributes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRes
             }
         }
         let (Datum::Oid(oid), Datum::Int4(typmod)) = (&row[ty], &row[modifier]) else { continue };
-        let of = SqlType::from_stored_oid(*oid).map(|of| from_stored_type(SqlType { typmod: *typmod, ..of }));
+        let type_oid = *oid;
+        let of =
+            SqlType::from_stored_oid(type_oid).map(|of| from_stored_type(SqlType { typmod: *typmod, ..of }));
         row[dims] = Datum::Int4(i32::from(of.is_some_and(SqlType::is_array)));
+        let of_values = seen.view.user_value_type(type_oid).or(of);
+        if let Some(laid_out) = of_values {
+            (row[byval], row[align]) = (by_value(laid_out), alignment(laid_out));
+        }
         if let Some(of) = of {
             row[ty] = Datum::Oid(seen.view.type_oid(of));
             row[modifier] = Datum::Int4(of.typmod);
-            (row[byval], row[align]) = (by_value(of), alignment(of));
         }
 
         // The default collation is stored as 0.
-        if let (Some(of), Datum::Oid(0)) = (of, &row[collation]) {
+        if let (Some(of), Datum::Oid(0)) = (of_values, &row[collation]) {
             row[collation] = collation_of(of);
         }
     }
@@ -401,12 +406,13 @@ fn attributes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRes
         }
         let columns = derived_columns(&seen.view, of);
         for (n, (name, ty)) in columns.into_iter().enumerate() {
+            let domain = sextant_functions::index_column_domain(&seen.view, of, n);
             let mut row = relation.row(&[
                 ("attrelid", Datum::Oid(of.oid())),
                 ("attnotnull", Datum::Bool(matches!(of, Relation::Sequence(_)))),
                 ("attname", Datum::text(name)),
-                ("atttypid", Datum::Oid(seen.view.type_oid(ty))),
-                ("atttypmod", Datum::Int4(ty.typmod)),
+                ("atttypid", Datum::Oid(domain.unwrap_or_else(|| seen.view.type_oid(ty)))),
+                ("atttypmod", Datum::Int4(if domain.is_some() { -1 } else { ty.typmod })),
                 ("attlen", Datum::Int2(ty.len())),
                 ("attnum", Datum::Int2(n as i16 + 1)),
                 ("attcacheoff", Datum::Int4(-1)),

@@ -40,6 +40,12 @@ pub(super) const ALL: &[Definition] = &[
         operator_classes,
     ),
     (
+        2753,
+        "pg_opfamily",
+        "oid oid, opfmethod oid, opfname name, opfnamespace oid, opfowner oid",
+        operator_families,
+    ),
+    (
         3456,
         "pg_collation",
         "oid oid, collname name, collnamespace oid, collowner oid, collprovider char, collisdeterministic bool, \
@@ -214,12 +220,25 @@ fn operator_classes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> 
             ("opcname", Datum::text(class.name)),
             ("opcnamespace", Datum::Oid(seen.view.builtin_schema(class.extension)?)),
             ("opcowner", Datum::Oid(rows::BOOTSTRAP_OWNER)),
-            ("opcfamily", Datum::Oid(class.oid)),
+            ("opcfamily", Datum::Oid(class.family_oid())),
             ("opcintype", Datum::Oid(class.input_type.oid)),
             ("opcdefault", Datum::Bool(class.is_default)),
         ]))
     };
     Ok(seen.select(OperatorClass::all, OperatorClass::by_oid).filter_map(row).collect())
+}
+
+fn operator_families(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let row = |class: &OperatorClass| {
+        Some(relation.row(&[
+            ("oid", Datum::Oid(class.oid)),
+            ("opfmethod", Datum::Oid(class.access_method.oid())),
+            ("opfname", Datum::text(class.family_name())),
+            ("opfnamespace", Datum::Oid(seen.view.builtin_schema(class.extension)?)),
+            ("opfowner", Datum::Oid(rows::BOOTSTRAP_OWNER)),
+        ]))
+    };
+    Ok(OperatorClass::all().iter().filter(|class| class.family_oid() == class.oid).filter_map(row).collect())
 }
 
 fn collations(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {

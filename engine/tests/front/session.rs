@@ -161,6 +161,11 @@ async fn sessions_see_and_stop_each_other() {
     assert_eq!(values(&mut other, &format!("select pg_terminate_backend({pid})")).await, ["t"]);
     let left = "select count(*) from pg_stat_activity where application_name = 'first'";
     eventually("the session ends", async || (values(&mut other, left).await == ["0"]).then_some(())).await;
+    let (mut last, _) = Raw::session(front.addr, &[("application_name", "first")]).await;
+    let pid = values(&mut last, "select pg_backend_pid()").await.remove(0);
+    assert_eq!(values(&mut other, &format!("select state from pg_stat_get_activity({pid})")).await, ["idle"]);
+    assert_eq!(values(&mut other, &format!("select pg_terminate_backend({pid}, 60000)")).await, ["t"]);
+    assert_eq!(values(&mut other, left).await, ["0"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

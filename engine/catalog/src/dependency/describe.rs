@@ -4,7 +4,8 @@ use sextant_values::{SqlType, TypeCatalog};
 
 use super::ObjectId;
 use crate::{
-    CatalogSnapshot, ColumnInfo, NameResolver, ObjectAddress, PG_CATALOG, Relation, TypeKind, quote_if_needed,
+    CatalogSnapshot, ColumnInfo, Language, NameResolver, ObjectAddress, OperatorClass, PG_CATALOG, Relation,
+    TypeKind, quote_if_needed,
 };
 
 /// The result of `pg_identify_object`. All names are quoted for SQL.
@@ -17,6 +18,15 @@ pub struct ObjectIdentity {
     pub name: Option<String>,
     /// The complete name, which does not depend on the search path.
     pub identity: String,
+}
+
+/// Returns the kind and the name of an operator class or family, and the class that has its OID.
+fn class_or_family(object: ObjectId) -> Option<(&'static str, String, &'static OperatorClass)> {
+    let class = OperatorClass::by_oid(object.base_oid())?;
+    match object {
+        ObjectId::OperatorClass(_) => Some(("operator class", class.name.to_owned(), class)),
+        _ => (class.family_oid() == class.oid).then(|| ("operator family", class.family_name(), class)),
+    }
 }
 
 impl CatalogSnapshot {
@@ -60,13 +70,10 @@ impl CatalogSnapshot {
                 let [from, to] = self.routine(oid)?.input_oids()[..] else { return None };
                 format!("cast from {} to {}", type_name(from)?, type_name(to)?)
             }
-            ObjectId::OperatorClass(oid) => {
-                let class = crate::OperatorClass::by_oid(oid)?;
-                format!(
-                    "operator class {} for access method {}",
-                    names.qualify_builtin(class.extension, class.name),
-                    class.access_method.name()
-                )
+            ObjectId::OperatorClass(_) | ObjectId::OperatorFamily(_) => {
+                let (kind, name, class) = class_or_family(object)?;
+                let name = names.qualify_builtin(class.extension, &name);
+                format!("{kind} {name} for access method {}", class.access_method.name())
             }
             ObjectId::PublishedTable(..) | ObjectId::PublishedSchema(_) => {
                 let (member, publication) = self.publication_member(object)?;
@@ -81,6 +88,7 @@ impl CatalogSnapshot {
             ObjectId::Collation(oid) => format!("collation {}", names.collation_display_name(oid)?),
             ObjectId::Schema(_)
             | ObjectId::Extension(_)
+            | ObjectId::Language(_)
             | ObjectId::EventTrigger(_)
             | ObjectId::Publication(_)
             | ObjectId::Foreign(..)
@@ -196,7 +204,14 @@ impl CatalogSnapshot {
                 None,
                 self.foreign_object_name(kind, oid)?.strip_prefix("for ")?.to_owned(),
             ),
-            ObjectId::OperatorClass(_) => return None,
+            ObjectId::OperatorClass(_) | ObjectId::OperatorFamily(_) => {
+                let (kind, name, class) = class_or_family(object)?;
+                let own = named(kind, (self.builtin_schema(class.extension)?, &name));
+                ObjectIdentity {
+                    identity: format!("{} USING {}", own.identity, class.access_method.name()),
+                    ..own
+                }
+            }
             ObjectId::PublishedTable(..) | ObjectId::PublishedSchema(_) => {
                 let (member, publication) = self.publication_member(object)?;
                 let kind = if matches!(member, ObjectId::Schema(_)) {
@@ -220,6 +235,7 @@ impl CatalogSnapshot {
             }
             ObjectId::Schema(_)
             | ObjectId::Extension(_)
+            | ObjectId::Language(_)
             | ObjectId::EventTrigger(_)
             | ObjectId::Publication(_)
             | ObjectId::Foreign(..)
@@ -249,7 +265,10 @@ impl CatalogSnapshot {
             ObjectId::TextSearch(_, oid) => {
                 return self.text_search_object(oid).and_then(|one| within((one.namespace, &one.name)));
             }
-            ObjectId::Extension(_) | ObjectId::Publication(_) | ObjectId::Foreign(..) => {
+            ObjectId::Extension(_)
+            | ObjectId::Language(_)
+            | ObjectId::Publication(_)
+            | ObjectId::Foreign(..) => {
                 return Some(vec![self.kind_and_own_name(object)?.1]);
             }
             ObjectId::Default(oid, n) => self.column_at(oid, n)?.name.clone(),
@@ -290,6 +309,7 @@ impl CatalogSnapshot {
                 ("rule", self.relation(oid)?.view_definition().map(|_| "_RETURN")?)
             }
             ObjectId::Rule(_, oid) => ("rule", self.routine(oid)?.rule_name()),
+            ObjectId::Language(oid) => ("language", Language::from_oid(oid)?.name()),
             ObjectId::Extension(oid) => return Some(("extension", self.extension_name(oid)?)),
             ObjectId::Foreign(kind, oid) => return Some((kind.name(), self.foreign_object_name(kind, oid)?)),
             ObjectId::Publication(oid) => return Some(("publication", self.publication(oid)?.name)),

@@ -475,7 +475,11 @@ impl Collector<'_> {
             .map(ObjectId::Routine)
             .chain(self.catalog.script_members(extension))
             .chain(operators.map(|operator| ObjectId::Operator(operator.oid)))
-            .chain(classes.map(|class| ObjectId::OperatorClass(class.oid)))
+            .chain(
+                classes.flat_map(|class| {
+                    [ObjectId::OperatorClass(class.oid), ObjectId::OperatorFamily(class.oid)]
+                }),
+            )
             .chain(text_search::members_of(extension).map(|one| ObjectId::TextSearch(one.kind(), one.oid)))
             .chain(extension.types().map(|ty| ObjectId::Type(ty.oid)));
         all.for_each(|member| {

@@ -20,11 +20,13 @@ const PG_CLASS: u32 = 1259;
 const PG_ATTRDEF: u32 = 2604;
 const PG_CAST: u32 = 2605;
 const PG_CONSTRAINT: u32 = 2606;
+const PG_LANGUAGE: u32 = 2612;
 const PG_NAMESPACE: u32 = 2615;
 const PG_OPCLASS: u32 = 2616;
 const PG_OPERATOR: u32 = 2617;
 const PG_REWRITE: u32 = 2618;
 const PG_TRIGGER: u32 = 2620;
+const PG_OPFAMILY: u32 = 2753;
 const PG_POLICY: u32 = 3256;
 
 /// The number of `pg_attrdef` OIDs that each relation has, which is the maximum number of columns.
@@ -55,8 +57,11 @@ pub enum ObjectId {
     Operator(u32),
     Cast(u32),
     OperatorClass(u32),
+    /// An operator family, which has the OID of its first class.
+    OperatorFamily(u32),
     Collation(u32),
     Extension(u32),
+    Language(u32),
     EventTrigger(u32),
     Publication(u32),
     /// The entry of a table in a publication.
@@ -82,7 +87,7 @@ pub(super) fn defining_oid(oid: u32) -> u32 {
 
 impl ObjectId {
     /// The OIDs of the system catalogs that list the objects.
-    pub const CLASSES: [u32; 27] = [
+    pub const CLASSES: [u32; 29] = [
         PG_TYPE,
         PG_PROC,
         PG_CLASS,
@@ -91,6 +96,7 @@ impl ObjectId {
         PG_CONSTRAINT,
         PG_NAMESPACE,
         PG_OPCLASS,
+        PG_OPFAMILY,
         PG_OPERATOR,
         PG_REWRITE,
         PG_TRIGGER,
@@ -110,6 +116,7 @@ impl ObjectId {
         PG_FOREIGN_DATA_WRAPPER,
         PG_FOREIGN_SERVER,
         PG_USER_MAPPING,
+        PG_LANGUAGE,
     ];
 
     /// Returns the function, operator, cast or rule that a routine stores.
@@ -139,7 +146,9 @@ impl ObjectId {
             ObjectId::Operator(oid) => (PG_OPERATOR, oid, 0),
             ObjectId::Cast(oid) => (PG_CAST, oid, 0),
             ObjectId::OperatorClass(oid) => (PG_OPCLASS, oid, 0),
+            ObjectId::OperatorFamily(oid) => (PG_OPFAMILY, oid, 0),
             ObjectId::Collation(oid) => (PG_COLLATION, oid, 0),
+            ObjectId::Language(oid) => (PG_LANGUAGE, oid, 0),
             ObjectId::Extension(oid) => (PG_EXTENSION, oid, 0),
             ObjectId::EventTrigger(oid) => (PG_EVENT_TRIGGER, oid, 0),
             ObjectId::Publication(oid) => (PG_PUBLICATION, oid, 0),
@@ -220,8 +229,10 @@ impl CatalogSnapshot {
             PG_PROC => ObjectId::Routine(oid),
             PG_OPERATOR => ObjectId::Operator(oid),
             PG_CAST => ObjectId::Cast(oid),
+            PG_OPFAMILY => ObjectId::OperatorFamily(oid),
             PG_OPCLASS => ObjectId::OperatorClass(oid),
             PG_COLLATION => ObjectId::Collation(oid),
+            PG_LANGUAGE => ObjectId::Language(oid),
             PG_EXTENSION => ObjectId::Extension(oid),
             PG_EVENT_TRIGGER => ObjectId::EventTrigger(oid),
             PG_PUBLICATION => ObjectId::Publication(oid),

@@ -1,5 +1,8 @@
 //! Built-in functions that run queries or read tables. They are compiled into the program and have no rows in the system tables.
-//! The text search functions are written in PL/pgSQL, and `sextant_sql::check` implements the others.
+//! The text search functions are written in PL/pgSQL, and `sextant_sql::check` implements the checks.
+//! `scripts` reads those that are declared in SQL.
+
+mod scripts;
 
 use std::sync::Arc;
 
@@ -79,7 +82,7 @@ pub(super) fn routine(
     }
 }
 
-/// All built-in routines. Those that also exist in PostgreSQL have PostgreSQL's OIDs.
+/// All built-in routines, sorted by name. Their OIDs are not stored, and `pg_proc` shows others.
 static ALL: Lazy<Vec<Arc<RoutineInfo>>> = Lazy::new(|| {
     let (query, weights) = (("query", SqlType::TEXT), ("weights", SqlType::TEXT));
     let words =
@@ -88,7 +91,7 @@ static ALL: Lazy<Vec<Arc<RoutineInfo>>> = Lazy::new(|| {
     let (checked, findings) = (("checked", SqlType::INT8), ("findings", SqlType::JSON));
     let rows = [("relation", SqlType::REGCLASS), ("first_row", SqlType::INT8), ("max_rows", SqlType::INT8)];
     let of_rows = [checked, ("next_row", SqlType::INT8), findings];
-    [
+    let listed = [
         routine(
             (CHECK_DEFINITIONS_OID, "sextant_check_definitions"),
             &[],
@@ -99,20 +102,30 @@ static ALL: Lazy<Vec<Arc<RoutineInfo>>> = Lazy::new(|| {
         routine((3689, "ts_stat"), &[query], words, TS_STAT.replace("WEIGHTS", "''")),
         routine((3690, "ts_stat"), &[query, weights], words, TS_STAT.replace("WEIGHTS", "weights")),
         routine((3685, "ts_rewrite"), &rewritten, (SqlType::TSQUERY, &[]), TS_REWRITE.to_owned()),
-    ]
-    .into_iter()
-    .chain(super::slot_routines::all())
-    .chain(super::package_routines::all())
-    .map(Arc::new)
-    .collect()
+    ];
+    let others = super::slot_routines::all().chain(super::package_routines::all()).chain(scripts::all());
+    let mut all: Vec<_> = listed.into_iter().chain(others).map(Arc::new).collect();
+    all.sort_by(|a, b| a.name.cmp(&b.name));
+    all
 });
+
+pub fn all_builtin_routines() -> impl Iterator<Item = &'static Arc<RoutineInfo>> {
+    ALL.iter()
+}
 
 /// Returns the built-in routines with this name.
 pub fn builtin_routines(name: &str) -> impl Iterator<Item = &'static Arc<RoutineInfo>> {
-    ALL.iter().filter(move |routine| routine.name == name)
+    let first = ALL.partition_point(|routine| routine.name.as_str() < name);
+    ALL[first..].iter().take_while(move |routine| routine.name == name)
 }
 
 impl RoutineInfo {
+    /// Whether the routine is built in, and may be newer than a definition that calls a user's routine of its
+    /// name.
+    pub fn is_later_builtin(&self) -> bool {
+        scripts::OIDS.contains(&self.oid)
+    }
+
     /// Whether the routine is built in. Every role may call such a routine, and no dependencies on it are tracked.
     pub fn is_builtin(&self) -> bool {
         self.oid < crate::FIRST_USER_OID

@@ -3,6 +3,8 @@
 //! `operator_classes.txt` has one line per class: OID, access method, name, input type, whether it is the type's default, and its
 //! extension, if any. The others are in the definitions of [`sextant_values::extensions`]. Indexes store the OIDs, so these must not change.
 
+use std::collections::HashMap;
+
 use sextant_resources::Lazy;
 use sextant_values::extensions::{self, ClassSupport};
 use sextant_values::{SqlType, TypeCategory, oids};
@@ -100,6 +102,32 @@ impl OperatorClass {
             })
         };
         of(ty.oid).or_else(|| of(substitute(ty)))
+    }
+
+    /// Returns the name of the class's family. The classes of types that compare with each other share one.
+    pub fn family_name(&self) -> String {
+        let (stem, rest) = self.name.split_once('_').unwrap_or_default();
+        let shared = match (stem, self.access_method.name()) {
+            _ if self.extension.is_some() => return self.name.to_owned(),
+            ("int2" | "int4" | "int8", _) => "integer",
+            ("float4" | "float8", _) => "float",
+            ("inet" | "cidr", _) => "network",
+            ("date" | "timestamp" | "timestamptz", "btree" | "brin") => "datetime",
+            ("name" | "varchar", "btree" | "hash") => "text",
+            _ => return self.name.to_owned(),
+        };
+        format!("{shared}_{rest}")
+    }
+
+    /// Returns the OID of the class's family, which is that of the family's first class.
+    pub fn family_oid(&self) -> u32 {
+        static FAMILIES: Lazy<HashMap<(u32, String), u32>> = Lazy::new(|| {
+            ALL.iter()
+                .rev()
+                .map(|class| ((class.access_method.oid(), class.family_name()), class.oid))
+                .collect()
+        });
+        FAMILIES.get(&(self.access_method.oid(), self.family_name())).copied().unwrap_or(self.oid)
     }
 
     /// Whether the class can index values of type `ty`.

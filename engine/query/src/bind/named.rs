@@ -41,6 +41,7 @@ const PARAMETERS: &[(&str, &[(&str, ArgumentDefault)])] = &[
             ("secs", ArgumentDefault::Zero),
         ],
     ),
+    ("pg_terminate_backend", &[("pid", ArgumentDefault::Required), ("timeout", ArgumentDefault::Zero)]),
     (
         "make_date",
         &[

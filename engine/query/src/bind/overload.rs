@@ -5,6 +5,7 @@ use std::sync::Arc;
 use sextant_catalog::stored_expr::is_from_stored_text;
 use sextant_catalog::{DeclaredType, Extension, PG_CATALOG, RoutineInfo, operators};
 use sextant_expr::aggregates;
+use sextant_functions::procedures::is_later_addition;
 use sextant_parser::ast::{FunctionCall, ObjectName};
 use sextant_session::ValueDomain;
 use sextant_system_views::casts::has_cast_function;
@@ -119,7 +120,16 @@ impl Binder<'_> {
         };
         let Some(extension) = Extension::providing_function(name, &builtin.types) else {
             let hides = |schema| is_recorded || self.precedes_pg_catalog(schema);
-            return call.name.schema().is_none() && builtin.wins(candidates, given, hides);
+            // A definition may be older than a later built-in function, so it calls that only by its
+            // qualified name.
+            let is_later =
+                Overload::cast_function(name, given).is_none() && is_later_addition(name, &builtin.types);
+            let yields = is_later && is_recorded && resolve(candidates, given).is_ok();
+            let wins = call.name.schema().is_none() && !yields && builtin.wins(candidates, given, hides);
+            if wins && is_later {
+                self.note_shadowed_function(&call.name, "pg_catalog");
+            }
+            return wins;
         };
         let installed_in = self.catalog_snapshot.extension_schema(extension).filter(|_| !is_recorded);
         let competes = match call.name.schema() {

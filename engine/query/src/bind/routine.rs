@@ -174,8 +174,10 @@ impl Binder<'_> {
             ));
         }
         if call.name.schema().is_none_or(|schema| schema == "pg_catalog") {
-            let own: Vec<_> = sextant_catalog::builtin_routines(call.name.name()).cloned().collect();
+            let mut own: Vec<_> = sextant_catalog::builtin_routines(call.name.name()).cloned().collect();
             let is_recorded = self.recorded_routines(&call.name).is_some();
+            // A definition may be older than these routines, so it calls them only by their qualified names.
+            own.retain(|one| !(is_recorded && one.is_later_builtin()));
             let is_same = |a: &RoutineInfo, b: &RoutineInfo| a.input_oids() == b.input_oids();
             found.retain(|one| {
                 is_recorded
@@ -278,6 +280,8 @@ impl Binder<'_> {
         if !candidate.routine.is_builtin() {
             self.use_routine(&candidate.routine);
             self.note_routine(&call.name, &candidate.routine);
+        } else if routines.iter().any(|one| !one.is_builtin()) {
+            self.note_shadowed_function(&call.name, "pg_catalog");
         }
         Ok(RoutineResolution::Routine(callee, placed.args, placed.result_collation))
     }
@@ -386,7 +390,9 @@ impl Binder<'_> {
             true => None,
             false => self.direct(routine, &types, result, polymorphic_domains),
         };
-        self.observes_modifying_ctes |= !self.modifying_ctes.is_empty()
+        // A volatile routine inside a CTE also sees what the main statement has changed so far.
+        self.observes_modifying_ctes |= (!self.modifying_ctes.is_empty()
+            || routine.volatility == Volatility::Volatile)
             && routine.volatility != Volatility::Immutable
             && direct.as_ref().is_none_or(Expr::uses_session_state);
         if direct.as_ref().is_none_or(Expr::is_costly) {
@@ -629,7 +635,8 @@ impl Binder<'_> {
         let fit: Vec<_> = found.iter().filter(|routine| Candidate::of(routine, call).is_some()).collect();
         match fit[..] {
             [one]
-                if !sextant_functions::exists(&one.name)
+                if !one.is_builtin()
+                    && !sextant_functions::exists(&one.name)
                     && !sextant_functions::is_set_returning(&one.name)
                     && aggregates::overloads(&one.name).is_empty() =>
             {

@@ -180,7 +180,10 @@ impl Ddl<'_> {
                 catalog.drop_published_table(self.txn, table, oid).await?
             }
             ObjectId::PublishedSchema(oid) => catalog.drop_published_schema(self.txn, oid).await?,
-            ObjectId::OperatorClass(_) | ObjectId::Subscription(_) => {}
+            ObjectId::OperatorClass(_)
+            | ObjectId::OperatorFamily(_)
+            | ObjectId::Language(_)
+            | ObjectId::Subscription(_) => {}
         }
         self.txn.begin_statement();
         Ok(())

@@ -183,7 +183,9 @@ pub(super) async fn run(
     };
     let (suspended, code) = (cx.txn.suspend(), call.program.code.clone());
     let mut runner = Runner::new((cx.db, ctx, cx.txn), instance, &code, &mut call);
-    if routine.volatility != Volatility::Volatile && !code.is_writing_trigger {
+    let only_reads = routine.volatility != Volatility::Volatile
+        || super::implementation(routine) == Some(super::xml_mapping::IMPLEMENTATION);
+    if only_reads && !code.is_writing_trigger {
         runner.caller_snapshot = Some(cx.snapshot.clone());
     }
     runner.open_query = open_query;

@@ -3,6 +3,7 @@
 use sextant_catalog::{Language, RoutineBody, RoutineInfo, TriggerEventSet, TriggerFiringTime};
 use sextant_executor::routines::TriggerCall;
 use sextant_session::SessionContext;
+use sextant_values::xml::table::TableStyle;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::evaluate::coerce_value;
@@ -23,6 +24,11 @@ impl Runner<'_> {
             ("crosstab", [Datum::Text(source), ..]) => self.crosstab(source).await,
             ("crosstab_by_category", [Datum::Text(source), Datum::Text(categories)]) => {
                 self.crosstab_by_category(source, categories).await
+            }
+            (super::xml_mapping::IMPLEMENTATION, [source, nulls, forest, Datum::Text(namespace)]) => {
+                let style =
+                    TableStyle { shows_nulls: nulls.is_true(), is_forest: forest.is_true(), namespace };
+                Box::pin(self.map_to_xml(source, style)).await
             }
             ("connectby", _) => self.connectby(args).await,
             ("normal_rand", [Datum::Int4(count), Datum::Float8(mean), Datum::Float8(deviation)]) => {

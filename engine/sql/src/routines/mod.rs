@@ -52,6 +52,7 @@ mod tablefunc;
 mod transaction_control;
 mod trigger;
 mod utility;
+mod xml_mapping;
 
 use std::sync::Arc;
 

@@ -12,7 +12,7 @@ use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, decode_text,
 use super::evaluate::coerce_value;
 use super::queries::within_statement;
 use super::runner::Runner;
-use crate::prepare::{Execution, prepare};
+use crate::prepare::{Execution, PreparedPlan, prepare};
 
 const INVALID_RECURSION: &str = "42P19";
 
@@ -50,14 +50,19 @@ fn invalid_categories() -> SqlError {
 }
 
 impl Runner<'_> {
-    async fn open_source(&mut self, text: &str) -> SqlResult<Source> {
+    /// Starts a query that a function was given as text. `no_query` is the error for any other statement.
+    pub(super) async fn start_given_query(
+        &mut self,
+        text: &str,
+        no_query: fn() -> SqlError,
+    ) -> SqlResult<(Arc<PreparedPlan>, Execution)> {
         let within = |error| within_statement(error, text);
         let statements = parse(&self.ctx.with_conforming_strings(text.to_owned())).map_err(within)?;
         let [statement] = &statements[..] else {
-            return Err(invalid_source("The provided SQL must be one query."));
+            return Err(no_query());
         };
         if !statement.kind.needs_executor() {
-            return Err(invalid_source("The provided SQL must be one query."));
+            return Err(no_query());
         }
         let prepared = prepare(self.db, &self.ctx, Some(self.txn), statement, &[]).await.map_err(within)?;
         if !prepared.parameters.is_empty() {
@@ -65,8 +70,14 @@ impl Runner<'_> {
         }
         let execution = self.execution(&prepared, Vec::new()).map_err(within)?;
         if !matches!(prepared.kind, StatementKind::Query) {
-            return Err(invalid_source("The provided SQL must be one query."));
+            return Err(no_query());
         }
+        Ok((prepared, execution))
+    }
+
+    async fn open_source(&mut self, text: &str) -> SqlResult<Source> {
+        let (prepared, execution) =
+            self.start_given_query(text, || invalid_source("The provided SQL must be one query.")).await?;
         let types = prepared.columns.iter().map(|column| column.ty).collect();
         Ok(Source { text: text.to_owned(), types, execution, fetched: VecDeque::new() })
     }

@@ -3,8 +3,8 @@
 
 use sextant_catalog::shown_oids::{stored_key, stored_oid};
 use sextant_catalog::{
-    CAST_ROUTINE_NAME, CatalogSnapshot, EXTENSIONS, Extension, ObjectId, OperatorClass, PG_CATALOG,
-    PG_EXTENSION, Relation, operators,
+    CAST_ROUTINE_NAME, CatalogSnapshot, EXTENSIONS, Extension, Language, ObjectId, OperatorClass, PG_CATALOG,
+    PG_EXTENSION, PLPGSQL, Relation, operators,
 };
 use sextant_expr::rel::NamePattern;
 use sextant_functions::{SYSTEM_TRIGGERS, procedures};
@@ -259,7 +259,8 @@ pub(super) fn routines_in_schema(finder: &Finder<'_>, schema: u32) -> Found {
 
 pub(super) fn casts_with_function(finder: &Finder<'_>, function: u32) -> Found {
     given(function)?;
-    Some(finder.view.routines_named(CAST_ROUTINE_NAME).iter().map(|cast| cast.oid).collect())
+    let made = finder.view.routines_named(CAST_ROUTINE_NAME).iter().map(|cast| cast.oid);
+    Some(crate::casts::builtin_with_function(function).chain(made).collect())
 }
 
 /// Returns the extension that a built-in object belongs to. The extension's definition lists its members.
@@ -267,8 +268,9 @@ fn extension_of(object: ObjectId) -> Option<&'static Extension> {
     match object {
         ObjectId::Type(oid) => Extension::providing_type(oid),
         ObjectId::Routine(oid) => procedures::by_oid(oid)?.extension(),
+        ObjectId::Language(oid) if oid == Language::PlPgSql.oid() => Some(&PLPGSQL),
         ObjectId::Operator(oid) => operators::by_oid(oid)?.extension,
-        ObjectId::OperatorClass(oid) => OperatorClass::by_oid(oid)?.extension,
+        ObjectId::OperatorClass(oid) | ObjectId::OperatorFamily(oid) => OperatorClass::by_oid(oid)?.extension,
         _ => None,
     }
 }

@@ -104,13 +104,21 @@ async fn released_functions_keep_their_oids() {
     let released = include_str!("../../../functions/src/builtin_functions.txt");
     let (oids, signatures): (Vec<u32>, Vec<&str>) = released
         .lines()
+        .filter(|line| !line.is_empty())
         .map(|line| {
             line.split_once(' ').map(|(oid, signature)| (oid.parse::<u32>().unwrap(), signature)).unwrap()
         })
         .unzip();
     let moved = "select signature from unnest($1::oid[], $2::text[]) as released (oid, signature) \
-                 where oid::regprocedure::text <> signature";
+                 where translate(oid::regprocedure::text, '\"', '') <> translate(signature, '\"', '')";
     let moved = client.query(moved, &[&oids, &signatures]).await.unwrap();
     let moved: Vec<String> = moved.iter().map(|row| row.get(0)).collect();
     assert!(oids.len() > 1000 && moved.is_empty(), "{moved:?}");
+    // Generations do not protect the calls of aggregates and window functions.
+    let rivals = "select new.oid::regprocedure::text from pg_proc new \
+                  join pg_proc old using (proname, pronargs) where old.oid = any ($1) \
+                  and new.oid <> all ($1) and (old.prokind <> 'f' or new.prokind <> 'f')";
+    let rivals: Vec<String> =
+        client.query(rivals, &[&oids]).await.unwrap().iter().map(|row| row.get(0)).collect();
+    assert!(rivals.is_empty(), "these overloads could take over calls in stored definitions: {rivals:?}");
 }

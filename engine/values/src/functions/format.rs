@@ -34,8 +34,10 @@ fn identifier(s: &str) -> String {
     format!("\"{}\"", s.replace('"', "\"\""))
 }
 
-/// Quotes a string as a SQL literal, like `quote_literal`.
-fn literal(s: &str) -> String {
+/// Quotes a string as a SQL literal, like `quote_literal`. The result means the same under either value of
+/// `standard_conforming_strings`.
+#[must_use]
+pub fn literal(s: &str) -> String {
     if !s.contains(['\\', '\'']) {
         return ["'", s, "'"].concat();
     }

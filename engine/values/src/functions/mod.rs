@@ -18,6 +18,7 @@ mod datetime;
 mod extensions;
 mod extremes;
 mod format;
+pub mod generations;
 mod geometry;
 mod hstore;
 mod json;
@@ -53,6 +54,7 @@ use crate::{Datum, FormatContext, RowShape, SqlResult, SqlType};
 
 pub use arrays::{ARRAY, SLICE, SUBSCRIPT};
 pub use extensions::{UNACCENT_DICTIONARY, is_extension_function};
+pub use format::literal as quote_literal;
 pub(crate) use geometry::convert_shape;
 pub use json_reader::JsonReader;
 pub use send::send;

@@ -5,11 +5,13 @@
 //! | this module | input, output and the XML declaration |
 //! | `build` | escaping, and the mapping of SQL names and values to XML |
 //! | `serialize` | writing parsed nodes |
+//! | `table` | the rows of a table or query as XML |
 //! | `xpath` | XPath 1.0 |
 
 pub(crate) mod build;
 mod cdata;
 pub(crate) mod serialize;
+pub mod table;
 pub(crate) mod xpath;
 
 use std::borrow::Cow;
