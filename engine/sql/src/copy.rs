@@ -5,13 +5,14 @@ use std::sync::Arc;
 use sextant_catalog::{
     NameResolver, RowBatch, TEMP_SCHEMA_PREFIX, TableInfo, TriggerEventSet, TriggerFiringTime,
 };
-use sextant_executor::modify::bulk_insert;
 use sextant_executor::modify::constraints::check_not_null;
 use sextant_executor::modify::foreign_keys::AfterEventQueue;
 use sextant_executor::modify::leaves::TargetLeafTables;
 use sextant_executor::modify::statement::end_statement;
+use sextant_executor::modify::{bulk_insert, copy_to_foreign_table};
 use sextant_executor::{EnforceConstraints, FireTriggers, SubplanCache};
 use sextant_expr::Expr;
+use sextant_expr::foreign::ForeignRelation;
 use sextant_query::bind::{Binder, ForeignKeyGraph, RowConstraints, Scope, resolve_column_positions};
 use sextant_resources::interruptible;
 use sextant_session::statement::CopyFilter;
@@ -63,6 +64,8 @@ pub struct CopyIn {
     db: Arc<OpenDatabase>,
     ctx: SessionContext,
     table_name: Arc<TableInfo>,
+    /// The target, if it is a foreign table. Its server checks the constraints.
+    foreign: Option<Arc<ForeignRelation>>,
     targets: Vec<usize>,
     columns: Vec<Column>,
     /// The user-defined types of the copied columns.
@@ -145,6 +148,8 @@ impl CopyIn {
                 spec.filter.as_ref().map(|filter| condition(&mut binder, &table, filter)).transpose()?;
             binder.check_privileges()?;
             binder.reject_copy_with_row_security(&table)?;
+            let foreign = table.is_foreign.then(|| binder.foreign_relation(&table)).transpose()?;
+            foreign.iter().try_for_each(|foreign| foreign.check_allowed("updatable", "inserts"))?;
             let others = binder.table_locks;
             lock_tables(txn, &others).await?;
             if db.catalog.version(Some(txn)) != version {
@@ -186,8 +191,9 @@ impl CopyIn {
                     &leaves,
                     &rules,
                     &foreign_key_graph,
-                    filter.is_none() && defaults.is_empty(),
+                    filter.is_none() && defaults.is_empty() && foreign.is_none(),
                 ),
+                foreign,
                 filter,
                 null_string: spec.null.clone(),
                 force_null: forced(&table, &columns, (&spec.force_null, spec.force_null_all), "FORCE_NULL")?,
@@ -445,6 +451,9 @@ impl CopyIn {
         {
             return Ok(None);
         }
+        if self.foreign.is_some() {
+            return Ok(Some((0, row)));
+        }
         cx.subplan_cache = Some(&self.cache);
         let at = self.leaves.route(&row, &mut cx).await?;
         let leaf = self.leaves.get(at);
@@ -473,6 +482,9 @@ impl CopyIn {
             return Ok(());
         }
         (self.bytes, self.waiting) = (0, 0);
+        if let Some(relation) = self.foreign.clone() {
+            return Box::pin(self.send_rows(relation, txn)).await;
+        }
         let filled = self.batches.iter_mut().enumerate().filter(|(_, batch)| !batch.rows.is_empty());
         let filled: Vec<(usize, Batch)> = filled
             .map(|(n, batch)| (n, std::mem::replace(batch, Batch::new(&self.leaves.get(n).table))))
@@ -508,6 +520,24 @@ impl CopyIn {
                 }
             }
         }
+        Ok(())
+    }
+
+    /// Sends the buffered rows to the server of a foreign table, and fires their row triggers.
+    async fn send_rows(&mut self, relation: Arc<ForeignRelation>, txn: &mut Transaction) -> SqlResult<()> {
+        let Batch { rows, numbers } = std::mem::replace(&mut self.batches[0], Batch::new(&relation.table));
+        // The server does not say which of several rows it has refused.
+        self.error_location = match numbers[..] {
+            [number] => CopyErrorLocation::Written(number),
+            _ => CopyErrorLocation::Statement,
+        };
+        let snapshot = txn.snapshot();
+        let mut cx = plain_cx(&self.db, &self.ctx, txn, &snapshot);
+        let stored =
+            copy_to_foreign_table((relation, &self.foreign_key_graph), rows, &mut self.keys, &mut cx).await?;
+        let skipped = (numbers.len() as u64).saturating_sub(stored);
+        self.count -= skipped;
+        self.excluded += skipped;
         Ok(())
     }
 
@@ -651,7 +681,7 @@ fn find(
         || SqlError::new(sqlstate::UNDEFINED_TABLE, format!("relation \"{name}\" does not exist"));
     match binder.find_relation_in_schema(schema, name)? {
         Some(sextant_catalog::Relation::Table(table))
-            if !table.is_system() && !table.is_foreign && table.materialized.is_none() =>
+            if !table.is_system() && table.materialized.is_none() =>
         {
             Ok((table, version))
         }

@@ -200,7 +200,8 @@ impl ModifyTable {
                 sets.assigned_columns().collect()
             }
             ModifyKind::Merge(merge) => merge.updates().flat_map(SetClause::assigned_columns).collect(),
-            ModifyKind::Insert(..) | ModifyKind::Delete(_) | ModifyKind::Foreign(_) => Vec::new(),
+            ModifyKind::Foreign(change) => change.assigned_columns(),
+            ModifyKind::Insert(..) | ModifyKind::Delete(_) => Vec::new(),
         }
     }
 

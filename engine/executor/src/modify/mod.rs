@@ -34,3 +34,5 @@ pub(crate) mod target;
 mod transition_tables;
 pub(crate) mod triggers;
 mod unused_values;
+
+pub use foreign_table::copy_to_foreign_table;

@@ -52,7 +52,12 @@ impl ModifyTable {
         };
         if let Some(relation) = bound.foreign {
             let read = read_after_change(&bound.returning, &bound.view_checks);
-            let change = ForeignChange::insert(relation, source, bound.on_conflict.is_some(), read);
+            let change = ForeignChange::insert(
+                (relation, &bound.foreign_key_graph),
+                source,
+                bound.on_conflict.is_some(),
+                read,
+            );
             let target = (bound.table, bound.leaf_tables, bound.foreign_key_graph);
             return ModifyTable::of_foreign_table(target, change, bound.returning, bound.view_checks);
         }
@@ -99,7 +104,7 @@ impl ModifyTable {
         if let Some(relation) = bound.foreign {
             let read = read_after_change(&bound.returning, &bound.view_checks);
             let change = ForeignChange::update_or_delete(
-                relation,
+                (relation, &bound.foreign_key_graph),
                 (bound.row_source, Some(bound.assignments)),
                 read,
                 rewrites,
@@ -135,7 +140,12 @@ impl ModifyTable {
     pub fn plan_delete(bound: BoundDelete, rewrites: RewriteMode) -> ModifyTable {
         if let Some(relation) = bound.foreign {
             let read = read_after_change(&bound.returning, &[]);
-            let change = ForeignChange::update_or_delete(relation, (bound.row_source, None), read, rewrites);
+            let change = ForeignChange::update_or_delete(
+                (relation, &bound.foreign_key_graph),
+                (bound.row_source, None),
+                read,
+                rewrites,
+            );
             let target = (bound.table, bound.leaf_tables, bound.foreign_key_graph);
             return ModifyTable::of_foreign_table(target, change, bound.returning, Vec::new());
         }

@@ -82,6 +82,11 @@ impl ForeignRelation {
         quoted(renamed.unwrap_or(&self.table.columns[n].name))
     }
 
+    /// Returns the zero-based columns that are not dropped.
+    pub fn live_columns(&self) -> Vec<usize> {
+        self.table.live_columns().map(|(n, _)| n).collect()
+    }
+
     /// Returns a select list with these columns, which is not empty even if they are.
     pub fn remote_list(&self, columns: &[usize]) -> String {
         match columns {
@@ -110,7 +115,7 @@ pub struct ForeignScan {
 impl ForeignScan {
     /// Creates a scan of all rows and columns.
     pub fn new(relation: Arc<ForeignRelation>, alias: String, locking: Option<RowLocking>) -> ForeignScan {
-        let columns = relation.table.live_columns().map(|(n, _)| n).collect();
+        let columns = relation.live_columns();
         let clauses = RemoteSql::default();
         ForeignScan {
             relation,

@@ -3,6 +3,7 @@
 //! Invariant: an expression is written only if its value depends on no setting, collation or function that the
 //! server may have otherwise. A part that reads no column is computed here, and sent as a literal.
 
+use sextant_values::functions::quote_literal;
 use sextant_values::{Comparison, Datum, FormatContext, SqlType, TypeCatalog, oids, to_text};
 
 use super::ForeignRelation;
@@ -39,9 +40,7 @@ pub fn remote_literal(value: &Datum, ty: SqlType, format: &FormatContext<'_>) ->
     if value.is_null() {
         return "NULL".to_owned();
     }
-    // This form means the same under either value of `standard_conforming_strings`.
-    let text = to_text(value, ty, format).replace('\'', "''");
-    if text.contains('\\') { format!("E'{}'", text.replace('\\', "\\\\")) } else { format!("'{text}'") }
+    quote_literal(&to_text(value, ty, format))
 }
 
 fn is_integer(ty: SqlType) -> bool {
@@ -280,7 +279,10 @@ impl Writer<'_> {
     fn compared(&mut self, side: &Expr, ty: SqlType, is_ordered: bool) -> Option<()> {
         compares_alike(ty, is_ordered).then_some(())?;
         self.operand(side, ty)?;
-        self.text(if is_ordered && is_text(ty) { " COLLATE \"C\"" } else { "" });
+        if is_ordered && is_text(ty) {
+            // The server's column may be of a type without collations, such as an enum.
+            self.text(format!("::{} COLLATE \"C\"", ty.catalog_name()));
+        }
         Some(())
     }
 
@@ -308,14 +310,30 @@ impl Writer<'_> {
                 }
                 is_compared_as(from, to).then_some(to)
             }
-            Expr::Binary(operator, pair) if matches!(operator.name, "+" | "-" | "*") => {
+            Expr::Binary(operator, pair) if matches!(operator.name, "+" | "-" | "*" | "%") => {
                 let left = self.text("(").number(&pair.0)?;
                 let right = self.text(format!(" {} ", operator.name)).number(&pair.1)?;
                 self.text(")");
                 is_compared_as(left, right).then_some(if left.len() < right.len() { right } else { left })
             }
+            Expr::Binary(operator, pair) if operator.name == "||" => {
+                self.infix("||", [(&pair.0, SqlType::TEXT), (&pair.1, SqlType::TEXT)]).map(|()| SqlType::TEXT)
+            }
+            Expr::Call(call) if matches!(call.function.name, "->" | "->>" | "#>" | "#>>" | "@>" | "?") => {
+                let ([document, key], &[of, ty]) = (&call.args[..], call.function.args) else { return None };
+                (of.oid == oids::JSONB).then_some(())?;
+                self.infix(call.function.name, [(document, SqlType::JSONB), (key, ty)])
+                    .map(|()| call.result_type)
+            }
             _ => None,
         }
+    }
+
+    fn infix(&mut self, symbol: &str, [left, right]: [(&Expr, SqlType); 2]) -> Option<()> {
+        self.text("(").operand(left.0, left.1)?;
+        self.text(format!(" {symbol} ")).operand(right.0, right.1)?;
+        self.text(")");
+        Some(())
     }
 
     /// Writes an operand of arithmetic, and returns its type. Only a constant shows that.

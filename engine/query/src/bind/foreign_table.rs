@@ -19,7 +19,7 @@ pub(super) fn unsupported_for(what: &str, table: &TableInfo) -> SqlError {
 
 impl Binder<'_> {
     /// Resolves a foreign table for the role whose privileges apply to the part that is being bound.
-    pub(super) fn foreign_relation(&self, table: &Arc<TableInfo>) -> SqlResult<Arc<ForeignRelation>> {
+    pub fn foreign_relation(&self, table: &Arc<TableInfo>) -> SqlResult<Arc<ForeignRelation>> {
         let view = &self.catalog_snapshot;
         let is_restricted = |kinds: String| kinds.to_ascii_lowercase().contains("foreign-table");
         if self.notes.is_none()

@@ -361,8 +361,18 @@ fn check_place(create: &CreateTrigger, time: TriggerFiringTime, relation: &Relat
                 .detail("This operation is not supported for materialized views."));
         }
         Relation::Table(table) if table.is_foreign => {
-            return Err(SqlError::unsupported("a trigger on a foreign table")
-                .hint("Create the trigger on the server."));
+            let refused = [
+                (time == TriggerFiringTime::Instead, "Foreign tables cannot have INSTEAD OF triggers."),
+                (truncates, "Foreign tables cannot have TRUNCATE triggers."),
+                (create.constraint, "Foreign tables cannot have constraint triggers."),
+                (
+                    !create.transition_tables.is_empty(),
+                    "Triggers on foreign tables cannot have transition tables.",
+                ),
+            ];
+            if let Some((_, detail)) = refused.into_iter().find(|(applies, _)| *applies) {
+                return wrong("foreign table", detail);
+            }
         }
         Relation::Table(_) if time == TriggerFiringTime::Instead => {
             return wrong("table", "Tables cannot have INSTEAD OF triggers.");

@@ -25,7 +25,6 @@ update parts set v = twice(v) where twice(k) = 2;
 select * from parts order by k;
 
 -- What is not supported is refused.
-create trigger t before insert on items for each row execute function suppress_redundant_updates_trigger();
 create table whole (k int) partition by list (k);
 create foreign table part partition of whole for values in (1) server far;
 merge into items using whole on false when not matched then do nothing;

@@ -1,18 +1,20 @@
 //! Plans INSERT, UPDATE and DELETE on a foreign table. `run` executes them.
 //!
 //! An UPDATE or DELETE whose conditions and values the server can all evaluate is sent as one statement. Any other
-//! locks its rows on the server while it reads them, and then changes each by its location.
+//! locks its rows on the server while it reads them, and then changes each by its location. So does a
+//! statement that fires row triggers.
 
 mod run;
 
 use std::sync::Arc;
 
-use sextant_catalog::TriggerEventSet;
+pub use run::copy_to_foreign_table;
+use sextant_catalog::{TriggerEventSet, TriggerFiringTime};
 use sextant_expr::Expr;
 use sextant_expr::foreign::{ForeignRelation, ForeignScan, RemoteSql};
 use sextant_expr::rel::Rel;
 use sextant_planner::{ExplainOutput, Plan, ReachableScans};
-use sextant_query::bind::{BoundCheck, Returning, TargetRowSource};
+use sextant_query::bind::{BoundCheck, ForeignKeyGraph, Returning, TargetRowSource};
 use sextant_session::session::debug_switches::RewriteMode;
 
 /// The plan of a statement that changes a foreign table.
@@ -23,6 +25,33 @@ pub struct ForeignChange {
     method: Method,
     /// The zero-based columns that the server returns of each changed row, or `None` if only their number matters.
     returned: Option<Vec<usize>>,
+    row_triggers: RowTriggers,
+}
+
+/// The kinds of row triggers that a statement fires.
+#[derive(Debug, Clone, Copy)]
+struct RowTriggers {
+    before: bool,
+    after: bool,
+}
+
+impl RowTriggers {
+    fn of(relation: &ForeignRelation, graph: &ForeignKeyGraph, event: TriggerEventSet) -> RowTriggers {
+        let triggers = graph.triggers.get(&relation.table.oid);
+        let has = |time| {
+            triggers.is_some_and(|all| all.matching_triggers(time, true, event, None).next().is_some())
+        };
+        RowTriggers { before: has(TriggerFiringTime::Before), after: has(TriggerFiringTime::After) }
+    }
+
+    fn any(self) -> bool {
+        self.before || self.after
+    }
+
+    /// Returns the columns that the server must return. An AFTER trigger sees the row as it was stored.
+    fn returned(self, relation: &ForeignRelation, read: Option<Vec<usize>>) -> Option<Vec<usize>> {
+        if self.after { Some(relation.live_columns()) } else { read }
+    }
 }
 
 #[derive(Debug)]
@@ -55,27 +84,34 @@ pub(super) fn read_after_change(returning: &Returning, checks: &[BoundCheck]) ->
 
 impl ForeignChange {
     pub(super) fn insert(
-        relation: Arc<ForeignRelation>,
+        (relation, graph): (Arc<ForeignRelation>, &ForeignKeyGraph),
         source: Plan,
         skips_conflicts: bool,
         read: Option<Vec<usize>>,
     ) -> Box<ForeignChange> {
         let (action, method) = (Action::Insert { skips_conflicts }, Method::Rows(source));
-        Box::new(ForeignChange { relation, action, method, returned: read })
+        let row_triggers = RowTriggers::of(&relation, graph, TriggerEventSet::INSERT);
+        let returned = row_triggers.returned(&relation, read);
+        Box::new(ForeignChange { relation, action, method, returned, row_triggers })
     }
 
     /// Plans an UPDATE with these assignments, or a DELETE for `None`.
     pub(super) fn update_or_delete(
-        relation: Arc<ForeignRelation>,
+        (relation, graph): (Arc<ForeignRelation>, &ForeignKeyGraph),
         (source, assignments): (TargetRowSource, Option<Vec<(usize, Expr)>>),
         read: Option<Vec<usize>>,
         rewrites: RewriteMode,
     ) -> Box<ForeignChange> {
         let (width, values) = (relation.table.columns.len(), assignments.as_deref().unwrap_or_default());
+        let event = if assignments.is_some() { TriggerEventSet::UPDATE } else { TriggerEventSet::DELETE };
+        let row_triggers = RowTriggers::of(&relation, graph, event);
         let by_rows = |rel: Rel| {
             let mut used: Vec<usize> =
                 read.iter().flatten().copied().filter(|n| *n > width).chain([width]).collect();
             values.iter().for_each(|(_, value)| value.collect_columns(&mut used));
+            if row_triggers.any() {
+                used.extend(relation.live_columns());
+            }
             let needed = (0..rel.width()).map(|n| used.contains(&n)).collect();
             Method::Rows(sextant_planner::plan_for_needed_columns(rel, needed, rewrites))
         };
@@ -84,7 +120,7 @@ impl ForeignChange {
             // The binder refuses WHERE CURRENT OF.
             TargetRowSource::CurrentOf { .. } => by_rows(Rel::Values { rows: Vec::new(), width: width + 1 }),
             TargetRowSource::SingleTable { alias, filter, .. } => {
-                match direct_clauses(&relation, values, filter.as_ref()) {
+                match direct_clauses(&relation, values, filter.as_ref()).filter(|_| !row_triggers.any()) {
                     Some(clauses) => Method::Direct(clauses),
                     None => {
                         let scan = ForeignScan::of_target(relation.clone(), alias).into_rel();
@@ -95,9 +131,17 @@ impl ForeignChange {
                 }
             }
         };
-        let returned = read.map(|columns| columns.into_iter().filter(|n| *n < width).collect());
+        let read = read.map(|columns| columns.into_iter().filter(|n| *n < width).collect());
+        let returned = row_triggers.returned(&relation, read);
         let action = assignments.map_or(Action::Delete, Action::Update);
-        Box::new(ForeignChange { relation, action, method, returned })
+        Box::new(ForeignChange { relation, action, method, returned, row_triggers })
+    }
+
+    pub(super) fn assigned_columns(&self) -> Vec<usize> {
+        match &self.action {
+            Action::Update(assignments) => assignments.iter().map(|(column, _)| *column).collect(),
+            Action::Insert { .. } | Action::Delete => Vec::new(),
+        }
     }
 
     pub(super) fn events(&self) -> &'static [TriggerEventSet] {

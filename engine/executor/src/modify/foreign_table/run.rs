@@ -1,18 +1,24 @@
 //! Sends the changes of a foreign table to its server.
 //!
 //! Invariant: all rows are computed before the first is sent, so that the statement never reads its own changes.
+//! A BEFORE ROW trigger does see them, because it fires only after the preceding rows were sent.
 
 use std::collections::HashSet;
+use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
-use sextant_expr::foreign::{remote_format, remote_literal};
+use sextant_expr::Expr;
+use sextant_expr::foreign::{ForeignRelation, remote_format, remote_literal};
 use sextant_planner::{Instrumentation, Plan};
+use sextant_query::bind::{BoundCheck, ForeignKeyGraph};
 use sextant_tables::yielding;
 use sextant_values::{Datum, SqlResult, TypeCatalog};
 
 use super::{Action, ForeignChange, Method};
 use crate::modify::constraints::violated_check_option;
 use crate::modify::dml::{ModifyProgress, ModifyTable};
+use crate::modify::foreign_keys::AfterEventQueue;
+use crate::modify::triggers::FireTriggers;
 use crate::projection::project;
 use crate::{ExecCx, Node, ReturnedRows, ReturnedRowsBuilder};
 
@@ -21,24 +27,59 @@ const STATEMENTS_MAX: usize = 256;
 /// The size from which a statement or a message takes no further rows.
 const MESSAGE_BYTES: usize = 1 << 20;
 
+/// The local work for each changed row.
+#[derive(Clone, Copy)]
+struct Effects<'a> {
+    graph: &'a ForeignKeyGraph,
+    view_checks: &'a [BoundCheck],
+    returning: &'a [Expr],
+}
+
+/// What is kept of a row of an UPDATE or DELETE until the server has changed it.
+#[derive(Default)]
+struct Pending {
+    /// The columns that follow the changed row for RETURNING.
+    joined: Vec<Datum>,
+    /// The old row, if a trigger needs it.
+    old: Option<Vec<Datum>>,
+}
+
 /// The statements of one message to the server.
 #[derive(Default)]
 struct Message {
     sql: String,
-    /// For each statement, the columns that follow the changed row for RETURNING.
-    joined: Vec<Vec<Datum>>,
+    /// One entry for each statement.
+    pending: Vec<Pending>,
 }
 
 impl Message {
-    fn push(&mut self, statement: &str, joined: Vec<Datum>) {
+    fn push(&mut self, statement: &str, pending: Pending) {
         self.sql.push_str(if self.sql.is_empty() { "" } else { "; " });
         self.sql.push_str(statement);
-        self.joined.push(joined);
+        self.pending.push(pending);
     }
 
     fn is_full(&self) -> bool {
-        self.joined.len() >= STATEMENTS_MAX || self.sql.len() >= MESSAGE_BYTES
+        self.pending.len() >= STATEMENTS_MAX || self.sql.len() >= MESSAGE_BYTES
     }
+}
+
+/// Inserts rows of COPY FROM, and queues their AFTER triggers in `keys`. Returns how many the server has
+/// stored.
+pub async fn copy_to_foreign_table(
+    (relation, graph): (Arc<ForeignRelation>, &ForeignKeyGraph),
+    rows: RowBatch,
+    keys: &mut AfterEventQueue,
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<u64> {
+    let change =
+        ForeignChange::insert((relation, graph), Plan::Values(Arc::default(), rows.width()), false, None);
+    let returned = ReturnedRowsBuilder::new(0);
+    let mut changed = ModifyProgress { count: 0, returned, keys: std::mem::take(keys), buffering: None };
+    let effects = Effects { graph, view_checks: &[], returning: &[] };
+    change.send_rows(ReturnedRows::from_batches(vec![rows]), effects, cx, &mut changed).await?;
+    *keys = changed.keys;
+    Ok(changed.count)
 }
 
 impl ForeignChange {
@@ -55,23 +96,59 @@ impl ForeignChange {
             Action::Delete => "deletes",
         };
         self.relation.check_allowed("updatable", what)?;
-        let mut message = Message::default();
+        let effects = Effects {
+            graph: &modify.foreign_key_graph,
+            view_checks: &modify.view_checks,
+            returning: &modify.returning,
+        };
         match &self.method {
             Method::Direct(clauses) => {
                 let values = cx.values(&clauses.args, &[]).await?;
-                message.push(&self.statement(&clauses.render(&values, &remote_format(cx.ctx))), Vec::new());
+                let sql = self.statement(&clauses.render(&values, &remote_format(cx.ctx)));
+                self.send(Message { sql, pending: vec![Pending::default()] }, effects, cx, changed).await
             }
             Method::Rows(plan) => {
-                let mut rows = self.new_rows(plan, cx, watch).await?;
-                while let Some((statement, joined)) = self.next_statement(&mut rows, cx.ctx).await? {
-                    message.push(&statement, joined);
-                    if message.is_full() {
-                        self.send(std::mem::take(&mut message), modify, cx, changed).await?;
-                    }
-                }
+                let rows = self.new_rows(plan, cx, watch).await?;
+                self.send_rows(rows, effects, cx, changed).await
             }
         }
-        self.send(message, modify, cx, changed).await
+    }
+
+    /// Whether each result of [`ForeignChange::new_rows`] ends with the old row.
+    fn keeps_old_rows(&self) -> bool {
+        self.row_triggers.any() && !matches!(self.action, Action::Insert { .. })
+    }
+
+    async fn send_rows(
+        &self,
+        mut rows: ReturnedRows,
+        effects: Effects<'_>,
+        cx: &mut ExecCx<'_>,
+        changed: &mut ModifyProgress,
+    ) -> SqlResult<()> {
+        let (width, mut message) = (self.relation.table.columns.len(), Message::default());
+        let before =
+            effects.graph.triggers.get(&self.relation.table.oid).filter(|_| self.row_triggers.before);
+        if matches!(self.action, Action::Update(_)) {
+            changed.keys.assigned_columns = Some(self.assigned_columns().into());
+        }
+        while let Some(mut row) = rows.next_row().await? {
+            yielding::yield_if_due_amortized().await;
+            let old = self.keeps_old_rows().then(|| row.split_off(row.len() - width));
+            let joined = row.split_off(width);
+            if let Some(triggers) = before {
+                let (event, set) = (self.events()[0], changed.keys.assigned_columns.as_deref());
+                let fired = triggers.fire_before_row(event, old.as_deref(), Some(row), set, cx);
+                let Some(kept) = Box::pin(fired).await? else { continue };
+                row = kept;
+            }
+            let statement = self.row_statement((&row, &joined), &mut rows, cx.ctx).await?;
+            message.push(&statement, Pending { joined, old });
+            if message.is_full() || before.is_some() {
+                self.send(std::mem::take(&mut message), effects, cx, changed).await?;
+            }
+        }
+        self.send(message, effects, cx, changed).await
     }
 
     /// Returns the rows of the plan with the assignments applied, and with each target row only once.
@@ -83,14 +160,15 @@ impl ForeignChange {
     ) -> SqlResult<ReturnedRows> {
         let (mut node, width) = (Node::instrumented(plan, watch), self.relation.table.columns.len());
         let (mut all, mut seen) = (None, HashSet::new());
+        let old_width = if self.keeps_old_rows() { width } else { 0 };
         while let Some(batch) = node.next_boxed(cx).await? {
-            let mut rows = RowBatch::new(batch.width());
+            let mut rows = RowBatch::new(batch.width() + old_width);
             for old in batch.rows() {
                 yielding::yield_if_due_amortized().await;
                 if old.len() > width + 1 && !seen.insert(old[width].as_str().unwrap_or_default().to_owned()) {
                     continue;
                 }
-                let mut new = old.to_vec();
+                let mut new = [old, &old[..old_width]].concat();
                 if let Action::Update(assignments) = &self.action {
                     for (column, value) in assignments {
                         new[*column] = cx.value(value, old).await?;
@@ -110,29 +188,32 @@ impl ForeignChange {
         }
     }
 
-    /// Returns the statement for the next rows, and the columns that follow the table's in the row of an UPDATE or DELETE.
-    async fn next_statement(
+    /// Returns the statement for a row. That of an INSERT may take further ones from `rows`.
+    async fn row_statement(
         &self,
+        (row, joined): (&[Datum], &[Datum]),
         rows: &mut ReturnedRows,
         catalog: &dyn TypeCatalog,
-    ) -> SqlResult<Option<(String, Vec<Datum>)>> {
-        let Some(mut row) = rows.next_row().await? else { return Ok(None) };
-        let (relation, width) = (&self.relation, self.relation.table.columns.len());
-        let location = row.get(width).and_then(Datum::as_str).unwrap_or("false");
+    ) -> SqlResult<String> {
+        let relation = &self.relation;
+        let location = joined.first().and_then(Datum::as_str).unwrap_or("false");
         let clauses = match &self.action {
             Action::Delete => format!(" WHERE {location}"),
-            Action::Update(assignments) => {
+            Action::Update(_) => {
+                // A BEFORE trigger can change any column.
+                let columns =
+                    if self.row_triggers.before { relation.live_columns() } else { self.assigned_columns() };
                 let set =
-                    |n: usize| format!("{} = {}", relation.remote_column(n), self.literal(&row, n, catalog));
-                let sets: Vec<String> = assignments.iter().map(|(n, _)| set(*n)).collect();
+                    |n: usize| format!("{} = {}", relation.remote_column(n), self.literal(row, n, catalog));
+                let sets: Vec<String> = columns.into_iter().map(set).collect();
                 format!(" SET {} WHERE {location}", sets.join(", "))
             }
             Action::Insert { skips_conflicts } => {
                 let conflict = if *skips_conflicts { " ON CONFLICT DO NOTHING" } else { "" };
-                self.values_clause(&row, rows, catalog).await? + conflict
+                self.values_clause(row, rows, catalog).await? + conflict
             }
         };
-        Ok(Some((self.statement(&clauses), row.split_off(width))))
+        Ok(self.statement(&clauses))
     }
 
     /// Returns the column list and the VALUES of an INSERT of `first`, and of as many of `rest` as `batch_size` allows.
@@ -142,7 +223,7 @@ impl ForeignChange {
         rest: &mut ReturnedRows,
         catalog: &dyn TypeCatalog,
     ) -> SqlResult<String> {
-        let columns: Vec<usize> = self.relation.table.live_columns().map(|(n, _)| n).collect();
+        let columns = self.relation.live_columns();
         if columns.is_empty() {
             return Ok(" DEFAULT VALUES".to_owned());
         }
@@ -150,7 +231,8 @@ impl ForeignChange {
             columns.iter().map(|n| self.literal(row, *n, catalog)).collect::<Vec<_>>().join(", ")
         };
         let mut sql = format!(" ({}) VALUES ({})", self.relation.remote_list(&columns), tuple(first));
-        for _ in 1..self.relation.size_option("batch_size").unwrap_or(1) {
+        for _ in 1..self.relation.size_option("batch_size").filter(|_| !self.row_triggers.before).unwrap_or(1)
+        {
             let Some(row) = rest.next_row().await? else { break };
             sql.push_str(&format!(", ({})", tuple(&row)));
             if sql.len() >= MESSAGE_BYTES {
@@ -168,30 +250,35 @@ impl ForeignChange {
         }
     }
 
-    /// Runs the statements of a message, and applies WITH CHECK OPTION and RETURNING to the rows that the server has stored.
+    /// Runs the statements of a message, and applies `effects` to the rows that the server has stored.
     async fn send(
         &self,
         message: Message,
-        modify: &ModifyTable,
+        effects: Effects<'_>,
         cx: &mut ExecCx<'_>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
-        if message.joined.is_empty() {
+        if message.pending.is_empty() {
             return Ok(());
         }
         let returned = self.returned.as_deref().unwrap_or_default();
         let results = cx.routines.change_foreign_rows(&self.relation, (&message.sql, returned), cx).await?;
-        for ((count, rows), joined) in results.into_iter().zip(message.joined) {
+        for ((count, rows), Pending { joined, old }) in results.into_iter().zip(message.pending) {
             changed.count += count;
             for mut row in rows {
                 yielding::yield_if_due_amortized().await;
-                if let Some(violation) = violated_check_option(&modify.view_checks, &row, cx).await? {
+                if self.row_triggers.after {
+                    let new = (!matches!(self.action, Action::Delete)).then_some(&row[..]);
+                    let table = self.relation.table.oid;
+                    changed.keys.record_row_change(effects.graph, table, old.as_deref(), new, cx).await?;
+                }
+                if let Some(violation) = violated_check_option(effects.view_checks, &row, cx).await? {
                     return Err(violation);
                 }
-                if !modify.returning.is_empty() {
+                if !effects.returning.is_empty() {
                     row.extend_from_slice(&joined);
                     let one = RowBatch::from_row(row);
-                    let output = project(&one, &mut 0, &modify.returning, cx).await?;
+                    let output = project(&one, &mut 0, effects.returning, cx).await?;
                     changed.returned.push_batch(output, cx).await?;
                 }
             }
