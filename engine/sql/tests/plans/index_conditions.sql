@@ -79,7 +79,7 @@ explain (costs off) select id from customers where starts_with(mail, 'c12');
 explain (costs off) select id from customers where mail like 'c1' || '2%';
 --> Index Scan using customers_mail_key on customers
 -->   Index Cond: (mail >= 'c12' AND mail < 'c13')
--->   Filter: (mail ~~ ('c1' || '2%'))
+-->   Filter: (mail ~~ 'c12%')
 
 explain (costs off) select id from orders where ctid in (select ctid from orders where courier = 14);
 --> Filter
