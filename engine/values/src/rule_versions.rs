@@ -8,6 +8,7 @@
 use std::hash::Hasher;
 
 use siphasher::sip::SipHasher13;
+use unicode_normalization::char::is_combining_mark;
 
 use crate::case::{CaseLanguage, CaseRules, is_digit};
 use crate::regular::{Flags, is_matched_alike_by_all_releases, similar_to_regex};
@@ -15,13 +16,16 @@ use crate::textsearch::{BuiltinDictionary, Configuration, Dictionary, TokenKind}
 use crate::{Collation, Datum, SqlType, TimeZone, TypeCatalog, oids};
 
 const CASE: &str = "case-2";
+/// The rules of `initcap` in ICU collations.
+const TITLE_CASE: &str = "title-2";
 const REGULAR_EXPRESSIONS: &str = "regex-2";
 const STEMMERS: &str = "snowball-2.2";
 const UNACCENT: &str = "unaccent-2";
 /// The rules of `citext`, and of `lower` outside ICU. Releases before 0.4.0 wrote a final Σ as ς, and kept the dot of İ.
 pub const LOWER: &str = "lower-2";
-/// The text search parser, which in releases before 0.4.0 split words at the digits of other scripts.
-const PARSER: &str = "parser-2";
+/// The text search parser, which in releases before 0.4.0 split words at the digits of other scripts,
+/// and began words with combining marks.
+const PARSER: &str = "parser-3";
 
 /// Whether a version differs from its predecessor only for texts with a [corrected character](has_corrected_character), so that
 /// most indexes already have the right keys.
@@ -34,7 +38,9 @@ pub fn is_narrow(version: &str) -> bool {
 /// an escape sequence turns into such a character.
 #[must_use]
 pub fn has_corrected_character(value: &Datum) -> bool {
-    let is_corrected = |c: char| matches!(c, 'İ' | 'Σ' | 'σ' | 'ς') || !c.is_ascii() && is_digit(c);
+    let is_corrected = |c: char| {
+        matches!(c, 'İ' | 'Σ' | 'σ' | 'ς') || !c.is_ascii() && (is_digit(c) || is_combining_mark(c))
+    };
     match value {
         Datum::Text(text) => text.contains('\\') || !text.is_ascii() && text.contains(is_corrected),
         Datum::Array(array) => array.items.iter().any(has_corrected_character),
@@ -94,6 +100,8 @@ impl KnownCall<'_> {
     pub fn rule_versions(&self) -> Vec<String> {
         let mut versions = self.text_search_versions();
         versions.extend(self.has_corrected_case().then_some(CASE));
+        let is_icu = matches!(CaseRules::of(self.collation()), CaseRules::Icu(_));
+        versions.extend((self.name == "initcap" && is_icu).then_some(TITLE_CASE));
         let is_lower = self.name == "lower" && self.is_text(0);
         versions.extend((is_lower && CaseRules::of(self.collation()) == CaseRules::Letters).then_some(LOWER));
         versions.extend(self.has_corrected_pattern().then_some(REGULAR_EXPRESSIONS));

@@ -5,7 +5,7 @@ use unicode_normalization::char::{canonical_combining_class, is_combining_mark};
 
 use super::CaseLanguage::{self, Armenian, Dutch, Greek, Lithuanian, Turkic};
 use super::classes::{
-    CONNECTORS, FORMATS, MODIFIER_LETTERS, UNSPACED_LETTERS, WORD_PUNCTUATION, WORD_SYMBOLS,
+    CONNECTORS, FORMATS, MODIFIER_LETTERS, NEWER_LETTERS, UNSPACED_LETTERS, WORD_PUNCTUATION, WORD_SYMBOLS,
 };
 use super::{is_digit, is_letter_or_digit, lower_letter, upper_letter};
 
@@ -133,16 +133,17 @@ fn is_ignored(c: char) -> bool {
 
 /// Whether a character takes the title case of its word. The characters before it stay as they are.
 fn is_initial(c: char) -> bool {
-    let is_letter = is_letter_or_digit(c) && !is_combining_mark(c);
+    let is_letter = is_letter_or_digit(c) && !is_combining_mark(c) && !NEWER_LETTERS.contains(c);
     is_letter && (is_cased(c) || !MODIFIER_LETTERS.contains(c)) || WORD_SYMBOLS.contains(c)
 }
 
 /// Whether a character is a letter of a script that separates its words with spaces.
 fn is_word_letter(c: char) -> bool {
     if c.is_ascii() {
-        return c.is_ascii_alphabetic();
+        // ICU 72 keeps an email address together.
+        return c.is_ascii_alphabetic() || c == '@';
     }
-    c.is_alphabetic() && !is_combining_mark(c) && !UNSPACED_LETTERS.contains(c)
+    c.is_alphabetic() && !is_combining_mark(c) && !UNSPACED_LETTERS.contains(c) && !NEWER_LETTERS.contains(c)
         || WORD_SYMBOLS.contains(c)
         || WORD_PUNCTUATION.contains(c)
 }
@@ -150,7 +151,13 @@ fn is_word_letter(c: char) -> bool {
 /// Returns the length of the word or the single other character at the start of a text (Unicode's annex 29).
 fn word_length(text: &str) -> usize {
     let is_inside = |c: char| is_word_letter(c) || is_digit(c) || CONNECTORS.contains(c);
-    let mut chars = text.char_indices().filter(|(at, c)| *at == 0 || !is_ignored(*c)).peekable();
+    let is_skipped = |c: char| match c {
+        // Skin tones extend a word, and the two marks of the Han script end it.
+        '\u{1f3fb}'..='\u{1f3ff}' => true,
+        '\u{16ff0}' | '\u{16ff1}' => false,
+        _ => is_ignored(c),
+    };
+    let mut chars = text.char_indices().filter(|(at, c)| *at == 0 || !is_skipped(*c)).peekable();
     let Some((_, mut last)) = chars.next() else { return 0 };
     while let Some((at, c)) = chars.next() {
         let next = chars.peek().map(|(_, c)| *c);
@@ -177,6 +184,7 @@ fn push_title(c: char, language: Option<CaseLanguage>, out: &mut String) {
         'Ǳ'..='ǳ' => out.push('ǲ'),
         // Georgian has capitals only for text that is all in upper case.
         '\u{10d0}'..='\u{10ff}' => out.push(c),
+        _ if NEWER_LETTERS.contains(upper[0]) => out.push(c),
         'ŉ' => out.extend(upper),
         _ if upper.len() == 1 || upper_letter(c) != c || lower_letter(c) != c => out.push(upper_letter(c)),
         _ => {

@@ -166,7 +166,15 @@ impl<'t> Iterator for Tokens<'t> {
 
 /// As in the C library, the digits of other scripts count as letters.
 fn is_letter(c: char) -> bool {
-    if c.is_ascii() { c.is_ascii_alphabetic() } else { is_letter_or_digit(c) || is_combining_mark(c) }
+    if c.is_ascii() { c.is_ascii_alphabetic() } else { is_letter_or_digit(c) || continues_word(c) }
+}
+
+/// Whether a character is a mark that belongs to the word before it. It does not begin one.
+fn continues_word(c: char) -> bool {
+    // PostgreSQL's list of the marks that take space lacks these.
+    const SEPARATORS: [u32; 10] =
+        [0x1715, 0x1734, 0x1bf2, 0x1bf3, 0x1ce1, 0x1cf7, 0x302e, 0x302f, 0xa9c0, 0xabec];
+    is_combining_mark(c) && !SEPARATORS.contains(&u32::from(c))
 }
 
 fn is_part(c: char) -> bool {
@@ -208,11 +216,11 @@ fn read(text: &str) -> Option<(TokenKind, usize)> {
         '&' => entity(text).map(|len| (TokenKind::Entity, len)),
         '+' | '-' => signed(text),
         '/' | '~' | '.' => path(text, 0).map(|len| (TokenKind::File, len)),
-        c if is_part(c) => Some(word(text)),
+        c if is_letter_or_digit(c) => Some(word(text)),
         _ => None,
     };
     Some(found.unwrap_or_else(|| {
-        let goes_on = |c: char| !is_part(c) && !matches!(c, '<' | '-' | '+' | '&' | '/');
+        let goes_on = |c: char| !is_letter_or_digit(c) && !matches!(c, '<' | '-' | '+' | '&' | '/');
         let len = first.len_utf8();
         (TokenKind::Blank, len + run(&text[len..], goes_on))
     }))
@@ -310,7 +318,8 @@ fn hyphenated(text: &str, len: usize) -> usize {
     let mut end = len;
     while has_letter(&text[..len]) && byte(text, end) == b'-' {
         let next = run(&text[end + 1..], is_part);
-        if !has_letter(&text[end + 1..end + 1 + next]) {
+        let part = &text[end + 1..end + 1 + next];
+        if !has_letter(part) || !part.starts_with(is_letter_or_digit) {
             break;
         }
         end += 1 + next;

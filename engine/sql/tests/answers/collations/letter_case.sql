@@ -63,3 +63,11 @@ insert into towns values ('ISPARTA'), ('İZMİR');
 select name from towns where lower(name) in ('ısparta', 'izmir') order by 1;
 --> ISPARTA
 --> İZMİR
+
+select s, initcap(s collate "und-x-icu") from unnest(array['ann.LEE@mail.example.org', '@home a.@b 1@a',
+  'ƛa ɤa ꟓa ꟕa', U&'a\A7DCa a\A7CBa a\A7D2a a\A7D4a', U&'a\+01F3FBa a\+016FF0a']) s;
+--> ann.LEE@mail.example.org|Ann.lee@mail.example.org
+--> @home a.@b 1@a|@Home A.@b 1@a
+--> ƛa ɤa ꟓa ꟕa|ƛa ɤa ꟓa ꟕa
+--> aꟜa aꟋa a꟒a a꟔a|AꟜA AꟋA A꟒A A꟔A
+--> a🏻a a𖿰a|A🏻a A𖿰A
