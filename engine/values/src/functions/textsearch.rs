@@ -4,9 +4,9 @@ use super::args::text;
 use super::{CallContext, Function, Rows, ScalarBody, SetReturningFunction, one_column};
 use crate::json::{Json, Node, map_strings, text_with_mapped_strings};
 use crate::textsearch::{
-    BuiltinDictionary, Configuration, DEFAULT_WEIGHTS, Dictionary, Lexeme, LexemePosition, Lexized,
-    Node as QueryNode, Options, Positions, Token, TokenKind, Tokens, TsQuery, TsVector, headline, rank,
-    rank_cover_density,
+    BuiltinDictionary, Configuration, DEFAULT_WEIGHTS, Dictionary, LexemePosition, Lexized,
+    Node as QueryNode, Options, Positions, Token, TokenKind, Tokens, TsQuery, TsVector, WordEntry, headline,
+    rank, rank_cover_density,
 };
 use crate::{Array, Datum, SqlError, SqlResult, SqlType, function, sqlstate};
 
@@ -71,7 +71,7 @@ pub(super) fn dictionary(cx: &CallContext<'_>, argument: &Datum) -> SqlResult<Di
 fn to_vector(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let (configuration, rest) = configured(cx, a)?;
     let mut words = Vec::new();
-    TsVector::extract_lexemes(configuration, text(&rest[0]), &mut 0, &mut words);
+    TsVector::extract_entries(configuration, text(&rest[0]), &mut 0, &mut words);
     of_vector(TsVector::of_document(words)?)
 }
 
@@ -121,11 +121,11 @@ fn words_of_json(
     configuration: &Configuration,
     json: Json<'_>,
     parts: &Parts,
-    (at, out): (&mut usize, &mut Vec<Lexeme>),
+    (at, out): (&mut usize, &mut Vec<WordEntry>),
 ) {
     let mut add = |text: &str| {
         let before = out.len();
-        TsVector::extract_lexemes(configuration, text, at, out);
+        TsVector::extract_entries(configuration, text, at, out);
         *at += usize::from(out.len() > before);
     };
     match json {
@@ -139,7 +139,7 @@ fn words_of_json(
             for (name, value) in members.iter() {
                 if parts.keys {
                     let before = out.len();
-                    TsVector::extract_lexemes(configuration, name, at, out);
+                    TsVector::extract_entries(configuration, name, at, out);
                     *at += usize::from(out.len() > before);
                 }
                 words_of_json(configuration, value, parts, (&mut *at, &mut *out));
@@ -245,28 +245,28 @@ fn texts(array: &Array) -> SqlResult<Vec<&str>> {
 fn set_weight(a: &[Datum]) -> SqlResult<Datum> {
     let weight = weight(&a[1])?;
     let only = a.get(2).map(|only| array(only).and_then(texts)).transpose()?;
-    let change = |lexeme: &Lexeme| match &only {
+    let change = |lexeme: &WordEntry| match &only {
         Some(only) if !only.contains(&&*lexeme.word) => Positions::from_slice(&lexeme.places),
         _ => lexeme.places.iter().map(|place| LexemePosition::new(place.position().into(), weight)).collect(),
     };
-    of_vector(vector(&a[0])?.with_positions(change))
+    of_vector(vector(&a[0])?.map_positions(change))
 }
 
 fn delete(a: &[Datum]) -> SqlResult<Datum> {
     let mut gone = match &a[1] {
         Datum::Array(array) => texts(array)?,
-        other => vec![text(other)],
+        one => return of_vector(vector(&a[0])?.filter_entries(|lexeme| lexeme.word.as_str() != text(one))),
     };
     gone.sort_unstable();
-    of_vector(vector(&a[0])?.filter_lexemes(|lexeme| gone.binary_search(&lexeme.word.as_str()).is_err()))
+    of_vector(vector(&a[0])?.filter_entries(|lexeme| gone.binary_search(&lexeme.word.as_str()).is_err()))
 }
 
 fn filter(a: &[Datum]) -> SqlResult<Datum> {
     let weights = array(&a[1])?.items.iter().map(weight).collect::<SqlResult<Vec<_>>>()?;
-    let kept = |lexeme: &Lexeme| {
+    let kept = |lexeme: &WordEntry| {
         lexeme.places.iter().filter(|place| weights.contains(&place.weight())).copied().collect::<Positions>()
     };
-    of_vector(vector(&a[0])?.with_positions(kept).filter_lexemes(|lexeme| !lexeme.places.is_empty()))
+    of_vector(vector(&a[0])?.map_positions(kept).filter_entries(|lexeme| !lexeme.places.is_empty()))
 }
 
 fn from_array(words: &Array) -> SqlResult<Datum> {
@@ -274,8 +274,8 @@ fn from_array(words: &Array) -> SqlResult<Datum> {
     if words.contains(&"") {
         return Err(SqlError::new("2200F", "lexeme array may not contain empty strings"));
     }
-    let lexeme = |word: &str| Lexeme { word: word.into(), places: Positions::new() };
-    of_vector(TsVector::new(words.into_iter().map(lexeme).collect())?)
+    let lexeme = |word: &str| WordEntry { word: word.into(), places: Positions::new() };
+    of_vector(TsVector::from_entries(words.into_iter().map(lexeme).collect())?)
 }
 
 fn strings<'a>(words: impl IntoIterator<Item = &'a str>) -> Datum {
@@ -418,8 +418,8 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
     }),
     function!("@>", [TSQUERY, TSQUERY] -> BOOL, |_, a| Ok(contains(query(&a[0])?, query(&a[1])?))),
     function!("<@", [TSQUERY, TSQUERY] -> BOOL, |_, a| Ok(contains(query(&a[1])?, query(&a[0])?))),
-    function!("length", [TSVECTOR] -> INT4, |_, a| Ok(Datum::Int4(vector(&a[0])?.lexemes().len() as i32))),
-    function!("strip", [TSVECTOR] -> TSVECTOR, |_, a| of_vector(vector(&a[0])?.with_positions(|_| Positions::new()))),
+    function!("length", [TSVECTOR] -> INT4, |_, a| Ok(Datum::Int4(vector(&a[0])?.entries().len() as i32))),
+    function!("strip", [TSVECTOR] -> TSVECTOR, |_, a| of_vector(vector(&a[0])?.map_positions(|_| Positions::new()))),
     function!("setweight", [TSVECTOR, CHAR] -> TSVECTOR, |_, a| set_weight(a)),
     Function {
         args: &[SqlType::TSVECTOR, SqlType::CHAR, TEXTS],
@@ -433,7 +433,7 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
     },
     function!("array_to_tsvector", [TEXT_ARRAY] -> TSVECTOR, |_, a| from_array(array(&a[0])?)),
     function!("tsvector_to_array", [TSVECTOR] -> TEXT_ARRAY, |_, a| {
-        Ok(strings(vector(&a[0])?.lexemes().iter().map(|lexeme| &*lexeme.word)))
+        Ok(strings(vector(&a[0])?.entries().iter().map(|lexeme| &*lexeme.word)))
     }),
     function!("ts_rewrite", [TSQUERY, TSQUERY, TSQUERY] -> TSQUERY, |_, a| {
         of_query(query(&a[0])?.rewritten(query(&a[1])?, query(&a[2])?)?)
@@ -471,7 +471,7 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
 
 /// Implements `unnest(tsvector)`: returns one row per lexeme.
 fn lexemes(vector: &TsVector) -> Rows {
-    let row = |lexeme: &Lexeme| {
+    let row = |lexeme: &WordEntry| {
         let places = || lexeme.places.iter();
         let list = |of: SqlType, items: Vec<Datum>| match items.is_empty() {
             true => Datum::Null,
@@ -484,7 +484,7 @@ fn lexemes(vector: &TsVector) -> Rows {
             list(SqlType::TEXT, places().map(letter).collect()),
         ])
     };
-    Box::new(vector.lexemes().iter().map(row).collect::<Vec<_>>().into_iter())
+    Box::new(vector.entries().iter().map(row).collect::<Vec<_>>().into_iter())
 }
 
 /// Rejects any text search parser other than `default`, the only one available.

@@ -10,12 +10,12 @@ fn lexeme_key(word: &str) -> u64 {
 
 /// Appends one key per lexeme.
 pub(super) fn keys(vector: &TsVector, out: &mut Vec<u64>) {
-    out.extend(vector.lexemes().iter().map(|lexeme| lexeme_key(&lexeme.word)));
+    out.extend(vector.entries().iter().map(|lexeme| lexeme_key(&lexeme.word)));
 }
 
 /// Returns the lexemes of a tsvector. Other values have none.
 pub fn lexemes_of(value: &Datum) -> impl Iterator<Item = &str> {
-    let lexemes = if let Datum::TsVector(vector) = value { vector.lexemes() } else { &[] };
+    let lexemes = if let Datum::TsVector(vector) = value { vector.entries() } else { &[] };
     lexemes.iter().map(|lexeme| &*lexeme.word)
 }
 

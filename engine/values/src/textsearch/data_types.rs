@@ -53,4 +53,4 @@ macro_rules! data_type {
 }
 
 data_type!(TsVector, TSVECTOR, TsVector::memory_bytes);
-data_type!(TsQuery, TSQUERY, |query: &TsQuery| query.sort_key().len());
+data_type!(TsQuery, TSQUERY, TsQuery::memory_bytes);

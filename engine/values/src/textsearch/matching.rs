@@ -4,7 +4,7 @@
 //! the complement of those positions.
 
 use super::query::{Node, QueryOperand, TsQuery};
-use super::vector::{Lexeme, LexemePosition, TsVector};
+use super::vector::{LexemePosition, TsVector, WordEntry};
 
 /// The result of looking up a query word in a document.
 pub(super) enum WordLookup {
@@ -44,10 +44,10 @@ impl TsQuery {
 
 impl TsVector {
     /// Returns the lexemes that match a query word, either exactly or by prefix.
-    pub(super) fn matching_lexemes(&self, word: &QueryOperand) -> &[Lexeme] {
+    pub(super) fn matching_lexemes(&self, word: &QueryOperand) -> &[WordEntry] {
         match word.prefix {
-            true => self.lexemes_with_prefix(&word.text),
-            false => self.find(&word.text).map_or(&[][..], std::slice::from_ref),
+            true => self.entries_with_prefix(&word.text),
+            false => self.entry(&word.text).map_or(&[][..], std::slice::from_ref),
         }
     }
 
@@ -58,7 +58,8 @@ impl TsVector {
         // A stripped lexeme has no weights, so it satisfies any weight restriction.
         let is_bare = meant.iter().any(|lexeme| lexeme.places.is_empty());
         if !wants_places {
-            let has = |lexeme: &Lexeme| word.weights == 0 || lexeme.places.iter().any(|place| counts(&place));
+            let has =
+                |lexeme: &WordEntry| word.weights == 0 || lexeme.places.iter().any(|place| counts(&place));
             return if is_bare || meant.iter().any(has) { WordLookup::Somewhere } else { WordLookup::No };
         }
         let places = meant.iter().flat_map(|lexeme| lexeme.places.iter().filter(counts));

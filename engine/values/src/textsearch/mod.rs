@@ -5,7 +5,7 @@
 //! | `lexer` | splitting text into tokens |
 //! | `configuration` | choosing the dictionaries for a token |
 //! | `dictionary`, `stop_words`, `stem_cache` | normalizing a token to a lexeme, with stemming and stop words |
-//! | `vector` | `tsvector`, the lexemes of a document |
+//! | `vector`, `lexeme` | `tsvector`, the lexemes of a document |
 //! | `query`, `reading` | `tsquery` and its parsers |
 //! | `data_types` | the type descriptors of both |
 //! | `rewrite` | `ts_rewrite` |
@@ -15,6 +15,7 @@ mod configuration;
 mod data_types;
 mod dictionary;
 mod headline;
+mod lexeme;
 mod lexer;
 mod matching;
 mod query;
@@ -28,10 +29,12 @@ mod vector;
 pub use configuration::{Configuration, NormalizedToken};
 pub use dictionary::{BuiltinDictionary, Dictionary, Language, Lexized, Template};
 pub use headline::{Options, headline};
+pub use lexeme::Lexeme;
 pub use lexer::{Token, TokenKind, Tokens};
 pub use query::{Node, QueryOperand, TsQuery};
 pub use rank::{DEFAULT_WEIGHTS, rank, rank_cover_density};
-pub use vector::{Lexeme, LexemePosition, Positions, TsVector};
+pub use vector::{LexemePosition, TsVector};
+pub(crate) use vector::{Positions, WordEntry};
 
 // Names that release 0.2.0 exported.
 #[deprecated(since = "0.3.0", note = "renamed to `DEFAULT_WEIGHTS`")]

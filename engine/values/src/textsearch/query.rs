@@ -3,11 +3,10 @@
 use std::cmp::Ordering;
 
 use bytes::{BufMut, BytesMut};
-use smallvec::SmallVec;
 
 use super::reading;
 use super::vector::{POSITION_MAX, write_word};
-use crate::{SqlError, SqlResult};
+use crate::{SqlError, SqlResult, as_utf8};
 
 /// The maximum nesting depth of a query tree.
 pub(super) const DEPTH_MAX: usize = 1000;
@@ -253,36 +252,19 @@ impl TsQuery {
     /// Decodes the binary form. Returns `None` for invalid input.
     #[must_use]
     pub fn decode(bytes: &[u8]) -> Option<TsQuery> {
-        let (count, mut rest) = bytes.split_first_chunk()?;
-        let mut items: SmallVec<[Item; 8]> = SmallVec::new();
-        for _ in 0..u32::from_be_bytes(*count) {
-            items.push(Item::take(&mut rest)?);
+        let (count, rest) = bytes.split_first_chunk()?;
+        let mut reader = Reader { rest, items: 0 };
+        let root = if rest.is_empty() { None } else { Some(reader.node(1)?) };
+        (reader.rest.is_empty() && reader.items == u32::from_be_bytes(*count)).then_some(TsQuery { root })
+    }
+
+    /// Returns the approximate memory usage in bytes.
+    pub(super) fn memory_bytes(&self) -> usize {
+        let mut bytes = 0;
+        if let Some(root) = &self.root {
+            root.for_each_operand(&mut |word| bytes += size_of::<Node>() + word.text.len());
         }
-        // The items are in prefix order. In reverse, the operands therefore precede their operator, with the left operand first.
-        let mut nodes: SmallVec<[(usize, Node); 4]> = SmallVec::new();
-        for item in items.into_iter().rev() {
-            let (below, node) = match item {
-                Item::Word(word) => (0, Node::Word(word)),
-                Item::Not => nodes.pop().map(|(depth, node)| (depth, Node::Not(Box::new(node))))?,
-                Item::Pair(make, distance) => {
-                    let ((right_depth, right), (left_depth, left)) = (nodes.pop()?, nodes.pop()?);
-                    // A left operand with the same operator is flattened, so it adds no depth.
-                    let left_kind = std::mem::discriminant(&left);
-                    let node = make(left, distance, right);
-                    let is_chain = left_kind == std::mem::discriminant(&node);
-                    (right_depth.max(left_depth - usize::from(is_chain)), node)
-                }
-            };
-            if below >= DEPTH_MAX {
-                return None;
-            }
-            nodes.push((below + 1, node));
-        }
-        let root = nodes.pop().map(|(_, node)| node);
-        if !nodes.is_empty() || !rest.is_empty() {
-            return None;
-        }
-        TsQuery::new(root).ok()
+        bytes
     }
 
     /// Returns a sort key, in which queries with fewer nodes come first.
@@ -300,32 +282,68 @@ impl TsQuery {
     }
 }
 
-/// An operand or operator in the binary format.
-enum Item {
-    Word(QueryOperand),
-    Not,
-    Pair(fn(Node, u16, Node) -> Node, u16),
+/// Reads the binary format, in which an operator precedes its right and then its left operand.
+struct Reader<'b> {
+    rest: &'b [u8],
+    /// The number of operands and operators read.
+    items: u32,
 }
 
-impl Item {
-    fn take(rest: &mut &[u8]) -> Option<Item> {
-        let (item, behind) = match **rest {
+impl<'b> Reader<'b> {
+    fn skip_to(&mut self, rest: &'b [u8]) {
+        (self.rest, self.items) = (rest, self.items + 1);
+    }
+
+    fn node(&mut self, depth: usize) -> Option<Node> {
+        match *self.rest {
+            _ if depth > DEPTH_MAX => None,
             [OPERAND, weights @ 0..16, prefix @ 0..2, ref word @ ..] => {
-                let end = memchr::memchr(0, word)?;
-                let text = std::str::from_utf8(&word[..end]).ok()?.into();
-                (Item::Word(QueryOperand { text, weights, prefix: prefix == 1 }), &word[end + 1..])
+                let end = word.iter().position(|byte| *byte == 0)?;
+                self.skip_to(&word[end + 1..]);
+                Some(Node::Word(QueryOperand {
+                    text: as_utf8(&word[..end])?.into(),
+                    weights,
+                    prefix: prefix == 1,
+                }))
             }
-            [OPERATOR, 1, ref behind @ ..] => (Item::Not, behind),
-            [OPERATOR, 2, ref behind @ ..] => (Item::Pair(|a, _, b| Node::all(a, b), 0), behind),
-            [OPERATOR, 3, ref behind @ ..] => (Item::Pair(|a, _, b| Node::any(a, b), 0), behind),
-            [OPERATOR, 4, high, low, ref behind @ ..] => {
-                let distance = u16::from_be_bytes([high, low]);
-                (Item::Pair(Node::phrase, Some(distance).filter(|n| *n <= POSITION_MAX + 1)?), behind)
+            [OPERATOR, 1, ref rest @ ..] => {
+                self.skip_to(rest);
+                Some(Node::Not(Box::new(self.node(depth + 1)?)))
             }
-            _ => return None,
-        };
-        *rest = behind;
-        Some(item)
+            [OPERATOR, 2, ..] => self.chain(2, depth + 1).map(Node::All),
+            [OPERATOR, 3, ..] => self.chain(3, depth + 1).map(Node::Any),
+            [OPERATOR, 4, _, _, ..] => self.phrase(depth + 1),
+            _ => None,
+        }
+    }
+
+    /// Reads the operands of consecutive ANDs or ORs.
+    fn chain(&mut self, code: u8, depth: usize) -> Option<Vec<Node>> {
+        let mut parts = Vec::with_capacity(2);
+        let mut missing = 1_usize;
+        while missing > 0 {
+            if let Some(rest) = self.rest.strip_prefix(&[OPERATOR, code]) {
+                self.skip_to(rest);
+                missing += 1;
+            } else {
+                parts.push(self.node(depth)?);
+                missing -= 1;
+            }
+        }
+        parts.reverse();
+        Some(parts)
+    }
+
+    fn phrase(&mut self, depth: usize) -> Option<Node> {
+        let mut parts = Vec::with_capacity(2);
+        while let [OPERATOR, 4, high, low, ref rest @ ..] = *self.rest {
+            self.skip_to(rest);
+            let distance = Some(u16::from_be_bytes([high, low])).filter(|n| *n <= POSITION_MAX + 1)?;
+            parts.push((distance, self.node(depth)?));
+        }
+        parts.push((0, self.node(depth)?));
+        parts.reverse();
+        Some(Node::Phrase(parts))
     }
 }
 

@@ -1,8 +1,12 @@
 //! Relevance ranking (`ts_rank`, `ts_rank_cd`), using PostgreSQL's formulas.
 
+use std::sync::LazyLock;
+
+use smallvec::SmallVec;
+
 use super::matching::{WordLookup, holds};
 use super::query::{Node, QueryOperand, TsQuery};
-use super::vector::{Lexeme, LexemePosition, POSITION_MAX, Positions, TsVector};
+use super::vector::{LexemePosition, POSITION_MAX, TsVector, WordEntry};
 
 /// The default values of the weights D, C, B and A.
 pub const DEFAULT_WEIGHTS: [f32; 4] = [0.1, 0.2, 0.4, 1.0];
@@ -21,20 +25,16 @@ mod norm {
 }
 
 /// Returns the positions of a lexeme. A stripped lexeme gets the single placeholder position `nowhere`.
-fn places(lexeme: &Lexeme, nowhere: LexemePosition) -> Positions {
+fn places<'p>(lexeme: &'p WordEntry, nowhere: &'p LexemePosition) -> &'p [LexemePosition] {
     sextant_resources::checkpoint();
-    if lexeme.places.is_empty() {
-        Positions::from_slice(&[nowhere])
-    } else {
-        Positions::from_slice(&lexeme.places)
-    }
+    if lexeme.places.is_empty() { std::slice::from_ref(nowhere) } else { &lexeme.places }
 }
 
 /// Returns the distinct words of a query, sorted bytewise.
-fn words(root: &Node) -> Vec<&QueryOperand> {
-    let mut words = Vec::new();
+fn words(root: &Node) -> SmallVec<[&QueryOperand; 8]> {
+    let mut words = SmallVec::<[&QueryOperand; 8]>::new();
     root.for_each_operand(&mut |word| words.push(word));
-    words.sort_by(|a, b| a.text.as_bytes().cmp(b.text.as_bytes()));
+    words.sort_by(|a, b| a.text.bytes().cmp(b.text.bytes()));
     words.dedup_by(|a, b| a.text == b.text);
     words
 }
@@ -44,7 +44,7 @@ fn by_places(weights: &[f32; 4], vector: &TsVector, words: &[&QueryOperand]) -> 
     let mut rank = 0.0_f32;
     for lexeme in words.iter().flat_map(|word| vector.matching_lexemes(word)) {
         let (mut sum, mut best, mut best_at) = (0.0_f32, -1.0_f32, 0);
-        for (n, place) in places(lexeme, LexemePosition::new(0, 0)).iter().enumerate() {
+        for (n, place) in places(lexeme, &LexemePosition::new(0, 0)).iter().enumerate() {
             let weight = weights[usize::from(place.weight())];
             sum += weight / ((n + 1) * (n + 1)) as f32;
             if weight > best {
@@ -66,11 +66,11 @@ fn by_nearness(weights: &[f32; 4], vector: &TsVector, words: &[&QueryOperand]) -
     let nowhere = LexemePosition::new(usize::from(POSITION_MAX), 0);
     let weight = |place: &LexemePosition| weights[usize::from(place.weight())];
     let mut rank = -1.0_f32;
-    let mut before: Vec<(Positions, bool)> = Vec::new();
+    let mut before: SmallVec<[(&[LexemePosition], bool); 8]> = SmallVec::new();
     for word in words {
         let mut own = None;
         for lexeme in vector.matching_lexemes(word) {
-            let (here, is_bare) = (places(lexeme, nowhere), lexeme.places.is_empty());
+            let (here, is_bare) = (places(lexeme, &nowhere), lexeme.places.is_empty());
             for (there, other_is_bare) in &before {
                 for (a, b) in here.iter().flat_map(|a| there.iter().map(move |b| (a, b))) {
                     let distance = match a.position().abs_diff(b.position()) {
@@ -93,21 +93,21 @@ fn by_nearness(weights: &[f32; 4], vector: &TsVector, words: &[&QueryOperand]) -
 }
 
 fn nearness(distance: u16) -> f32 {
-    if distance > 100 {
-        return 1e-30;
-    }
-    (1.0 / (1.005 + 0.05 * f64::from(f32::from(distance) / 1.5 - 2.0).exp())) as f32
+    static BY_DISTANCE: LazyLock<[f32; 101]> = LazyLock::new(|| {
+        std::array::from_fn(|n| (1.0 / (1.005 + 0.05 * f64::from(n as f32 / 1.5 - 2.0).exp())) as f32)
+    });
+    BY_DISTANCE.get(usize::from(distance)).copied().unwrap_or(1e-30)
 }
 
 /// Returns the document length in words, estimated from the stored positions.
 fn length(vector: &TsVector) -> f64 {
-    vector.lexemes().iter().map(|lexeme| lexeme.places.len().max(1)).sum::<usize>() as f64
+    vector.entries().iter().map(|lexeme| lexeme.places.len().max(1)).sum::<usize>() as f64
 }
 
 /// Implements `ts_rank`. `by` is the normalization bitmask.
 #[must_use]
 pub fn rank(weights: &[f32; 4], vector: &TsVector, query: &TsQuery, by: i32) -> f32 {
-    let Some(root) = query.root.as_ref().filter(|_| !vector.lexemes().is_empty()) else { return 0.0 };
+    let Some(root) = query.root.as_ref().filter(|_| !vector.entries().is_empty()) else { return 0.0 };
     let words = words(root);
     let mut rank = match root {
         Node::All(_) | Node::Phrase(_) => by_nearness(weights, vector, &words),
@@ -116,7 +116,10 @@ pub fn rank(weights: &[f32; 4], vector: &TsVector, query: &TsQuery, by: i32) -> 
     if rank < 0.0 {
         rank = MIN_RANK;
     }
-    let unique = vector.lexemes().len() as f64;
+    if by == 0 {
+        return rank;
+    }
+    let unique = vector.entries().len() as f64;
     let mut divide = |is_wanted: i32, by_what: f64| {
         if by & is_wanted != 0 {
             rank = (f64::from(rank) / by_what) as f32;
@@ -237,7 +240,7 @@ pub fn rank_cover_density(weights: &[f32; 4], vector: &TsVector, query: &TsQuery
         }
         (middle_before, covers, from) = (middle, covers + 1.0, next);
     }
-    let (unique, length) = (vector.lexemes().len() as f64, length(vector));
+    let (unique, length) = (vector.entries().len() as f64, length(vector));
     let mut divide = |is_wanted: i32, by_what: f64| {
         if by & is_wanted != 0 && by_what > 0.0 {
             rank /= by_what;

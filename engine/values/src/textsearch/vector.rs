@@ -6,6 +6,7 @@ use bytes::{BufMut, BytesMut};
 use smallvec::{SmallVec, smallvec};
 
 use super::configuration::{Configuration, NormalizedToken};
+use super::lexeme::ExportedLexemes;
 use super::lexer::Tokens;
 use crate::{SqlError, SqlResult, Text, as_utf8, sqlstate};
 
@@ -44,20 +45,21 @@ impl LexemePosition {
 }
 
 /// The positions of a lexeme. Most have few, which need no allocation.
-pub type Positions = SmallVec<[LexemePosition; 8]>;
+pub(crate) type Positions = SmallVec<[LexemePosition; 8]>;
 
 /// A normalized word of a tsvector, with its positions.
-#[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub struct Lexeme {
-    pub word: Text,
+#[derive(Debug, PartialEq, Eq, Default)]
+pub(crate) struct WordEntry {
+    pub(crate) word: Text,
     /// The positions in ascending order. Empty in a stripped tsvector.
-    pub places: Positions,
+    pub(crate) places: Positions,
 }
 
 /// A `tsvector` value. Its lexemes are unique and sorted bytewise.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct TsVector {
-    lexemes: Vec<Lexeme>,
+    lexemes: Vec<WordEntry>,
+    pub(super) exported: ExportedLexemes,
 }
 
 impl TsVector {
@@ -65,26 +67,26 @@ impl TsVector {
     ///
     /// # Errors
     /// 54000 if a lexeme or the whole vector is too long.
-    pub fn new(lexemes: Vec<Lexeme>) -> SqlResult<TsVector> {
+    pub(crate) fn from_entries(lexemes: Vec<WordEntry>) -> SqlResult<TsVector> {
         Self::merged(lexemes, POSITIONS_PER_LEXEME_MAX)
     }
 
     /// Creates the tsvector of a parsed document. PostgreSQL keeps one position fewer for it than for a literal.
-    pub(crate) fn of_document(lexemes: Vec<Lexeme>) -> SqlResult<TsVector> {
+    pub(crate) fn of_document(lexemes: Vec<WordEntry>) -> SqlResult<TsVector> {
         Self::merged(lexemes, POSITIONS_PER_LEXEME_MAX - 1)
     }
 
-    fn merged(mut lexemes: Vec<Lexeme>, positions_max: usize) -> SqlResult<TsVector> {
+    fn merged(mut lexemes: Vec<WordEntry>, positions_max: usize) -> SqlResult<TsVector> {
         lexemes.sort_by(|a, b| a.word.as_bytes().cmp(b.word.as_bytes()));
-        let mut merged: Vec<Lexeme> = Vec::with_capacity(lexemes.len());
-        for lexeme in lexemes {
-            match merged.last_mut() {
-                Some(last) if last.word == lexeme.word => last.places.extend(lexeme.places),
-                _ => merged.push(lexeme),
+        lexemes.dedup_by(|next, kept| {
+            let is_same = kept.word == next.word;
+            if is_same {
+                kept.places.extend_from_slice(&next.places);
             }
-        }
+            is_same
+        });
         let mut bytes = 0;
-        for lexeme in &mut merged {
+        for lexeme in &mut lexemes {
             // If a position occurs with several weights, the highest wins.
             lexeme.places.sort_by_key(|place| (place.position(), 3 - place.weight()));
             lexeme.places.dedup_by_key(|place| place.position());
@@ -99,15 +101,15 @@ impl TsVector {
             let message = format!("string is too long for tsvector ({bytes} bytes, max {WORDS_MAX} bytes)");
             return Err(too_long(message));
         }
-        Ok(TsVector { lexemes: merged })
+        Ok(TsVector { lexemes, exported: ExportedLexemes::default() })
     }
 
     /// Parses a document and appends its lexemes to `out`. Positions continue from `offset`, which is advanced.
-    pub fn extract_lexemes(
+    pub(crate) fn extract_entries(
         configuration: &Configuration,
         document: &str,
         offset: &mut usize,
-        out: &mut Vec<Lexeme>,
+        out: &mut Vec<WordEntry>,
     ) {
         for token in Tokens::new(document) {
             match configuration.normalize_token(token.kind, token.text) {
@@ -116,7 +118,7 @@ impl TsVector {
                 NormalizedToken::Lexeme(word) => {
                     *offset += 1;
                     if !word.is_empty() && word.len() <= WORD_MAX {
-                        out.push(Lexeme {
+                        out.push(WordEntry {
                             word: word.into(),
                             places: smallvec![LexemePosition::new(*offset, 0)],
                         });
@@ -129,30 +131,34 @@ impl TsVector {
     /// Returns the approximate memory usage in bytes.
     #[must_use]
     pub fn memory_bytes(&self) -> usize {
-        let of = |lexeme: &Lexeme| size_of::<Lexeme>() + lexeme.word.len() + 2 * lexeme.places.len();
+        let of = |lexeme: &WordEntry| size_of::<WordEntry>() + lexeme.word.len() + 2 * lexeme.places.len();
         self.lexemes.iter().map(of).sum()
     }
 
     /// Returns the lexemes, sorted bytewise.
     #[must_use]
-    pub fn lexemes(&self) -> &[Lexeme] {
+    pub(crate) fn entries(&self) -> &[WordEntry] {
         &self.lexemes
     }
 
     /// Looks up a lexeme by its text.
     #[must_use]
-    pub fn find(&self, word: &str) -> Option<&Lexeme> {
+    pub(crate) fn entry(&self, word: &str) -> Option<&WordEntry> {
         sextant_resources::checkpoint();
-        let at = self.lexemes.binary_search_by(|lexeme| lexeme.word.as_bytes().cmp(word.as_bytes())).ok()?;
+        let at = self.lexemes.binary_search_by(|lexeme| lexeme.word.bytes().cmp(word.bytes())).ok()?;
         self.lexemes.get(at)
     }
 
     /// Returns the lexemes that have the prefix `start`.
     #[must_use]
-    pub fn lexemes_with_prefix(&self, start: &str) -> &[Lexeme] {
+    pub(crate) fn entries_with_prefix(&self, start: &str) -> &[WordEntry] {
+        &self.lexemes[self.prefix_range(start)]
+    }
+
+    pub(super) fn prefix_range(&self, start: &str) -> std::ops::Range<usize> {
         let from = self.lexemes.partition_point(|lexeme| lexeme.word.as_bytes() < start.as_bytes());
         let count = self.lexemes[from..].partition_point(|lexeme| lexeme.word.starts_with(start));
-        &self.lexemes[from..from + count]
+        from..from + count
     }
 
     /// Parses a tsvector literal.
@@ -179,10 +185,10 @@ impl TsVector {
             if !rest.is_empty() && !rest.starts_with(char::is_whitespace) {
                 return Err(bad());
             }
-            lexemes.push(Lexeme { word: word.into(), places });
+            lexemes.push(WordEntry { word: word.into(), places });
             rest = rest.trim_start();
         }
-        TsVector::new(lexemes)
+        TsVector::from_entries(lexemes)
     }
 
     /// Appends the text form of the tsvector.
@@ -216,7 +222,7 @@ impl TsVector {
     pub fn decode(bytes: &[u8]) -> Option<TsVector> {
         let mut vector = TsVector::default();
         vector.read(bytes)?;
-        if vector.is_sorted() { Some(vector) } else { TsVector::new(vector.lexemes).ok() }
+        if vector.is_sorted() { Some(vector) } else { TsVector::from_entries(vector.lexemes).ok() }
     }
 
     /// Replaces the value by a binary form. Returns `None` if that is invalid or its lexemes are not sorted.
@@ -232,7 +238,8 @@ impl TsVector {
         let (count, mut rest) = bytes.split_first_chunk()?;
         // A lexeme takes at least three bytes.
         let count = Some(u32::from_be_bytes(*count) as usize).filter(|count| *count <= rest.len() / 3)?;
-        self.lexemes.resize_with(count, Lexeme::default);
+        self.exported = ExportedLexemes::default();
+        self.lexemes.resize_with(count, WordEntry::default);
         for lexeme in &mut self.lexemes {
             let end = rest.iter().position(|byte| *byte == 0)?;
             lexeme.word.assign(as_utf8(&rest[..end])?);
@@ -275,7 +282,7 @@ impl TsVector {
             (words + 4 * of.lexemes.len(), of.lexemes.len())
         };
         let key = |place: &LexemePosition| (place.position(), place.weight());
-        let order = |(a, b): (&Lexeme, &Lexeme)| {
+        let order = |(a, b): (&WordEntry, &WordEntry)| {
             (a.places.is_empty(), a.word.as_bytes())
                 .cmp(&(b.places.is_empty(), b.word.as_bytes()))
                 .then_with(|| b.places.len().cmp(&a.places.len()))
@@ -292,16 +299,16 @@ impl TsVector {
     }
 
     /// Returns a copy in which `places` supplies the positions of each lexeme.
-    pub fn with_positions<P: Into<Positions>>(&self, places: impl Fn(&Lexeme) -> P) -> TsVector {
-        let change = |lexeme: &Lexeme| Lexeme { word: lexeme.word.clone(), places: places(lexeme).into() };
-        TsVector { lexemes: self.lexemes.iter().map(change).collect() }
+    pub(crate) fn map_positions(&self, places: impl Fn(&WordEntry) -> Positions) -> TsVector {
+        let change = |lexeme: &WordEntry| WordEntry { word: lexeme.word.clone(), places: places(lexeme) };
+        TsVector { lexemes: self.lexemes.iter().map(change).collect(), exported: ExportedLexemes::default() }
     }
 
     /// Returns a copy with only the lexemes for which `keeps` is true.
-    pub fn filter_lexemes(&self, keeps: impl Fn(&Lexeme) -> bool) -> TsVector {
+    pub(crate) fn filter_entries(&self, keeps: impl Fn(&WordEntry) -> bool) -> TsVector {
         let mut lexemes = Vec::with_capacity(self.lexemes.len());
         lexemes.extend(self.lexemes.iter().filter(|lexeme| keeps(lexeme)).cloned());
-        TsVector { lexemes }
+        TsVector { lexemes, exported: ExportedLexemes::default() }
     }
 
     /// Implements `tsvector || tsvector`, shifting the positions of `next` to follow this vector's.
@@ -315,12 +322,20 @@ impl TsVector {
         let moved = |place: &LexemePosition| {
             LexemePosition::new(usize::from(place.position()) + offset, place.weight())
         };
-        let next = next.with_positions(|lexeme| lexeme.places.iter().map(moved).collect::<Positions>());
-        TsVector::new(self.lexemes.iter().cloned().chain(next.lexemes).collect())
+        let next = next.map_positions(|lexeme| lexeme.places.iter().map(moved).collect::<Positions>());
+        TsVector::from_entries(self.lexemes.iter().cloned().chain(next.lexemes).collect())
     }
 }
 
-impl Lexeme {
+impl Clone for WordEntry {
+    /// Copies the positions at once. `SmallVec::clone` pushes each.
+    #[inline]
+    fn clone(&self) -> WordEntry {
+        WordEntry { word: self.word.clone(), places: Positions::from_slice(&self.places) }
+    }
+}
+
+impl WordEntry {
     /// Returns the lexeme's size in PostgreSQL's layout, including alignment padding, when `before` bytes precede it.
     fn bytes(&self, before: usize) -> usize {
         let end = before + self.word.len();
@@ -431,8 +446,8 @@ mod tests {
     fn documents_become_their_lexemes() {
         let english = Configuration::from_name("english").unwrap();
         let mut words = Vec::new();
-        TsVector::extract_lexemes(english, "The Fat Rats, and a well-known cat", &mut 0, &mut words);
-        let vector = TsVector::new(words).unwrap();
+        TsVector::extract_entries(english, "The Fat Rats, and a well-known cat", &mut 0, &mut words);
+        let vector = TsVector::from_entries(words).unwrap();
         assert_eq!(shown(&vector), "'cat':9 'fat':2 'known':8 'rat':3 'well':7 'well-known':6");
         let twice = vector.concat(&vector).unwrap();
         assert!(shown(&twice).starts_with("'cat':9,18 'fat':2,11"));
@@ -442,8 +457,8 @@ mod tests {
         #[test]
         fn vectors_come_back(words in prop::collection::vec(("[a-c'\\\\ ü:]{1,3}", prop::collection::vec((1..99usize, 0..4u8), 0..4)), 0..6)) {
             let places = |places: &[(usize, u8)]| places.iter().map(|(at, weight)| LexemePosition::new(*at, *weight)).collect();
-            let lexemes = words.iter().map(|(word, at)| Lexeme { word: word.as_str().into(), places: places(at) });
-            let vector = TsVector::new(lexemes.collect()).unwrap();
+            let lexemes = words.iter().map(|(word, at)| WordEntry { word: word.as_str().into(), places: places(at) });
+            let vector = TsVector::from_entries(lexemes.collect()).unwrap();
             prop_assert_eq!(TsVector::parse(&shown(&vector)).unwrap(), vector.clone());
             let mut bytes = BytesMut::new();
             vector.encode(&mut bytes);
