@@ -1,32 +1,21 @@
 //! The properties of a type that several catalogs show: how PostgreSQL lays its values out, and its operators.
 
 use sextant_catalog::operators;
-use sextant_values::{Datum, SqlType, TypeCategory, oids};
+use sextant_values::{Datum, SqlType, TypeCategory, image, oids};
 
 /// Returns `typbyval` and `attbyval`.
 pub(super) fn by_value(ty: SqlType) -> Datum {
-    Datum::Bool(matches!(ty.len(), 1 | 2 | 4 | 8) && ty.oid != oids::MACADDR8)
-}
-
-fn alignment_letter(ty: SqlType) -> &'static str {
-    if matches!(ty.category(), TypeCategory::Array | TypeCategory::Range)
-        && let Some(inner) = ty.element().or_else(|| Some(ty.range_family()?.2))
-    {
-        return if alignment_letter(inner) == "d" { "d" } else { "i" };
-    }
-    match (ty.oid, ty.len()) {
-        (oids::MACADDR8, _) => "i",
-        (oids::UUID, _) | (_, 1 | 64 | -2) => "c",
-        (oids::TID, _) | (_, 2) => "s",
-        (_, 8 | 12 | 16) => "d",
-        _ if ty.is_row() || ty.is_snapshot() || ty.category() == TypeCategory::Geometric => "d",
-        _ => "i",
-    }
+    Datum::Bool(image::is_passed_by_value(ty))
 }
 
 /// Returns `typalign` and `attalign`.
 pub(super) fn alignment(ty: SqlType) -> Datum {
-    Datum::text(alignment_letter(ty))
+    Datum::text(match image::alignment(ty) {
+        1 => "c",
+        2 => "s",
+        4 => "i",
+        _ => "d",
+    })
 }
 
 /// Returns the OID of the built-in operator for two operands, which may be declared for all types of their kind.

@@ -16,6 +16,7 @@
 //! | `compare`, [`key`], [`order_key`], [`collation`] | comparison and sort keys |
 //! | [`inverted`], [`gist`] | the operator classes of GIN and GiST indexes |
 //! | [`row`], `nested`, [`large`] | the storage format of rows, nested values and out-of-line values |
+//! | [`image`] | the layout of values in PostgreSQL |
 //! | [`hash`] | the hashes of partition keys |
 //! | [`cast`] | casts |
 //! | [`operators`], `like`, `regular`, `patterns`, [`functions`] | built-in operators and functions |
@@ -53,6 +54,7 @@ pub mod geometry;
 pub mod gist;
 pub mod hash;
 pub mod hstore;
+pub mod image;
 pub mod inverted;
 pub mod json;
 mod jsonpath;
@@ -93,8 +95,8 @@ pub use bits::Bits;
 pub use collation::{Collation, TextOrder};
 pub use compare::{Comparison, compare, trim_blanks};
 pub use datetime::{
-    Interval, IntervalFields, TimeTz, TimeZone, USECS_PER_DAY, age, date_parts, make_date, now_micros,
-    round_to_precision, unix_to_pg_micros,
+    EPOCH_UNIX_SECONDS, Interval, IntervalFields, TimeTz, TimeZone, USECS_PER_DAY, age, date_parts,
+    make_date, now_micros, round_to_precision, unix_to_pg_micros,
 };
 pub use datum::Datum;
 pub use descriptor::{DataType, DescribedValue, ExtensionType, TypeDescriptor};

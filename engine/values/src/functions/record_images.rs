@@ -1,19 +1,19 @@
-//! The operators `*=`, `*<` and so on, which compare rows by the stored form of their fields. `1.0` and `1.00` thus differ. As in
-//! PostgreSQL, the order is consistent but has no meaning.
+//! The operators `*=`, `*<` and so on, which compare rows by the bytes of their fields in PostgreSQL. `1.0`
+//! and `1.00` thus differ.
 
 use std::cmp::Ordering;
 
 use super::{Function, ScalarBody};
 use crate::row::encode_value;
-use crate::{Datum, SqlError, SqlResult, SqlType, dissimilar_fields, function, sqlstate};
+use crate::{Datum, SqlError, SqlResult, SqlType, dissimilar_fields, function, image, sqlstate};
 
-fn compare_fields(a: &Datum, b: &Datum, ty: SqlType) -> Ordering {
-    match (a, b) {
-        (Datum::Null, _) | (_, Datum::Null) => a.is_null().cmp(&b.is_null()),
-        // PostgreSQL compares integers as unsigned words.
-        _ if let (Some(a), Some(b)) = (a.as_i64(), b.as_i64()) => a.cast_unsigned().cmp(&b.cast_unsigned()),
-        _ => encode_value(a, ty.without_modifier()).cmp(&encode_value(b, ty.without_modifier())),
+/// Returns `None` for different values whose order is not known.
+fn compare_fields(a: &Datum, b: &Datum, ty: SqlType) -> Option<Ordering> {
+    if a.is_null() || b.is_null() {
+        return Some(a.is_null().cmp(&b.is_null()));
     }
+    let stored = |value: &Datum| encode_value(value, ty.without_modifier());
+    image::compare(a, b, ty).or_else(|| (stored(a) == stored(b)).then_some(Ordering::Equal))
 }
 
 fn compare_images(args: &[Datum], test: fn(Ordering) -> bool) -> SqlResult<Datum> {
@@ -25,7 +25,14 @@ fn compare_images(args: &[Datum], test: fn(Ordering) -> bool) -> SqlResult<Datum
         if own.ty.oid != other.ty.oid {
             return Err(dissimilar_fields(n, own.ty.name(), other.ty.name()));
         }
-        let order = compare_fields(x, y, own.ty);
+        let order = match compare_fields(x, y, own.ty) {
+            Some(order) => order,
+            None if test(Ordering::Less) == test(Ordering::Greater) => Ordering::Less,
+            None => {
+                let what = format!("ordering rows by the bytes of a field of type {}", own.ty.name());
+                return Err(SqlError::unsupported(what).hint("Use <, or cast the field to text."));
+            }
+        };
         if order.is_ne() {
             return Ok(Datum::Bool(test(order)));
         }
