@@ -21,7 +21,7 @@ use crate::identifiers::{
     invalid_name, name_parts, quote_if_needed, resolve_builtin_type, split_signature, unqualified_name,
 };
 use crate::operators;
-use crate::{TextSearchKind, TextSearchObject, TypeInfo, TypeKind};
+use crate::{TextSearchKind, TypeInfo, TypeKind};
 
 /// The OID of the row type that `_pg_expandarray` returns. The type needs an OID because drivers select its
 /// fields in an outer query. No relation has this OID.
@@ -143,7 +143,8 @@ impl<'a> NameResolver<'a> {
     /// Returns the schemas to search for a routine or operator. A temporary one must be named with its schema.
     fn permanent_namespaces(&self, view: &'a CatalogSnapshot) -> impl Iterator<Item = u32> {
         let is_temporary = |schema: u32| {
-            view.namespace_name(schema).is_some_and(|name| name.starts_with(TEMP_SCHEMA_PREFIX))
+            schema != PG_CATALOG
+                && view.namespace_name(schema).is_some_and(|name| name.starts_with(TEMP_SCHEMA_PREFIX))
         };
         self.namespaces(view).filter(move |schema| !is_temporary(*schema))
     }
@@ -231,20 +232,20 @@ impl<'a> NameResolver<'a> {
 
     /// Whether the search path finds a text search object. Returns `None` if the OID does not exist.
     pub fn text_search_is_visible(&self, kind: TextSearchKind, oid: u32) -> Option<bool> {
-        let object = self.view?.text_search_object(oid).filter(|one| one.kind() == kind)?;
-        Some(self.text_search_named(kind, &[object.name]) == Some(oid))
+        let object = self.view?.text_search_definition(oid).filter(|one| one.kind() == kind)?;
+        self.view?.text_search_schema(object)?;
+        Some(self.text_search_named(kind, std::slice::from_ref(&object.name)) == Some(oid))
     }
 
     /// Returns the quoted name of a text search object, schema-qualified unless the search path finds it.
     pub fn text_search_name(&self, kind: TextSearchKind, oid: u32) -> Option<String> {
         let view = self.view?;
-        let object = view.text_search_object(oid).or_else(|| TextSearchObject::builtin(oid).cloned());
-        let object = object.filter(|one| one.kind() == kind)?;
+        let object = view.text_search_definition(oid).filter(|one| one.kind() == kind)?;
         let name = quote_if_needed(&object.name);
         if self.text_search_is_visible(kind, oid).unwrap_or(true) {
             return Some(name);
         }
-        Some(format!("{}.{name}", quote_if_needed(view.namespace_name(object.namespace)?)))
+        Some(format!("{}.{name}", quote_if_needed(view.namespace_name(view.text_search_schema(object)?)?)))
     }
 
     /// Returns the parts of a collation's name, including the schema unless the search path finds the collation.

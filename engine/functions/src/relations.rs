@@ -87,13 +87,9 @@ fn property(method: AccessMethod, property: &str, of_method: bool) -> Option<boo
 
 /// Returns the number of a server encoding, or -1 for an unknown name.
 fn encoding(name: &str) -> i32 {
-    let plain: String = name.chars().filter(char::is_ascii_alphanumeric).collect();
-    match plain.to_ascii_lowercase().as_str() {
-        "sqlascii" => 0,
-        "utf8" | "unicode" => 6,
-        "latin1" | "iso88591" => 8,
-        _ => -1,
-    }
+    let plain = name.bytes().filter(u8::is_ascii_alphanumeric).map(|byte| byte.to_ascii_lowercase());
+    let known = [("sqlascii", 0), ("utf8", 6), ("unicode", 6), ("latin1", 8), ("iso88591", 8)];
+    known.into_iter().find(|(own, _)| plain.clone().eq(own.bytes())).map_or(-1, |(_, number)| number)
 }
 
 pub(super) static ALL: &[SessionFunction] = &[

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use crate::row::decode_value;
-use crate::{Datum, Numeric, Shape, SqlType, UserTypes, as_utf8, nested};
+use crate::{Datum, Numeric, Shape, SqlType, TsQuery, TypeCatalog, UserTypes, as_utf8, nested};
 
 impl Datum {
     /// Replaces this value, which is NULL or has type `ty`, by the one that `bytes` encodes. Returns `None` for damaged bytes, and
@@ -18,6 +18,16 @@ impl Datum {
             }
             Datum::Float8(f) => *f = f64::from_le_bytes(*bytes.first_chunk()?),
             Datum::Uuid(id) => *id = *bytes.first_chunk()?,
+            Datum::TimeTz(of) => {
+                let (time, west) = bytes.split_first_chunk()?;
+                (of.time, of.west) = (i64::from_le_bytes(*time), i32::from_le_bytes(*west.first_chunk()?));
+            }
+            Datum::Interval(of) => {
+                let (micros, rest) = bytes.split_first_chunk()?;
+                let (days, months) = rest.split_first_chunk()?;
+                (of.micros, of.days) = (i64::from_le_bytes(*micros), i32::from_le_bytes(*days));
+                of.months = i32::from_le_bytes(*months.first_chunk()?);
+            }
             Datum::Text(text) if !ty.is_blank_padded() => text.assign(as_utf8(bytes)?),
             _ => return self.overwrite_other(bytes, ty, user_types),
         }
@@ -40,10 +50,15 @@ impl Datum {
             Datum::MacAddr(address) => *address = *bytes.first_chunk()?,
             Datum::MacAddr8(address) => *address = *bytes.first_chunk()?,
             Datum::Enum(label) if bytes == label.oid.to_le_bytes() => {}
+            Datum::Enum(label) => {
+                *label =
+                    user_types.enum_type(ty.oid)?.label_by_oid(u32::from_le_bytes(*bytes.first_chunk()?))?
+            }
             Datum::Bytea(own) if own.len() == bytes.len() => Arc::get_mut(own)?.copy_from_slice(bytes),
             Datum::Bits(bits) => Arc::get_mut(bits)?.read_stored(bytes)?,
             Datum::Shape(shape) => *Arc::get_mut(shape)? = Shape::decode(bytes, ty)?,
             Datum::TsVector(vector) => Arc::get_mut(vector)?.read_sorted(bytes)?,
+            Datum::TsQuery(query) => *Arc::get_mut(query)? = TsQuery::decode(bytes)?,
             Datum::Array(array) => nested::read_array(bytes, ty, user_types, Arc::get_mut(array)?)?,
             Datum::Range(range) => nested::read_range(bytes, user_types, Arc::get_mut(range)?)?,
             Datum::Multirange(of) => nested::read_multirange(bytes, user_types, Arc::get_mut(of)?)?,
@@ -67,6 +82,9 @@ mod tests {
             (SqlType::BPCHAR.with_length(4), &["a", "abcd"]),
             (SqlType::NUMERIC, &["1.50", "NaN", "-1e60", "0"]),
             (SqlType::BYTEA, &["ab", "cd", "efg"]),
+            (SqlType::TIMETZ, &["01:00+02", "23:00-03"]),
+            (SqlType::INTERVAL, &["1 month 2 days 3 sec", "-4 years"]),
+            (SqlType::TSQUERY, &["a", "a & (b | !c:*) & d", "a <-> (b <2> c) <3> d"]),
             (SqlType::VARBIT, &["", "101", "111111111"]),
             (SqlType::PATH, &["[(1,2),(3,4)]", "((1,2))"]),
             (SqlType::TSVECTOR, &["", "a:1,2,3,4,5,6A b", "a_word_that_is_not_inline:7"]),

@@ -82,6 +82,10 @@ impl Text {
             *self = Text::from(text);
             return;
         }
+        if self.0.capacity() <= EcoString::INLINE_LIMIT {
+            self.0 = EcoString::inline(text);
+            return;
+        }
         self.0.clear();
         self.0.push_str(text);
     }

@@ -88,8 +88,15 @@ impl PgSnapshot {
 
 impl std::fmt::Display for PgSnapshot {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let running: Vec<String> = self.running.iter().map(u64::to_string).collect();
-        write!(f, "{}:{}:{}", self.xmin, self.xmax, running.join(","))
+        let mut digits = itoa::Buffer::new();
+        for id in [self.xmin, self.xmax] {
+            f.write_str(digits.format(id))?;
+            f.write_str(":")?;
+        }
+        self.running.iter().enumerate().try_for_each(|(n, id)| {
+            f.write_str(if n > 0 { "," } else { "" })?;
+            f.write_str(digits.format(*id))
+        })
     }
 }
 

@@ -275,7 +275,7 @@ impl CatalogSnapshot {
     }
 
     /// Returns the schema of an object, or `None` if it belongs to an extension that is not installed.
-    fn text_search_schema(&self, object: &TextSearchObject) -> Option<u32> {
+    pub(crate) fn text_search_schema(&self, object: &TextSearchObject) -> Option<u32> {
         object.extension().map_or(Some(object.namespace), |extension| self.extension_schema(extension))
     }
 
@@ -295,8 +295,13 @@ impl CatalogSnapshot {
 
     /// Looks up a text search object by OID.
     pub fn text_search_object(&self, oid: u32) -> Option<TextSearchObject> {
+        self.placed(self.text_search_definition(oid)?)
+    }
+
+    /// Looks up an object without copying it. It may belong to an extension that is not installed.
+    pub(crate) fn text_search_definition(&self, oid: u32) -> Option<&TextSearchObject> {
         let own = self.text_search.objects.get(&oid).map(|one| &**one);
-        self.placed(own.or_else(|| TextSearchObject::builtin(oid))?)
+        own.or_else(|| TextSearchObject::builtin(oid))
     }
 
     /// Returns the OID of the text search object with this kind, schema and name.

@@ -6,7 +6,7 @@ use super::{Aggregate, AggregateContext, TransitionState, in_order};
 
 pub(super) const ALL: &[Aggregate] = &[
     function!(nullable "array_agg", [ANYNONARRAY] -> ANYARRAY, in_order(|| Box::new(Items(Vec::new())))),
-    function!(nullable "array_agg", [ANYARRAY] -> ANYARRAY, in_order(|| Box::new(Arrays(Vec::new())))),
+    function!(nullable "array_agg", [ANYARRAY] -> ANYARRAY, in_order(|| Box::<Arrays>::default())),
     function!(nullable "string_agg", [TEXT, TEXT] -> TEXT, in_order(|| Box::new(Joined(None)))),
     function!(nullable "string_agg", [BYTEA, BYTEA] -> BYTEA, in_order(|| Box::new(Joined(None)))),
     function!("xmlagg", [XML] -> XML, in_order(|| Box::new(Fragments(Items(Vec::new()))))),
@@ -61,27 +61,33 @@ impl TransitionState for First {
 }
 
 /// The state of `array_agg` over arrays, which must all have the same dimensions.
-struct Arrays(Vec<Datum>);
+#[derive(Default)]
+struct Arrays {
+    /// The dimensions of the result, whose first counts the arrays.
+    dims: Vec<Dimension>,
+    items: Vec<Datum>,
+}
 
 impl TransitionState for Arrays {
     fn add(&mut self, args: &[Datum], _: &AggregateContext<'_>) -> SqlResult<usize> {
         let Some(value) = args.first() else { return Ok(0) };
         let refuse = |code, what| Err(SqlError::new(code, format!("cannot accumulate {what}")));
         let Some(array) = value.as_array() else { return refuse(sqlstate::NULL_NOT_ALLOWED, "null arrays") };
-        if array.dims.is_empty() {
-            return refuse(sqlstate::ARRAY_SUBSCRIPT_ERROR, "empty arrays");
+        match self.dims.split_first_mut() {
+            Some((outer, inner)) if *inner == *array.dims => outer.len = outer.len.saturating_add(1),
+            Some(_) => return refuse(sqlstate::ARRAY_SUBSCRIPT_ERROR, "arrays of different dimensionality"),
+            None if array.dims.is_empty() => return refuse(sqlstate::ARRAY_SUBSCRIPT_ERROR, "empty arrays"),
+            None => self.dims = [&[Dimension { len: 1, lower: 1 }][..], &array.dims[..]].concat(),
         }
-        let first = self.0.first().and_then(Datum::as_array);
-        if first.is_some_and(|first| first.dims != array.dims) {
-            return refuse(sqlstate::ARRAY_SUBSCRIPT_ERROR, "arrays of different dimensionality");
-        }
-        self.0.push(value.clone());
-        Ok(retained_bytes(value))
+        self.items.extend_from_slice(&array.items);
+        Ok(array.items.iter().map(retained_bytes).sum())
     }
 
     fn result(&self, cx: &AggregateContext<'_>) -> SqlResult<Datum> {
         match cx.result.element() {
-            Some(element) if !self.0.is_empty() => Array::from_subarrays(element, &self.0).map(Datum::array),
+            Some(element) if !self.dims.is_empty() => {
+                Array::with_dims(element, self.dims.clone(), self.items.clone()).map(Datum::array)
+            }
             _ => Ok(Datum::Null),
         }
     }

@@ -1,5 +1,7 @@
 //! Arrays: constructors, subscripts, functions and operators.
 
+use smallvec::SmallVec;
+
 use super::{CallContext, Function, Rows, ScalarBody, SetReturningFunction, one_column};
 use crate::array::Dimension;
 use crate::text::output;
@@ -193,7 +195,7 @@ fn fill(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
         let message = "dimension array or low bound array cannot be null";
         SqlError::new(sqlstate::NULL_NOT_ALLOWED, message)
     };
-    let numbers = |datum: &Datum| -> SqlResult<Vec<i32>> {
+    let numbers = |datum: &Datum| -> SqlResult<SmallVec<[i32; 6]>> {
         let array = datum.as_array().ok_or_else(null)?;
         array
             .items
@@ -206,7 +208,7 @@ fn fill(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
             .collect()
     };
     let lens = numbers(&a[1])?;
-    let lowers = a.get(2).map_or_else(|| Ok(vec![1; lens.len()]), numbers)?;
+    let lowers = a.get(2).map_or_else(|| Ok(SmallVec::from_elem(1, lens.len())), numbers)?;
     if lowers.len() != lens.len() {
         let message = "wrong number of array subscripts";
         let detail = "Low bound array has different size than dimensions array.";

@@ -1,5 +1,7 @@
 //! Functions for bytea: substrings, bit access, encodings and digests.
 
+use std::borrow::Cow;
+
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use md5::{Digest, Md5};
@@ -9,6 +11,7 @@ use super::args::{bytes, int, int4_from_usize, text};
 use super::bits::new_bit;
 use super::{Function, ScalarBody};
 use crate::binary::utf8;
+use crate::string::{as_utf8, is_ascii};
 use crate::{Datum, SqlError, SqlResult, SqlType, decode_text, function, sqlstate};
 
 fn bytea(bytes: impl AsRef<[u8]>) -> Datum {
@@ -82,10 +85,16 @@ fn set_bit(a: &[Datum]) -> SqlResult<Datum> {
     Ok(bytea(of))
 }
 
+/// Returns the name of a format in lower case, or an empty one if it is unknown.
+fn known_format(name: &str) -> &'static str {
+    ["hex", "base64", "escape"].into_iter().find(|known| known.eq_ignore_ascii_case(name)).unwrap_or_default()
+}
+
 fn encode(of: &[u8], format: &str) -> SqlResult<String> {
-    Ok(match format.to_ascii_lowercase().as_str() {
+    Ok(match known_format(format) {
         "hex" => hex(of),
         // 57 bytes encode to one line of 76 characters.
+        "base64" if of.len() <= 57 => BASE64.encode(of),
         "base64" => {
             let lines: Vec<String> = of.chunks(57).map(|line| BASE64.encode(line)).collect();
             lines.join("\n")
@@ -106,8 +115,9 @@ fn encode(of: &[u8], format: &str) -> SqlResult<String> {
 }
 
 fn decode(of: &str, format: &str) -> SqlResult<Datum> {
-    match format.to_ascii_lowercase().as_str() {
+    match known_format(format) {
         "hex" => decode_text(&format!("\\x{of}"), SqlType::BYTEA, &crate::FormatContext::default()),
+        "base64" if let Ok(decoded) = BASE64.decode(of) => Ok(bytea(decoded)),
         "base64" => {
             let is_blank = |c: &char| matches!(c, ' ' | '\t' | '\n' | '\r');
             let digits: String = of.chars().filter(|c| !is_blank(c)).collect();
@@ -177,8 +187,11 @@ fn from_text(of: &str, to: Charset) -> SqlResult<Datum> {
 }
 
 /// Returns a string with one character for each byte.
-fn chars(datum: &Datum) -> String {
-    bytes(datum).iter().map(|byte| char::from(*byte)).collect()
+fn chars(datum: &Datum) -> Cow<'_, str> {
+    match Some(bytes(datum)).filter(|all| is_ascii(all)).and_then(as_utf8) {
+        Some(text) => Cow::Borrowed(text),
+        None => bytes(datum).iter().map(|byte| char::from(*byte)).collect(),
+    }
 }
 
 /// Evaluates LIKE on bytea, byte by byte.
@@ -192,6 +205,9 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("~~", [BYTEA, BYTEA, BYTEA] -> BOOL, |_, a| is_like(a)),
     function!("like_escape", [BYTEA, BYTEA] -> BYTEA, |_, a| {
         let pattern = super::strings::with_backslash_escapes(&chars(&a[0]), &chars(&a[1]))?;
+        if pattern.is_ascii() {
+            return Ok(bytea(pattern));
+        }
         Ok(bytea(pattern.chars().map(|c| c as u8).collect::<Vec<u8>>()))
     }),
     function!("bit_length", [BYTEA] -> INT4, |_, a| int4_from_usize(8 * bytes(&a[0]).len())),

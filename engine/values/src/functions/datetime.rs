@@ -152,27 +152,35 @@ fn at_zone(_: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
 
 /// Implements OVERLAPS. The end of a period may be given as an interval, and one endpoint of each period may be NULL.
 fn overlaps(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
-    let stretch = |start: &Datum, end: &Datum| -> SqlResult<(Datum, Datum)> {
-        let end = match end {
-            Datum::Interval(_) if start.is_null() => Datum::Null,
-            Datum::Interval(length) => plus(cx, start, *length)?,
-            end => end.clone(),
+    // A time with a zone sorts by its UTC time and then by its zone.
+    let key = |value: &Datum| match value {
+        Datum::Time(n) | Datum::Timestamp(n) | Datum::TimestampTz(n) => Some((*n, 0)),
+        Datum::TimeTz(of) => Some((of.time + i64::from(of.west) * 1_000_000, of.west)),
+        _ => None,
+    };
+    let stretch = |start: &Datum, end: &Datum| {
+        let (start, end) = match end {
+            Datum::Interval(length) if !start.is_null() => (key(start), key(&plus(cx, start, *length)?)),
+            end => (key(start), key(end)),
         };
-        let swapped = start.is_null() || crate::compare(start, &end, cx.types[0]).is_some_and(|o| o.is_gt());
-        Ok(if swapped { (end, start.clone()) } else { (start.clone(), end) })
+        SqlResult::Ok(if start.is_none() || end.is_some() && start > end {
+            (end, start)
+        } else {
+            (start, end)
+        })
     };
     let (one, other) = (stretch(&a[0], &a[1])?, stretch(&a[2], &a[3])?);
-    let order = |a: &Datum, b: &Datum| crate::compare(a, b, cx.types[0]);
-    let Some(starts) = order(&one.0, &other.0) else { return Ok(Datum::Null) };
+    let order = |a: Option<(i64, i32)>, b: Option<(i64, i32)>| Some(a?.cmp(&b?));
+    let Some(starts) = order(one.0, other.0) else { return Ok(Datum::Null) };
     let (first, second) = if starts.is_gt() { (other, one) } else { (one, other) };
     if starts.is_eq() {
-        let known = !first.1.is_null() && !second.1.is_null();
+        let known = first.1.is_some() && second.1.is_some();
         return Ok(if known { Datum::Bool(true) } else { Datum::Null });
     }
-    Ok(match order(&second.0, &first.1) {
+    Ok(match order(second.0, first.1) {
         None => Datum::Null,
         Some(order) if order.is_lt() => Datum::Bool(true),
-        Some(_) if second.1.is_null() => Datum::Null,
+        Some(_) if second.1.is_none() => Datum::Null,
         Some(_) => Datum::Bool(false),
     })
 }

@@ -28,6 +28,7 @@ fn asked(a: &[Datum], f: fn(&Shape, &Shape) -> bool) -> SqlResult<Datum> {
     Ok(Datum::Bool(f(shape(&a[0])?, shape(&a[1])?)))
 }
 
+#[inline(always)]
 fn point(datum: &Datum) -> SqlResult<Point> {
     match shape(datum)? {
         Shape::Point(point) => Ok(*point),
@@ -44,7 +45,7 @@ fn ends(datum: &Datum) -> SqlResult<[Point; 2]> {
 }
 
 /// Applies `f` to each point of a shape and the point argument, for the translation operators.
-fn moved(a: &[Datum], f: fn(Point, Point) -> SqlResult<Point>) -> SqlResult<Datum> {
+fn moved(a: &[Datum], f: impl Fn(Point, Point) -> SqlResult<Point>) -> SqlResult<Datum> {
     let by = point(&a[1])?;
     let of = shape(&a[0])?;
     let moved = of.map_points(|point| f(point, by))?;

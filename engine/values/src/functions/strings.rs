@@ -268,6 +268,9 @@ pub(super) fn with_backslash_escapes(pattern: &str, escape: &str) -> SqlResult<S
         return Err(SqlError::new(sqlstate::INVALID_ESCAPE, "invalid escape string")
             .hint("Escape string must be empty or one character."));
     };
+    if !pattern.contains('\\') && escape.is_none_or(|escape| !pattern.contains(escape)) {
+        return Ok(pattern.to_owned());
+    }
     let (mut out, mut is_escaped) = (String::with_capacity(pattern.len()), false);
     for c in pattern.chars() {
         let starts_escape = !is_escaped && Some(c) == escape;

@@ -149,6 +149,7 @@ impl Shape {
     }
 
     /// Returns the shape with `f` applied to each of its points.
+    #[inline(always)]
     pub(crate) fn map_points(&self, mut f: impl FnMut(Point) -> SqlResult<Point>) -> SqlResult<Shape> {
         Ok(match self {
             Shape::Box([high, low]) => Shape::box_from_corners(f(*high)?, f(*low)?),

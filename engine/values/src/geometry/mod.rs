@@ -47,6 +47,9 @@ impl Point {
     }
 
     fn approx_eq(self, other: Point) -> bool {
+        if (self.x - other.x).abs() > EPSILON {
+            return false;
+        }
         if [self.x, self.y, other.x, other.y].iter().any(|n| n.is_nan()) {
             let alike = |a: f64, b: f64| a == b || (a.is_nan() && b.is_nan());
             return alike(self.x, other.x) && alike(self.y, other.y);
@@ -163,6 +166,7 @@ impl Shape {
 
     /// Decodes a shape of type `ty` from PostgreSQL's binary format. Returns `None` for invalid input.
     #[must_use]
+    #[inline(always)]
     pub fn decode(bytes: &[u8], ty: SqlType) -> Option<Shape> {
         let (head, rest) = match ty.oid {
             oids::PATH => bytes.split_at_checked(5)?,

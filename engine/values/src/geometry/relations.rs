@@ -100,7 +100,7 @@ fn is_within(point: Point, polygon: &Shape) -> bool {
         let [a, b] = side.map(|end| Point::new(end.x - point.x, end.y - point.y));
         let is_along_axis = same(a.y, 0.0) && same(b.y, 0.0);
         side.iter().any(|end| end.approx_eq(point))
-            || is_on(point, *side) && (is_along_axis || same(a.x * b.y - a.y * b.x, 0.0))
+            || (is_along_axis || same(a.x * b.y - a.y * b.x, 0.0)) && is_on(point, *side)
     };
     if sides.iter().any(is_on_side) {
         return true;
@@ -184,6 +184,7 @@ impl Shape {
                 let far = |point: &Point| point.distance_to(nearest_of_line(*point, *line));
                 if meets { 0.0 } else { far(a).min(far(b)) }
             }
+            (S::Box(_), S::Segment(_)) | (S::Segment(_), S::Box(_)) if self.overlaps(other) => 0.0,
             (a, b) => {
                 let (a, b) = (a.edges(), b.edges());
                 let pairs =
@@ -213,13 +214,20 @@ impl Shape {
             (Shape::Polygon(a), Shape::Polygon(b)) => {
                 let within =
                     |points: &[Point], shape: &Shape| points.first().is_some_and(|p| is_within(*p, shape));
-                self.crosses(other) || within(a, other) || within(b, self)
+                self.has_overlapping_bounds(other)
+                    && (self.crosses(other) || within(a, other) || within(b, self))
             }
             (Shape::Segment(ends), shape @ Shape::Box(_)) | (shape @ Shape::Box(_), Shape::Segment(ends)) => {
-                shape.contains(&Shape::Point(ends[0])) || self.crosses(other)
+                Shape::box_from_corners(ends[0], ends[1]).overlaps(shape)
+                    && (ends.iter().any(|end| shape.contains(&Shape::Point(*end))) || self.crosses(other))
             }
+            (Shape::Path(..), Shape::Path(..)) => self.has_overlapping_bounds(other) && self.crosses(other),
             _ => self.crosses(other),
         }
+    }
+
+    fn has_overlapping_bounds(&self, other: &Shape) -> bool {
+        self.bounds().zip(other.bounds()).is_none_or(|(a, b)| Shape::Box(a).overlaps(&Shape::Box(b)))
     }
 
     fn crosses(&self, other: &Shape) -> bool {
@@ -248,7 +256,9 @@ impl Shape {
             (Shape::Polygon(_), Shape::Polygon(points)) => {
                 // Vertices may touch the boundary, but edges must not leave the polygon, which is checked at their midpoints.
                 let middle = |[a, b]: &[Point; 2]| Point::new((a.x + b.x) / 2.0, (a.y + b.y) / 2.0);
-                points.iter().all(|point| is_within(*point, self))
+                let bounds = self.bounds().zip(other.bounds());
+                bounds.is_none_or(|(outer, inner)| Shape::Box(outer).contains(&Shape::Box(inner)))
+                    && points.iter().all(|point| is_within(*point, self))
                     && other.edges().iter().all(|side| is_within(middle(side), self))
             }
             (Shape::Line([a, b, c]), Shape::Point(point)) => same(a * point.x + b * point.y + c, 0.0),
