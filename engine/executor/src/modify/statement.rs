@@ -1,11 +1,13 @@
 //! Runs a data-modifying statement as a whole: its statement-level triggers, and the checks and triggers that follow once all its
 //! rows are modified.
 
-use std::sync::Arc;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, OnceLock};
 
 use sextant_catalog::{TriggerEventSet, TriggerFiringTime};
 use sextant_planner::Instrumentation;
 use sextant_query::bind::{ForeignKeyCache, ForeignKeyGraph, Triggers};
+use sextant_resources::sync::Mutex;
 use sextant_values::SqlResult;
 use sextant_volume_interface::BoxFuture;
 
@@ -29,17 +31,35 @@ pub struct PendingCteEvents<'c> {
     postponed: &'c [ModifyingCte],
     /// The CTEs that run as they are read, each with the position of its still empty queue in `finished`.
     stepped: Vec<(usize, Arc<SteppedChange>)>,
+    triggers: OnceLock<Arc<SharedTriggerState>>,
+}
+
+/// What the statement-level triggers of all parts of a statement share, by table OID.
+#[derive(Default)]
+pub(super) struct SharedTriggerState {
+    transition_tables: Mutex<BTreeMap<u32, Arc<TransitionTables>>>,
+    /// The events whose BEFORE STATEMENT triggers have fired.
+    fired: Mutex<BTreeSet<(u32, i16)>>,
 }
 
 impl<'c> PendingCteEvents<'c> {
     pub(crate) fn new(postponed: &'c [ModifyingCte]) -> PendingCteEvents<'c> {
-        PendingCteEvents { finished: Vec::new(), postponed, stepped: Vec::new() }
+        PendingCteEvents { postponed, ..PendingCteEvents::default() }
+    }
+
+    /// Creates what a CTE needs of the other parts if it begins while they run.
+    pub(super) fn sharing(triggers: Arc<SharedTriggerState>) -> PendingCteEvents<'c> {
+        PendingCteEvents { triggers: OnceLock::from(triggers), ..PendingCteEvents::default() }
+    }
+
+    fn triggers(&self) -> &Arc<SharedTriggerState> {
+        self.triggers.get_or_init(Arc::default)
     }
 
     /// Runs a CTE and queues its checks and triggers. The rest of the statement sees only its RETURNING rows, not its changes.
     pub(crate) async fn run_cte(&mut self, cte: &'c ModifyingCte, cx: &mut ExecCx<'_>) -> SqlResult<()> {
         if cte.is_observed {
-            return self.start_cte(cte, cx).await;
+            return self.start_cte(cte, cx);
         }
         let (changed, keys) = cte.change.modify_rows(cx, None, self).await?;
         self.finished.push((&*cte.change, keys));
@@ -47,20 +67,16 @@ impl<'c> PendingCteEvents<'c> {
     }
 
     /// Starts a CTE that modifies each row only when the statement reads it.
-    async fn start_cte(&mut self, cte: &'c ModifyingCte, cx: &mut ExecCx<'_>) -> SqlResult<()> {
-        let changed = cte.change.begin(cx, self).await?;
-        let mut keys = AfterEventQueue::default();
-        keys.transition_tables.clone_from(&changed.keys.transition_tables);
-        let change = Arc::new(SteppedChange::new(cte.change.clone(), changed));
+    fn start_cte(&mut self, cte: &'c ModifyingCte, cx: &ExecCx<'_>) -> SqlResult<()> {
+        let change = Arc::new(SteppedChange::new(cte.change.clone(), self.triggers().clone()));
         self.stepped.push((self.finished.len(), change.clone()));
-        self.finished.push((&*cte.change, keys));
+        self.finished.push((&*cte.change, AfterEventQueue::default()));
         cx.store_cte_rows(&cte.reader, Node::Stepped(change))
     }
 
     /// Returns the transition tables of a table, which all parts of a statement share.
     pub(crate) fn transition_tables(&self, table: u32) -> Arc<TransitionTables> {
-        let part = self.finished.iter().find(|(change, _)| change.table.oid == table);
-        part.and_then(|(_, keys)| keys.transition_tables.clone()).unwrap_or_default()
+        self.triggers().transition_tables.lock().entry(table).or_default().clone()
     }
 
     /// Whether CTEs, triggers, checks or referential actions may be waiting for the end of the statement.
@@ -136,11 +152,8 @@ impl ModifyTable {
     ) -> SqlResult<()> {
         let set = self.set_columns();
         for event in self.trigger_events() {
-            let has_fired = earlier
-                .finished
-                .iter()
-                .any(|(part, _)| part.table.oid == self.table.oid && part.trigger_events().contains(event));
-            if !has_fired {
+            let is_first = earlier.triggers().fired.lock().insert((self.table.oid, event.0));
+            if is_first {
                 triggers
                     .fire_statement_triggers(TriggerFiringTime::Before, *event, Some(&set), None, cx)
                     .await?;

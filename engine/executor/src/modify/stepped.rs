@@ -1,11 +1,10 @@
 //! Runs a data-modifying CTE one row at a time, as its readers ask for rows. The rest of the statement then
-//! sees the side effects of each row, such as the value of `currval`, before the next is computed.
+//! sees the change and the side effects of each row, such as `currval`, before the next is computed.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, OnceLock};
 
 use sextant_catalog::RowBatch;
-use sextant_planner::Plan;
 use sextant_resources::sync::Mutex;
 use sextant_tables::table::RowId;
 use sextant_values::{Datum, SqlError, SqlResult};
@@ -13,43 +12,39 @@ use sextant_values::{Datum, SqlError, SqlResult};
 use super::dml::{ModifyKind, ModifyProgress, ModifyTable};
 use super::foreign_keys::AfterEventQueue;
 use super::returned::ReturnedRowsBuilder;
+use super::statement::{PendingCteEvents, SharedTriggerState};
 use super::target::TargetRowReader;
 use crate::{ExecCx, Node};
 
 /// A CTE that has started. Its readers advance it, and the end of the statement completes it.
 pub struct SteppedChange {
     change: Arc<ModifyTable>,
-    /// The state, except during a step and after an error.
+    /// The first step takes this, and fires the BEFORE STATEMENT triggers.
+    unbegun: Mutex<Option<Arc<SharedTriggerState>>>,
+    /// The state between steps. It is absent during a step and after an error.
     state: Mutex<Option<Box<State>>>,
     /// The error of a step. It fails the statement even if the reader has postponed and dropped it.
     failure: OnceLock<SqlError>,
 }
 
-/// The leaf table and ID of a row to update, and its values.
+/// The leaf table and ID of a row to change, and its values.
 type FoundRow = (Option<(usize, RowId)>, Vec<Datum>);
 
 struct State {
     changed: ModifyProgress,
     /// The source of an INSERT.
     source: Option<Node>,
-    /// The search of an UPDATE.
+    /// The search of an UPDATE or DELETE.
     reader: Option<TargetRowReader>,
     found: VecDeque<FoundRow>,
     is_over: bool,
 }
 
 impl ModifyTable {
-    /// Whether the statement may return several rows, each with side effects besides its change.
+    /// Whether the statement can return each row before it changes the next.
     pub(crate) fn has_effects_for_each_row(&self) -> bool {
         !self.returning.is_empty()
-            && match &self.kind {
-                ModifyKind::Insert(Plan::Values(rows, _), _) if rows.len() == 1 => false,
-                ModifyKind::Insert(source, _) => {
-                    source.has_ordered_effects() || self.has_before_insert_triggers()
-                }
-                ModifyKind::Update(_, sets) => sets.has_side_effects(),
-                ModifyKind::Delete(_) | ModifyKind::Merge(_) | ModifyKind::Foreign(_) => false,
-            }
+            && matches!(self.kind, ModifyKind::Insert(..) | ModifyKind::Update(..) | ModifyKind::Delete(_))
     }
 }
 
@@ -68,7 +63,7 @@ impl State {
                 let row = Node::ReadAhead(VecDeque::from([row]), None);
                 Box::pin(change.run_insert(row, conflict.as_ref(), cx, changed)).await?;
             }
-            ModifyKind::Update(rows, _) => {
+            ModifyKind::Update(rows, _) | ModifyKind::Delete(rows) => {
                 if self.found.is_empty() {
                     let reader = self.reader.get_or_insert_with(|| rows.open_reader(&change.table, None));
                     let mut ids = Vec::new();
@@ -80,18 +75,27 @@ impl State {
                     Box::pin(change.change_row(rows, (at, &seen[..]), &mut Vec::new(), cx, changed)).await?;
                 }
             }
-            _ => return Err(SqlError::internal("only INSERT and UPDATE run one row at a time")),
+            _ => return Err(SqlError::internal("the statement cannot run one row at a time")),
         }
         Ok(true)
     }
 }
 
 impl SteppedChange {
-    pub(super) fn new(change: Arc<ModifyTable>, mut changed: ModifyProgress) -> SteppedChange {
+    pub(super) fn new(change: Arc<ModifyTable>, triggers: Arc<SharedTriggerState>) -> SteppedChange {
+        SteppedChange {
+            change,
+            unbegun: Mutex::new(Some(triggers)),
+            state: Mutex::default(),
+            failure: OnceLock::new(),
+        }
+    }
+
+    async fn begin(&self, triggers: Arc<SharedTriggerState>, cx: &mut ExecCx<'_>) -> SqlResult<Box<State>> {
+        let mut changed = self.change.begin(cx, &PendingCteEvents::sharing(triggers)).await?;
         // The rest of the statement runs between two rows, and may change the same ones.
         changed.buffering = Some(None);
-        let state = State { changed, source: None, reader: None, found: VecDeque::new(), is_over: false };
-        SteppedChange { change, state: Mutex::new(Some(Box::new(state))), failure: OnceLock::new() }
+        Ok(Box::new(State { changed, source: None, reader: None, found: VecDeque::new(), is_over: false }))
     }
 
     fn take_state(&self) -> SqlResult<Box<State>> {
@@ -107,7 +111,11 @@ impl SteppedChange {
     }
 
     async fn advance(&self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
-        let (mut state, mut row) = (self.take_state()?, None);
+        let (unbegun, mut row) = (self.unbegun.lock().take(), None::<RowBatch>);
+        let mut state = match unbegun {
+            Some(triggers) => Box::pin(self.begin(triggers, cx)).await?,
+            None => self.take_state()?,
+        };
         while row.is_none() && !state.is_over {
             // The reader may have buffered keys, which this change could look up.
             super::bulk_insert::flush_pending_keys(cx.txn).await?;

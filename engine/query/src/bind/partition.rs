@@ -93,12 +93,11 @@ impl Binder<'_> {
             // No new row is routed to a child table, so only a CTE can run ahead of its constraints.
             let has_stateful_checks =
                 (follows_cte || !parts.is_inheritance) && self.has_stateful_checks(parts)?;
-            self.observes_modifying_ctes |= follows_cte
-                && (has_stateful_checks
-                    || parts
-                        .row_triggers()
-                        .iter()
-                        .any(|one| one.time == TriggerFiringTime::Before || one.condition.is_some()));
+            self.observes_modifying_ctes |= follows_cte && has_stateful_checks
+                || parts
+                    .row_triggers()
+                    .iter()
+                    .any(|one| one.time == TriggerFiringTime::Before || one.condition.is_some());
             // The plan keeps every binding of a partition, so it must not outlive them.
             parts.record_linked_tables(&self.catalog_snapshot);
         }

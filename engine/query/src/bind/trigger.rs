@@ -195,8 +195,7 @@ impl Binder<'_> {
             is_own = false;
         }
         self.watch_generation_inputs(table, &mut all)?;
-        self.observes_modifying_ctes |= !self.modifying_ctes.is_empty()
-            && all.iter().any(|one| one.info.each_row && one.info.time == TriggerFiringTime::Before);
+        self.observes_modifying_ctes |= all.iter().any(|one| one.info.time == TriggerFiringTime::Before);
         all.sort_by(|a, b| a.info.name.cmp(&b.info.name));
         // Exclusion checks come first, so that no user trigger sees a row that violates them.
         asking.append(&mut all);
