@@ -8,6 +8,7 @@ use sextant_values::operators::{Binary, CONCAT};
 use sextant_values::{Comparison, Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use crate::arguments::{Arguments, FEW_ARGUMENTS};
+use crate::guards::is_guarded;
 use crate::operators::{self, SHORT_OPERAND_BYTES, arithmetic, try_compare};
 use crate::suspend::{Entry, Interrupt, Resume, Start, Step, Suspended};
 use crate::{Cast, EvalCx, Expr, sequence, subscripts};
@@ -97,8 +98,10 @@ impl Expr {
     fn test(&self, row: &[Datum], cx: &EvalCx<'_>, entry: &mut impl Entry) -> Step<bool> {
         let Expr::And(parts) = self else { return Ok(self.truth(row, cx, entry)? == Some(true)) };
         for (n, part) in parts.iter().enumerate().skip(entry.position()) {
-            if !part.test(row, cx, entry).map_err(|stop| stop.at(n))? {
-                return Ok(false);
+            match part.test(row, cx, entry) {
+                Ok(true) => {}
+                Err(stop) if !is_guarded(&stop, part, &parts[n + 1..], row, cx) => return Err(stop.at(n)),
+                _ => return Ok(false),
             }
         }
         Ok(true)

@@ -7,6 +7,7 @@
 //! | `aggregates` | built-in aggregates and window functions |
 //! | `arguments`, `function`, `overloads`, `patterns`, `pure_call`, `set_returning` | calls of built-in functions |
 //! | `eval`, `context`, `operators` | the evaluator, what it can read, and operators and casts |
+//! | `guards` | conditions that protect an earlier one from an error |
 //! | `suspend` | waiting in the middle of an evaluation |
 //! | `routine`, `sequence`, `large_object`, `subquery_result` | calls that may wait |
 //! | `partial_read` | calls that read only a part of a stored value |
@@ -29,6 +30,7 @@ mod domain;
 mod eval;
 pub mod foreign;
 mod function;
+mod guards;
 pub mod immutable;
 mod implies;
 mod in_list;

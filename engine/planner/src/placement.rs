@@ -19,6 +19,7 @@ pub(super) fn order_by_cost(conditions: &mut [Expr]) {
 
 /// Moves the conditions of a scan that cannot fail before costlier ones. PostgreSQL evaluates the cheapest first, so queries rely on
 /// `d <> 0` guarding `n / d > 1` in either order. A condition that can fail never moves forward, because an earlier one may guard it.
+/// The evaluator tests it after an error instead.
 pub(super) fn guards_first(conditions: &mut Vec<Expr>) {
     if conditions.len() < 2 || !conditions.iter().any(may_fail) {
         return;
@@ -26,7 +27,7 @@ pub(super) fn guards_first(conditions: &mut Vec<Expr>) {
     let (mut highest, mut floor) = (0_usize, 0_usize);
     let mut ranked: Vec<(usize, Expr)> = Vec::with_capacity(conditions.len());
     for condition in std::mem::take(conditions) {
-        let cost = operator_count(&condition).max(floor);
+        let cost = condition.operator_count().max(floor);
         highest = highest.max(cost);
         let is_barrier = condition.is_volatile() || condition.is_runtime_constant();
         if is_barrier {
@@ -37,29 +38,6 @@ pub(super) fn guards_first(conditions: &mut Vec<Expr>) {
     }
     ranked.sort_by_key(|(rank, _)| *rank);
     conditions.extend(ranked.into_iter().map(|(_, condition)| condition));
-}
-
-/// Returns the cost of an expression for one row, in calls of an operator, about as PostgreSQL counts them.
-fn operator_count(expr: &Expr) -> usize {
-    let mut count: usize = match expr {
-        Expr::Cast(_) => 2 * usize::from(may_fail(expr)),
-        Expr::In(_, list, ..) => list.len().div_ceil(2),
-        Expr::Compare(..)
-        | Expr::Distinct(..)
-        | Expr::Unary(..)
-        | Expr::Binary(..)
-        | Expr::Call(_)
-        | Expr::Routine(_)
-        | Expr::Quantified(_) => 1,
-        _ => 0,
-    };
-    let mut reads_row = false;
-    expr.for_each_child(&mut |part| {
-        let of_part = operator_count(part);
-        reads_row = reads_row || of_part > 0 || !part.is_runtime_constant();
-        count += of_part;
-    });
-    if reads_row { count } else { 0 }
 }
 
 /// Whether a condition reveals nothing about a row, by an error or otherwise, except through its result.
