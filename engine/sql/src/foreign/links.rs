@@ -102,9 +102,9 @@ impl Access {
         }
         let link = {
             let mut pool = used.pool.lock();
-            pool.retain(|link| is_current(view, link));
+            pool.retain(|link| is_current(ctx, view, link));
             let idle = pool.iter().position(|link| link.mapping == mapping.oid);
-            idle.map_or_else(|| Arc::new(new_link(view, server, &mapping)), |n| pool.swap_remove(n))
+            idle.map_or_else(|| Arc::new(new_link(ctx, view, server, &mapping)), |n| pool.swap_remove(n))
         };
         used.links.push(link.clone());
         Ok(Access { link, needs_password })
@@ -119,21 +119,26 @@ impl Access {
     }
 }
 
-fn new_link(view: &CatalogSnapshot, server: &ForeignObject, mapping: &ForeignObject) -> Link {
+fn new_link(
+    ctx: &SessionContext,
+    view: &CatalogSnapshot,
+    server: &ForeignObject,
+    mapping: &ForeignObject,
+) -> Link {
     let is_kept = server.options.get("keep_connections").and_then(boolean_option) != Some(false);
     Link::new(
         (mapping.oid, server.oid),
         server.name.clone(),
-        connection_options(view, server, mapping),
+        connection_options(ctx, view, server, mapping),
         is_kept,
     )
 }
 
 /// Whether a new link for the same user mapping would be alike.
-fn is_current(view: &CatalogSnapshot, link: &Link) -> bool {
+fn is_current(ctx: &SessionContext, view: &CatalogSnapshot, link: &Link) -> bool {
     let server = view.foreign_object(ForeignKind::Server, link.server);
     let now = server.zip(view.foreign_object(ForeignKind::UserMapping, link.mapping));
-    now.map(|(server, mapping)| new_link(view, &server, &mapping)).is_some_and(|new| {
+    now.map(|(server, mapping)| new_link(ctx, view, &server, &mapping)).is_some_and(|new| {
         (new.is_kept, &new.server_name, new.options.to_connection_string())
             == (link.is_kept, &link.server_name, link.options.to_connection_string())
     })
@@ -169,12 +174,12 @@ pub(crate) fn connections(
     view: &CatalogSnapshot,
 ) -> Vec<Vec<Datum>> {
     let (used, mut pool) = (used_links(txn), pool_of(ctx).lock());
-    pool.retain(|link| is_current(view, link));
+    pool.retain(|link| is_current(ctx, view, link));
     let row = |link: &Arc<Link>| {
         let server = view.foreign_object(ForeignKind::Server, link.server);
         vec![
             server.map_or(Datum::Null, |server| Datum::text(server.name)),
-            Datum::Bool(is_current(view, link)),
+            Datum::Bool(is_current(ctx, view, link)),
         ]
     };
     used.iter().chain(pool.iter()).filter(|link| link.is_connected()).map(row).collect()

@@ -3,6 +3,7 @@
 use sextant_catalog::{CatalogSnapshot, ForeignDefinition, ForeignKind, ForeignObject, RoutineInfo};
 use sextant_client::ConnectionOptions;
 use sextant_expr::foreign::boolean_option;
+use sextant_session::SessionContext;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use crate::routines::implementation;
@@ -114,6 +115,7 @@ pub(super) fn password_required(detail: &str) -> SqlError {
 
 /// Returns the connection for a user mapping. Nothing comes from the engine's environment or its home directory.
 pub(super) fn connection_options(
+    ctx: &SessionContext,
     view: &CatalogSnapshot,
     server: &ForeignObject,
     mapping: &ForeignObject,
@@ -128,6 +130,13 @@ pub(super) fn connection_options(
         && let Some(role) = view.role(role)
     {
         options.set_default("user", &role.name);
+    }
+    // In PostgreSQL, a server without an address is the local one, which need not have port 5432 here.
+    if ["host", "hostaddr", "port"].iter().all(|keyword| options.get(keyword).is_none())
+        && let Some(own) = ctx.session().server
+    {
+        options.set("host", &own.ip().to_string());
+        options.set("port", &own.port().to_string());
     }
     options.set_default("application_name", "postgres_fdw");
     options
