@@ -281,6 +281,8 @@ pub enum Command {
     },
     /// Reads PG_CONTEXT.
     CallStack(Slot),
+    /// Reads PG_EXCEPTION_CONTEXT.
+    ExceptionContext(Slot),
     /// Runs a statement (0-based) of an SQL function.
     SqlFunction(usize),
 }

@@ -168,6 +168,7 @@ impl Compiler<'_> {
             }
             match item.as_str() {
                 "pg_context" => self.command(Command::CallStack(value)),
+                "pg_exception_context" => self.command(Command::ExceptionContext(value)),
                 item => self.emit(Op::Diagnostic(item.into(), value)),
             };
             self.assign(target, Source::Value(value));

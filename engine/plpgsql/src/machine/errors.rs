@@ -49,7 +49,7 @@ impl Machine {
 
 impl Frame {
     /// Returns the error whose handler is running, for a statement that needs one.
-    pub(super) fn handled(&self, statement: &str) -> SqlResult<&SqlError> {
+    pub fn handled(&self, statement: &str) -> SqlResult<&SqlError> {
         let outside =
             || SqlError::new("0Z002", format!("{statement} cannot be used outside an exception handler"));
         self.caught.last().ok_or_else(outside)
@@ -62,7 +62,6 @@ impl Frame {
             "message_text" => Some(error.message.as_str()),
             "pg_exception_detail" => error.detail.as_deref(),
             "pg_exception_hint" => error.hint.as_deref(),
-            "pg_exception_context" => error.context.as_deref(),
             "column_name" => error.column.as_deref(),
             "constraint_name" => error.constraint.as_deref(),
             "pg_datatype_name" => error.data_type.as_deref(),

@@ -8,7 +8,7 @@ use sextant_plpgsql::code::{Address, Code};
 use sextant_plpgsql::is_logged;
 use sextant_resources::sync::Mutex;
 use sextant_session::Notice;
-use sextant_values::SqlResult;
+use sextant_values::{SqlError, SqlResult};
 
 use super::runner::Runner;
 
@@ -50,6 +50,16 @@ impl CallStack {
 
     /// Returns the value of PG_CONTEXT.
     pub(super) fn describe(&self) -> String {
+        self.lines().join("\n")
+    }
+
+    /// Returns the value of PG_EXCEPTION_CONTEXT. The error's own CONTEXT ends at the call that caught it.
+    pub(super) fn describe_caught(&self, error: &SqlError) -> String {
+        let own = error.context.as_deref().map(str::to_owned);
+        own.into_iter().chain(self.lines().into_iter().skip(1)).collect::<Vec<_>>().join("\n")
+    }
+
+    fn lines(&self) -> Vec<String> {
         let mut lines = Vec::new();
         for call in self.0.lock().iter().rev() {
             let address = call.address.load(Relaxed);
@@ -57,7 +67,7 @@ impl CallStack {
             lines.extend(statement.map(|text| format!("SQL statement \"{text}\"")));
             lines.push(call.code.context_line(address));
         }
-        lines.join("\n")
+        lines
     }
 }
 

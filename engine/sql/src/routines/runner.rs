@@ -238,6 +238,11 @@ impl<'a> Runner<'a> {
                 self.close_loop(*row_loop);
                 Ok(())
             }
+            Command::ExceptionContext(slot) => {
+                let caught = self.call.machine.frame.handled("GET STACKED DIAGNOSTICS");
+                let stack = caught.map(|error| self.instance.progress.call_stack.describe_caught(error));
+                stack.map(|stack| self.frame().set_temporary(*slot, Datum::text(stack), SqlType::TEXT))
+            }
             Command::CallStack(slot) => {
                 let stack = Datum::text(self.instance.progress.call_stack.describe());
                 self.frame().set_temporary(*slot, stack, SqlType::TEXT);
