@@ -3,6 +3,8 @@
 use sextant_parser::ast::{Expr, ExprKind, Literal, ObjectName, TypeName};
 use sextant_values::{IntervalFields, SqlError, SqlResult, SqlType, oids, sqlstate};
 
+use crate::query_layer::INFORMATION_SCHEMA;
+
 /// An object name with its optional schema.
 pub type QualifiedName = (Option<String>, String);
 
@@ -139,6 +141,9 @@ pub fn resolve_builtin_type(name: &TypeName) -> SqlResult<Option<SqlType>> {
         return Err(SqlError::unsupported(what));
     }
     let schema = name.name.schema();
+    if schema == Some(INFORMATION_SCHEMA.0) {
+        return information_schema_type(name);
+    }
     if !matches!(schema, None | Some("pg_catalog")) {
         return Ok(None);
     }
@@ -151,6 +156,22 @@ pub fn resolve_builtin_type(name: &TypeName) -> SqlResult<Option<SqlType>> {
         };
     };
     let ty = if ty.oid == oids::INTERVAL { interval(name)? } else { with_modifiers(ty, &name.modifiers)? };
+    apply_array_bounds(ty, name).map(Some)
+}
+
+/// Resolves a domain of `information_schema` to its base type, which the columns of that schema's views have.
+fn information_schema_type(name: &TypeName) -> SqlResult<Option<SqlType>> {
+    let ty = match name.name.name() {
+        "sql_identifier" => SqlType::NAME,
+        "character_data" => SqlType::VARCHAR,
+        "cardinal_number" => SqlType::INT4,
+        "yes_or_no" => with_numeric_modifiers(SqlType::VARCHAR, &[3])?,
+        "time_stamp" => with_numeric_modifiers(SqlType::TIMESTAMPTZ, &[2])?,
+        _ => return Ok(None),
+    };
+    if !name.modifiers.is_empty() {
+        return Err(modifier_not_allowed_error(&format!("{}.{}", INFORMATION_SCHEMA.0, name.name.name())));
+    }
     apply_array_bounds(ty, name).map(Some)
 }
 

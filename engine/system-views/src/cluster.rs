@@ -55,12 +55,19 @@ pub(super) const ALL: &[Definition] = &[
         |relation, seen| {
             let row = |(oid, name): (u32, &str)| {
                 let is_own = name == "plpgsql";
+                let function = |role: &str| {
+                    let named = super::procedures::named(&format!("{name}_{role}"));
+                    Datum::Oid(named.first().map_or(0, |found| found.oid))
+                };
                 relation.row(&[
                     ("oid", Datum::Oid(oid)),
                     ("lanname", Datum::text(name)),
                     ("lanowner", Datum::Oid(BOOTSTRAP_OWNER)),
                     ("lanispl", Datum::Bool(is_own)),
                     ("lanpltrusted", Datum::Bool(is_own || name == "sql")),
+                    ("lanplcallfoid", function("call_handler")),
+                    ("laninline", function("inline_handler")),
+                    ("lanvalidator", function("validator")),
                     ("lanacl", seen.acl(ObjectAddress::Language(oid))),
                 ])
             };

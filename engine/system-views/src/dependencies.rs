@@ -1,7 +1,7 @@
 //! The `pg_depend` catalog, which shows the dependency graph. `pg_dump` uses it to order objects.
 
 use sextant_catalog::shown_oids::shown_key;
-use sextant_catalog::{Dependency, ObjectId};
+use sextant_catalog::{Dependency, DependencyKind, Language, ObjectId, PLPGSQL};
 use sextant_values::{Datum, SqlResult};
 
 use super::{Definition, SystemRelation, SystemScanContext, char};
@@ -26,9 +26,17 @@ fn dependencies(_: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<V
             .collect()
     };
 
-    let edges = match seen.sources {
+    let mut edges = match seen.sources {
         Some(definitions) => seen.view.dependencies_of_definitions(definitions),
         None => seen.view.all_dependencies(),
     };
+    // This extension has no stored definition. Tools would dump its language if that were not a member.
+    if seen.sources.is_none_or(|definitions| definitions.contains(&PLPGSQL.oid)) {
+        edges.push(Dependency {
+            dependent: ObjectId::Language(Language::PlPgSql.oid()),
+            referenced: ObjectId::Extension(PLPGSQL.oid),
+            kind: DependencyKind::Extension,
+        });
+    }
     Ok(edges.into_iter().map(row).collect())
 }

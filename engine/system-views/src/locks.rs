@@ -64,6 +64,11 @@ fn locks(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<V
     let on_indexes: Vec<LockStatus> =
         all.iter().flat_map(|lock| on_covered_indexes(*lock, &seen.view)).collect();
     all.extend(on_indexes);
+    // No DDL can change this view, so its reader takes no lock. Monitors such as check_postgres rely on that
+    // lock's row, and take a database without any for an error.
+    let reader = pids.iter().find(|(_, pid)| **pid == seen.cx.ctx.session().backend_pid);
+    let database = seen.view.current_database_oid();
+    all.extend(reader.map(|(owner, _)| LockStatus::of_reader(*owner, database, relation.oid)));
     Ok(all.into_iter().map(row).collect())
 }
 

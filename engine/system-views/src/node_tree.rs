@@ -1,9 +1,13 @@
-//! The part of PostgreSQL's node tree format that tools read from `pg_rewrite.ev_action`: the origin of each view column.
+//! The part of PostgreSQL's node tree format that tools read from `pg_rewrite.ev_action`: the origin of
+//! each view column, and the relations and functions that the view uses.
 
+use std::collections::BTreeSet;
+
+use sextant_catalog::{CatalogSnapshot, ObjectId};
 use sextant_session::Column;
 
-/// Returns the tree of a query that has only a target list.
-pub(super) fn query(columns: &[Column]) -> String {
+/// Returns the tree of a view's query, with only a range table and a target list.
+pub(super) fn query(catalog: &CatalogSnapshot, view: u32, columns: &[Column]) -> String {
     let entry = |(n, column): (usize, &Column)| {
         let (number, name) = (n + 1, token(&column.name));
         format!(
@@ -11,11 +15,33 @@ pub(super) fn query(columns: &[Column]) -> String {
             column.table_oid, column.attnum
         )
     };
-    let entries: Vec<String> = columns.iter().enumerate().map(entry).collect();
-    let list = if entries.is_empty() { "<>".to_owned() } else { format!("({})", entries.join(" ")) };
+    let targets = list(columns.iter().enumerate().map(entry));
+    let edges = catalog.dependencies_of_definitions(&[view]);
+    let of_query = edges.iter().filter(|edge| edge.dependent == ObjectId::Rule(view, view));
+    let used: BTreeSet<String> = of_query.filter_map(|edge| range_table_entry(edge.referenced)).collect();
+    let used = list(used.into_iter());
     format!(
-        "({{QUERY :commandType 1 :querySource 0 :canSetTag true :targetList {list} :stmt_location 0 :stmt_len 0}})"
+        "({{QUERY :commandType 1 :querySource 0 :canSetTag true :rtable {used} \
+         :targetList {targets} :stmt_location 0 :stmt_len 0}})"
     )
+}
+
+fn range_table_entry(object: ObjectId) -> Option<String> {
+    let fields = match object {
+        ObjectId::Relation(oid) | ObjectId::Column(oid, _) => format!(":rtekind 0 :relid {oid}"),
+        ObjectId::Routine(oid) => {
+            format!(
+                ":rtekind 3 :functions ({{RANGETBLFUNCTION :funcexpr {{FUNCEXPR :funcid {oid} :args <>}}}})"
+            )
+        }
+        _ => return None,
+    };
+    Some(format!("{{RANGETBLENTRY {fields} :lateral false}}"))
+}
+
+fn list(nodes: impl Iterator<Item = String>) -> String {
+    let nodes: Vec<String> = nodes.collect();
+    if nodes.is_empty() { "<>".to_owned() } else { format!("({})", nodes.join(" ")) }
 }
 
 /// Escapes a name as `outToken` does.

@@ -1,6 +1,6 @@
 //! The catalogs of ownership and privileges: `pg_shdepend`, `pg_default_acl` and `pg_init_privs`.
 
-use sextant_catalog::{AclObjectKind, BOOTSTRAP_SUPERUSER_OID, ObjectAddress};
+use sextant_catalog::{AclObjectKind, BOOTSTRAP_SUPERUSER_OID, ObjectAddress, ObjectId};
 use sextant_functions::shown_acl;
 use sextant_values::{Datum, SqlResult};
 
@@ -47,7 +47,8 @@ impl SystemScanContext<'_> {
     }
 }
 
-/// Computes `pg_shdepend`: each object depends on its owner and on every role in its ACL.
+/// Computes `pg_shdepend`: each object depends on its owner and on every role in its ACL, and a policy on
+/// its roles.
 fn dependencies(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let row = |(class, oid, part): (u32, u32, i32), role: u32, kind: &str| {
         // Shared objects belong to no database.
@@ -72,6 +73,11 @@ fn dependencies(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlR
         roles.sort_unstable();
         roles.dedup();
         rows.extend(roles.into_iter().map(|role| row(*place, role, "a")));
+    }
+    for policy in seen.view.policies() {
+        let place = ObjectId::Policy(policy.table, policy.oid).object_key();
+        let roles = policy.roles.iter().filter(|role| ![0, BOOTSTRAP_SUPERUSER_OID].contains(*role));
+        rows.extend(roles.map(|role| row(place, *role, "r")));
     }
     Ok(rows)
 }

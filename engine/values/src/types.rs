@@ -215,6 +215,7 @@ types! {
     ANYARRAY = 2277 "anyarray" "anyarray" -1 Pseudo false [0];
     VOID = 2278 "void" "void" 4 Pseudo false [0];
     TRIGGER = 2279 "trigger" "trigger" 4 Pseudo false [0];
+    LANGUAGE_HANDLER = 2280 "language_handler" "language_handler" 4 Pseudo false [0];
     INTERNAL = 2281 "internal" "internal" 8 Pseudo false [0];
     ANYELEMENT = 2283 "anyelement" "anyelement" 4 Pseudo false [0];
     ANYNONARRAY = 2776 "anynonarray" "anynonarray" 4 Pseudo false [0];

@@ -72,6 +72,22 @@ pub struct LockStatus {
     pub waiting_since: Option<i64>,
 }
 
+impl LockStatus {
+    /// Describes the lock that a query holds on a relation.
+    #[must_use]
+    pub fn of_reader(owner: LockOwner, database: u32, relation: u32) -> LockStatus {
+        let object = LockObject::InDatabase(database, LockTarget::Table(relation));
+        LockStatus {
+            object,
+            owner,
+            mode: OF_TABLES[0],
+            granted: true,
+            is_fast_path: true,
+            waiting_since: None,
+        }
+    }
+}
+
 /// The names of the table lock modes, from weakest to strongest.
 const OF_TABLES: [&str; 8] = [
     "AccessShareLock",
