@@ -502,7 +502,7 @@ impl Binder<'_> {
             return self.operator("||", vec![left, right]);
         }
         let collated = self.common_collation([&left, &right])?;
-        let as_text = |side| self.concatenation_operand(side).map(|text| self.mark_session_format(text));
+        let mut as_text = |side| self.concatenation_operand(side).map(|text| self.mark_session_format(text));
         let (left, right) = (as_text(left)?, as_text(right)?);
         let both = Expr::Binary(&arith::CONCAT, Box::new((left.expr, right.expr)));
         Ok(TypedExpr::new(both, SqlType::TEXT).collated(collated))
