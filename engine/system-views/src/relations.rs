@@ -183,9 +183,13 @@ fn rules(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<V
     if seen.reads("ev_action") {
         for row in &mut rows {
             // The rule of a view is stored under the view's OID.
-            if let Datum::Oid(oid) = row[0]
-                && let Some(Relation::View(view)) = seen.view.relation(oid)
-            {
+            let Datum::Oid(oid) = row[0] else { continue };
+            let view = match seen.view.relation(oid) {
+                Some(Relation::View(view)) => Some(view.clone()),
+                Some(Relation::Table(table)) => table.as_view(),
+                _ => None,
+            };
+            if let Some(view) = &view {
                 let columns = binder_of(&seen.view)?.view_column_origins(seen.cx, &seen.view, view);
                 put(relation, row, "ev_action", Datum::text(node_tree::query(&seen.view, oid, &columns)));
             }

@@ -121,3 +121,11 @@ select (select count(*) from pg_depend where objid = l.oid and deptype = 'e'),
   (select count(*) from pg_depend where refclassid = 'pg_extension'::regclass and classid = 'pg_language'::regclass)
   from pg_language l, pg_extension e where lanname = 'plpgsql' and extname = 'plpgsql';
 --> 1|1|1
+
+-- PostgREST reads the origins of a materialized view's columns too.
+create materialized view seats as select seat from visitors;
+--> SELECT 0
+
+select ev_action like '({QUERY %:relid ' || t || ' %:resorigtbl ' || t || ' :resorigcol 3 %'
+  from pg_rewrite, cast('visitors'::regclass as oid) t where ev_class = 'seats'::regclass;
+--> t
