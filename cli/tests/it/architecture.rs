@@ -126,15 +126,53 @@ fn a_library_without_a_test_target_has_no_tests() {
         if manifest(member).get("lib").and_then(|lib| lib.get("test")?.as_bool()) != Some(false) {
             continue;
         }
-        let mut paths = vec![root().join(member).join("src")];
-        while let Some(path) = paths.pop() {
-            if let Ok(entries) = path.read_dir() {
-                paths.extend(entries.map(|entry| entry.expect("an entry").path()));
-            } else {
-                let source = read_to_string(&path).expect("a source file");
-                let has_test = source.contains("#[test]") || source.contains("#[tokio::test");
-                assert!(!has_test, "{} has a test, but {member} sets `test = false`", path.display());
-            }
+        for (path, source) in sources(member) {
+            let has_test = source.contains("#[test]") || source.contains("#[tokio::test");
+            assert!(!has_test, "{} has a test, but {member} sets `test = false`", path.display());
+        }
+    }
+}
+
+/// Returns the path and text of each Rust file in a crate's `src` folder.
+fn sources(member: &str) -> Vec<(PathBuf, String)> {
+    let (mut paths, mut found) = (vec![root().join(member).join("src")], Vec::new());
+    while let Some(path) = paths.pop() {
+        if let Ok(entries) = path.read_dir() {
+            paths.extend(entries.map(|entry| entry.expect("an entry").path()));
+        } else if path.extension().is_some_and(|extension| extension == "rs") {
+            let source = read_to_string(&path).expect("a source file");
+            found.push((path, source));
+        }
+    }
+    found
+}
+
+/// Whether source text names a lock of `std` or `parking_lot`, in a path or a list of imports.
+fn names_uncounted_lock(source: &str) -> bool {
+    let is_separator = |c: char| !c.is_alphanumeric() && c != '_';
+    ["std::sync::", "parking_lot::"].iter().flat_map(|prefix| source.split(*prefix).skip(1)).any(|rest| {
+        let end = if rest.starts_with('{') { rest.find(';') } else { rest.find(is_separator) };
+        rest[..end.unwrap_or(rest.len())].split(is_separator).any(|name| matches!(name, "Mutex" | "RwLock"))
+    })
+}
+
+/// Any other blocking lock would escape the budget of `engine/tests/shared_locks.rs`.
+#[test]
+fn the_engine_takes_its_locks_from_one_module() {
+    assert!(
+        names_uncounted_lock("use std::sync::{Arc, Mutex};")
+            && names_uncounted_lock("parking_lot::RwLock<u8>")
+    );
+    assert!(!names_uncounted_lock("std::sync::Arc<Mutex<u8>>"));
+    let exempt = ["engine/resources/src/sync", "engine/models", "engine/pages/src/testing"];
+    for member in graph(&[]).keys().filter(|member| member.starts_with("engine")) {
+        for (path, source) in sources(member) {
+            let is_exempt = exempt.iter().any(|folder| path.starts_with(root().join(folder)));
+            assert!(
+                is_exempt || !names_uncounted_lock(&source),
+                "{} must use sextant_resources::sync",
+                path.display()
+            );
         }
     }
 }

@@ -4,11 +4,12 @@
 //! Below a LIMIT, the first group of a sort over an approximate search has all rows that the LIMIT reads. The search can then return
 //! the rows that it finds late, instead of leaving them out.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
 use sextant_expr::SortKey;
 use sextant_planner::{Aggregation, Instrumentation, Plan};
+use sextant_resources::sync::Mutex;
 use sextant_values::{SqlError, SqlResult, SqlType};
 
 use super::ExecCx;
@@ -45,7 +46,7 @@ struct InputSlot(Arc<Mutex<Option<Input>>>);
 
 impl InputSlot {
     fn replace(&self, input: Option<Input>) -> Option<Input> {
-        std::mem::replace(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner), input)
+        std::mem::replace(&mut self.0.lock(), input)
     }
 }
 

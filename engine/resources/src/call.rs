@@ -4,15 +4,16 @@
 //! Invariant: a session has at most one such thread. Its next large call waits for an abandoned one to end.
 
 use std::panic::resume_unwind;
+use std::sync::Arc;
 use std::sync::atomic::Ordering::{Acquire, Relaxed, Release};
 use std::sync::atomic::{AtomicBool, AtomicUsize};
 use std::sync::mpsc::{self, RecvTimeoutError};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use crate::account::{Account, Frame, Stop, with_frame};
 use crate::checkpoint::{Scope, Unwind, current_scope, in_scope, interruptible, unwind};
 use crate::heap::flush_thread;
+use crate::sync::Mutex;
 
 /// Arguments of this many bytes are large.
 const LARGE_BYTES: usize = 256 << 10;
@@ -42,7 +43,7 @@ pub(crate) struct Calls {
 
 impl Calls {
     fn quick<T>(&self, f: impl FnOnce(&mut Vec<(usize, usize)>) -> T) -> T {
-        f(&mut self.quick.lock().unwrap_or_else(PoisonError::into_inner))
+        f(&mut self.quick.lock())
     }
 }
 

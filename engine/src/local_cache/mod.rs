@@ -18,10 +18,10 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use parking_lot::{Condvar, Mutex};
 use sextant_node::BoxFuture;
 use sextant_pages::buffer::{BufferPool, SecondaryCache};
 use sextant_redo::{Lsn, PAGE_SIZE, Page, PageId, page};
+use sextant_resources::sync::{Condvar, Mutex};
 
 use self::direct_io::AlignedBuffer;
 use self::directory::{Directory, Entry};

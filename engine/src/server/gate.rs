@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use std::time::{Duration, Instant};
 
-use parking_lot::{Condvar, Mutex};
+use sextant_resources::sync::{Condvar, Mutex};
 
 /// The time slice of a thread while other threads are waiting.
 const TURN: Duration = Duration::from_millis(1);

@@ -1,8 +1,9 @@
 //! Locks a table and binds for it in the middle of a statement, when a row first needs it.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use sextant_catalog::{FIRST_USER_OID, LookupRecorder, PlanValidity};
+use sextant_resources::sync::Mutex;
 use sextant_session::{OpenDatabase, SessionContext};
 use sextant_tables::txn::{LockWait, TableLock, Transaction};
 use sextant_values::SqlResult;
@@ -91,7 +92,7 @@ impl<T: Send + Sync> LateBound<T> {
         (db, ctx, txn): (&OpenDatabase, &SessionContext, &Transaction),
         bind: &dyn Fn(&mut Binder<'_>) -> SqlResult<T>,
     ) -> SqlResult<Arc<Binding<T>>> {
-        let cached = self.0.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let cached = self.0.lock().clone();
         if let Some(cached) = cached
             && cached.session == session_state(ctx)
             && cached.validity.is_current(&db.catalog, Some(txn))
@@ -99,7 +100,7 @@ impl<T: Send + Sync> LateBound<T> {
             return Ok(cached);
         }
         let binding = Arc::new(Binding::new((db, ctx, txn), bind)?);
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some(binding.clone());
+        *self.0.lock() = Some(binding.clone());
         Ok(binding)
     }
 }

@@ -2,15 +2,19 @@
 //! [count](count_locks) the acquisitions that threads share.
 
 #[cfg(debug_assertions)]
+mod condvar;
+#[cfg(debug_assertions)]
 mod counted;
 mod local_arc;
 #[cfg(debug_assertions)]
 mod tally;
 
+#[cfg(debug_assertions)]
+pub use condvar::Condvar;
 pub use local_arc::LocalArc;
 use parking_lot::lock_api;
 #[cfg(not(debug_assertions))]
-pub use parking_lot::{RawMutex, RawRwLock};
+pub use parking_lot::{Condvar, RawMutex, RawRwLock};
 #[cfg(debug_assertions)]
 pub use tally::{LockUse, count_locks};
 

@@ -12,10 +12,10 @@ use std::ops::Range;
 use std::os::unix::fs::FileExt;
 use std::sync::{Arc, LazyLock, OnceLock};
 
-use parking_lot::{Condvar, Mutex, MutexGuard};
 use prometheus::{IntCounter, IntGauge, register_int_counter, register_int_gauge};
 use sextant_pages::buffer::{LocalPageFile, StorageError};
 use sextant_redo::{Lsn, PAGE_SIZE, Page, PageId, page};
+use sextant_resources::sync::{Condvar, Mutex, MutexGuard};
 use sextant_volume_interface::BoxFuture;
 use tokio::sync::Notify;
 

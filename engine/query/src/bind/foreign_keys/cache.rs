@@ -3,7 +3,9 @@
 //! The cache is flat, so that a cycle of foreign keys binds each table once.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
+
+use sextant_resources::sync::Mutex;
 
 use super::{ForeignKeyGraph, ForeignKeyLink};
 use crate::bind::LateBound;
@@ -28,10 +30,10 @@ pub struct ForeignKeyCache {
 
 impl ForeignKeyCache {
     pub fn link(&self, id: LinkId) -> Arc<LateBound<Option<Arc<ForeignKeyLink>>>> {
-        self.links.lock().unwrap_or_else(PoisonError::into_inner).entry(id).or_default().clone()
+        self.links.lock().entry(id).or_default().clone()
     }
 
     pub fn graph(&self, table: u32) -> Arc<LateBound<ForeignKeyGraph>> {
-        self.graphs.lock().unwrap_or_else(PoisonError::into_inner).entry(table).or_default().clone()
+        self.graphs.lock().entry(table).or_default().clone()
     }
 }
