@@ -189,6 +189,12 @@ fn modifier_input<const TYPE: u32>(cx: &CallContext<'_>, a: &[Datum]) -> SqlResu
 fn modifier_output<const TYPE: u32>(_: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let typmod = a[0].as_i64().map_or(-1, |n| n.max(-1) as i32);
     let ty = SqlType { typmod, ..SqlType::from_oid_unchecked(TYPE) };
-    let keywords = ty.name().split(" with").next().unwrap_or_default();
+    let zones = [" with time zone", " without time zone"];
+    let zone = zones.into_iter().find(|zone| ty.name().ends_with(zone)).unwrap_or_default();
+    let digits = ty.time_precision().filter(|_| !zone.is_empty()).or(ty.bit_length());
+    if let Some(n) = digits.map(|n| n as usize).or(ty.max_characters()) {
+        return Ok(Datum::text(sextant_values::Text::concat(&["(", &n.to_string(), ")", zone])));
+    }
+    let keywords = ty.name().strip_suffix(zone).unwrap_or_default();
     Ok(Datum::text(ty.name_with_modifier().strip_prefix(keywords).unwrap_or_default()))
 }
