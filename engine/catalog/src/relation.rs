@@ -174,7 +174,8 @@ pub async fn update(
         let (mut before, mut key) = (Vec::new(), Vec::with_capacity(16));
         let was_in = index.encode_key(old, &mut before)?.is_some();
         match index.encode_key(new, &mut key)? {
-            Some(_) if was_in && before == key => {}
+            // The entry stays, so it must have the key that this build computes.
+            Some(_) if was_in && before == key => index.require_comparable_key(old)?,
             Some(has_null) => insert_index_entry(txn, table, index, &key, has_null, id, new).await?,
             None if was_in => index.store.mark_entry_obsolete(txn, &table.store, id).await?,
             None => {}
@@ -223,7 +224,7 @@ pub fn deferrable_update_of(
     for (n, index) in table.indexes.iter().enumerate().filter(|(_, index)| !index.has_same_inputs(old, new)) {
         let is_allowed = match index.entries {
             IndexEntryKind::Inverted => allowed.inverted,
-            _ if index.unique => allowed.unique && !index.timing.is_deferrable(),
+            _ if index.unique => allowed.unique && !index.timing.is_deferrable() && !index.is_outdated(),
             entries => !entries.has_method(),
         };
         if !is_allowed || index.exclusion.is_some() || !index.ready {

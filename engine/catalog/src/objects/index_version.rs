@@ -34,6 +34,22 @@ pub(crate) fn current(columns: &[IndexColumn], predicate: Option<&IndexExpr>) ->
     (!versions.is_empty()).then(|| Vec::from_iter(versions).join(" "))
 }
 
+/// Whether values that were computed for `columns` by the `recorded` versions may differ from this build's.
+pub(crate) fn are_outdated(columns: &[IndexColumn], recorded: &str) -> bool {
+    recorded.split(' ').any(is_other_icu)
+        || of_keys(columns, None).any(|needed| recorded.split(' ').all(|version| version != needed))
+}
+
+/// Whether [`current`] names any version.
+pub(crate) fn depend_on_rules(columns: &[IndexColumn]) -> bool {
+    of_keys(columns, None).next().is_some()
+        || columns.iter().any(|part| !part.ty.text_order().is_byte_order())
+}
+
+fn is_other_icu(version: &str) -> bool {
+    version.starts_with(ICU) && version != ICU_VERSION
+}
+
 impl IndexInfo {
     fn recorded_versions(&self) -> impl Iterator<Item = &str> {
         self.version.iter().flat_map(|versions| versions.split(' '))
@@ -42,7 +58,7 @@ impl IndexInfo {
     /// Whether the index was built with a collation version other than this build's.
     #[must_use]
     pub fn has_collation_version_mismatch(&self) -> bool {
-        self.recorded_versions().any(|version| version.starts_with(ICU) && version != ICU_VERSION)
+        self.recorded_versions().any(is_other_icu)
     }
 
     /// Returns the versions of this build's rules that the entries do not follow. A version may appear more than once.

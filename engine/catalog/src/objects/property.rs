@@ -46,6 +46,11 @@ pub enum Property {
 }
 
 impl Property {
+    /// On a partitioned table: the versions of the rules by which its rows are placed. No number is free in
+    /// the old formats, so it shares that of a property which only pg_class has.
+    pub const PLACEMENT_VERSIONS: Property = Property::DefinitionsBound;
+    /// A flag on the first column of pg_class: sessions have run while indexes awaited their verification.
+    pub const VERIFICATION_BEGUN: Property = Property::DefinitionsBound;
     /// The value of [`Property::ArraysInSignatures`] for [`CatalogSnapshot::has_nested_arrays`].
     pub(crate) const NESTED_ARRAYS: &'static str = "nested";
 }

@@ -6,6 +6,7 @@ pub(crate) mod hash;
 pub(crate) mod indexes;
 pub(crate) mod inherit;
 pub(crate) mod search;
+mod versions;
 
 use std::borrow::Cow;
 use std::cmp::Ordering;

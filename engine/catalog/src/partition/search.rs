@@ -13,6 +13,7 @@ use sextant_values::{Datum, SqlType, compare};
 use super::{
     PartitionBound, PartitionColumnMap, PartitionEntry, Partitions, Strategy, compare_to_range_bound,
 };
+use crate::objects::index_version::depend_on_rules;
 use crate::snapshot::{LinkKind, Lookup};
 use crate::{CatalogSnapshot, TableInfo, TriggerInfo};
 
@@ -28,6 +29,7 @@ struct PartitionSearch {
     linked_tables: OnceLock<BTreeSet<u32>>,
     row_triggers: Arc<[Arc<TriggerInfo>]>,
     has_stateful_checks: OnceLock<bool>,
+    has_outdated_placement: bool,
 }
 
 /// The search structures of the hierarchies below one table.
@@ -54,7 +56,11 @@ impl CatalogSnapshot {
         }
         row_triggers.sort_by_key(|trigger| trigger.oid);
         row_triggers.dedup_by_key(|trigger| trigger.oid);
-        let search = PartitionSearch { row_triggers: row_triggers.into(), ..PartitionSearch::default() };
+        let search = PartitionSearch {
+            row_triggers: row_triggers.into(),
+            has_outdated_placement: self.has_outdated_placement(&of.parent_table),
+            ..PartitionSearch::default()
+        };
 
         let of = Arc::new(of);
         let mut all = of.parent_table.activity.partition_searches.0.write();
@@ -80,6 +86,13 @@ impl Partitions {
             Some((_, search)) => f(search),
             None => f(&PartitionSearch::default()),
         }
+    }
+
+    /// Whether the existing rows with a key are certainly in the partition that the bounds give for it.
+    pub fn can_prune(&self) -> bool {
+        let is_outdated =
+            depend_on_rules(&self.partitioning.keys) && self.search(|search| search.has_outdated_placement);
+        self.load_error.is_none() && !is_outdated
     }
 
     /// Returns the position in `children` of the partition for a row with this key.

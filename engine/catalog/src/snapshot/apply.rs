@@ -223,6 +223,8 @@ impl CatalogSnapshot {
             let row = row.map(|row| SystemRow { table: &PROPERTIES, row: &row[..] });
             let is_nested = row.is_some_and(|row| row.text("propvalue") == Property::NESTED_ARRAYS);
             self.links.set((LinkKind::NestedArrays, first, first), is_nested);
+        } else if key.table == PROPERTIES.oid && third == Property::PLACEMENT_VERSIONS as u32 {
+            self.touch_relation(first);
         } else if key.table == PROPERTIES.oid && third == u32::from(PENDING_KIND) {
             self.links.set((LinkKind::DetachPending, first, first), row.is_some());
             self.stamps.touch(Lookup::Everything);

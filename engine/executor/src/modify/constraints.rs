@@ -5,6 +5,7 @@ use sextant_query::bind::{BoundCheck, PartitionConstraint, RowConstraints};
 use sextant_tables::table::RowId;
 use sextant_values::{Datum, FormatContext, SqlError, SqlResult, sqlstate, to_text};
 
+use super::moving::{check_misplaced_keys, may_have_misplaced_keys};
 use super::target::decode_newest_columns;
 use crate::ExecCx;
 
@@ -84,6 +85,9 @@ impl EnforceConstraints for RowConstraints {
             check_bound(membership, table, row)?;
         }
         check_not_null(table, row)?;
+        if table.partition_of.is_some() && table.indexes.iter().any(|index| may_have_misplaced_keys(index)) {
+            Box::pin(check_misplaced_keys(table, row, cx)).await?;
+        }
         enforce_check_constraints(table, &self.checks, row, cx).await
     }
 }

@@ -1,8 +1,10 @@
-//! Moves rows between partitions when an update changes their partition key.
+//! Moves rows between partitions when an update changes their partition key, or a release the rules for it.
 
-use sextant_catalog::{TableInfo, TriggerEventSet, TriggerFiringTime, relation};
+use sextant_catalog::{IndexInfo, TableInfo, TriggerEventSet, TriggerFiringTime, relation};
 use sextant_query::bind::{ForeignKeyGraph, PolicyCheck, RowConstraints, Triggers};
-use sextant_tables::table::RowId;
+use sextant_tables::table::{LockOutcome, RowId};
+use sextant_tables::txn::{LockWait, RowLock, TableLock};
+use sextant_values::rule_versions::may_contain_citext;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::constraints::{EnforceConstraints, outside_bound};
@@ -10,7 +12,7 @@ use super::foreign_keys::AfterEventQueue;
 use super::leaves::TargetLeafTables;
 use super::self_modified::check_unchanged;
 use super::triggers::{FireTriggers, fire_before};
-use super::{bulk_change, capture};
+use super::{bulk_change, bulk_insert, capture};
 use crate::ExecCx;
 
 /// Moves a locked row to another partition, and returns its new id and values. As in PostgreSQL, triggers see a DELETE and an
@@ -85,6 +87,94 @@ pub(super) async fn move_row_later(
     validated.map_err(|error| error.with_row_source(destination.table.oid, source.oid))?;
     bulk_change::move_in_later(cx.txn, &destination.table, (new, source.oid), cx.ctx).await?;
     capture::inserted(&destination.table, std::iter::once(new), cx).await
+}
+
+/// Moves a locked row, whose values stay the same, without running triggers or checking foreign keys.
+pub async fn move_misplaced_row(
+    from: (&TableInfo, RowId, &[Datum]),
+    to: (&TableInfo, &RowConstraints, Vec<Datum>),
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<()> {
+    let (none, mut events) = (ForeignKeyGraph::default(), AfterEventQueue::default());
+    let table = to.0;
+    let moved = move_row((&none, &none), from, to, &|_| Ok(true), None, cx, &mut events).await?;
+    let Some((id, _)) = moved else { return Ok(()) };
+    // Only a later command sees the new row.
+    cx.txn.begin_statement();
+    for index in &table.indexes {
+        if index.unique && index.timing.is_deferrable() {
+            relation::check_deferred_unique(cx.txn, table, index, id).await?;
+        }
+    }
+    Ok(())
+}
+
+/// Whether an index is unique, and an earlier release may have routed one of its keys to another partition.
+pub(super) fn may_have_misplaced_keys(index: &IndexInfo) -> bool {
+    index.unique && index.columns.iter().any(|part| may_contain_citext(part.ty))
+}
+
+/// Fails with 23505 if a new row of `leaf` repeats the unique key of a row that is still in a wrong partition.
+pub(super) async fn check_misplaced_keys(
+    leaf: &TableInfo,
+    row: &[Datum],
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<()> {
+    let view = cx.db.catalog.view(Some(cx.txn));
+    for oid in view.attached_ancestors(leaf.oid) {
+        let Some(level) = view.table(oid).filter(|level| view.has_outdated_placement(level)) else {
+            continue;
+        };
+        // The statement may have deleted such a row.
+        bulk_insert::flush_pending_keys(cx.txn).await?;
+        for other in view.partitions(level).map(|all| all.leaves()).unwrap_or_default() {
+            if other.oid != leaf.oid {
+                check_keys_in(other.oid, level, (leaf, row), cx).await?;
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Looks the keys that a row has in the unique indexes of `level` up in another of its partitions.
+async fn check_keys_in(
+    other: u32,
+    level: &TableInfo,
+    (leaf, row): (&TableInfo, &[Datum]),
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<()> {
+    cx.txn.lock_table(other, TableLock::AccessShare, LockWait::Block).await?;
+    cx.db.catalog.wait_for_rebuilt_indexes(cx.txn).await;
+    let Some(other) = cx.db.catalog.view(Some(cx.txn)).table(other).cloned() else { return Ok(()) };
+    let row: Vec<Datum> =
+        other.column_map_to(leaf).iter().map(|at| at.map_or(Datum::Null, |at| row[at].clone())).collect();
+    for above in &level.indexes {
+        let Some(index) = other.matching_unique_index(level, above).filter(|index| index.unique) else {
+            continue;
+        };
+        // An update leaves a large value unread only if the key stays the same.
+        let is_unread = index.inputs.iter().any(|n| matches!(row[*n], Datum::Large(_)));
+        if is_unread || index.encode_key(&row, &mut Vec::new())? != Some(false) {
+            continue;
+        }
+        index.require_comparable_key(&row)?;
+        let key = index.columns.iter().map(|part| part.value(&row)).collect::<SqlResult<Vec<_>>>()?;
+        let newest = cx.txn.unbounded_snapshot();
+        for (id, _) in relation::find_by_key_limited(&newest, &other, index, &key, usize::MAX).await? {
+            // The snapshot still shows a row that this command or a running transaction has moved or deleted.
+            let mut bytes = Vec::new();
+            let locked =
+                other.store.lock_row(cx.txn, id, RowLock::Share, LockWait::Block, &mut bytes).await?;
+            if matches!(locked, LockOutcome::Gone | LockOutcome::SelfModified) {
+                continue;
+            }
+            let hint = "An earlier release put the other row in another partition. ON CONFLICT finds it \
+                        once the writer has moved it.";
+            let error = relation::unique_violation(&other, index, &row).hint(hint);
+            return Err(error.with_row_source(other.oid, leaf.oid));
+        }
+    }
+    Ok(())
 }
 
 /// Rejects moving a row out of a sub-partitioned table that a foreign key references directly. To that

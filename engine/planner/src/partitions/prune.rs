@@ -16,7 +16,7 @@ use super::positions::Positions;
 
 /// Returns the positions in `of.children` of the partitions that may have matching rows.
 pub(super) fn matching(of: &Partitions, condition: &KeyCondition, known: Known<'_>) -> Positions {
-    if of.load_error.is_some() {
+    if !of.can_prune() {
         return Positions::from_ranges(Some(0..of.children.len()));
     }
     if condition.guards.iter().filter_map(known).any(|value| !value.is_true()) {

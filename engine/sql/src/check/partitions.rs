@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::{Partitions, TableInfo, TriggerFiringTime, quote_if_needed, should_fire, stored};
-use sextant_executor::{EnforceConstraints, ExecCx};
+use sextant_executor::{ExecCx, check_not_null, enforce_check_constraints};
 use sextant_query::bind::{Binder, RowConstraints};
 use sextant_tables::table::RowId;
 use sextant_values::{Datum, SqlResult, sqlstate};
@@ -104,7 +104,7 @@ async fn placement(
     };
     let rules = Binder::new(cx.db, cx.ctx, of.view.clone(), &[])?.bind_row_constraints(target);
     if let Ok(rules) = rules
-        && let Err(error) = violation(rules.validate_row(target, &values, cx).await)?
+        && let Err(error) = violation(check_values(target, &rules, &values, cx).await)?
     {
         let name = target.qualified_name();
         return Ok(Placement::Rejected(format!(
@@ -113,6 +113,16 @@ async fn placement(
         )));
     }
     Ok(Placement::Moves(target.clone(), values))
+}
+
+async fn check_values(
+    table: &TableInfo,
+    rules: &RowConstraints,
+    row: &[Datum],
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<()> {
+    check_not_null(table, row)?;
+    enforce_check_constraints(table, &rules.checks, row, cx).await
 }
 
 /// Returns where a row of another partition belongs.

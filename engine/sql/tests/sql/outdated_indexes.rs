@@ -1,6 +1,6 @@
 //! Tests of indexes whose keys were computed by other rules for letter case, regular expressions, text search or time zones.
 
-use sextant_catalog::{IndexInfo, PUBLIC_NAMESPACE, Relation, TableInfo};
+use sextant_catalog::{IndexInfo, PUBLIC_NAMESPACE, Property, Relation, TableInfo, relation, system_tables};
 
 use super::*;
 
@@ -130,11 +130,20 @@ async fn with_old_lower_case(store: &Arc<MemoryStore>, rows: &str) -> Client {
         "create index on model (lower(s))",
     ])
     .await;
-    let view = c.db.catalog.view(None);
-    let [table, model] = ["d", "model"].map(|name| match view.find_relation(PUBLIC_NAMESPACE, name) {
+    take_key_of_model(&c).await;
+    c
+}
+
+fn table_named(c: &Client, name: &str) -> Arc<TableInfo> {
+    match c.db.catalog.view(None).find_relation(PUBLIC_NAMESPACE, name) {
         Some(Relation::Table(table)) => Arc::clone(table),
         _ => panic!("{name} is gone"),
-    });
+    }
+}
+
+/// Gives the index of `d` the definition of that of `model`, and keeps its entries.
+async fn take_key_of_model(c: &Client) {
+    let [table, model] = ["d", "model"].map(|name| table_named(c, name));
     let (mut changed, columns) = (TableInfo::clone(&table), model.indexes[0].columns.clone());
     changed.indexes[0] =
         Arc::new(IndexInfo { columns, version: None, ..IndexInfo::clone(&table.indexes[0]) });
@@ -142,7 +151,6 @@ async fn with_old_lower_case(store: &Arc<MemoryStore>, rows: &str) -> Client {
     txn.begin_statement();
     c.db.catalog.alter_table(&mut txn, &table, changed).await.unwrap();
     txn.commit().await.unwrap();
-    c
 }
 
 async fn until_current(c: &Client) {
@@ -185,4 +193,154 @@ async fn an_old_index_whose_keys_are_now_duplicates_stays_outdated_until_the_row
     assert!(c.sql("select findings from sextant_check_definitions()").await.contains("outdated_index"));
     c.run(&["delete from d where s = 'iz'", "reindex index d_s"]).await;
     until_current(&c).await;
+}
+
+/// Creates an index on a `citext` column with the keys of release 0.3.0.
+async fn with_old_citext(store: &Arc<MemoryStore>, index: &str) -> Client {
+    let mut c = open(store).await;
+    c.run(&[
+        "create extension citext",
+        "create table d (s citext)",
+        "insert into d values ('İZ'), ('ΟΔΟΣ'), ('Ann')",
+        &format!("create {index} d_s on d ((lower(s::text collate \"und-x-icu\")) collate \"C\")"),
+        "create table model (s citext unique)",
+    ])
+    .await;
+    take_key_of_model(&c).await;
+    c
+}
+
+async fn set_property(c: &Client, place: (u32, usize), property: Property, value: &str) {
+    let mut txn = c.db.txns.begin(Isolation::ReadCommitted);
+    txn.begin_statement();
+    c.db.catalog.set_property(&mut txn, place, property, value).await.unwrap();
+    txn.commit().await.unwrap();
+}
+
+#[tokio::test]
+async fn a_foreign_key_finds_a_row_that_an_old_index_misses() {
+    let mut c = with_old_citext(&prepared_store(), "unique index").await;
+    c.run(&["create table r (s citext references d (s))", "insert into r values ('iz'), ('ΟΔΟΣ'), ('ANN')"])
+        .await;
+    assert_eq!(c.err("insert into r values ('is')").await.sqlstate, "23503");
+    assert_eq!(c.err("delete from d where s = 'iz'").await.sqlstate, "23503");
+    assert_eq!(c.err("update d set s = 'iz' where s = 'iz'").await.sqlstate, "55000");
+}
+
+#[tokio::test]
+async fn an_interrupted_verification_finds_a_key_that_an_update_has_hidden() {
+    let (store, place) = (prepared_store(), (system_tables::PG_CLASS.oid, 1));
+    let mut c = with_old_citext(&store, "index").await;
+    let first = open(&store.crash()).await;
+    let begun = first
+        .db
+        .catalog
+        .view(None)
+        .property(place.0, place.1, Property::VERIFICATION_BEGUN)
+        .unwrap()
+        .to_owned();
+    drop(c);
+    // This is the state of a writer that has set the flag and not yet read the table.
+    let store = prepared_store();
+    c = with_old_citext(&store, "index").await;
+    set_property(&c, place, Property::VERIFICATION_BEGUN, &begun).await;
+    c.run(&["delete from d where s <> 'iz'", "update d set s = 'iz'"]).await;
+    let mut c = open(&store.crash()).await;
+    until_current(&c).await;
+    c.sql("set enable_seqscan = off").await;
+    assert_eq!(c.sql("select s from d where s = 'iz'").await, "iz");
+}
+
+/// Creates `p` with the partitions `p0` and `p1`, and puts `İZ` in the wrong one, as release 0.3.0 may have.
+async fn with_misplaced_row(store: &Arc<MemoryStore>, definition: &str, bounds: [&str; 2]) -> Client {
+    let mut c = open(store).await;
+    c.run(&[
+        "create extension citext",
+        &format!("create table p {definition}"),
+        &format!("create table p0 partition of p {}", bounds[0]),
+        &format!("create table p1 partition of p {}", bounds[1]),
+        "insert into p values ('İZ'), ('Ann')",
+    ])
+    .await;
+    assert!(is_placed(&c));
+    let is_in_first = c.sql("select count(*) from p0 where s = 'İZ'").await == "1";
+    c.sql("delete from p where s = 'İZ'").await;
+    let wrong = table_named(&c, if is_in_first { "p1" } else { "p0" });
+    let mut txn = c.db.txns.begin(Isolation::ReadCommitted);
+    txn.begin_statement();
+    relation::insert(&mut txn, &wrong, &[Datum::text("İZ")]).await.unwrap();
+    txn.commit().await.unwrap();
+    c
+}
+
+async fn forget_placement(c: &Client) {
+    set_property(c, (table_named(c, "p").oid, 0), Property::PLACEMENT_VERSIONS, "").await;
+}
+
+fn is_placed(c: &Client) -> bool {
+    !c.db.catalog.view(None).has_outdated_placement(&table_named(c, "p"))
+}
+
+async fn until_placed(c: &Client) {
+    eventually("the rows are in their partitions", async || is_placed(c).then_some(())).await;
+}
+
+const HALVES: [&str; 2] =
+    ["for values with (modulus 2, remainder 0)", "for values with (modulus 2, remainder 1)"];
+
+#[tokio::test]
+async fn rows_that_old_rules_have_placed_are_found_and_then_moved() {
+    for (definition, key, bounds) in [
+        ("(s citext unique) partition by hash", "s", HALVES),
+        ("(s citext unique) partition by list", "s", ["for values in ('iz')", "default"]),
+        ("(s citext unique) partition by range", "s", ["for values from ('ia') to ('izz')", "default"]),
+        ("(s text) partition by hash", "lower(s)", HALVES),
+    ] {
+        let store = prepared_store();
+        let mut c = with_misplaced_row(&store, &format!("{definition} ({key})"), bounds).await;
+        forget_placement(&c).await;
+        let search = format!("select s from p where {key} = 'iz'");
+        assert_eq!(c.sql(&search).await, "İZ", "{definition}");
+        c.begin(Isolation::ReadCommitted);
+        c.sql("update p set s = s").await;
+        c.rollback();
+        if key == "s" {
+            for duplicate in [
+                "insert into p values ('İZ')",
+                "insert into p values ('a'), ('iz')",
+                "update p set s = 'IZ' where s = 'ann'",
+            ] {
+                assert_eq!(c.err(duplicate).await.sqlstate, "23505", "{definition}: {duplicate}");
+            }
+            c.run(&[
+                "create table r (s citext references p (s) on delete cascade)",
+                "insert into r values ('iz')",
+            ])
+            .await;
+        }
+        let mut c = open(&store.crash()).await;
+        until_placed(&c).await;
+        let plan = c.sql(&format!("explain {search}")).await;
+        assert_ne!(plan.contains("p0"), plan.contains("p1"), "{plan}");
+        assert_eq!(c.sql(&search).await, "İZ", "{definition}");
+        assert_eq!(c.sql("select count(*) from p").await, "2");
+        assert!(key != "s" || c.sql("select s from r").await == "iz");
+    }
+}
+
+#[tokio::test]
+async fn a_misplaced_row_whose_key_is_taken_moves_once_the_other_row_is_gone() {
+    for unique in ["unique", "unique deferrable initially deferred"] {
+        let store = prepared_store();
+        let mut c =
+            with_misplaced_row(&store, &format!("(s citext {unique}) partition by hash (s)"), HALVES).await;
+        c.sql("insert into p values ('iz')").await;
+        forget_placement(&c).await;
+        let mut c = open(&store.crash()).await;
+        assert_eq!(c.sql("select count(*) from p where s = 'iz'").await, "2");
+        assert!(!is_placed(&c));
+        c.sql("delete from p where s::text = 'iz'").await;
+        until_placed(&c).await;
+        assert_eq!(c.sql("select s from p where s = 'iz'").await, "İZ");
+    }
 }

@@ -11,7 +11,7 @@ use sextant_tables::txn::{Isolation, LockWait, RowLock, Snapshot, TableLock, Txn
 use sextant_values::{Datum, SqlResult, sqlstate};
 
 use super::errors::{not_there, refers_to_nothing, still_needed};
-use super::rows::{first_referencing_row, parent_rows, same_key};
+use super::rows::{first_referencing_row, indexed_parent_rows, parent_rows, same_key};
 use super::tables::{bind_link, lock_link, referenced_leaves, referencing_leaves};
 use crate::ExecCx;
 use crate::lock::lock_row;
@@ -255,7 +255,7 @@ async fn exists_again(
 ) -> SqlResult<bool> {
     for leaf in referenced_leaves(cache, link, key, cx).await? {
         let newest = cx.txn.unbounded_snapshot();
-        if !parent_rows(&leaf, key, &newest).await?.is_empty() {
+        if !indexed_parent_rows(&leaf, key, &newest).await?.is_empty() {
             return Ok(true);
         }
     }

@@ -14,6 +14,19 @@ pub(super) async fn parent_rows(
     key: &[Datum],
     snapshot: &Snapshot,
 ) -> SqlResult<Vec<(RowId, Vec<Datum>)>> {
+    let found = indexed_parent_rows(link, key, snapshot).await?;
+    if found.is_empty() && link.referenced_index.is_outdated() {
+        return Box::pin(scan_for_parent_rows(link, key, snapshot)).await;
+    }
+    Ok(found)
+}
+
+/// Like [`parent_rows`], but may miss a row that an earlier release has indexed by other rules.
+pub(super) async fn indexed_parent_rows(
+    link: &ForeignKeyLink,
+    key: &[Datum],
+    snapshot: &Snapshot,
+) -> SqlResult<Vec<(RowId, Vec<Datum>)>> {
     // Use the index only if its collations define equality as the columns' collations do. Otherwise it could
     // miss an equal key or return an unequal one.
     let has_columns_equality = |part: &IndexColumn| {

@@ -82,10 +82,10 @@ fn candidates<'p>(level: &'p Partitions, known: &KnownValues<'_>) -> Vec<&'p Par
     let (keys, all) = (&level.partitioning.keys, &level.children);
     let leading = keys.iter().map_while(|key| known.iter().find(|(n, _)| key.column() == Some(*n)));
     let prefix: Vec<Datum> = leading.map(|(_, value)| Datum::clone(value)).collect();
-    if level.load_error.is_none() && prefix.len() == keys.len() {
+    if level.can_prune() && prefix.len() == keys.len() {
         return level.partition_for_key(&prefix).into_iter().collect();
     }
-    if level.load_error.is_some() || level.partitioning.strategy != Strategy::Range {
+    if !level.can_prune() || level.partitioning.strategy != Strategy::Range {
         return all.iter().collect();
     }
     let first = all.partition_point(|part| match &part.bound {

@@ -7,7 +7,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use sextant_catalog::{IndexInfo, TableInfo, stored};
+use sextant_catalog::{IndexInfo, Property, TableInfo, stored, system_tables};
 use sextant_expr::Expr;
 use sextant_expr::immutable::index_expr_tree;
 use sextant_session::{OpenDatabase, SessionContext};
@@ -19,6 +19,7 @@ use sextant_values::{Datum, SqlError, SqlResult};
 
 use super::concurrent::current_table_and_index;
 use super::reindex_concurrently::{drop_twin, register_twin, replace_with_twin};
+use crate::ddl::table::placement::place_old_rows;
 
 /// How long the first sessions wait for the verification, so that their queries do not read whole tables instead.
 const OPENING_DELAY_MAX: Duration = Duration::from_secs(3);
@@ -34,14 +35,19 @@ pub(crate) async fn verify_old_indexes(db: &Arc<OpenDatabase>) {
     let all = view.tables_for_maintenance().flat_map(|table| &table.indexes);
     let mut due: Vec<&Arc<IndexInfo>> =
         all.filter(|index| index.valid && index.awaits_verification()).collect();
-    if due.is_empty() {
+    // The sessions of an earlier writer may have hidden a changed key, as by turning `İ` into `i`.
+    let checks_all_rows = set_begun(db, !due.is_empty()).await.unwrap_or_else(|error| {
+        tracing::warn!(%error, "could not record that old indexes are verified; REINDEX them after a crash");
+        true
+    });
+    if due.is_empty() && !view.tables_for_maintenance().any(|table| view.has_outdated_placement(table)) {
         return;
     }
     due.sort_by_key(|index| (!index.unique, index.entries.has_method(), index.oid));
     let targets: Vec<Target> = due.iter().map(|index| (index.table, index.oid)).collect();
     tracing::warn!(
-        count = targets.len(),
-        "verifying indexes that an earlier release built with other rules for text; queries do not use them meanwhile"
+        indexes = targets.len(),
+        "verifying indexes and partitions that were built with other rules; queries are slower meanwhile"
     );
     // The snapshot precedes all sessions, because an update that keeps a key under the new rules leaves the old entry.
     let mut reader = db.txns.begin(Isolation::ReadCommitted);
@@ -52,21 +58,42 @@ pub(crate) async fn verify_old_indexes(db: &Arc<OpenDatabase>) {
         db.txns.prepared_transactions().iter().all(|info| info.database != db.txns.database_oid());
     let db = db.clone();
     let task = tokio::spawn(async move {
-        let wrong = if can_verify { verify_all(&db, &snapshot, targets).await } else { targets };
+        let wrong =
+            if can_verify { verify_all(&db, &snapshot, targets, checks_all_rows).await } else { targets };
         // A concurrent build waits for older snapshots.
         drop((snapshot, reader));
         for target in wrong {
             report(&db, target, "rebuilt", Box::pin(rebuild(&db, target)).await.err());
         }
+        // An outdated unique index would refuse the rows that move.
+        Box::pin(place_old_rows(&db)).await;
     });
     let _ = tokio::time::timeout(OPENING_DELAY_MAX, task).await;
 }
 
+/// Records whether this writer's sessions start before all indexes are verified. Returns the former value.
+async fn set_begun(db: &OpenDatabase, has_begun: bool) -> SqlResult<bool> {
+    let (place, flag) = ((system_tables::PG_CLASS.oid, 1), Property::VERIFICATION_BEGUN);
+    let had_begun = db.catalog.view(None).property(place.0, place.1, flag).is_some();
+    if had_begun != has_begun {
+        let mut txn = db.txns.begin(Isolation::ReadCommitted);
+        txn.begin_statement();
+        db.catalog.set_property(&mut txn, place, flag, if has_begun { "t" } else { "" }).await?;
+        txn.commit().await?;
+    }
+    Ok(had_begun)
+}
+
 /// Gives the current versions to the indexes that have the right entries, and returns the others.
-async fn verify_all(db: &Arc<OpenDatabase>, snapshot: &Snapshot, targets: Vec<Target>) -> Vec<Target> {
+async fn verify_all(
+    db: &Arc<OpenDatabase>,
+    snapshot: &Snapshot,
+    targets: Vec<Target>,
+    checks_all_rows: bool,
+) -> Vec<Target> {
     let mut wrong = Vec::new();
     for target in targets {
-        match has_all_entries(db, snapshot, target).await {
+        match has_all_entries(db, snapshot, target, checks_all_rows).await {
             Ok(true) => report(db, target, "verified", Box::pin(record_versions(db, target)).await.err()),
             Ok(false) => wrong.push(target),
             Err(error) => report(db, target, "verified", Some(error)),
@@ -115,14 +142,19 @@ fn may_add_characters(index: &IndexInfo) -> bool {
     all.any(|expr| !expr.routines().is_empty() || index_expr_tree(expr).any_subexpr(&mut adds))
 }
 
-async fn has_all_entries(db: &OpenDatabase, snapshot: &Snapshot, target: Target) -> SqlResult<bool> {
+async fn has_all_entries(
+    db: &OpenDatabase,
+    snapshot: &Snapshot,
+    target: Target,
+    checks_all_rows: bool,
+) -> SqlResult<bool> {
     let (mut first, mut batch) = (RowId(0), RowBatch::new());
     while let Some((_guard, table, index)) = lock(db, target, TableLock::AccessShare).await? {
         if table.partitioning.is_some() {
             break;
         }
         db.catalog.view(None).require_readable(&table)?;
-        let (checks_all_rows, mut count) = (may_add_characters(&index), 0);
+        let (checks_all_rows, mut count) = (checks_all_rows || may_add_characters(&index), 0);
         let mut scan = TableScan::for_range(snapshot.clone(), first, RowId(u64::MAX));
         while count < ROWS_PER_LOCK {
             if !scan.next_batch(&table.store, &mut batch).await? {

@@ -351,6 +351,7 @@ impl Ddl<'_> {
             let (partitioning, clauses) = self.partitioning(&table, by)?;
             let changed = TableInfo { partitioning: Some(Arc::new(partitioning)), ..(*table).clone() };
             table = self.db.catalog.alter_table(self.txn, &table, changed).await?;
+            self.db.catalog.record_placement(self.txn, &table).await?;
             let stored = clauses.to_stored().join(",");
             self.db
                 .catalog

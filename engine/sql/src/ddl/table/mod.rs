@@ -24,6 +24,7 @@ pub(crate) mod partition;
 pub(crate) mod partition_index;
 pub(crate) mod partition_repair;
 mod partition_rows;
+pub(crate) mod placement;
 pub(crate) mod properties;
 pub(crate) mod retype;
 pub(crate) mod rewrite;
