@@ -1,5 +1,5 @@
 //! The versions of the rules on which the results of immutable functions depend, and which a release may correct: letter case,
-//! regular expressions, stemmers, `unaccent` and time zones.
+//! regular expressions, stemmers, `unaccent`, base64 and time zones.
 //!
 //! An index records the versions that its keys were computed with, and is used only by builds that name the same ones. A call whose
 //! result has been the same in all releases names none. A release that changes such a result must name a new version here. The
@@ -15,6 +15,7 @@ use crate::regular::{Flags, is_matched_alike_by_all_releases, similar_to_regex};
 use crate::textsearch::{BuiltinDictionary, Configuration, Dictionary, TokenKind};
 use crate::{Collation, Datum, SqlType, TimeZone, TypeCatalog, oids};
 
+const BASE64: &str = "base64-2";
 const CASE: &str = "case-2";
 /// The rules of `initcap` in ICU collations.
 const TITLE_CASE: &str = "title-2";
@@ -106,6 +107,8 @@ impl KnownCall<'_> {
         versions.extend((is_lower && CaseRules::of(self.collation()) == CaseRules::Letters).then_some(LOWER));
         versions.extend(self.has_corrected_pattern().then_some(REGULAR_EXPRESSIONS));
         versions.extend((self.name == "unaccent").then_some(UNACCENT));
+        let may_be_base64 = self.text(1).is_none_or(|format| format.eq_ignore_ascii_case("base64"));
+        versions.extend((self.name == "encode" && may_be_base64).then_some(BASE64));
         let zone = self.zone_argument().and_then(|n| time_zone_version(self.text(n)));
         versions.into_iter().map(str::to_owned).chain(zone).collect()
     }

@@ -16,7 +16,7 @@ const TABLE: [&str; 7] = [
 ];
 
 /// The definitions of indexes, each with a condition that it serves, and whether it is used after an upgrade from release 0.3.0.
-const INDEXES: [(&str, &str, bool); 19] = [
+const INDEXES: [(&str, &str, bool); 21] = [
     ("(lower(s))", "lower(s) = 'word 1'", true),
     ("(upper(s))", "upper(s) = 'WORD 1'", false),
     ("(upper(s collate \"de-x-icu\"))", "upper(s collate \"de-x-icu\") = 'WORD 1'", true),
@@ -40,6 +40,8 @@ const INDEXES: [(&str, &str, bool); 19] = [
     ("using gist (to_tsvector('french', s))", "to_tsvector('french', s) @@ '1'", false),
     ("using gin (to_tsvector('own', s))", "to_tsvector('own', s) @@ '1'", false),
     ("(substring(s from 1 for 6))", "substring(s from 1 for 6) = 'word 3'", true),
+    ("(encode(s::bytea, 'hex'))", "encode(s::bytea, 'hex') = '776f72642031'", true),
+    ("(encode(s::bytea, 'base64'))", "encode(s::bytea, 'base64') = 'd29yZCAx'", false),
 ];
 
 /// Replaces the recorded versions of all indexes of the table.

@@ -14,6 +14,9 @@ use crate::binary::utf8;
 use crate::string::{as_utf8, is_ascii};
 use crate::{Datum, SqlError, SqlResult, SqlType, decode_text, function, sqlstate};
 
+/// The bytes in a full line of 76 characters. PostgreSQL ends each full line with a newline, even the last.
+const BASE64_LINE_BYTES: usize = 57;
+
 fn bytea(bytes: impl AsRef<[u8]>) -> Datum {
     Datum::Bytea(bytes.as_ref().into())
 }
@@ -93,11 +96,13 @@ fn known_format(name: &str) -> &'static str {
 fn encode(of: &[u8], format: &str) -> SqlResult<String> {
     Ok(match known_format(format) {
         "hex" => hex(of),
-        // 57 bytes encode to one line of 76 characters.
-        "base64" if of.len() <= 57 => BASE64.encode(of),
         "base64" => {
-            let lines: Vec<String> = of.chunks(57).map(|line| BASE64.encode(line)).collect();
-            lines.join("\n")
+            let mut out = String::new();
+            for line in of.chunks(BASE64_LINE_BYTES) {
+                BASE64.encode_string(line, &mut out);
+                out.extend((line.len() == BASE64_LINE_BYTES).then_some('\n'));
+            }
+            out
         }
         "escape" => {
             let mut out = String::with_capacity(of.len());
