@@ -313,6 +313,11 @@ impl Expr {
             // The domain's constraints can be altered.
             Expr::Domain(..) => true,
             Expr::Cast(cast) => cast.has_session_format,
+            // As in PostgreSQL, these count as IMMUTABLE but read the time zone or the output settings.
+            Expr::Call(call) => {
+                call.function.name == "age" && call.function.args.contains(&SqlType::TIMESTAMPTZ)
+                    || call.result_type.oid == oids::CSTRING
+            }
             // A function may be declared IMMUTABLE although its body is not.
             Expr::Routine(call) => call.callee.inlined_body.as_ref().is_some_and(|body| !body.is_immutable()),
             _ => false,

@@ -4,6 +4,7 @@
 //! This follows the choice of the access path, because a condition must match an index's definition as written.
 
 use sextant_expr::{Expr, immutable};
+use sextant_values::SqlType;
 
 /// A larger value is not kept in a plan, in bytes.
 const FOLDED_BYTES_MAX: usize = 64 << 10;
@@ -24,8 +25,11 @@ fn fold_operands(condition: &mut Expr) {
 
 /// An operand that fails stays as it is, because no row may reach it.
 fn fold(operand: &mut Expr) {
-    let is_plain = |part: &Expr| {
-        matches!(part, Expr::Const(_) | Expr::Call(_) | Expr::Cast(_) | Expr::Binary(..) | Expr::Unary(..))
+    let is_text = |ty: SqlType| ty.element().unwrap_or(ty).is_string();
+    let is_plain = |part: &Expr| match part {
+        // The text form of a value can depend on the session's settings.
+        Expr::Cast(cast) => is_text(cast.source_type) || !is_text(cast.target_type),
+        _ => matches!(part, Expr::Const(_) | Expr::Call(_) | Expr::Binary(..) | Expr::Unary(..)),
     };
     if !matches!(operand, Expr::Const(_))
         && !operand.any_subexpr(&mut |part| !is_plain(part))

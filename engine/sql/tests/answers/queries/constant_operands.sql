@@ -75,3 +75,18 @@ select id from notes where id = 1 / 0;
 
 delete from notes where length(body) = 1 + 2 returning id;
 --> 1
+
+select id from notes where array[substr(body, 2)] = array[0.1::float8 + 0.2]::text[];
+--> 3
+
+select id from notes where substr(body, 2) = text(0.1::float8 + 0.2);
+--> 3
+
+select id from notes where substr(body, 2) = textin(float8out(0.1::float8 + 0.2));
+--> 3
+
+set timezone = 'Asia/Tokyo';
+--> SET
+
+select id from notes where id - 1 = extract(day from age(timestamptz '2020-03-01 01:00', timestamptz '2020-01-31 01:00'));
+--> 2
