@@ -64,7 +64,10 @@ pub(crate) fn is_guarded(
     row: &[Datum],
     cx: &EvalCx<'_>,
 ) -> bool {
-    if !matches!(stop, Interrupt::Failed(error) if error.sqlstate.starts_with("22")) || failed.can_wait() {
+    if !matches!(stop, Interrupt::Failed(error) if error.sqlstate.starts_with("22"))
+        || failed.is_costly()
+        || failed.can_wait() && failed.has_side_effects()
+    {
         return false;
     }
     let limit = rank(failed);

@@ -33,11 +33,16 @@ pub(super) fn guards_first(conditions: &mut Vec<Expr>) {
         if is_barrier {
             floor = highest;
         }
-        let stays = is_barrier || may_fail(&condition) || condition.can_wait();
+        let stays = is_barrier || may_fail(&condition) || runs_as_join_or_call(&condition);
         ranked.push((if stays { highest } else { cost }, condition));
     }
     ranked.sort_by_key(|(rank, _)| *rank);
     conditions.extend(ranked.into_iter().map(|(_, condition)| condition));
+}
+
+/// Whether a condition costs more than its operators. An uncorrelated scalar subquery adds nothing for a row.
+fn runs_as_join_or_call(condition: &Expr) -> bool {
+    condition.is_costly() || condition.any_subexpr(&mut |part| matches!(part, Expr::InSubquery(..)))
 }
 
 /// Whether a condition reveals nothing about a row, by an error or otherwise, except through its result.

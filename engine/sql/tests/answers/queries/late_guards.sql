@@ -38,3 +38,26 @@ update ev set n = 5 where val::int > 100 and val ~ '^\d+$';
 
 delete from ev where val::int > 100 and val ~ '^\d+$';
 --> DELETE 1
+
+-- An uncorrelated subquery counts as a constant.
+-- Also run with partitions.
+create table fields (kind int, val text);
+--> CREATE TABLE
+
+insert into fields values (1, 'x'), (2, '200');
+--> INSERT 0 2
+
+select val from fields where val::int > 100 and kind = (select max(kind) from fields);
+--> 200
+
+select val from fields where val::int > (select 100) and val ~ '^[0-9]';
+--> 200
+
+select val from fields where val::int > (select 100) and val ~ '.';
+--! 22P02 invalid input syntax for type integer: "x"
+
+select val from fields where val::int > (select 1 / (min(kind) - 1) from fields) and val ~ '^[0-9]';
+--! 22012 division by zero
+
+delete from fields where val::int > 100 and kind = (select 2);
+--> DELETE 1
