@@ -2,12 +2,14 @@
 //!
 //! Invariant: an expression is written only if its value depends on no setting, collation or function that the
 //! server may have otherwise. A part that reads no column is computed here, and sent as a literal.
+//! As in PostgreSQL, the exception is letter case: the default collations are taken to agree on it.
 
+use sextant_values::collation::DEFAULT_COLLATION;
 use sextant_values::functions::quote_literal;
 use sextant_values::{Comparison, Datum, FormatContext, SqlType, TypeCatalog, oids, to_text};
 
 use super::ForeignRelation;
-use crate::{Expr, SortKey};
+use crate::{Call, Expr, SortKey};
 
 #[derive(Debug, Clone)]
 enum Part {
@@ -70,6 +72,30 @@ fn compares_alike(ty: SqlType, is_ordered: bool) -> bool {
 fn is_compared_as(own: SqlType, wanted: SqlType) -> bool {
     let is_varying = |ty: SqlType| matches!(ty.oid, oids::TEXT | oids::VARCHAR);
     own.oid == wanted.oid || is_integer(own) && is_integer(wanted) || is_varying(own) && is_varying(wanted)
+}
+
+/// Whether a call is of a function on text that every server has, and under the default collation.
+fn is_common_text_function(call: &Call) -> bool {
+    const NAMES: [&str; 11] = [
+        "btrim",
+        "char_length",
+        "left",
+        "length",
+        "lower",
+        "ltrim",
+        "md5",
+        "replace",
+        "right",
+        "rtrim",
+        "upper",
+    ];
+    NAMES.contains(&call.function.name)
+        && call.function.args.iter().all(|ty| matches!(ty.oid, oids::TEXT | oids::INT4))
+        && has_default_collation(call)
+}
+
+fn has_default_collation(call: &Call) -> bool {
+    call.arg_types.iter().all(|ty| matches!(ty.collation.oid, 0 | DEFAULT_COLLATION))
 }
 
 /// Whether computing a value early cannot raise an error that a condition before it would have prevented.
@@ -271,6 +297,11 @@ impl Writer<'_> {
                 self.compared(text, *ty, false)?;
                 self.text(" LIKE ").operand(pattern, SqlType::TEXT)
             }
+            Expr::Call(call) if std::ptr::eq(call.function, &crate::ILIKE) && has_default_collation(call) => {
+                let [text, pattern] = &call.args[..] else { return None };
+                self.operand(text, SqlType::TEXT)?;
+                self.text("::text ILIKE ").operand(pattern, SqlType::TEXT)
+            }
             _ => self.operand(condition, SqlType::BOOL),
         }
     }
@@ -324,6 +355,16 @@ impl Writer<'_> {
                 (of.oid == oids::JSONB).then_some(())?;
                 self.infix(call.function.name, [(document, SqlType::JSONB), (key, ty)])
                     .map(|()| call.result_type)
+            }
+            Expr::Call(call) if is_common_text_function(call) => {
+                self.text(call.function.name);
+                for (n, (arg, ty)) in call.args.iter().zip(call.function.args).enumerate() {
+                    self.text(if n == 0 { "(" } else { ", " }).operand(arg, *ty)?;
+                    // The server's column may be of another type, such as an enum.
+                    self.text(format!("::{}", ty.catalog_name()));
+                }
+                self.text(")");
+                Some(call.result_type)
             }
             _ => None,
         }

@@ -18,3 +18,7 @@ select id from tickets order by state limit 1;
 update tickets set note = note || '!' where body ->> 'k' = 'x' returning id, note;
 update tickets set note = body -> 'l' ->> 0 where body ? 'l' and body #>> '{l,0}' = '5' returning id, note;
 delete from tickets where body @> '{"k": "y"}' and id % 2 = 0 returning id;
+update tickets set note = upper(state) where lower(state) = 'open' and length(note) = 1 returning id, note;
+delete from tickets where note ilike 'op%' and trim(note) = left('OPEN!', id + 3) returning id;
+
+create table replies (ticket int references tickets (id));

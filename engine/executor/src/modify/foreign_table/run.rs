@@ -15,7 +15,7 @@ use sextant_tables::yielding;
 use sextant_values::{Datum, SqlResult, TypeCatalog};
 
 use super::{Action, ForeignChange, Method};
-use crate::modify::constraints::violated_check_option;
+use crate::modify::constraints::check_views;
 use crate::modify::dml::{ModifyProgress, ModifyTable};
 use crate::modify::foreign_keys::AfterEventQueue;
 use crate::modify::triggers::FireTriggers;
@@ -272,9 +272,7 @@ impl ForeignChange {
                     let table = self.relation.table.oid;
                     changed.keys.record_row_change(effects.graph, table, old.as_deref(), new, cx).await?;
                 }
-                if let Some(violation) = violated_check_option(effects.view_checks, &row, cx).await? {
-                    return Err(violation);
-                }
+                check_views(&self.relation.table, effects.view_checks, &row, cx).await?;
                 if !effects.returning.is_empty() {
                     row.extend_from_slice(&joined);
                     let one = RowBatch::from_row(row);

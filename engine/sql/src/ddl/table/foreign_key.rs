@@ -55,7 +55,7 @@ impl Ddl<'_> {
             }
         };
         self.lock_with_partitions(parent.oid, TableLock::ShareRowExclusive).await?;
-        if parent.materialized.is_some() {
+        if parent.materialized.is_some() || parent.is_foreign {
             let message = format!("referenced relation \"{}\" is not a table", parent.name);
             return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
         }
