@@ -415,6 +415,9 @@ impl<'a> NameResolver<'a> {
             let wanted = format!("{bare}({})", types.join(","));
             found.retain(|oid| builtins.function_signature(*oid).is_some_and(|own| own == wanted));
             found.truncate(1);
+        } else if !found.iter().all(|oid| builtins.is_later_function(*oid)) {
+            // A new overload must not make a name ambiguous.
+            found.retain(|oid| !builtins.is_later_function(*oid));
         }
         match found[..] {
             [] => Err(no_function(text)),

@@ -121,6 +121,11 @@ pub trait QueryLayer: Debug + Sync {
     /// Returns the OIDs of the built-in functions with this name.
     fn functions_named(&self, name: &str) -> Vec<u32>;
 
+    /// Whether a built-in function is of a later generation than the first.
+    fn is_later_function(&self, _oid: u32) -> bool {
+        false
+    }
+
     /// Returns the OIDs of the built-in functions that belong to an extension.
     fn functions_of(&self, extension: &crate::Extension) -> Vec<u32>;
 

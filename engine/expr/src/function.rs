@@ -22,6 +22,15 @@ pub enum FunctionImpl {
     Waiting(WaitingBody),
 }
 
+/// Returns the cost of one call of a built-in function, in operators.
+pub fn builtin_cost(name: &str) -> f32 {
+    match name {
+        "to_tsvector" | "json_to_tsvector" | "jsonb_to_tsvector" | "ts_headline" => 100.0,
+        "to_tsquery" | "plainto_tsquery" | "phraseto_tsquery" | "websearch_to_tsquery" => 100.0,
+        _ => 1.0,
+    }
+}
+
 impl FunctionImpl {
     /// Whether the function reads the session, the catalog or the database.
     pub fn needs_session(self) -> bool {

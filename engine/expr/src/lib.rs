@@ -62,7 +62,7 @@ use std::sync::Arc;
 
 pub use context::{EvalCx, SubplanResults};
 pub use domain::DomainConstraints;
-pub use function::{Function, FunctionImpl, SESSION_ARGUMENT_BYTES, SessionBody, WaitingBody};
+pub use function::{Function, FunctionImpl, SESSION_ARGUMENT_BYTES, SessionBody, WaitingBody, builtin_cost};
 pub use implies::implies;
 pub use in_list::{HashedInListCache, InListId, InListItems};
 pub use index_meaning::{

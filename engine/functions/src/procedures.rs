@@ -43,11 +43,18 @@ pub struct BuiltinProc {
     pub is_strict: bool,
     pub gives_rows: bool,
     pub volatility: Volatility,
+    /// Whether the last parameter may be repeated.
+    pub is_variadic: bool,
+    /// The planner's cost of one call, in operators.
+    pub cost: f32,
+    /// Whether a call can wait or run statements, which a parallel worker cannot.
+    needs_statement: bool,
     /// The extension, if the name and the parameters do not tell it.
     declared_extension: Option<&'static Extension>,
 }
 
-const DIRECTIONS: [Direction; 4] = [Direction::In, Direction::Out, Direction::Receive, Direction::Send];
+/// The functions that convert the values of every type.
+pub const DIRECTIONS: [Direction; 4] = [Direction::In, Direction::Out, Direction::Receive, Direction::Send];
 
 /// The OID and the generation of each listed signature.
 static LISTED: Lazy<HashMap<&'static str, (u32, usize)>> = Lazy::new(|| {
@@ -83,9 +90,13 @@ pub fn is_later_addition(name: &str, parameters: &[SqlType]) -> bool {
 
 /// Describes a strict, immutable scalar function.
 fn plain(name: impl Into<String>, args: &[SqlType], result: SqlType) -> BuiltinProc {
+    let name = name.into();
     BuiltinProc {
         oid: 0,
-        name: name.into(),
+        cost: sextant_expr::builtin_cost(&name),
+        name,
+        is_variadic: false,
+        needs_statement: false,
         prokind: "f",
         args: args.to_vec(),
         result,
@@ -97,13 +108,23 @@ fn plain(name: impl Into<String>, args: &[SqlType], result: SqlType) -> BuiltinP
 }
 
 fn described<Run>(of: &Function<Run>) -> BuiltinProc {
-    BuiltinProc { is_strict: of.strict, volatility: of.volatility, ..plain(of.name, of.args, of.result) }
+    BuiltinProc {
+        is_strict: of.strict,
+        is_variadic: of.variadic,
+        volatility: of.volatility,
+        ..plain(of.name, of.args, of.result)
+    }
 }
 
 /// Returns the functions that the registries resolve.
 fn registered() -> Vec<BuiltinProc> {
     let scalar = crate::all().chain(sextant_expr::of_extensions()).filter(|f| !f.is_operator());
-    let mut all: Vec<BuiltinProc> = scalar.map(described).collect();
+    let mut all: Vec<BuiltinProc> = scalar
+        .map(|of| BuiltinProc {
+            needs_statement: matches!(of.run, crate::FunctionImpl::Waiting(_)),
+            ..described(of)
+        })
+        .collect();
     let sets = crate::ROWS_BY_NAME.values().flatten();
     all.extend(sets.map(|of| BuiltinProc { gives_rows: true, ..described(of) }));
     let over_many = aggregates::all().map(|of| (of.name, "a", of.args, of.result, of.strict));
@@ -120,7 +141,14 @@ fn registered() -> Vec<BuiltinProc> {
     all.extend(sextant_catalog::all_builtin_routines().map(|of| {
         let args: Vec<SqlType> = of.inputs().map(|input| input.of.ty).collect();
         let (is_strict, gives_rows, volatility) = (of.strict, of.gives_rows, of.volatility);
-        BuiltinProc { is_strict, gives_rows, volatility, ..plain(&of.name, &args, of.result.ty) }
+        BuiltinProc {
+            is_strict,
+            gives_rows,
+            volatility,
+            cost: of.cost,
+            needs_statement: true,
+            ..plain(&of.name, &args, of.result.ty)
+        }
     }));
     all
 }
@@ -211,6 +239,11 @@ impl BuiltinProc {
     /// Returns the extension that the function belongs to.
     pub fn extension(&self) -> Option<&'static Extension> {
         self.declared_extension.or_else(|| Extension::providing_function(&self.name, &self.args))
+    }
+
+    /// Whether parallel workers may call the function. Otherwise only the session's own task does.
+    pub fn is_parallel_safe(&self) -> bool {
+        !self.needs_statement && self.volatility != Volatility::Volatile
     }
 
     /// Whether GRANT and REVOKE apply to the function, which needs a fixed OID.

@@ -230,6 +230,11 @@ impl QueryLayer for BuiltinQueryLayer {
         procedures::named(name).iter().map(|procedure| procedure.oid).collect()
     }
 
+    fn is_later_function(&self, oid: u32) -> bool {
+        procedures::by_oid(oid)
+            .is_some_and(|of| sextant_functions::procedures::is_later_addition(&of.name, &of.args))
+    }
+
     fn definition_binder(&self) -> &'static dyn Any {
         &DEFINITION_BINDER
     }

@@ -4,9 +4,10 @@ use std::sync::Arc;
 
 use sextant_catalog::stored_expr::list_to_stored;
 use sextant_catalog::{ObjectAddress, PG_CATALOG, ParameterMode, RoutineInfo, TriggerInfo, routines, rows};
-use sextant_functions::procedures::FIRST_OID;
 pub use sextant_functions::procedures::{BuiltinProc, all, by_oid, named, selectivity_estimators};
+use sextant_functions::procedures::{DIRECTIONS, FIRST_OID, io_function_oid};
 use sextant_functions::{SYSTEM_TRIGGERS, with_literal_type};
+use sextant_resources::Lazy;
 use sextant_values::functions::Volatility;
 use sextant_values::{Array, Datum, SqlResult, SqlType, oids};
 
@@ -123,8 +124,26 @@ fn triggers(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResul
     Ok(with_shown_oids(relation, rows, &["tgconstraint"]))
 }
 
+/// Returns the type of an input or output function of `hstore` or `citext`. These types work without their
+/// extensions, and drivers find them only if their functions are shown with them.
+fn converted_type(function: u32) -> Option<SqlType> {
+    static FUNCTIONS: Lazy<[(SqlType, [u32; 4]); 2]> = Lazy::new(|| {
+        [SqlType::HSTORE, SqlType::CITEXT].map(|ty| (ty, DIRECTIONS.map(|way| io_function_oid(ty, "b", way))))
+    });
+    FUNCTIONS.iter().find(|(_, own)| own.contains(&function)).map(|(ty, _)| *ty)
+}
+
 fn procedures(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
-    let mut rows = seen.builtin_rows_with_extensions(builtin_procedures, |oid| by_oid(oid)?.extension());
+    let mut rows = seen.builtin_rows_with_extensions(builtin_procedures, |oid| {
+        by_oid(oid).filter(|_| converted_type(oid).is_none())?.extension()
+    });
+    rows.retain_mut(|row| {
+        let Datum::Oid(oid) = row[0] else { return true };
+        let Some(ty) = converted_type(oid) else { return true };
+        let Some(schema) = super::extensions::type_schema(&seen.view, ty) else { return false };
+        super::put(relation, row, "pronamespace", Datum::Oid(schema));
+        true
+    });
     for row in &mut rows {
         if let Datum::Oid(oid @ ..FIRST_OID) = row[0] {
             super::put(relation, row, "proacl", seen.acl(ObjectAddress::Routine(oid)));
@@ -141,6 +160,7 @@ fn builtin_procedures(relation: &SystemRelation) -> Vec<Vec<Datum>> {
         let mut args =
             Array::from_items(SqlType::OID, procedure.args.iter().map(|ty| Datum::Oid(ty.oid)).collect());
         args.dims.iter_mut().for_each(|dim| dim.lower = 0);
+        let repeated = procedure.args.last().filter(|_| procedure.is_variadic);
         let volatile = match procedure.volatility {
             Volatility::Immutable => "i",
             Volatility::Stable => "s",
@@ -152,13 +172,14 @@ fn builtin_procedures(relation: &SystemRelation) -> Vec<Vec<Datum>> {
             ("pronamespace", Datum::Oid(PG_CATALOG)),
             ("proowner", Datum::Oid(rows::BOOTSTRAP_OWNER)),
             ("prolang", Datum::Oid(INTERNAL)),
-            ("procost", Datum::Float4(1.0)),
+            ("procost", Datum::Float4(procedure.cost)),
+            ("provariadic", Datum::Oid(repeated.map_or(0, |ty| ty.oid))),
             ("prorows", Datum::Float4(if procedure.gives_rows { 1000.0 } else { 0.0 })),
             ("prokind", char(procedure.prokind)),
             ("proisstrict", Datum::Bool(procedure.is_strict)),
             ("proretset", Datum::Bool(procedure.gives_rows)),
             ("provolatile", char(volatile)),
-            ("proparallel", char("s")),
+            ("proparallel", char(if procedure.is_parallel_safe() { "s" } else { "r" })),
             ("pronargs", Datum::Int2(procedure.args.len() as i16)),
             ("prorettype", Datum::Oid(procedure.result.oid)),
             ("proargtypes", Datum::array(args)),
@@ -176,7 +197,7 @@ fn builtin_procedures(relation: &SystemRelation) -> Vec<Vec<Datum>> {
             ("procost", Datum::Float4(1.0)),
             ("prokind", char("f")),
             ("provolatile", char("v")),
-            ("proparallel", char("s")),
+            ("proparallel", char("r")),
             ("prorettype", Datum::Oid(oids::TRIGGER)),
             ("proargtypes", Datum::array(Array::from_items(SqlType::OID, Vec::new()))),
             ("prosrc", Datum::text(name)),

@@ -193,6 +193,10 @@ impl QueryLayer for SqlLayer {
         BuiltinQueryLayer.functions_named(name)
     }
 
+    fn is_later_function(&self, oid: u32) -> bool {
+        BuiltinQueryLayer.is_later_function(oid)
+    }
+
     fn functions_of(&self, extension: &Extension) -> Vec<u32> {
         BuiltinQueryLayer.functions_of(extension)
     }
