@@ -391,6 +391,7 @@ pub(crate) async fn serve_with_pool(
     let server = Server::with_authenticator(probe.authenticator(), database, config.limits())
         .map_err(EngineError::Threads)?;
     server.set_volume_name(&config.volume);
+    server.set_listen_address(config.listen);
     using_reserve(server.prepare_grants()).await;
     if let Some(feed) = store.feed() {
         server.enable_time_travel(TimeTravel::new(config, feed.identity()));

@@ -296,6 +296,7 @@ pub(super) fn open(
     );
     session.set_activity(Arc::clone(&ticket.activity));
     session.set_client_address(ticket.address);
+    session.set_server_address(server.address.get().copied());
     session.set_session_registry(Arc::<Registry>::clone(&ticket.registry));
     if let Some(time_travel) = server.time_travel.get() {
         session.enable_time_travel(Arc::clone(time_travel));

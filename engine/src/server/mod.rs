@@ -18,6 +18,7 @@ mod threads;
 mod wall_clock;
 mod workers;
 
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, OnceLock};
@@ -92,6 +93,8 @@ pub struct Server {
     time_travel: OnceLock<Arc<TimeTravel>>,
     /// The name of the volume, against which a client's `sextant.volume` is checked.
     volume: OnceLock<String>,
+    /// The address at which the engine reaches itself, for the sessions without a client.
+    address: OnceLock<SocketAddr>,
     /// One permit for each allowed connection.
     places: Arc<Semaphore>,
     /// The total number of permits in `places`.
@@ -150,6 +153,7 @@ impl Server {
             threads,
             time_travel: OnceLock::new(),
             volume: OnceLock::new(),
+            address: OnceLock::new(),
             places: Arc::new(Semaphore::new(places_all)),
             places_all,
             came: AtomicU64::new(0),
@@ -181,6 +185,14 @@ impl Server {
 
     pub(crate) fn set_volume_name(&self, name: &str) {
         self.volume.get_or_init(|| name.to_owned());
+    }
+
+    pub(crate) fn set_listen_address(&self, listen: SocketAddr) {
+        self.address.get_or_init(|| match listen {
+            _ if !listen.ip().is_unspecified() => listen,
+            SocketAddr::V4(_) => (Ipv4Addr::LOCALHOST, listen.port()).into(),
+            SocketAddr::V6(_) => (Ipv6Addr::LOCALHOST, listen.port()).into(),
+        });
     }
 
     /// Accepts clients until the future is dropped. Sessions continue until [`Server::end_sessions`].

@@ -221,6 +221,9 @@ impl Session {
 
     /// Records the server address that the client connected to.
     pub fn set_server_address(&mut self, server: Option<SocketAddr>) {
+        if let Some(address) = server {
+            self.set_server_setting("port", &address.port().to_string());
+        }
         self.context.update_session_info(|session| session.server = server);
     }
 

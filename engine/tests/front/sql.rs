@@ -82,12 +82,24 @@ async fn a_refused_write_to_a_catalog_names_the_alternative() {
         ("update pg_constraint set condeferrable = true", "ALTER TABLE"),
         ("delete from pg_catalog.pg_enum", "ALTER TYPE"),
         ("insert into pg_description values (1, 1, 0, 'x')", "COMMENT"),
-        ("update pg_settings set setting = 'hex'", "SET"),
+        ("update pg_settings set boot_val = 'hex'", "SET"),
     ] {
         let error = client.batch_execute(statement).await.unwrap_err();
         let hint = error.as_db_error().and_then(|fields| fields.hint()).unwrap_or_default();
         assert!(code(&error) == "42501" && hint.contains(alternative), "{statement}: {error:?}");
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_type_used_without_its_extension_has_its_functions() {
+    let front = Front::start().await;
+    let client = front.connect().await;
+    let hidden = "select from pg_proc where proname in ('hstore_in', 'citextin')";
+    assert_eq!(client.execute(hidden, &[]).await.unwrap(), 0);
+    client.batch_execute("create table t (h hstore, c citext)").await.unwrap();
+    let joined = "select from pg_type join pg_proc p on p.oid in (typinput, typoutput, typreceive, typsend)
+                  where typname in ('hstore', 'citext') and pronamespace = typnamespace";
+    assert_eq!(client.execute(joined, &[]).await.unwrap(), 8);
 }
 
 #[tokio::test(flavor = "multi_thread")]

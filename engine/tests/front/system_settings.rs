@@ -130,3 +130,48 @@ async fn what_cannot_take_effect_is_refused() {
     }
     assert_eq!(answer(&front.connect().await, "show app.tenant").await, "1");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_settings_of_built_in_extensions_are_known() {
+    let front = Front::start().await;
+    let admin = front.connect().await;
+    for (assignment, error) in [
+        ("pg_trgm.similarity_threshold = 0.5", ""),
+        ("pg_trgm.similarity_threshold = 2", "22023"),
+        ("plpgsql.check_asserts = off", ""),
+        ("hnsw.ef_search = 80", ""),
+        ("pg_stat_statements.track = 'all'", ""),
+        ("pg_stat_statements.track_utility = false", ""),
+        ("pg_stat_statements.track = 'none'", "0A000"),
+        ("pg_stat_statements.max = 100", "0A000"),
+    ] {
+        assert_eq!(answer(&admin, &format!("alter system set {assignment}")).await, error, "{assignment}");
+    }
+    run(&admin, &["create extension pg_trgm", "select pg_reload_conf()"]).await;
+    let effects = "do 'begin assert false; end'; select show_limit()";
+    assert_eq!(answer(&front.connect().await, effects).await, "0.5");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_port_is_the_one_that_the_engine_listens_on() {
+    let front = Front::start().await;
+    assert_eq!(answer(&front.connect().await, "show port").await, front.addr.port().to_string());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_update_of_pg_settings_acts_as_set() {
+    let front = Front::start().await;
+    let client = front.connect().await;
+    run(&client, &["create role plain", "set role plain", "begin read only"]).await;
+    let update = "update pg_settings set setting = $1 where name = $2";
+    client.execute(update, &[&"1MB", &"work_mem"]).await.unwrap();
+    assert_eq!(answer(&client, WORK_MEM).await, "1024 4096 session");
+    assert_eq!(answer(&client, "rollback; show work_mem").await, "4MB");
+    let doubled = "update pg_catalog.pg_settings s set setting = s.setting::int * 2 where name = 'work_mem'";
+    assert_eq!(answer(&client, doubled).await, "8MB");
+    run(&client, &["do $$ begin update pg_settings set setting = '2MB' where name = 'work_mem'; end $$"])
+        .await;
+    assert_eq!(answer(&client, "show work_mem").await, "2MB");
+    let privileged = "update pg_settings set setting = 'all' where name = 'log_statement'";
+    assert_eq!(answer(&client, privileged).await, "42501");
+}

@@ -12,7 +12,7 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::explain::ExplainOptions;
 use super::vacuum::interpret_vacuum;
-use super::{copy, nested_execute, statement, tag};
+use super::{copy, nested_execute, settings_update, statement, tag};
 use crate::statement::{
     ConstraintSettings, CursorOptions, NestedExecute, ParsedStatement, ReindexObjectKind, ReindexSpec,
     StatementKind as Kind,
@@ -24,7 +24,7 @@ type ClassifiedStatement = (Kind, Option<Statement>);
 
 /// Classifies a statement parsed from `source`. Fails with 0A000 if the statement is not implemented.
 pub(super) fn of(source: &Arc<str>, tree: Statement) -> SqlResult<ClassifiedStatement> {
-    let tree = explaining(selecting_into(tree));
+    let tree = explaining(selecting_into(settings_update::rewritten(tree)));
     if let Some(ast::Execute { name, args }) = nested_execute::named(&tree) {
         let within = NestedExecute::of(tree);
         return Ok((Kind::Execute { name, parameters: parameters(source, args)?, within }, None));

@@ -21,6 +21,7 @@ mod nested_execute;
 mod passwords;
 mod relative_times;
 mod reserved_names;
+mod settings_update;
 pub mod tag;
 mod vacuum;
 

@@ -200,7 +200,12 @@ impl Runner<'_> {
         }
         let Some(into) = into else {
             let error = || SqlError::syntax("query has no destination for result data");
+            let is_update = |one: &sextant_parser::SpannedStatement| {
+                matches!(one.statement, sextant_parser::ast::Statement::Update(_))
+            };
             return match kind {
+                // An UPDATE of `pg_settings` runs as a query.
+                StatementKind::Query if sextant_parser::parse(text).iter().flatten().any(is_update) => Ok(()),
                 StatementKind::Query => {
                     Err(error().hint("If you want to discard the results of a SELECT, use PERFORM instead."))
                 }

@@ -119,9 +119,11 @@ async fn tables_that_changed_are_analyzed_without_being_asked() {
     c.run(&["create table few (id int)", "insert into few select generate_series(1, 50)"]).await;
     c.run(&["create table off (id int) with (autovacuum_enabled = false)"]).await;
     c.run(&["insert into off select generate_series(1, 500)"]).await;
+    c.run(&["create table zero (id int) with (autovacuum_enabled = 0)", "insert into zero table off"]).await;
     sextant_executor::analyze::analyze_due_tables(&c.db).await.unwrap();
-    let rows = "select relname, reltuples from pg_class where relname in ('t', 'few', 'off') order by 1";
-    assert_eq!(c.sql(rows).await, "few|-1\noff|-1\nt|4000");
+    let rows =
+        "select relname, reltuples from pg_class where relname in ('t', 'few', 'off', 'zero') order by 1";
+    assert_eq!(c.sql(rows).await, "few|-1\noff|-1\nt|4000\nzero|-1");
     let before = version(&c);
     c.run(&["update t set n = 1 where id <= 449"]).await;
     sextant_executor::analyze::analyze_due_tables(&c.db).await.unwrap();

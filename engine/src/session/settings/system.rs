@@ -24,6 +24,15 @@ const FIXED: [(&str, &str); 7] = [
     ("wal_level", "logical"),
 ];
 
+/// The settings of `pg_stat_statements`, which is not configurable, with the values that describe it.
+const STATEMENT_STATISTICS: [(&str, Option<&str>); 5] = [
+    ("pg_stat_statements.max", None),
+    ("pg_stat_statements.save", Some("off")),
+    ("pg_stat_statements.track", Some("all")),
+    ("pg_stat_statements.track_planning", Some("off")),
+    ("pg_stat_statements.track_utility", Some("off")),
+];
+
 /// Validated values for all sessions, each with its source.
 #[derive(Debug, Default)]
 pub(super) struct SystemValues(BTreeMap<Key, (Value, SettingSource)>);
@@ -95,10 +104,14 @@ fn check_effective(setting: &Setting, value: &str) -> SqlResult<()> {
         _ if value::is_ignored(name, value) => "Leave it at its default.".to_owned(),
         _ => return Ok(()),
     };
+    Err(without_effect(name, hint))
+}
+
+fn without_effect(name: &str, hint: String) -> SqlError {
     let message = format!("ALTER SYSTEM cannot set parameter \"{name}\" to this value");
-    Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
+    SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
         .detail("The value would have no effect in Sextant. Nothing was stored.")
-        .hint(hint))
+        .hint(hint)
 }
 
 /// Says what to do instead of changing a setting of PostgreSQL's server.
@@ -162,8 +175,18 @@ impl Settings {
     /// means RESET.
     pub(in crate::session) fn check_system(&self, name: &str, value: Option<&str>) -> SqlResult<String> {
         let key = key(name)?;
+        let of_statistics = STATEMENT_STATISTICS.iter().find(|(own, _)| own.eq_ignore_ascii_case(name));
+        if let Some(((_, fixed), value)) = of_statistics.zip(value) {
+            let is_off = value::boolean(value) == Some(false);
+            if !fixed.is_some_and(|fixed| fixed.eq_ignore_ascii_case(if is_off { "off" } else { value })) {
+                let hint = "Leave it out. pg_stat_statements always counts queries and changes of rows, \
+                            also those inside routines, until the engine restarts.";
+                return Err(without_effect(name, hint.to_owned()));
+            }
+        }
         match key.setting() {
             Some(setting) => check_storable(setting)?,
+            None if of_statistics.is_some() => {}
             // As in PostgreSQL 15, the session must know a custom setting.
             None if !self.values.contains_key(&key) => return Err(unrecognized(name)),
             None => {}

@@ -88,7 +88,7 @@ fn in_range(
     ))
 }
 
-fn boolean(value: &str) -> Option<bool> {
+pub(super) fn boolean(value: &str) -> Option<bool> {
     let value = value.trim().to_ascii_lowercase();
     match value.as_str() {
         "on" | "1" => Some(true),
