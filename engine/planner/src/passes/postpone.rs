@@ -10,18 +10,8 @@ use super::tree::{fenced, is_fence, map_inputs};
 
 /// PostgreSQL postpones a column that costs more than this many operators.
 const CHEAP_COST_MAX: f32 = 10.0;
-/// The cost of a subquery, and of the built-in functions that PostgreSQL declares as expensive.
+/// The cost of a subquery.
 const HIGH_COST: f32 = 100.0;
-const EXPENSIVE_FUNCTIONS: [&str; 8] = [
-    "to_tsvector",
-    "json_to_tsvector",
-    "jsonb_to_tsvector",
-    "to_tsquery",
-    "plainto_tsquery",
-    "phraseto_tsquery",
-    "websearch_to_tsquery",
-    "ts_headline",
-];
 
 /// SQL defines when volatile and costly columns are computed, so an unoptimized plan has this pass too.
 pub(crate) fn apply(rel: Rel) -> Rel {
@@ -57,8 +47,8 @@ fn cost(expr: &Expr) -> f32 {
     let mut total = match expr {
         Expr::SubPlan(_) => HIGH_COST,
         Expr::Routine(call) => call.callee.inlined_body.as_ref().map_or(call.callee.routine.cost, cost),
-        Expr::Call(call) if EXPENSIVE_FUNCTIONS.contains(&call.function.name) => HIGH_COST,
-        Expr::Call(_) | Expr::Unary(..) | Expr::Binary(..) | Expr::Compare(..) | Expr::Cast(_) => 1.0,
+        Expr::Call(call) => sextant_expr::builtin_cost(call.function.name),
+        Expr::Unary(..) | Expr::Binary(..) | Expr::Compare(..) | Expr::Cast(_) => 1.0,
         _ => 0.0,
     };
     expr.for_each_child(&mut |part| total += cost(part));
