@@ -1,7 +1,6 @@
 //! Reads the built-in functions, operators and casts from the catalogs.
 //!
-//! The argument types come from PostgreSQL, and Sextant only has to list the name. Sextant's `pg_proc` does
-//! not mark variadic arguments, so a comparison of types would lose functions that it has. An overload that
+//! The argument types come from PostgreSQL, and Sextant only has to list the name. An overload that
 //! it lacks shows as a line that fails.
 
 use std::collections::BTreeSet;

@@ -87,7 +87,9 @@ pub fn needs_interpreter(body: &Expr) -> bool {
 
 /// Whether the index expression `stored` means what it means in the session's expressions `asked`.
 pub fn means_the_same(stored: &Expr, asked: &[Expr]) -> bool {
-    !depends_on_settings(stored, asked) && is_repeatable(stored)
+    !depends_on_settings(stored, asked)
+        && is_repeatable(stored)
+        && !stored.any_subexpr(&mut |part| part.is_call_with_settings())
 }
 
 /// Whether the session's settings give `asked` another meaning than the index expression `stored` has.

@@ -313,16 +313,19 @@ impl Expr {
             // The domain's constraints can be altered.
             Expr::Domain(..) => true,
             Expr::Cast(cast) => cast.has_session_format,
-            // As in PostgreSQL, these count as IMMUTABLE but read the time zone or the output settings.
-            Expr::Call(call) => {
-                call.function.name == "age" && call.function.args.contains(&SqlType::TIMESTAMPTZ)
-                    || call.result_type.oid == oids::CSTRING
-            }
+            Expr::Call(_) => part.is_call_with_settings(),
             // A function may be declared IMMUTABLE although its body is not.
             Expr::Routine(call) => call.callee.inlined_body.as_ref().is_some_and(|body| !body.is_immutable()),
             _ => false,
         };
         self.has_immutable_value() && !self.any_subexpr(&mut needs_session)
+    }
+
+    /// Whether this call counts as IMMUTABLE, as in PostgreSQL, but reads the time zone or output settings.
+    pub(crate) fn is_call_with_settings(&self) -> bool {
+        let Expr::Call(call) = self else { return false };
+        call.function.name == "age" && call.function.args.contains(&SqlType::TIMESTAMPTZ)
+            || call.result_type.oid == oids::CSTRING
     }
 
     /// Whether the value depends only on the input row. This allows checks of domain constraints, which can reject a value but never change it.

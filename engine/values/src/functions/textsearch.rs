@@ -553,11 +553,14 @@ pub(super) static ROWS: &[SetReturningFunction] = &[
         columns: &[("lexeme", SqlType::TEXT), ("positions", SMALL_INTEGERS), ("weights", TEXTS)],
         ..one_column(function!("unnest", [TSVECTOR] -> RECORD, |_, a| Ok(lexemes(vector(&a[0])?))))
     },
-    SetReturningFunction { columns: TOKENS, function: function!("ts_parse", [TEXT, TEXT] -> RECORD, parse) },
+    SetReturningFunction {
+        columns: TOKENS,
+        function: function!(stable "ts_parse", [TEXT, TEXT] -> RECORD, parse),
+    },
     SetReturningFunction { columns: TOKENS, function: function!("ts_parse", [OID, TEXT] -> RECORD, parse) },
     SetReturningFunction {
         columns: TOKEN_TYPES,
-        function: function!("ts_token_type", [TEXT] -> RECORD, token_types),
+        function: function!(stable "ts_token_type", [TEXT] -> RECORD, token_types),
     },
     SetReturningFunction {
         columns: TOKEN_TYPES,

@@ -90,3 +90,19 @@ set timezone = 'Asia/Tokyo';
 
 select id from notes where id - 1 = extract(day from age(timestamptz '2020-03-01 01:00', timestamptz '2020-01-31 01:00'));
 --> 2
+
+-- An index computes its keys without a session, but age() depends on the time zone.
+set timezone = 'Asia/Tokyo';
+--> SET
+
+create table stays as select timestamptz '2024-03-01 01:00' as began, timestamptz '2024-04-01 01:00' as ended;
+--> SELECT 1
+
+create index on stays (age(ended, began));
+--> CREATE INDEX
+
+set enable_seqscan = off;
+--> SET
+
+select count(*) from stays where age(ended, began) = '1 month';
+--> 1
