@@ -61,8 +61,10 @@ impl Report {
             before.and_then(|before| before.archive.as_ref()).filter(|old| **old != spec.archive)
         {
             steps.push(format!(
-"Stop the storage nodes and engines, and copy all of the archive {old} to {}. Without its contents, \
-                 earlier times cannot be restored, and branches cannot read their pages", spec.archive));
+                "Stop the storage nodes and engines, and copy all of the archive {old} to {}. Without \
+                 its contents, earlier times cannot be restored, and branches cannot read their pages",
+                spec.archive
+            ));
         }
         if !changed.is_empty() {
             let names = Vec::from_iter(changed.iter().map(|(host, _)| host.name.as_str())).join(", ");

@@ -103,13 +103,12 @@ pub(crate) async fn scan(scan: &ForeignScan, args: Vec<Datum>, cx: &mut ExecCx<'
     let cursor =
         Cursor { access, number, relation, columns: scan.columns.clone(), with_id: scan.with_id, fetch_size };
     let sql = format!("DECLARE c{number} NO SCROLL CURSOR FOR {query}; {}", cursor.fetch());
-    let results = ready.execute(&sql).await.map_err(|error| {
-        match error.sqlstate {
-sqlstate::UNDEFINED_COLUMN if scan.with_id && error.hint.is_none() => error.hint(
-"This statement finds its rows by ctid and tableoid, which a view lacks. To change a view, use only \
-             conditions and values that EXPLAIN shows in the remote SQL."),
-_ => error,
-}
+    let results = ready.execute(&sql).await.map_err(|error| match error.sqlstate {
+        sqlstate::UNDEFINED_COLUMN if scan.with_id && error.hint.is_none() => error.hint(
+            "This statement finds its rows by ctid and tableoid, which a view lacks. To change a view, \
+             use only conditions and values that EXPLAIN shows in the remote SQL.",
+        ),
+        _ => error,
     })?;
     Box::new(cursor).with_rows(results, cx.ctx)
 }
