@@ -7,7 +7,7 @@ use sextant_catalog::{ColumnInfo, NewColumn, NewSequence, ObjectAddress, Relatio
 use sextant_parser::ast::LikeClause;
 use sextant_query::bind::undefined_table;
 use sextant_tables::txn::TableLock;
-use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
+use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::create::{NewTableParts, duplicate_column_error};
 use crate::ddl::Ddl;
@@ -184,9 +184,7 @@ impl Ddl<'_> {
         let name = self.free_name(namespace, new, column, "seq");
         let old = self.sequence_of(table.oid, n);
         let old = old.ok_or_else(|| SqlError::corrupt("an identity column has no sequence"))?;
-        let SequenceInfo { start, increment, min, max, cycle, cache, .. } = *old;
-        // PostgreSQL copies the limits, but not the type.
-        let ty = SqlType::INT8;
+        let SequenceInfo { ty, start, increment, min, max, cycle, cache, .. } = *old;
         let new = NewSequence { namespace, name, ty, start, increment, min, max, cycle, cache };
         self.db.catalog.create_sequence(self.txn, new).await
     }

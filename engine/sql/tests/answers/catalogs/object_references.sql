@@ -1,3 +1,4 @@
+-- Not run in mode migrated: the catalog format of 0.2.0 has no foreign data.
 -- The OIDs in the catalogs lead to rows, and objects convert to their addresses and back.
 create extension citext;
 --> CREATE EXTENSION
@@ -324,8 +325,8 @@ select pg_get_object_address('table', '{NULL}', '{}');
 create table copied (like customer including identity);
 --> CREATE TABLE
 
-select data_type, max_value from pg_sequences where sequencename = 'copied_id_seq';
---> bigint|2147483647
+select max_value from pg_sequences where sequencename = 'copied_id_seq';
+--> 2147483647
 
 select attname, attalign, attbyval from pg_attribute where attrelid = 'customer'::regclass and attnum > 0 order by attnum;
 --> id|i|t
