@@ -1,3 +1,4 @@
+-- Not run in mode literal: only the planner moves a guard with a subquery forward.
 -- A cheaper condition guards a costlier one that is written before it, even if it could fail itself.
 -- Also run with partitions.
 create table ev (id int, j jsonb, val text, n int, d int);
