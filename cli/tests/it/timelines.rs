@@ -5,9 +5,10 @@ use std::path::PathBuf;
 use sextant_testkit::cluster::{Cluster, ClusterHandle, StandaloneProcess};
 use sextant_testkit::faults::{WrongClock, copy_folder, exchange_paths};
 use sextant_testkit::manual::Procedure;
-use sextant_testkit::{any_engine, by_tier, connect_to, wait_for_ok, wait_until};
+use sextant_testkit::{any_engine, by_tier, connect_to, eventually_ok, wait_for_ok, wait_until};
 use tokio_postgres::Client;
 
+use crate::cache_misses::metric_sum;
 use crate::replicas::{run, text, until};
 
 const ROWS: &str = "select string_agg(distinct w, ',' order by w) from t";
@@ -262,6 +263,14 @@ async fn backups_resume_after_lost_log_and_health_names_the_gap() {
     run(&client, "create table big as select repeat(md5(g::text), 31) from generate_series(1, 70000) g")
         .await;
     add(&client, "after").await;
+    // The table's 70 MB of log leave a gap only once every node has freed a part of them.
+    for node in cluster.role("segment") {
+        eventually_ok("the node frees unarchived log", async || {
+            let bytes = metric_sum(node.http, "sextant_segment_log_bytes", "").await;
+            if (1.0..50e6).contains(&bytes) { Ok(()) } else { Err(bytes) }
+        })
+        .await;
+    }
     exchange_paths(&archive, &away);
     let mut procedure = Procedure::of("The archive lacks log").on(&cluster);
     wait_for_ok("backups work again", || procedure.try_next());
