@@ -10,7 +10,7 @@ async fn metric(node: &Process, name: &str) -> Option<u64> {
     Some(http_get::metric(&node.http.to_string(), &series, DEADLINE).await.ok()?? as u64)
 }
 
-async fn log_file(node: &Process, which: &str) -> u64 {
+pub(crate) async fn log_file(node: &Process, which: &str) -> u64 {
     let health = http_get::health(&node.http.to_string(), DEADLINE).await.expect("an answer");
     health["detail"][which].as_u64().expect("a log file's number")
 }

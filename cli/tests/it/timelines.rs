@@ -5,10 +5,10 @@ use std::path::PathBuf;
 use sextant_testkit::cluster::{Cluster, ClusterHandle, StandaloneProcess};
 use sextant_testkit::faults::{WrongClock, copy_folder, exchange_paths};
 use sextant_testkit::manual::Procedure;
-use sextant_testkit::{any_engine, by_tier, connect_to, eventually_ok, wait_for_ok, wait_until};
+use sextant_testkit::{any_engine, by_tier, connect_to, eventually, wait_for_ok, wait_until};
 use tokio_postgres::Client;
 
-use crate::cache_misses::metric_sum;
+use crate::moving_copies::log_file;
 use crate::replicas::{run, text, until};
 
 const ROWS: &str = "select string_agg(distinct w, ',' order by w) from t";
@@ -263,11 +263,10 @@ async fn backups_resume_after_lost_log_and_health_names_the_gap() {
     run(&client, "create table big as select repeat(md5(g::text), 31) from generate_series(1, 70000) g")
         .await;
     add(&client, "after").await;
-    // The table's 70 MB of log leave a gap only once every node has freed a part of them.
+    // The unarchived log begins in the first file, and is lost only once every node has freed that.
     for node in cluster.role("segment") {
-        eventually_ok("the node frees unarchived log", async || {
-            let bytes = metric_sum(node.http, "sextant_segment_log_bytes", "").await;
-            if (1.0..50e6).contains(&bytes) { Ok(()) } else { Err(bytes) }
+        eventually("the node frees unarchived log", async || {
+            (log_file(&node, "log_first_file").await > 2).then_some(())
         })
         .await;
     }
