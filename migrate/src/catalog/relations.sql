@@ -41,7 +41,9 @@ SELECT 0, 0, format('COLUMN %s.%I', c.name, a.attname), c.object, false, c.name,
     'options', concat_ws(', ', 'statistics ' || nullif(a.attstattarget, -1),
         CASE WHEN c.relkind NOT IN ('v', 'c') THEN 'storage ' || nullif(a.attstorage, t.typstorage)::text END,
         'compression ' || nullif(a.attcompression::text, ''),
-        CASE WHEN a.attoptions IS NOT NULL THEN (SELECT string_agg(o, ', ' ORDER BY o COLLATE "C") FROM unnest(a.attoptions) o) END),
+        -- PostgreSQL 15.20 gives every column a pg_attver, which differs between servers and is not dumped.
+        CASE WHEN a.attoptions IS NOT NULL THEN (SELECT string_agg(o, ', ' ORDER BY o COLLATE "C") FROM unnest(a.attoptions) o
+            WHERE split_part(o, '=', 1) <> 'pg_attver') END),
     'privileges', to_json(a.attacl::text[]),
     'comment', m.description
 FROM relations c JOIN pg_attribute a ON a.attrelid = c.oid LEFT JOIN pg_type t ON t.oid = a.atttypid
