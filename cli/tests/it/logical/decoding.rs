@@ -55,6 +55,8 @@ fn assert_same_messages([theirs, ours]: [Vec<String>; 2], what: &str) {
 #[test]
 fn the_messages_equal_those_of_postgresql() {
     let Some((_postgres, judge)) = postgres() else { return };
+    // PostgreSQL 15.19 and later load only the listed plugins. Earlier versions reject the setting.
+    judge.try_sql("alter database postgres set output_plugin_libraries = pgoutput, test_decoding, wal2json");
     let mut volume = Volume::started();
     let both = [judge, Database::of(&volume)];
     let create = |plugin: &str| format!("select pg_create_logical_replication_slot('{plugin}', '{plugin}')");
