@@ -51,20 +51,33 @@ unsafe impl GlobalAlloc for Allocator {
     }
 }
 
-/// Makes mimalloc return freed memory to the operating system soon. With its default delay of a second, the memory of statements
-/// that have just failed would still count toward the process's cgroup limit when others take their place.
-pub fn purge_promptly() {
+/// Makes mimalloc keep freed memory for three seconds, so that the next statements reuse it without page faults. The engine's
+/// memory limit bounds how much it keeps (see [`sextant_resources::set_purge_hook`]).
+pub fn retain_freed_memory() {
     /// `mi_option_purge_delay` of `mimalloc.h`, for which the crate has no constant.
     const PURGE_DELAY: libmimalloc_sys::mi_option_t = 15;
-    const MILLISECONDS: std::ffi::c_long = 20;
+    const MILLISECONDS: std::ffi::c_long = 3000;
+    extern "C" fn purge_all() {
+        collect();
+    }
+    sextant_resources::set_purge_hook(purge_all);
     // SAFETY: the option exists, and no other thread has started yet.
     unsafe { libmimalloc_sys::mi_option_set(PURGE_DELAY, MILLISECONDS) }
 }
 
 /// Returns unused memory to the operating system.
 pub fn collect() {
+    purge(true);
+}
+
+/// Returns the freed memory whose delay has expired. By itself, mimalloc does so only while the process allocates.
+pub fn purge_expired() {
+    purge(false);
+}
+
+fn purge(ignores_delay: bool) {
     // SAFETY: `mi_collect` may be called at any time, on any thread.
-    unsafe { libmimalloc_sys::mi_collect(true) }
+    unsafe { libmimalloc_sys::mi_collect(ignores_delay) }
 }
 
 #[cfg(test)]

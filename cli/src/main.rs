@@ -379,10 +379,11 @@ fn main() -> ExitCode {
         Verb::Certs(verb) => report(certs::run(verb)),
         Verb::Bench(arguments) => report(bench(&arguments)),
         Verb::Engine(options) => {
-            sextant_allocator::purge_promptly();
+            sextant_allocator::retain_freed_memory();
             on_large_stacks(|runtime| {
                 roles::prepare("engine");
                 usage::set_memory_release_hook(sextant_allocator::collect);
+                runtime.spawn(purge_expired_memory());
                 roles::exit(runtime.block_on(roles::engine::run(*options)))
             })
         }
@@ -390,6 +391,14 @@ fn main() -> ExitCode {
             roles::prepare("router");
             roles::exit(runtime.block_on(roles::router::run(options)))
         }),
+    }
+}
+
+/// Returns an engine's freed memory to the operating system even if no further statement arrives.
+async fn purge_expired_memory() {
+    loop {
+        tokio::time::sleep(std::time::Duration::from_secs(1)).await;
+        sextant_allocator::purge_expired();
     }
 }
 

@@ -5,6 +5,8 @@ use std::cell::Cell;
 use std::sync::atomic::AtomicIsize;
 use std::sync::atomic::Ordering::Relaxed;
 
+use crate::retention;
+
 /// A thread publishes its count when it has changed by this many bytes.
 const PUBLISH_BYTES: isize = 64 << 10;
 
@@ -29,6 +31,10 @@ pub fn flush_thread() {
     PUBLISHED.set(PUBLISHED.get().wrapping_add(pending));
     HEAP.fetch_add(pending, Relaxed);
     crate::checkpoint::count_allocation(pending.max(0).unsigned_abs());
+    match pending < 0 {
+        true => retention::record_freed(pending.unsigned_abs()),
+        false => retention::purge_if_due(),
+    }
 }
 
 /// Returns the bytes that the current thread has ever allocated minus those that it has freed.
@@ -52,7 +58,7 @@ fn count(bytes: isize) {
 /// A global allocator that counts the requests that it passes to another one.
 pub struct CountingAllocator<A>(pub A);
 
-// SAFETY: every request goes unchanged to the inner allocator. Counting neither allocates nor unwinds.
+// SAFETY: every request goes unchanged to the inner allocator. Counting does not unwind, and happens outside the inner allocator.
 unsafe impl<A: GlobalAlloc> GlobalAlloc for CountingAllocator<A> {
     #[inline]
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
@@ -79,6 +85,11 @@ unsafe impl<A: GlobalAlloc> GlobalAlloc for CountingAllocator<A> {
     unsafe fn realloc(&self, block: *mut u8, layout: Layout, size: usize) -> *mut u8 {
         count(size.cast_signed() - layout.size().cast_signed());
         // SAFETY: as above.
-        unsafe { self.0.realloc(block, layout, size) }
+        let resized = unsafe { self.0.realloc(block, layout, size) };
+        // The count above covers only the difference in size, but a block that moves frees all of its old place.
+        if layout.size() >= PUBLISH_BYTES.unsigned_abs() && resized != block {
+            retention::record_freed(layout.size().min(size));
+        }
+        resized
     }
 }

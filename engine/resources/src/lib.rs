@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | `heap` | counts every allocation of the process |
 //! | `block_cache` | reuses the blocks that a thread has just freed |
+//! | `retention` | bounds the freed memory that the allocator keeps |
 //! | `account` | attributes memory and temporary files to a session, and applies the limits |
 //! | `checkpoint` | stops synchronous code that is over a limit or was cancelled |
 //! | `call` | runs a call with large arguments on its own thread, so that the statement can abandon it |
@@ -22,6 +23,7 @@ mod checkpoint;
 mod delegation;
 mod heap;
 mod lazy;
+mod retention;
 mod stack;
 pub mod sync;
 
@@ -35,4 +37,5 @@ pub use checkpoint::{checkpoint, checkpoint_after, count_call, interruptible, re
 pub use delegation::Delegation;
 pub use heap::{CountingAllocator, flush_thread, heap_bytes};
 pub use lazy::Lazy;
+pub use retention::set_purge_hook;
 pub use stack::{STACK_BYTES, check_stack, check_stack_for_call};
