@@ -3,10 +3,12 @@
 
 use std::cell::RefCell;
 use std::fs::File;
+use std::future::poll_fn;
 use std::io;
 use std::os::fd::AsRawFd;
 use std::os::unix::fs::FileExt;
 use std::sync::Arc;
+use std::task::Poll;
 
 use io_uring::{IoUring, opcode, types};
 use tokio::io::Interest;
@@ -70,6 +72,19 @@ fn spawn_reader() -> mpsc::UnboundedSender<Request> {
     sender
 }
 
+/// Moves the task to the end of its thread's run queue. Unlike [`tokio::task::yield_now`], this does not poll for I/O.
+async fn let_ready_tasks_run() {
+    let mut has_yielded = false;
+    poll_fn(move |context| {
+        if std::mem::replace(&mut has_yielded, true) {
+            return Poll::Ready(());
+        }
+        context.waker().wake_by_ref();
+        Poll::Pending
+    })
+    .await;
+}
+
 struct Request {
     file: Arc<File>,
     offset: u64,
@@ -98,7 +113,9 @@ struct Ring {
 impl Ring {
     /// Serves requests until the channel is closed and all of them have completed.
     async fn serve(requests: &mut mpsc::UnboundedReceiver<Request>) -> io::Result<()> {
-        let ring = IoUring::new(QUEUE_DEPTH as u32)?;
+        // With cooperative task running, a completion does not interrupt a busy thread. Kernels before 5.19 lack it.
+        let cooperative = IoUring::builder().setup_coop_taskrun().build(QUEUE_DEPTH as u32);
+        let ring: IoUring = cooperative.or_else(|_| IoUring::new(QUEUE_DEPTH as u32))?;
         // SAFETY: the ring owns its descriptor, and is never replaced while it is registered.
         let ring = unsafe { AsyncFd::register_with_interest(ring, Interest::READABLE) }?;
         let mut this =
@@ -107,9 +124,16 @@ impl Ring {
         loop {
             let room = this.free.len();
             tokio::select! {
-                1.. = requests.recv_many(&mut batch, room) => this.submit(&mut batch)?,
+                1.. = requests.recv_many(&mut batch, room) => {}
                 ready = this.ring.readable(), if room < QUEUE_DEPTH => ready?.clear_ready(),
                 else => return Ok(()),
+            }
+            if !batch.is_empty() {
+                // The reads of all ready tasks share one system call, and one notification of the device.
+                let_ready_tasks_run().await;
+                let left = room - batch.len();
+                batch.extend(std::iter::from_fn(|| requests.try_recv().ok()).take(left));
+                this.submit(&mut batch)?;
             }
             this.complete();
         }
