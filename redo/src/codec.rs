@@ -187,8 +187,22 @@ pub(crate) const VARINT_MAX: usize = 10;
 /// Values below this limit encode in at most eight bytes.
 const EIGHT_BYTES: u64 = 1 << 56;
 
-/// Encodes `value` at the start of `out` and returns its length. Always overwrites at least eight bytes.
-fn write_varint(out: &mut [u8], mut value: u64) -> usize {
+/// Encodes `value` at the start of `out` and returns its length. It may overwrite the bytes that follow.
+#[inline]
+fn write_varint(out: &mut [u8], value: u64) -> usize {
+    if value < 1 << 7 {
+        out[0] = value as u8;
+        1
+    } else if value < 1 << 14 {
+        out[..2].copy_from_slice(&[(value as u8) | 0x80, (value >> 7) as u8]);
+        2
+    } else {
+        write_long_varint(out, value)
+    }
+}
+
+/// Encodes a varint of any length. It overwrites at least eight bytes.
+fn write_long_varint(out: &mut [u8], mut value: u64) -> usize {
     if value < EIGHT_BYTES {
         let len = varint_len(value);
         let more = TOP_BITS & ((1 << (8 * (len - 1))) - 1);
