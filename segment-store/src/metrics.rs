@@ -47,6 +47,8 @@ pub(crate) struct Metrics {
     pub(crate) checkpoint_written: IntCounter,
     pub(crate) connections: IntGauge,
     pub(crate) requests: IntCounterVec,
+    /// The series of `requests` that every commit counts in.
+    pub(crate) append_requests: IntCounter,
     pub(crate) errors: IntCounterVec,
     pub(crate) backend: IntGaugeVec,
     pub(crate) gossip_bytes: IntCounter,
@@ -135,6 +137,7 @@ fn histogram(name: &str, help: &str, buckets: Vec<f64>) -> prometheus::Result<Hi
 impl Metrics {
     fn register() -> prometheus::Result<Metrics> {
         let latency = exponential_buckets(25e-6, 1.6, 24)?;
+        let requests = counters("requests_total", "Requests received, by kind", "kind")?;
         Ok(Metrics {
             batches: counter("append_batches_total", "Batches made durable")?,
             records: counter("append_records_total", "Records in batches made durable")?,
@@ -239,7 +242,8 @@ impl Metrics {
             checkpoints: counter("checkpoints_total", "Checkpoints written")?,
             checkpoint_written: counter("checkpoint_written_bytes_total", "Bytes of checkpoints written")?,
             connections: gauge("connections", "Open connections")?,
-            requests: counters("requests_total", "Requests received, by kind", "kind")?,
+            append_requests: requests.with_label_values(&["append"]),
+            requests,
             errors: counters("errors_total", "Errors returned or encountered, by kind", "kind")?,
             backend: gauges(
                 "disk_backend",

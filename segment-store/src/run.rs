@@ -5,6 +5,8 @@ use std::pin::{Pin, pin};
 use std::rc::Rc;
 use std::time::Duration;
 
+use futures_util::StreamExt;
+use futures_util::stream::FuturesUnordered;
 use sextant_meta::MetaClient;
 use sextant_node::disk_reserve::DiskReserve;
 use sextant_node::disk_watch::{self, WriteTimer};
@@ -49,11 +51,16 @@ pub(crate) fn run_until(
 ) -> Result<(), NodeError> {
     config.check()?;
     let runtime = runtime()?;
-    let result = LocalSet::new().block_on(&runtime, async {
+    let until_stopped = async {
         tokio::select! {
             failed = serve(config, drives) => failed.map(|never| match never {}),
             () = shutdown => Ok(()),
         }
+    };
+    // A `LocalSet` polls its main future whenever any of its tasks runs. `FuturesUnordered` passes a poll on only to a future
+    // that was woken.
+    let result = LocalSet::new().block_on(&runtime, async {
+        FuturesUnordered::from_iter([until_stopped]).next().await.unwrap_or(Ok(()))
     });
     end(runtime);
     result

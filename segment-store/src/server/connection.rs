@@ -180,7 +180,7 @@ fn handle(node: &Rc<Node>, id: u64, outbox: &Outbox, frame: &Frame) -> Result<us
     if frame.kind == KIND_ROUND {
         let appends = decode_round(frame).map_err(refuse)?;
         outbox.combine_acks();
-        METRICS.requests.with_label_values(&["append"]).inc_by(appends.len() as u64);
+        METRICS.append_requests.inc_by(appends.len() as u64);
         for (request, append) in appends {
             bytes += append.batch.len();
             node.on_request(ReplyAddress { connection: id, request }, Request::Append(append));
