@@ -117,7 +117,8 @@ impl Group {
                 scheduling.record_probe(now.saturating_sub(due), now);
                 scheduling.may_start_election()
             };
-            self.raft.runtime_config().elect(may_stand && self.is_electable(self.metrics().last_log_index));
+            let last_index = self.read_metrics(|metrics| metrics.last_log_index);
+            self.raft.runtime_config().elect(may_stand && self.is_electable(last_index));
             probes = probes.wrapping_add(1);
             if probes.is_multiple_of(HEARTBEAT_PROBES) && self.leadership().leads {
                 // Ignore the error: `stopped` reports it if Raft has shut down.
@@ -240,13 +241,13 @@ impl Group {
 
     /// Returns this member's view of who the leader is.
     pub(crate) fn leadership(&self) -> Leadership {
-        leadership(self.id, &self.metrics())
+        self.read_metrics(|metrics| leadership(self.id, metrics))
     }
 
     /// Waits until the leader or the term may have changed.
     pub(crate) async fn changed(&self) {
         let mut watch = self.raft.metrics();
-        let before = leadership(self.id, &self.metrics());
+        let before = self.leadership();
         let key = |now: &Leadership| (now.leader, now.leads, now.term);
         while watch.changed().await.is_ok() {
             if key(&self.leadership()) != key(&before) {
@@ -268,7 +269,7 @@ impl Group {
                      check the disk, then start this member again"
                 ));
             }
-            if let Err(fatal) = self.metrics().running_state {
+            if let Err(fatal) = self.read_metrics(|metrics| metrics.running_state.clone()) {
                 return MetaError::fatal(format!("Raft stopped: {fatal}"));
             }
             tokio::select! {
@@ -364,8 +365,14 @@ impl Group {
     }
 
     pub(super) fn metrics(&self) -> RaftMetrics<Types> {
-        // Clone immediately, because holding the borrow blocks Raft.
-        self.raft.metrics().borrow_watched().clone()
+        self.read_metrics(RaftMetrics::clone)
+    }
+
+    /// Reads Raft's metrics without a copy. `read` must be short, because it blocks Raft.
+    fn read_metrics<T>(&self, read: impl FnOnce(&RaftMetrics<Types>) -> T) -> T {
+        let watch = self.raft.metrics();
+        let metrics = watch.borrow_watched();
+        read(&metrics)
     }
 
     pub(super) fn write_error(&self, error: RaftError<Types, ClientWriteError<Types>>) -> MetaError {
@@ -418,7 +425,7 @@ fn leadership(id: u64, metrics: &RaftMetrics<Types>) -> Leadership {
     Leadership {
         leader: metrics.current_leader,
         leads,
-        confirmed: leads && (alone() || heard()),
+        confirmed: leads && (heard() || alone()),
         term: metrics.current_term,
         applied: metrics.last_applied.map_or(0, |id| id.index),
         role: match metrics.state {
