@@ -103,7 +103,6 @@ pub fn encode_binary_declared(
 }
 
 pub(crate) fn encode_numeric(n: &Numeric, out: &mut impl BufMut) {
-    let digits = n.digits();
     let sign = match (n.is_nan(), n.is_infinite(), n.is_negative()) {
         (true, ..) => NUMERIC_NAN,
         (_, true, false) => NUMERIC_INFINITY,
@@ -111,13 +110,13 @@ pub(crate) fn encode_numeric(n: &Numeric, out: &mut impl BufMut) {
         (.., true) => NUMERIC_NEGATIVE,
         _ => 0,
     };
-    out.put_u16(digits.groups.len() as u16);
-    out.put_i16(digits.weight as i16);
-    out.put_u16(sign);
-    out.put_u16(n.scale() as u16);
-    for group in digits.groups {
-        out.put_u16(group);
-    }
+    n.with_digits(|weight, groups| {
+        let header = [groups.len() as u16, weight as u16, sign, n.scale() as u16];
+        out.put_u64(header.into_iter().fold(0u64, |all, word| all << 16 | u64::from(word)));
+        for group in groups {
+            out.put_u16(*group);
+        }
+    });
 }
 
 pub(crate) fn invalid_binary(ty: SqlType) -> SqlError {
@@ -294,6 +293,9 @@ fn time_of_day(bytes: &[u8], ty: SqlType) -> SqlResult<i64> {
 }
 
 pub(crate) fn decode_numeric(bytes: &[u8], ty: SqlType) -> SqlResult<Numeric> {
+    if let Some(number) = Numeric::from_short_binary(bytes) {
+        return Ok(number);
+    }
     let word = |at: usize| -> SqlResult<u16> {
         let pair = bytes.get(at..at + 2).ok_or_else(|| invalid_binary(ty))?;
         Ok(u16::from_be_bytes([pair[0], pair[1]]))

@@ -10,9 +10,22 @@ use super::{Datum, SqlType, json, oids};
 #[inline]
 #[must_use]
 pub fn compare(a: &Datum, b: &Datum, ty: SqlType) -> Option<Ordering> {
+    compare_by_ref(a, b, &ty)
+}
+
+/// Like [`compare`], for loops. It compares integers without a call, and does not copy the type for one.
+#[inline(always)]
+pub(crate) fn compare_by_ref(a: &Datum, b: &Datum, ty: &SqlType) -> Option<Ordering> {
+    match (a, b) {
+        (Datum::Int4(a), Datum::Int4(b)) => Some(a.cmp(b)),
+        _ => compare_other(a, b, ty),
+    }
+}
+
+#[inline(never)]
+fn compare_other(a: &Datum, b: &Datum, ty: &SqlType) -> Option<Ordering> {
     Some(match (a, b) {
         (Datum::Null, _) | (_, Datum::Null) => return None,
-        (Datum::Int4(a), Datum::Int4(b)) => a.cmp(b),
         (Datum::Int8(a), Datum::Int8(b)) if ty.oid == oids::TID => crate::tid::compare(*a, *b),
         (Datum::Int8(a), Datum::Int8(b)) => a.cmp(b),
         (Datum::Int2(a), Datum::Int2(b)) => a.cmp(b),

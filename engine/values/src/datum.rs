@@ -144,11 +144,15 @@ impl Datum {
         }
     }
 
-    /// Like [`Vec::truncate`], without a call of the destructor for each plain value.
+    /// Like [`Vec::truncate`], without a call of the destructor for each plain value or short string.
     #[inline(never)]
     pub fn truncate_list(values: &mut Vec<Datum>, len: usize) {
         let Some(removed) = values.get_mut(len..) else { return };
-        removed.iter_mut().filter(|value| !value.is_plain()).for_each(|value| *value = Datum::Null);
+        for value in removed {
+            if !value.is_plain() && !matches!(&*value, Datum::Text(text) if text.is_inline()) {
+                *value = Datum::Null;
+            }
+        }
         // SAFETY: the list does not grow. The values that it forgets own nothing.
         unsafe { values.set_len(len) };
     }
@@ -222,13 +226,22 @@ impl Datum {
 
     /// Estimates the heap memory of a variable-length value, in bytes, excluding the `Datum` itself.
     /// An inline string or numeric counts too, because callers also take this for the width of the value.
+    #[inline]
     #[must_use]
     pub fn heap_bytes(&self) -> usize {
         match self {
             Datum::Text(s) => s.len(),
+            Datum::Numeric(n) => n.memory(),
+            _ if self.is_plain() => 0,
+            _ => self.shared_bytes(),
+        }
+    }
+
+    #[inline(never)]
+    fn shared_bytes(&self) -> usize {
+        match self {
             Datum::Bytea(b) => b.len(),
             Datum::Bits(bits) => bits.bytes().len(),
-            Datum::Numeric(n) => n.memory(),
             Datum::Jsonb(json) => json.bytes().len(),
             // The size of a path or query is costly to find, and is small.
             Datum::JsonPath(_) | Datum::TsQuery(_) => 0,
@@ -291,7 +304,7 @@ impl Datum {
                 record.values.iter().map(|value| size_of::<Datum>() + value.estimated_bytes()).sum()
             }
             Datum::Multirange(of) => size_of_val(of.ranges()),
-            other => other.heap_bytes(),
+            other => other.shared_bytes(),
         }
     }
 

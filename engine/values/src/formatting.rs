@@ -6,7 +6,9 @@ use sextant_resources::Lazy;
 
 use crate::textsearch::{Configuration, Dictionary};
 use crate::xml::XmlOption;
-use crate::{Datum, EnumType, RowShape, SqlError, SqlResult, SqlType, TimeZone, now_micros, sqlstate};
+use crate::{
+    Datum, EnumLabel, EnumType, RowShape, SqlError, SqlResult, SqlType, TimeZone, now_micros, sqlstate,
+};
 
 /// The output format part of `DateStyle`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -281,6 +283,19 @@ impl UserTypes {
             .map_or(&[][..], |(_, slots)| &slots[..])
     }
 
+    /// Returns the label that a stored value of an enum type refers to.
+    pub(crate) fn enum_label(&self, ty: SqlType, stored: &[u8]) -> Option<Arc<EnumLabel>> {
+        self.enums
+            .iter()
+            .find(|of| of.oid() == ty.oid)?
+            .label_by_oid(u32::from_le_bytes(*stored.first_chunk()?))
+    }
+
+    /// Like [`TypeCatalog::row_shape`], without the two atomic operations of a clone.
+    pub(crate) fn shape_of(&self, oid: u32) -> Option<&Arc<RowShape>> {
+        self.rows.iter().find(|shape| shape.ty.oid == oid)
+    }
+
     /// Returns the greatest number of dropped slots in one of the row types.
     pub(crate) fn dropped_slots_max(&self) -> usize {
         self.dropped_slots.iter().map(|(_, slots)| slots.len()).max().unwrap_or(0)
@@ -313,7 +328,7 @@ impl TypeCatalog for UserTypes {
     }
 
     fn row_shape(&self, oid: u32) -> Option<Arc<RowShape>> {
-        self.rows.iter().find(|shape| shape.ty.oid == oid).cloned()
+        self.shape_of(oid).cloned()
     }
 }
 

@@ -269,12 +269,13 @@ pub(crate) fn encode_numeric(n: &Numeric, out: &mut Vec<u8>) {
         // These bytes make infinity sort above every finite number, even one with the largest weight.
         out.extend_from_slice(&[0xff; 4]);
     } else {
-        let digits = n.digits();
-        // PostgreSQL's numeric limit keeps the weight within 16 bits.
-        out.extend_from_slice(&((digits.weight + 0x8000) as u16).to_be_bytes());
-        for group in &digits.groups {
-            out.extend_from_slice(&(group + 1).to_be_bytes());
-        }
+        n.with_digits(|weight, groups| {
+            // PostgreSQL's numeric limit keeps the weight within 16 bits.
+            out.extend_from_slice(&((weight + 0x8000) as u16).to_be_bytes());
+            for group in groups {
+                out.extend_from_slice(&(group + 1).to_be_bytes());
+            }
+        });
     }
     out.extend_from_slice(&[0, 0]);
     if negative {

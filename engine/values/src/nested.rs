@@ -12,11 +12,11 @@
 
 use std::sync::Arc;
 
-use crate::array::{Dimension, check_dimensions};
-use crate::row::{corrupt_row_error, get_fixed, get_var, head, put_fixed, put_var};
+use crate::array::{DIMENSIONS_MAX, Dimension};
+use crate::row::{corrupt_row_error, put_fixed, put_var};
 use crate::{
-    Array, Bound, Datum, Multirange, Numeric, Range, Record, SqlResult, SqlType, Text, TypeCatalog,
-    UserTypes, oids,
+    Array, Bound, Datum, Multirange, Numeric, Range, Record, SqlResult, SqlType, Text, UserTypes, as_utf8,
+    oids,
 };
 
 const NULL: u32 = u32::MAX;
@@ -73,7 +73,7 @@ fn stored_type(own: SqlType, declared: Option<SqlType>) -> SqlType {
 }
 
 fn put_row(record: &Record, ty: SqlType, user_types: &UserTypes, out: &mut Vec<u8>) {
-    let shape = if user_types.dropped_slots_max() > 0 { user_types.row_shape(ty.oid) } else { None };
+    let shape = if user_types.dropped_slots_max() > 0 { user_types.shape_of(ty.oid) } else { None };
     let mut dropped = user_types.dropped_slots(ty).iter().copied().peekable();
     let (start, mut slot) = (out.len(), 0);
     out.extend_from_slice(&[0; 2]);
@@ -82,7 +82,7 @@ fn put_row(record: &Record, ty: SqlType, user_types: &UserTypes, out: &mut Vec<u
             out.extend_from_slice(&NULL.to_le_bytes());
             slot += 1;
         }
-        let declared = shape.as_ref().and_then(|shape| shape.fields.get(n)).map(|field| field.ty);
+        let declared = shape.and_then(|shape| shape.fields.get(n)).map(|field| field.ty);
         put_value(value, stored_type(field.ty, declared), user_types, out);
         slot += 1;
     }
@@ -145,33 +145,52 @@ fn placeholder(ty: SqlType) -> Datum {
     }
 }
 
+/// Like [`Datum::overwrite`], for a part of an array, row or range. An integer needs no call.
+#[inline(always)]
+fn read_part(part: &mut Datum, bytes: &[u8], ty: &SqlType, user_types: &UserTypes) -> Option<()> {
+    if let Datum::Int4(n) = part {
+        *n = i32::from_le_bytes(*bytes.first_chunk()?);
+        return Some(());
+    }
+    read_other_part(part, bytes, ty, user_types)
+}
+
+#[inline(never)]
+fn read_other_part(part: &mut Datum, bytes: &[u8], ty: &SqlType, user_types: &UserTypes) -> Option<()> {
+    part.overwrite_by_ref(bytes, ty, user_types)
+}
+
 /// Replaces a range by a stored one of the same type. Returns `None` for damaged bytes.
-#[inline]
+#[inline(always)]
 pub(crate) fn read_range(bytes: &[u8], user_types: &UserTypes, range: &mut Range) -> Option<()> {
-    let ((flags, mut rest), element) = (bytes.split_first()?, range.element);
+    let (flags, mut rest) = bytes.split_first()?;
     if flags & EMPTY != 0 {
         range.bounds = None;
         return Some(());
     }
     let unbounded = || (Bound::lower(Datum::Null, false), Bound::upper(Datum::Null, false));
     let (lower, upper) = range.bounds.get_or_insert_with(unbounded);
-    for (bound, flag) in [(lower, HAS_LOWER), (upper, HAS_UPPER)] {
-        let stored = next_value(&mut rest)?;
-        bound.inclusive = stored.is_some() && flags & flag != 0;
-        match stored {
-            Some(bytes) => {
-                bound
-                    .value
-                    .get_or_insert_with(|| placeholder(element))
-                    .overwrite(bytes, element, user_types)?;
-            }
-            None => bound.value = None,
-        }
-    }
-    Some(())
+    read_bound(next_value(&mut rest)?, flags & HAS_LOWER != 0, (&range.element, user_types), lower)?;
+    read_bound(next_value(&mut rest)?, flags & HAS_UPPER != 0, (&range.element, user_types), upper)
+}
+
+#[inline(always)]
+fn read_bound(
+    stored: Option<&[u8]>,
+    is_inclusive: bool,
+    (element, user_types): (&SqlType, &UserTypes),
+    bound: &mut Bound,
+) -> Option<()> {
+    bound.inclusive = stored.is_some() && is_inclusive;
+    let Some(bytes) = stored else {
+        bound.value = None;
+        return Some(());
+    };
+    read_part(bound.value.get_or_insert_with(|| placeholder(*element)), bytes, element, user_types)
 }
 
 /// Like [`read_range`]. The ranges were sorted and merged before they were stored.
+#[inline(never)]
 pub(crate) fn read_multirange(mut rest: &[u8], user_types: &UserTypes, of: &mut Multirange) -> Option<()> {
     let (element, mut count) = (of.element, 0);
     let ranges = of.ranges_mut();
@@ -188,10 +207,16 @@ pub(crate) fn read_multirange(mut rest: &[u8], user_types: &UserTypes, of: &mut 
 }
 
 /// Replaces an array by a stored one of type `ty`. Returns `None` for damaged bytes.
-pub(crate) fn read_array(bytes: &[u8], ty: SqlType, user_types: &UserTypes, array: &mut Array) -> Option<()> {
+#[inline(never)]
+pub(crate) fn read_array(
+    bytes: &[u8],
+    ty: &SqlType,
+    user_types: &UserTypes,
+    array: &mut Array,
+) -> Option<()> {
     let (element, (count, rest)) = (ty.element()?, bytes.split_first()?);
-    check_dimensions(usize::from(*count)).ok()?;
-    let (dims, mut rest) = rest.split_at_checked(8 * usize::from(*count))?;
+    let count = Some(usize::from(*count)).filter(|count| *count <= DIMENSIONS_MAX)?;
+    let (dims, mut rest) = rest.split_at_checked(8 * count)?;
     let mut len = usize::from(!rest.is_empty());
     array.dims.clear();
     // An empty array has no dimensions.
@@ -202,12 +227,30 @@ pub(crate) fn read_array(bytes: &[u8], ty: SqlType, user_types: &UserTypes, arra
         len = len.checked_mul(usize::try_from(dim.len).ok()?).filter(|len| *len <= rest.len() / 4)?;
         array.dims.push(dim);
     }
-    array.items.reserve_exact(len.saturating_sub(array.items.len()));
-    array.items.resize_with(len, || placeholder(element));
-    for item in &mut array.items {
-        match next_value(&mut rest)? {
-            Some(bytes) => item.overwrite(bytes, element, user_types)?,
-            None => *item = Datum::Null,
+    if len > array.items.capacity() {
+        array.items = Vec::with_capacity(len);
+    }
+    if len != array.items.len() {
+        match element.oid {
+            oids::INT4 => array.items.resize_with(len, || Datum::Int4(0)),
+            oids::TEXT => array.items.resize_with(len, || Datum::Text(Text::default())),
+            _ => array.items.resize_with(len, || placeholder(element)),
+        }
+    }
+    if element.oid == oids::TEXT {
+        for item in &mut array.items {
+            match (next_value(&mut rest)?, item) {
+                (Some(bytes), Datum::Text(text)) => text.assign(as_utf8(bytes)?),
+                (Some(bytes), item) => item.overwrite_other(bytes, &element, user_types)?,
+                (None, item) => *item = Datum::Null,
+            }
+        }
+    } else {
+        for item in &mut array.items {
+            match next_value(&mut rest)? {
+                Some(bytes) => read_part(item, bytes, &element, user_types)?,
+                None => *item = Datum::Null,
+            }
         }
     }
     sextant_resources::checkpoint_after(bytes.len());
@@ -232,55 +275,47 @@ fn put_value(datum: &Datum, ty: SqlType, user_types: &UserTypes, out: &mut Vec<u
 
 /// Decodes a stored array or composite value of type `ty`.
 pub(crate) fn decode_nested(bytes: &[u8], ty: SqlType, user_types: &UserTypes) -> SqlResult<Datum> {
-    let Some(element) = ty.element() else { return Rest { bytes, user_types }.row(ty) };
-    let mut array = Array::from_items(element, Vec::new());
-    read_array(bytes, ty, user_types, &mut array).ok_or_else(corrupt_row_error)?;
-    Ok(Datum::array(array))
+    if let Some(element) = ty.element() {
+        let mut array = Array::from_items(element, Vec::new());
+        // Only an empty array has no dimension.
+        array.dims = Vec::with_capacity(usize::from(bytes.len() > 1));
+        read_array(bytes, &ty, user_types, &mut array).ok_or_else(corrupt_row_error)?;
+        return Ok(Datum::array(array));
+    }
+    let shape = user_types.shape_of(ty.oid).ok_or_else(corrupt_row_error)?;
+    let values = shape.fields.iter().map(|field| placeholder(field.ty)).collect();
+    let mut record = Record { shape: Arc::clone(shape), values };
+    read_record(bytes, &ty, user_types, &mut record).ok_or_else(corrupt_row_error)?;
+    Ok(Datum::Record(Arc::new(record)))
 }
 
-struct Rest<'a> {
-    bytes: &'a [u8],
-    user_types: &'a UserTypes,
-}
-
-impl<'a> Rest<'a> {
-    fn take<const N: usize>(&mut self) -> SqlResult<[u8; N]> {
-        let taken = head(self.bytes)?;
-        self.bytes = &self.bytes[N..];
-        Ok(taken)
-    }
-
-    /// Returns the bytes of the next value, or `None` if it is NULL.
-    fn value_bytes(&mut self) -> SqlResult<Option<&'a [u8]>> {
-        next_value(&mut self.bytes).ok_or_else(corrupt_row_error)
-    }
-
-    fn value(&mut self, ty: SqlType) -> SqlResult<Datum> {
-        let Some(bytes) = self.value_bytes()? else { return Ok(Datum::Null) };
-        if ty.is_fixed_length() {
-            get_fixed(bytes, ty, self.user_types)
-        } else {
-            get_var(bytes, ty, self.user_types)
-        }
-    }
-
-    fn row(&mut self, ty: SqlType) -> SqlResult<Datum> {
-        let shape = self.user_types.row_shape(ty.oid).ok_or_else(corrupt_row_error)?;
-        let count = usize::from(u16::from_le_bytes(self.take()?));
-        let mut values = Vec::with_capacity(shape.fields.len());
-        let mut dropped = self.user_types.dropped_slots(ty).iter().copied().peekable();
-        for slot in 0..count {
-            let Some(field) = shape.fields.get(values.len()) else { break };
-            if dropped.next_if_eq(&slot).is_some() {
-                self.value_bytes()?;
-            } else {
-                values.push(self.value(field.ty)?);
-            }
+/// Replaces a record by a stored one of type `ty`. Returns `None` for damaged bytes, or if the record has another
+/// version of the type's fields.
+#[inline(never)]
+pub(crate) fn read_record(
+    bytes: &[u8],
+    ty: &SqlType,
+    user_types: &UserTypes,
+    record: &mut Record,
+) -> Option<()> {
+    let shape = user_types.shape_of(ty.oid).filter(|shape| Arc::ptr_eq(shape, &record.shape))?;
+    let (count, mut rest) = bytes.split_first_chunk::<2>()?;
+    let (count, mut slot) = (usize::from(u16::from_le_bytes(*count)), 0);
+    let mut dropped = user_types.dropped_slots(*ty).iter().copied().peekable();
+    for (value, field) in record.values.iter_mut().zip(&shape.fields) {
+        while slot < count && dropped.next_if_eq(&slot).is_some() {
+            next_value(&mut rest)?;
+            slot += 1;
         }
         // Fields that were added to the type after the value was stored are NULL.
-        values.resize(shape.fields.len(), Datum::Null);
-        Ok(Datum::record(Arc::clone(&shape), values))
+        let stored = if slot < count { next_value(&mut rest)? } else { None };
+        match stored {
+            Some(bytes) => read_part(value, bytes, &field.ty, user_types)?,
+            None => *value = Datum::Null,
+        }
+        slot += 1;
     }
+    Some(())
 }
 
 #[cfg(test)]
@@ -307,6 +342,28 @@ mod tests {
         assert_eq!(pass((0..50).map(Datum::Int4).collect(), &old, &new), [Datum::Int4(49), Datum::Null]);
         assert_eq!(pass(pair.clone(), &new, &new), pair);
         assert_eq!(pass(pair, &new, &old)[48..], [Datum::Null, Datum::Int4(7)]);
+    }
+
+    #[test]
+    fn a_stored_record_replaces_another_and_leaves_its_clones_alone() {
+        let ty = SqlType::from_oid_unchecked(20_002 + ROW_TYPE_OID_OFFSET);
+        let fields = [SqlType::INT4, SqlType::TEXT, SqlType::INT4_ARRAY];
+        let types =
+            UserTypes::new(Vec::new(), vec![Arc::new(RowShape { ty, ..RowShape::anonymous(&fields) })]);
+        let f = FormatContext { catalog: &types, ..FormatContext::default() };
+        let (mut slot, mut kept) = (Datum::Null, Vec::new());
+        for (n, text) in ["(1,a,{1})", "(,,)", "(2,\"longer than the inline limit\",{})", "(3,b,{4})"]
+            .into_iter()
+            .enumerate()
+        {
+            let mut bytes = Vec::new();
+            encode_nested(&decode_text(text, ty, &f).unwrap(), ty, &types, &mut bytes);
+            slot.overwrite(&bytes, ty, &types).unwrap();
+            assert_eq!(to_text(&slot, ty, &f), text);
+            assert!(decode_nested(&bytes[..bytes.len() - 1], ty, &types).is_err());
+            kept.extend((n == 2).then(|| slot.clone()));
+        }
+        assert_eq!(to_text(&kept[0], ty, &f), "(2,\"longer than the inline limit\",{})");
     }
 
     #[test]

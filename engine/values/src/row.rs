@@ -13,12 +13,13 @@ use sextant_layout::row::{
 
 use super::large::{self, Deferral, LargeValueLocation, POINTER_BYTES};
 use super::{
-    Datum, FormatContext, Inet, Interval, Jsonb, SqlError, SqlResult, SqlType, TimeTz, TypeCategory,
-    UserTypes, decode_binary, encode_binary, nested, oids, text::pad_stored, trim_blanks,
+    Datum, FormatContext, Inet, Interval, Jsonb, SqlError, SqlResult, SqlType, Text, TimeTz, TypeCategory,
+    UserTypes, decode_binary, encode_binary, nested, oids, trim_blanks,
 };
 use crate::binary::{decode_numeric, encode_numeric};
 use crate::described_datum;
-use crate::{Numeric, TypeCatalog, as_utf8};
+use crate::text::characters;
+use crate::{Numeric, as_utf8};
 
 /// The largest column count that the row header can hold. Table creation enforces PostgreSQL's lower limit of 1600.
 const MAX_COLUMNS: usize = !FLAGS_MASK as usize;
@@ -120,17 +121,27 @@ impl RowLayout {
     /// Returns an upper bound of the bytes that a value takes in the variable-length part of a row.
     #[must_use]
     pub fn value_size_bound(&self, column: usize, datum: &Datum) -> usize {
-        var_size(datum, self.types[column], &self.user_types)
+        self.var_size(datum, &self.places.column_locations[column])
+    }
+
+    #[inline(always)]
+    fn var_size(&self, datum: &Datum, location: &ColumnLocation) -> usize {
+        match (location, datum) {
+            (ColumnLocation::Fixed { .. }, _) => 0,
+            (_, Datum::Text(s)) => s.len(),
+            _ => other_var_size(datum, &self.user_types),
+        }
     }
 
     /// Returns an upper bound of a row's encoded size in bytes.
     #[must_use]
     pub fn size_bound(&self, row: &[Datum]) -> usize {
-        let size = |(datum, ty): (&Datum, &SqlType)| match datum {
+        let size = |(datum, location): (&Datum, &ColumnLocation)| match datum {
             Datum::Large(_) => POINTER_BYTES,
-            _ => var_size(datum, *ty, &self.user_types),
+            _ => self.var_size(datum, location),
         };
-        2 + self.places.var_data_offset(true) + row.iter().zip(&self.types).map(size).sum::<usize>()
+        let values: usize = row.iter().zip(&self.places.column_locations).map(size).sum();
+        2 + self.places.var_data_offset(true) + values
     }
 
     /// Returns the column offsets for rows that have all columns.
@@ -157,7 +168,8 @@ impl RowLayout {
     /// as many as needed.
     #[must_use]
     pub fn choose_out_of_line_columns(&self, row: &[Datum], limit: usize) -> Vec<usize> {
-        let sizes = || row.iter().zip(&self.types).map(|(datum, ty)| var_size(datum, *ty, &self.user_types));
+        let sizes =
+            || row.iter().zip(&self.places.column_locations).map(|(datum, at)| self.var_size(datum, at));
         let mut total = self.size_bound(row);
         if total <= limit {
             return Vec::new();
@@ -202,8 +214,7 @@ impl RowLayout {
             Datum::Large(at) => at.len as usize > limit,
             // The estimate is an upper bound, so the value is encoded only if the estimate exceeds the limit.
             _ => {
-                var_size(datum, self.types[column], &self.user_types) > limit
-                    && self.stored_bytes(column, datum).len() > limit
+                self.value_size_bound(column, datum) > limit && self.stored_bytes(column, datum).len() > limit
             }
         }
     }
@@ -215,7 +226,7 @@ impl RowLayout {
         }
         let start = out.len();
         let var_bytes: usize =
-            row.iter().zip(&self.types).map(|(d, ty)| var_size(d, *ty, &self.user_types)).sum();
+            row.iter().zip(&self.places.column_locations).map(|(datum, at)| self.var_size(datum, at)).sum();
         let wide = var_bytes > usize::from(u16::MAX);
         let (end_size, data) = (end_offset_size(wide), self.places.var_data_offset(wide));
         out.resize(start + data, 0);
@@ -311,6 +322,12 @@ impl RowLayout {
                     match ty.oid {
                         oids::INT4 => fill(place, Datum::Int4(i32::from_le_bytes(head(stored)?))),
                         oids::INT8 => fill(place, Datum::Int8(i64::from_le_bytes(head(stored)?))),
+                        oids::FLOAT8 => fill(place, Datum::Float8(f64::from_le_bytes(head(stored)?))),
+                        oids::DATE => fill(place, Datum::Date(i32::from_le_bytes(head(stored)?))),
+                        oids::TIMESTAMP => fill(place, Datum::Timestamp(i64::from_le_bytes(head(stored)?))),
+                        oids::TIMESTAMPTZ => {
+                            fill(place, Datum::TimestampTz(i64::from_le_bytes(head(stored)?)))
+                        }
                         _ => fill(place, get_fixed(stored, *ty, &self.user_types)?),
                     }
                 }
@@ -318,8 +335,11 @@ impl RowLayout {
                     let stored =
                         self.places.var_column_bytes(bytes, ordinal, false).ok_or_else(corrupt_row_error)?;
                     match ty.oid {
-                        oids::TEXT | oids::VARCHAR if let Some(text) = as_utf8(stored) => {
-                            fill(place, Datum::Text(text.into()))
+                        oids::TEXT | oids::VARCHAR | oids::BPCHAR => {
+                            fill(place, Datum::Text(Text::default()));
+                            if let Datum::Text(text) = place {
+                                read_text(stored, ty, text).ok_or_else(corrupt_row_error)?;
+                            }
                         }
                         oids::NUMERIC if let Some(number) = Numeric::from_short_binary(stored) => {
                             fill(place, Datum::Numeric(number))
@@ -339,6 +359,18 @@ fn fill(null: &mut Datum, value: Datum) {
     std::mem::forget(std::mem::replace(null, value));
 }
 
+/// Replaces a string by a stored one, and restores the padding of char(n). Returns `None` for damaged bytes.
+#[inline(always)]
+pub(crate) fn read_text(bytes: &[u8], ty: &SqlType, text: &mut Text) -> Option<()> {
+    let stored = as_utf8(bytes)?;
+    if ty.is_blank_padded() {
+        text.assign_padded(stored, ty.max_characters().unwrap_or(0).saturating_sub(characters(stored)));
+    } else {
+        text.assign(stored);
+    }
+    Some(())
+}
+
 /// A reader that decodes individual columns of one row.
 pub struct RowReader<'a> {
     layout: &'a RowLayout,
@@ -348,6 +380,7 @@ pub struct RowReader<'a> {
     large: Vec<(usize, LargeValueLocation)>,
 }
 
+#[cold]
 pub(crate) fn corrupt_row_error() -> SqlError {
     SqlError::corrupt("row contents do not match its column layout")
 }
@@ -381,11 +414,10 @@ impl RowReader<'_> {
     }
 }
 
-fn var_size(datum: &Datum, ty: SqlType, user_types: &UserTypes) -> usize {
+/// Returns an upper bound of the stored size of a variable-length value that is not a string.
+fn other_var_size(datum: &Datum, user_types: &UserTypes) -> usize {
     match datum {
-        _ if ty.is_fixed_length() => 0,
         Datum::Int8(_) => 8,
-        Datum::Text(s) => s.len(),
         Datum::Bytea(b) => b.len(),
         Datum::Jsonb(json) => json.bytes().len(),
         // These sizes are overestimates. At worst, the row uses wider column offsets than it needs.
@@ -430,6 +462,7 @@ pub(crate) fn put_fixed(datum: &Datum, out: &mut [u8]) {
     }
 }
 
+#[inline(always)]
 pub(crate) fn head<const N: usize>(bytes: &[u8]) -> SqlResult<[u8; N]> {
     bytes.first_chunk::<N>().copied().ok_or_else(corrupt_row_error)
 }
@@ -463,11 +496,8 @@ pub(crate) fn get_fixed(bytes: &[u8], ty: SqlType, user_types: &UserTypes) -> Sq
         }
         _ if ty.is_oid() => Datum::Oid(u32::from_le_bytes(head(bytes)?)),
         _ if ty.is_enum() => {
-            let label = user_types
-                .enum_type(ty.oid)
-                .and_then(|of| of.label_by_oid(u32::from_le_bytes(head(bytes).ok()?)));
             let unknown = || SqlError::corrupt("row refers to an unknown enum label");
-            Datum::Enum(label.ok_or_else(unknown)?)
+            Datum::Enum(user_types.enum_label(ty, bytes).ok_or_else(unknown)?)
         }
         _ => return Err(corrupt_row_error()),
     })
@@ -499,6 +529,12 @@ pub(crate) fn put_var(datum: &Datum, ty: SqlType, user_types: &UserTypes, out: &
     }
 }
 
+#[inline(always)]
+pub(crate) fn decode_inet(bytes: &[u8]) -> Option<Inet> {
+    let (bits, address) = bytes.split_first()?;
+    Inet::from_bytes(address, *bits)
+}
+
 pub(crate) fn get_var(bytes: &[u8], ty: SqlType, user_types: &UserTypes) -> SqlResult<Datum> {
     match ty.oid {
         oids::TEXT | oids::VARCHAR => as_utf8(bytes).map(Datum::text).ok_or_else(corrupt_row_error),
@@ -508,18 +544,16 @@ pub(crate) fn get_var(bytes: &[u8], ty: SqlType, user_types: &UserTypes) -> SqlR
         oids::NUMERIC => decode_numeric(bytes, ty).map(Datum::Numeric).map_err(|_| corrupt_row_error()),
         oids::BIT | oids::VARBIT => decode_binary(bytes, ty.without_modifier(), &FormatContext::default())
             .map_err(|_| corrupt_row_error()),
-        oids::INET | oids::CIDR => {
-            let (bits, address) = bytes.split_first().ok_or_else(corrupt_row_error)?;
-            Inet::from_bytes(address, *bits).map(Datum::Inet).ok_or_else(corrupt_row_error)
-        }
+        oids::INET | oids::CIDR => decode_inet(bytes).map(Datum::Inet).ok_or_else(corrupt_row_error),
         _ if let Some(descriptor) = ty.descriptor() => {
             (descriptor.load)(bytes, ty).ok_or_else(corrupt_row_error)
         }
         _ if ty.is_array() || ty.is_row() => nested::decode_nested(bytes, ty, user_types),
         _ if ty.category() == TypeCategory::Range => nested::decode_stored_range(bytes, ty),
         _ => {
-            let text = as_utf8(bytes).ok_or_else(corrupt_row_error)?;
-            Ok(if ty.oid == oids::BPCHAR { pad_stored(text, ty) } else { Datum::text(text) })
+            let mut text = Text::default();
+            read_text(bytes, &ty, &mut text).ok_or_else(corrupt_row_error)?;
+            Ok(Datum::text(text))
         }
     }
 }
@@ -557,6 +591,30 @@ mod tests {
         assert_eq!(a.iter().zip(&b).filter(|(x, y)| x != y).count(), 4);
         assert_eq!(a.len(), 2 + 1 + 8 + 4 + 5, "char(n) is stored without its padding");
         assert_eq!(l.decode(&a).unwrap(), row(0));
+    }
+
+    #[test]
+    fn a_whole_row_is_decoded_like_its_single_columns() {
+        let columns = [
+            ("-7", SqlType::INT4),
+            ("-8", SqlType::INT8),
+            ("0.1", SqlType::FLOAT8),
+            ("1999-12-31", SqlType::DATE),
+            ("1999-12-31 23:59:58.5", SqlType::TIMESTAMP),
+            ("2026-01-02 03:04:05+06", SqlType::TIMESTAMPTZ),
+            ("", SqlType::TEXT),
+            ("longer than the inline limit", SqlType::VARCHAR),
+            ("größe", SqlType::BPCHAR.with_length(100)),
+            ("blanks  ", SqlType::BPCHAR),
+            ("1200000.50", SqlType::NUMERIC),
+        ];
+        let l = layout(&columns.map(|(_, ty)| ty));
+        let row = columns.map(|(text, ty)| crate::decode_text(text, ty, &FormatContext::default()).unwrap());
+        let stored = bytes(&l, &row);
+        assert_eq!(l.decode(&stored).unwrap(), row);
+        for (n, value) in row.iter().enumerate() {
+            assert_eq!(&l.read(&stored).unwrap().get(n).unwrap(), value);
+        }
     }
 
     #[test]

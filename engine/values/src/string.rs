@@ -15,19 +15,30 @@ use crate::{SqlError, SqlResult, sqlstate};
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Text(EcoString);
 
-/// Like `<[u8]>::is_ascii`, which tests the end of a string, and thus all of a short one, byte by byte.
-#[inline]
+/// Like `<[u8]>::is_ascii`, which tests a short string byte by byte. This reads it as two words that may overlap.
+#[inline(always)]
 pub(crate) fn is_ascii(bytes: &[u8]) -> bool {
-    let Some(last) = bytes.last_chunk::<8>() else {
-        return bytes.iter().fold(0, |all, byte| all | byte) < 0x80;
+    let bits = if let (Some(first), Some(last)) = (bytes.first_chunk::<8>(), bytes.last_chunk::<8>()) {
+        let front = if bytes.len() > 16 { bits_of_words(bytes) } else { u64::from_ne_bytes(*first) };
+        front | u64::from_ne_bytes(*last)
+    } else if let (Some(first), Some(last)) = (bytes.first_chunk::<4>(), bytes.last_chunk::<4>()) {
+        u64::from(u32::from_ne_bytes(*first) | u32::from_ne_bytes(*last))
+    } else if let (Some(first), Some(last)) = (bytes.first(), bytes.last()) {
+        u64::from(*first | bytes[bytes.len() / 2] | *last)
+    } else {
+        0
     };
-    let words = bytes.as_chunks::<8>().0.iter();
-    words.fold(u64::from_ne_bytes(*last), |all, word| all | u64::from_ne_bytes(*word)) & 0x8080_8080_8080_8080
-        == 0
+    bits & 0x8080_8080_8080_8080 == 0
+}
+
+/// Returns the bitwise OR of all whole words.
+#[inline(never)]
+fn bits_of_words(bytes: &[u8]) -> u64 {
+    bytes.as_chunks::<8>().0.iter().fold(0, |all, word| all | u64::from_ne_bytes(*word))
 }
 
 /// Checks that bytes are UTF-8. Most strings are short and ASCII, for which the full check costs several times as much.
-#[inline]
+#[inline(always)]
 #[must_use]
 pub fn as_utf8(bytes: &[u8]) -> Option<&str> {
     if is_ascii(bytes) {
@@ -75,19 +86,50 @@ impl Text {
         self.0.make_mut()
     }
 
-    /// Replaces the contents, and reuses the memory unless it is shared.
+    /// Whether the string owns no memory, and need not be dropped.
     #[inline]
+    pub(crate) fn is_inline(&self) -> bool {
+        self.0.is_inline()
+    }
+
+    /// Replaces the contents, and reuses the memory unless it is shared. The bytes go straight to their place, because
+    /// moving a string that has just been written stalls the processor.
+    #[inline(always)]
     pub fn assign(&mut self, text: &str) {
-        if text.len() > self.0.capacity() {
-            *self = Text::from(text);
-            return;
+        self.clear_for(text.len());
+        self.push_str(text);
+    }
+
+    /// Like [`Text::assign`], and appends `blanks` spaces.
+    pub(crate) fn assign_padded(&mut self, text: &str, blanks: usize) {
+        const BLANKS: &str = "                                                                ";
+        self.clear_for(text.len() + blanks);
+        self.push_str(text);
+        let mut missing = blanks;
+        while missing > 0 {
+            let count = missing.min(BLANKS.len());
+            self.push_str(&BLANKS[..count]);
+            missing -= count;
         }
-        if self.0.capacity() <= EcoString::INLINE_LIMIT {
-            self.0 = EcoString::inline(text);
-            return;
+    }
+
+    /// Empties the string, and makes room for `bytes`.
+    #[inline(always)]
+    fn clear_for(&mut self, bytes: usize) {
+        if self.0.is_inline() && bytes <= EcoString::INLINE_LIMIT {
+            self.0.clear();
+        } else {
+            self.clear_for_long(bytes);
         }
+    }
+
+    #[inline(never)]
+    fn clear_for_long(&mut self, bytes: usize) {
+        // A shared string loses its capacity here.
         self.0.clear();
-        self.0.push_str(text);
+        if bytes > self.0.capacity() {
+            self.0 = EcoString::with_capacity(bytes);
+        }
     }
 
     /// Appends without consulting the limits.
@@ -136,7 +178,7 @@ impl From<&str> for Text {
     #[inline]
     fn from(text: &str) -> Text {
         // `EcoString::from` copies a long string byte by byte.
-        Text::concat(&[text])
+        EcoString::try_inline(text).map_or_else(|| Text::concat(&[text]), Text)
     }
 }
 
@@ -174,5 +216,36 @@ impl fmt::Debug for Text {
 impl fmt::Display for Text {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         fmt::Display::fmt(self.as_str(), f)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_byte_outside_ascii_is_found_at_every_position() {
+        for len in 0..40 {
+            let mut bytes = vec![0x7f_u8; len];
+            assert!(is_ascii(&bytes));
+            for at in 0..len {
+                bytes[at] = 0x80;
+                assert!(!is_ascii(&bytes) && as_utf8(&bytes).is_none(), "{at} of {len}");
+                bytes[at] = 0x7f;
+            }
+        }
+    }
+
+    #[test]
+    fn padding_replaces_any_string_and_leaves_its_clones_alone() {
+        for before in ["", "short", "longer than the inline limit"] {
+            for blanks in [0, 12, 13, 64, 65, 200] {
+                let mut text = Text::from(before);
+                let clone = text.clone();
+                text.assign_padded("äb", blanks);
+                assert_eq!(text.as_str(), format!("äb{}", " ".repeat(blanks)));
+                assert_eq!(clone.as_str(), before);
+            }
+        }
     }
 }

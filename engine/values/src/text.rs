@@ -381,22 +381,9 @@ pub(crate) fn characters(s: &str) -> usize {
 
 /// Appends `blanks` spaces to a string.
 fn padded(s: &str, blanks: usize) -> Text {
-    const BLANKS: &str = "                                ";
-    let mut padded = Text::with_capacity(s.len() + blanks);
-    padded.push_str(s);
-    for at in (0..blanks).step_by(BLANKS.len()) {
-        padded.push_str(&BLANKS[..BLANKS.len().min(blanks - at)]);
-    }
+    let mut padded = Text::default();
+    padded.assign_padded(s, blanks);
     padded
-}
-
-/// Restores the trailing padding of a char(n) value, which is stored without it.
-pub(crate) fn pad_stored(stored: &str, ty: SqlType) -> Datum {
-    let count = characters(stored);
-    match ty.max_characters() {
-        Some(limit) if count < limit => Datum::text(padded(stored, limit - count)),
-        _ => Datum::text(stored),
-    }
 }
 
 fn parse_bool(text: &str) -> SqlResult<bool> {

@@ -618,9 +618,14 @@ impl SqlType {
     #[inline]
     #[must_use]
     pub fn is_fixed_length(self) -> bool {
-        !matches!(self.oid, oids::NAME | oids::CHAR | oids::TID)
-            && self.category() != TypeCategory::Geometric
-            && self.len() > 0
+        match known(self.oid) {
+            Some((of, false)) if of.len > 0 => {
+                of.class != TypeCategory::Geometric
+                    && !matches!(self.oid, oids::NAME | oids::CHAR | oids::TID)
+            }
+            Some(_) => false,
+            None => self.is_enum(),
+        }
     }
 
     /// Returns the type category.

@@ -7,13 +7,14 @@ mod text;
 use std::cmp::Ordering;
 use std::sync::Arc;
 
-use crate::{Collation, Datum, SqlError, SqlResult, SqlType, compare, sqlstate};
+use crate::compare::compare_by_ref;
+use crate::{Collation, Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 pub(crate) use binary::{decode, encode, put_length_prefixed};
 pub(crate) use text::{parse, parse_vector, write, write_vector};
 
 /// The maximum number of array dimensions.
-const DIMENSIONS_MAX: usize = 6;
+pub(crate) const DIMENSIONS_MAX: usize = 6;
 /// The maximum number of array elements, as in PostgreSQL.
 const ELEMENTS_MAX: usize = (1 << 27) - 1;
 
@@ -47,6 +48,7 @@ pub struct Array {
 
 impl Array {
     /// Creates a one-dimensional array with lower bound 1.
+    #[inline]
     #[must_use]
     pub fn from_items(element: SqlType, items: Vec<Datum>) -> Array {
         let dims = match items.len() {
@@ -179,9 +181,10 @@ impl Array {
 }
 
 /// Compares two values, treating NULL as equal to NULL and greater than every other value.
+#[inline]
 #[must_use]
 pub fn compare_nulls_last(a: &Datum, b: &Datum, ty: SqlType) -> Ordering {
-    compare(a, b, ty).unwrap_or_else(|| a.is_null().cmp(&b.is_null()))
+    compare_by_ref(a, b, &ty).unwrap_or_else(|| a.is_null().cmp(&b.is_null()))
 }
 
 fn too_large() -> SqlError {

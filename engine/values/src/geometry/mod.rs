@@ -76,6 +76,29 @@ fn length(x: f64, y: f64) -> f64 {
     long * (1.0 + ratio * ratio).sqrt()
 }
 
+/// Returns the upper right and lower left corners of the box with these opposite corners.
+#[inline(always)]
+fn corners(a: Point, b: Point) -> [Point; 2] {
+    [Point::new(a.x.max(b.x), a.y.max(b.y)), Point::new(a.x.min(b.x), a.y.min(b.y))]
+}
+
+#[inline(always)]
+fn decode_point([x, y]: &[[u8; 8]; 2]) -> Point {
+    Point::new(f64::from_be_bytes(*x), f64::from_be_bytes(*y))
+}
+
+/// Replaces the points of a path or polygon by those that follow their count in `bytes`.
+fn read_points(bytes: &[u8], points: &mut Vec<Point>) -> Option<()> {
+    let (count, rest) = bytes.split_first_chunk::<4>()?;
+    let count = u32::from_be_bytes(*count) as usize;
+    if count == 0 || rest.len() != 16 * count {
+        return None;
+    }
+    points.clear();
+    points.extend(rest.as_chunks::<8>().0.as_chunks::<2>().0.iter().map(decode_point));
+    Some(())
+}
+
 /// A value of one of the geometric types.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Shape {
@@ -96,7 +119,7 @@ pub enum Shape {
 impl Shape {
     /// Creates a box from any two opposite corners.
     pub(crate) fn box_from_corners(a: Point, b: Point) -> Shape {
-        Shape::Box([Point::new(a.x.max(b.x), a.y.max(b.y)), Point::new(a.x.min(b.x), a.y.min(b.y))])
+        Shape::Box(corners(a, b))
     }
 
     /// Whether two shapes have the same coordinates bit for bit.
@@ -166,30 +189,48 @@ impl Shape {
 
     /// Decodes a shape of type `ty` from PostgreSQL's binary format. Returns `None` for invalid input.
     #[must_use]
-    #[inline(always)]
     pub fn decode(bytes: &[u8], ty: SqlType) -> Option<Shape> {
-        let (head, rest) = match ty.oid {
-            oids::PATH => bytes.split_at_checked(5)?,
-            oids::POLYGON => bytes.split_at_checked(4)?,
-            _ => (&[][..], bytes),
-        };
-        let (numbers, []) = rest.as_chunks::<8>() else { return None };
-        let number = |n: usize| f64::from_be_bytes(numbers[n]);
-        let point = |n: usize| Point::new(number(2 * n), number(2 * n + 1));
-        let points = |count: &[u8]| {
-            let count = u32::from_be_bytes(count.try_into().ok()?) as usize;
-            (count > 0 && numbers.len() == 2 * count).then(|| (0..count).map(point).collect::<Vec<_>>())
-        };
-        Some(match (ty.oid, numbers.len()) {
-            (oids::POINT, 2) => Shape::Point(point(0)),
-            (oids::LINE, 3) if number(0) != 0.0 || number(1) != 0.0 => Shape::Line([0, 1, 2].map(number)),
-            (oids::LSEG, 4) => Shape::Segment([point(0), point(1)]),
-            (oids::BOX, 4) => Shape::box_from_corners(point(0), point(1)),
-            (oids::CIRCLE, 3) if number(2) >= 0.0 || number(2).is_nan() => Shape::Circle(point(0), number(2)),
-            (oids::PATH, _) => Shape::Path(points(&head[1..])?, head[0] != 0),
-            (oids::POLYGON, _) => Shape::Polygon(points(head)?),
+        let origin = Point::new(0.0, 0.0);
+        let mut shape = match ty.oid {
+            oids::POINT => Shape::Point(origin),
+            oids::LINE => Shape::Line([0.0; 3]),
+            oids::LSEG => Shape::Segment([origin; 2]),
+            oids::BOX => Shape::Box([origin; 2]),
+            oids::CIRCLE => Shape::Circle(origin, 0.0),
+            oids::PATH => Shape::Path(Vec::new(), false),
+            oids::POLYGON => Shape::Polygon(Vec::new()),
             _ => return None,
-        })
+        };
+        shape.read(bytes)?;
+        Some(shape)
+    }
+
+    /// Replaces the shape by one of the same type in binary format. Returns `None` for invalid input.
+    pub(crate) fn read(&mut self, bytes: &[u8]) -> Option<()> {
+        let numbers: &[[u8; 8]] = if bytes.len().is_multiple_of(8) { bytes.as_chunks::<8>().0 } else { &[] };
+        match (self, numbers) {
+            (Shape::Point(point), &[x, y]) => *point = decode_point(&[x, y]),
+            (Shape::Line(line), &[a, b, c]) => {
+                *line = [f64::from_be_bytes(a), f64::from_be_bytes(b), f64::from_be_bytes(c)];
+                return (line[0] != 0.0 || line[1] != 0.0).then_some(());
+            }
+            (Shape::Segment(ends), &[a, b, x, y]) => *ends = [decode_point(&[a, b]), decode_point(&[x, y])],
+            (Shape::Box(ends), &[a, b, x, y]) => {
+                *ends = corners(decode_point(&[a, b]), decode_point(&[x, y]))
+            }
+            (Shape::Circle(center, radius), &[x, y, r]) => {
+                (*center, *radius) = (decode_point(&[x, y]), f64::from_be_bytes(r));
+                return (*radius >= 0.0 || radius.is_nan()).then_some(());
+            }
+            (Shape::Path(points, closed), _) => {
+                let (flag, rest) = bytes.split_first()?;
+                *closed = *flag != 0;
+                read_points(rest, points)?;
+            }
+            (Shape::Polygon(points), _) => read_points(bytes, points)?,
+            _ => return None,
+        }
+        Some(())
     }
 }
 

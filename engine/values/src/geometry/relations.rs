@@ -278,6 +278,7 @@ impl Shape {
     }
 
     /// Evaluates the relative-position operators `<<`, `&<`, `>>`, `&>`, `<<|`, `&<|`, `|>>` and `|&>`.
+    #[inline(always)]
     pub(crate) fn has_relative_position(&self, symbol: &str, other: &Shape) -> bool {
         let (Some([high, low]), Some([top, bottom])) = (self.bounds(), other.bounds()) else { return false };
         // Polygons are compared exactly, without the epsilon tolerance.

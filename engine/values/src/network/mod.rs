@@ -29,8 +29,7 @@ impl Inet {
     /// Creates an IPv4 address with the netmask length `bits`.
     #[must_use]
     pub fn v4(address: [u8; 4], bits: u8) -> Inet {
-        let mut bytes = [0; 16];
-        bytes[..4].copy_from_slice(&address);
+        let bytes = u128::from(u32::from_le_bytes(address)).to_le_bytes();
         Inet { is_v6: false, bits: bits.min(32), bytes }
     }
 
@@ -41,6 +40,7 @@ impl Inet {
     }
 
     /// Creates an address from 4 or 16 bytes. Returns `None` if the length or the netmask length is invalid.
+    #[inline(always)]
     pub(crate) fn from_bytes(bytes: &[u8], bits: u8) -> Option<Inet> {
         match bytes.len() {
             4 if bits <= 32 => Some(Inet::v4(bytes.try_into().ok()?, bits)),

@@ -49,17 +49,59 @@ impl Numeric {
 
     /// Returns the number of [`Numeric::digits`].
     pub(crate) fn digit_count(&self) -> usize {
-        let zeros = self.scale().next_multiple_of(WIDTH) - self.scale();
-        let word = self.small().and_then(|small| padded_word(small.unscaled.unsigned_abs(), zeros));
-        let Some(mut word) = word.filter(|word| *word > 0) else { return self.digits().groups.len() };
+        let Some(mut word) = self.digits_in_word() else { return self.digits().groups.len() };
         while word.is_multiple_of(u64::from(BASE)) {
             word /= u64::from(BASE);
         }
         (word.ilog10() / WIDTH + 1) as usize
     }
 
-    /// Decodes the binary form of a finite number with few digits. Returns `None` for any other bytes.
+    /// Calls `read` with the weight and the groups of [`Numeric::digits`]. Those of a 64-bit integer are read where they
+    /// were written, which is faster than returning them.
+    #[inline(always)]
+    pub(crate) fn with_digits<T>(&self, read: impl FnOnce(i32, &[u16]) -> T) -> T {
+        let mut buffer = [0u16; WORD_GROUPS + 1];
+        let long;
+        let (weight, groups): (i32, &[u16]) = match self.digits_in_word() {
+            Some(mut word) => {
+                let mut first = buffer.len();
+                while word > 0 {
+                    first -= 1;
+                    buffer[first] = (word % u64::from(BASE)) as u16;
+                    word /= u64::from(BASE);
+                }
+                let mut groups = &buffer[first..];
+                let weight = groups.len() as i32 - self.scale().div_ceil(WIDTH) as i32 - 1;
+                while let [rest @ .., 0] = groups {
+                    groups = rest;
+                }
+                (weight, groups)
+            }
+            None => {
+                long = self.digits();
+                (long.weight, long.groups.as_slice())
+            }
+        };
+        read(weight, groups)
+    }
+
+    /// Returns the magnitude with the zeros that put the decimal point between two groups, if that is from 1 to `u64::MAX`.
     #[inline]
+    fn digits_in_word(&self) -> Option<u64> {
+        let small = self.small()?;
+        let factor = [1, 1000, 100, 10][(small.scale % WIDTH) as usize];
+        u64::try_from(small.unscaled.unsigned_abs()).ok()?.checked_mul(factor).filter(|word| *word > 0)
+    }
+
+    /// Replaces the number like [`Numeric::from_short_binary`].
+    #[inline(never)]
+    pub(crate) fn read_short_binary(&mut self, bytes: &[u8]) -> Option<()> {
+        *self = Numeric::from_short_binary(bytes)?;
+        Some(())
+    }
+
+    /// Decodes the binary form of a finite number with few digits. Returns `None` for any other bytes.
+    #[inline(always)]
     pub(crate) fn from_short_binary(bytes: &[u8]) -> Option<Numeric> {
         let ([count, weight, sign, scale, groups @ ..], []) = bytes.as_chunks::<2>() else { return None };
         let (sign, scale) = (u16::from_be_bytes(*sign), u16::from_be_bytes(*scale));
@@ -79,7 +121,7 @@ impl Numeric {
             -3 => word / 1000,
             -2 => word / 100,
             -1 => word / 10,
-            shift => word.checked_mul(10u64.checked_pow(u32::try_from(shift).ok()?)?)?,
+            shift => word.checked_mul(u64::try_from(power(u32::try_from(shift).ok()?)?).ok()?)?,
         });
         match sign {
             0 => Some(Numeric::from_parts(magnitude, scale.into())),
@@ -100,21 +142,8 @@ impl Numeric {
     }
 }
 
-/// Returns `magnitude * 10^zeros` for up to three zeros, if that fits in 64 bits.
-fn padded_word(magnitude: u128, zeros: u32) -> Option<u64> {
-    u64::try_from(magnitude).ok()?.checked_mul([1, 10, 100, 1000][zeros as usize])
-}
-
 /// Returns the base-10000 digits of the positive number `magnitude * 10^zeros`, for up to three zeros.
 fn small_groups(magnitude: u128, zeros: u32) -> Groups {
-    if let Some(mut word) = padded_word(magnitude, zeros) {
-        let (mut groups, count) = ([0u16; 12], (word.max(1).ilog10() / WIDTH + 1) as usize);
-        for group in groups[..count].iter_mut().rev() {
-            *group = (word % u64::from(BASE)) as u16;
-            word /= u64::from(BASE);
-        }
-        return Groups::from_buf_and_len(groups, count);
-    }
     let (mut rest, last) = div_rem(magnitude, 10u16.pow(WIDTH - zeros).into());
     let mut groups = Groups::new();
     groups.push(last as u16 * 10u16.pow(zeros));
@@ -181,6 +210,7 @@ mod tests {
             let number = Numeric::from_parts(n >> cut, scale);
             let Digits { weight, groups } = number.digits();
             prop_assert_eq!(number.digit_count(), groups.len());
+            prop_assert_eq!(number.with_digits(|weight, groups| (weight, groups.to_vec())), (weight, groups.to_vec()));
             let mut binary = Vec::<u8>::new();
             crate::binary::encode_numeric(&number, &mut binary);
             prop_assert!(Numeric::from_short_binary(&binary).is_none_or(|short| short == number));

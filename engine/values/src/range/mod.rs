@@ -15,6 +15,7 @@ mod text;
 
 use std::cmp::Ordering;
 
+use crate::compare::compare_by_ref;
 use crate::types::FIRST_USER_RANGE_OID;
 use crate::{Datum, SqlError, SqlResult, SqlType, compare, sqlstate};
 
@@ -67,7 +68,7 @@ impl Bound {
         };
         let end = |bound: &Bound| if bound.is_lower { -1 } else { 1 };
         match (&self.value, &other.value) {
-            (Some(a), Some(b)) => compare(a, b, element)
+            (Some(a), Some(b)) => compare_by_ref(a, b, &element)
                 .unwrap_or(Ordering::Equal)
                 .then_with(|| beside(self).cmp(&beside(other))),
             (None, None) => end(self).cmp(&end(other)),
