@@ -33,11 +33,14 @@ fn part(found: Option<Document<'_>>) -> SqlResult<Datum> {
 
 /// Converts an extracted JSON value to text, or to NULL if nothing was found.
 pub(super) fn text_part(found: Option<Document<'_>>) -> SqlResult<Datum> {
-    if let Some(Document::Encoded(Json::Number(Number::Integer(n)))) = found {
-        return Ok(Datum::text(itoa::Buffer::new().format(n)));
-    }
-    let text = found.map_or(Ok(None), Document::to_sql_text)?;
-    Ok(text.map_or(Datum::Null, Datum::text))
+    Ok(match found {
+        None => Datum::Null,
+        Some(Document::Encoded(Json::Number(Number::Integer(n)))) => {
+            Datum::text(itoa::Buffer::new().format(n))
+        }
+        Some(Document::Encoded(Json::String(text))) => Datum::text(text),
+        Some(other) => other.to_sql_text()?.map_or(Datum::Null, Datum::text),
+    })
 }
 
 fn member(a: &[Datum]) -> SqlResult<Option<Document<'_>>> {

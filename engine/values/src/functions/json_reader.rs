@@ -1,5 +1,4 @@
-//! Reads a `jsonb` value where it is stored, without copying it. Only the parts that a call visits are decoded, and only a result
-//! is validated.
+//! Reads a `jsonb` value where it is stored, without copying it. Only the parts that a call visits are decoded.
 
 use super::args::{int, text};
 use super::partial::{ChainedRead, PartialRead};

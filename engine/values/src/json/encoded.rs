@@ -12,8 +12,12 @@
 //! ```
 //! Numbers are little-endian. End offsets are relative to the end of the offset table. Keys are unique and sorted by length, then
 //! bytewise. A container without nested containers has depth 1.
+//!
+//! A stored value is checked only at its top level, because checksums protect its pages. The views read any bytes without a panic,
+//! and never nest deeper than the top level declares.
 
 use std::fmt;
+use std::ops::Range;
 use std::sync::Arc;
 
 use super::{DEPTH_MAX, Node, compare, write};
@@ -41,16 +45,16 @@ impl Jsonb {
         Jsonb(bytes.into())
     }
 
-    /// Validates and wraps the bytes stored in a row. Returns `None` if they are not valid jsonb.
+    /// Copies the bytes stored in a row. Returns `None` if their top level is not valid jsonb.
     pub(crate) fn from_stored(bytes: &[u8]) -> Option<Jsonb> {
-        is_sound(bytes, DEPTH_MAX).then(|| Jsonb(bytes.into()))
+        has_sound_top(bytes).then(|| Jsonb(bytes.into()))
     }
 
-    /// Validates and copies a part of the bytes that are stored in a row.
+    /// Like [`Jsonb::from_stored`], for a part of the bytes that are stored in a row.
     pub(crate) fn from_stored_part(json: Json<'_>) -> Option<Jsonb> {
         match json {
             Json::Array(Elements(table)) | Json::Object(Members(table)) => Jsonb::from_stored(table.0),
-            scalar => Node::from(scalar).encode().ok().filter(|json| is_sound(json.bytes(), 0)),
+            scalar => Node::from(scalar).encode().ok().filter(|json| has_sound_top(json.bytes())),
         }
     }
 
@@ -216,27 +220,58 @@ impl<'a> Table<'a> {
         self.0.get(data + start..data + end).unwrap_or_default()
     }
 
-    /// Whether the offset table is consistent with the data that follows it, and all keys and values are valid.
-    fn is_sound(self, keys: usize, depth: usize) -> bool {
-        let Some(size) = keys.checked_add(self.len()).and_then(|parts| parts.checked_mul(4)) else {
-            return false;
-        };
-        let parts = self.0.get(CONTAINER_HEADER_BYTES..).and_then(|rest| rest.split_at_checked(size));
-        let Some((ends, data)) = parts.filter(|_| (1..=depth).contains(&self.depth())) else { return false };
-        let (mut start, below) = (0, self.depth() - 1);
-        for (n, end) in ends.as_chunks::<4>().0.iter().enumerate() {
-            let end = u32::from_le_bytes(*end) as usize;
-            match data.get(start..end) {
-                Some(key) if n < keys && as_utf8(key).is_some() => {}
-                Some(value) if n >= keys && is_sound(value, below) => {}
-                _ => return false,
-            }
-            start = end;
+    /// Returns the bytes of the entries at `positions` in a table of `parts` entries.
+    #[inline]
+    fn entries(self, positions: Range<usize>, parts: usize) -> Entries<'a> {
+        let start = positions.start.checked_sub(1).map_or(0, |n| self.word(CONTAINER_HEADER_BYTES + 4 * n));
+        let data = self.0.get(CONTAINER_HEADER_BYTES + 4 * parts..).unwrap_or_default();
+        Entries { table: self, positions, data, start }
+    }
+
+    /// Returns a view of an element or of a member's value. A damaged one that is as deep as this container reads as null.
+    #[inline]
+    fn child(self, bytes: &'a [u8]) -> Json<'a> {
+        match bytes {
+            [ARRAY | OBJECT, ..] if Table(bytes).depth() >= self.depth() => Json::Null,
+            _ => Json::of(bytes),
         }
-        sextant_resources::checkpoint_after(size);
-        start == data.len()
+    }
+
+    /// Whether the depth is within the limit, and the last of `parts` entries ends where the bytes do.
+    fn has_sound_header(self, parts: usize) -> bool {
+        let data = CONTAINER_HEADER_BYTES + 4 * parts;
+        let end = if parts == 0 { 0 } else { self.word(data - 4) };
+        (1..=DEPTH_MAX).contains(&self.depth()) && data + end == self.0.len()
     }
 }
+
+/// An iterator over the bytes of consecutive entries. They never overlap, so that a walk over damaged bytes visits each once.
+#[derive(Clone)]
+struct Entries<'a> {
+    table: Table<'a>,
+    positions: Range<usize>,
+    data: &'a [u8],
+    start: usize,
+}
+
+impl<'a> Iterator for Entries<'a> {
+    type Item = &'a [u8];
+
+    #[inline]
+    fn next(&mut self) -> Option<&'a [u8]> {
+        let end = self.table.word(CONTAINER_HEADER_BYTES + 4 * self.positions.next()?);
+        sextant_resources::checkpoint();
+        let entry = self.data.get(self.start..end).unwrap_or_default();
+        self.start = self.start.max(end);
+        Some(entry)
+    }
+
+    fn size_hint(&self) -> (usize, Option<usize>) {
+        self.positions.size_hint()
+    }
+}
+
+impl ExactSizeIterator for Entries<'_> {}
 
 /// A view of the elements of a jsonb array.
 #[derive(Clone, Copy)]
@@ -253,12 +288,12 @@ impl<'a> Elements<'a> {
 
     /// Returns element `n` (0-based).
     pub(crate) fn get(self, n: usize) -> Option<Json<'a>> {
-        (n < self.len()).then(|| Json::of(self.0.part(n, self.len())))
+        (n < self.len()).then(|| self.0.child(self.0.part(n, self.len())))
     }
 
     pub(crate) fn iter(self) -> impl ExactSizeIterator<Item = Json<'a>> + Clone {
         let len = self.len();
-        (0..len).map(move |n| Json::of(self.0.part(n, len)))
+        self.0.entries(0..len, len).map(move |bytes| self.0.child(bytes))
     }
 
     pub(super) fn bytes(self) -> &'a [u8] {
@@ -283,7 +318,7 @@ impl<'a> Members<'a> {
     /// Whether this object has each key of `other`, and `test` holds for each pair of an own value and the other's.
     pub(super) fn covers(self, other: Members<'_>, test: impl Fn(Json<'_>, Json<'_>) -> bool) -> bool {
         let len = other.len();
-        let value = |n: usize| Json::of(other.0.part(len + n, 2 * len));
+        let value = |n: usize| other.0.child(other.0.part(len + n, 2 * len));
         len <= self.len() && (0..len).all(|n| self.find(other.key(n)).is_some_and(|own| test(own, value(n))))
     }
 
@@ -298,7 +333,7 @@ impl<'a> Members<'a> {
                 std::cmp::Ordering::Less => low = middle + 1,
                 std::cmp::Ordering::Greater => high = middle,
                 std::cmp::Ordering::Equal => {
-                    return Some(Json::of(self.0.part(len + middle, 2 * len)));
+                    return Some(self.0.child(self.0.part(len + middle, 2 * len)));
                 }
             }
         }
@@ -307,10 +342,8 @@ impl<'a> Members<'a> {
 
     pub(crate) fn iter(self) -> impl ExactSizeIterator<Item = (&'a str, Json<'a>)> + Clone {
         let len = self.len();
-        (0..len).map(move |n| {
-            let key = as_utf8(self.key(n)).unwrap_or_default();
-            (key, Json::of(self.0.part(len + n, 2 * len)))
-        })
+        let (keys, values) = (self.0.entries(0..len, 2 * len), self.0.entries(len..2 * len, 2 * len));
+        keys.zip(values).map(move |(key, value)| (as_utf8(key).unwrap_or_default(), self.0.child(value)))
     }
 
     pub(super) fn bytes(self) -> &'a [u8] {
@@ -341,9 +374,9 @@ impl fmt::Debug for Members<'_> {
     }
 }
 
-/// Whether the bytes are a valid jsonb value that nests no deeper than `depth`.
+/// Whether the bytes are a valid scalar, or a container with a valid header.
 #[inline]
-fn is_sound(bytes: &[u8], depth: usize) -> bool {
+fn has_sound_top(bytes: &[u8]) -> bool {
     let Some((kind, rest)) = bytes.split_first() else { return false };
     match *kind {
         NULL | FALSE | TRUE => rest.is_empty(),
@@ -352,8 +385,8 @@ fn is_sound(bytes: &[u8], depth: usize) -> bool {
             rest.len() >= 8 && rest.len() == 8 + 2 * usize::from(u16::from_be_bytes([rest[0], rest[1]]))
         }
         STRING => as_utf8(rest).is_some(),
-        ARRAY => Table(bytes).is_sound(0, depth),
-        OBJECT => Table(bytes).is_sound(Table(bytes).len(), depth),
+        ARRAY => Table(bytes).has_sound_header(Table(bytes).len()),
+        OBJECT => Table(bytes).has_sound_header(2 * Table(bytes).len()),
         _ => false,
     }
 }
@@ -382,6 +415,30 @@ mod tests {
         assert_eq!(Node::parse("[1, 2, 3]").unwrap().bytes().len(), 25);
     }
 
+    #[test]
+    fn a_value_that_is_cut_short_is_refused() {
+        let json = Node::parse(r#"{"a": [1, "x"], "bb": {}}"#).unwrap();
+        assert!((0..json.bytes().len()).all(|len| Jsonb::from_stored(&json.bytes()[..len]).is_none()));
+    }
+
+    /// Returns an array with the given depth and end offsets.
+    fn forged_array(depth: u16, ends: &[usize], data: &[u8]) -> Vec<u8> {
+        let mut bytes = vec![ARRAY];
+        bytes.extend(depth.to_le_bytes());
+        bytes.extend([ends.len()].iter().chain(ends).flat_map(|word| (*word as u32).to_le_bytes()));
+        bytes.extend(data);
+        bytes
+    }
+
+    #[test]
+    fn damaged_bytes_neither_nest_deeper_than_declared_nor_repeat_their_parts() {
+        let shown = |bytes: &[u8]| Jsonb::from_stored(bytes).map(|json| format!("{json:?}"));
+        let deep = (0..50).fold(vec![TRUE], |inner, _| forged_array(1, &[inner.len()], &inner));
+        assert_eq!(shown(&deep).unwrap(), "[null]");
+        assert_eq!(shown(&forged_array(1001, &[1], &[TRUE])), None);
+        assert_eq!(shown(&forged_array(1, &[1, 0, 1], &[TRUE])).unwrap(), "[true, null, null]");
+    }
+
     proptest! {
         #[test]
         fn damaged_bytes_are_refused_or_read(at in 0usize..200, to: u8, cut in 0usize..200) {
@@ -396,6 +453,8 @@ mod tests {
             super::super::contains(unchecked, unchecked);
             if let Some(json) = Jsonb::from_stored(&bytes) {
                 let _ = format!("{json:?}");
+                assert!(compare(json.root(), json.root(), crate::TextOrder::BYTES).is_eq());
+                super::super::encode_key(json.root(), crate::TextOrder::BYTES, &mut Vec::new());
             }
         }
     }

@@ -26,6 +26,8 @@ pub(crate) fn append_json_with_newlines(
     match datum {
         Datum::Null => out.push_str("null"),
         Datum::Bool(b) => out.push_str(if *b { "true" } else { "false" }),
+        Datum::Int4(n) if ty.oid == oids::INT4 => out.push_str(itoa::Buffer::new().format(*n)),
+        Datum::Int8(n) if ty.oid == oids::INT8 => out.push_str(itoa::Buffer::new().format(*n)),
         Datum::Jsonb(json) => write(json.root(), out),
         Datum::Text(text) if ty.oid == oids::JSON => out.push_str(text),
         Datum::Text(text) if ty.oid == oids::HSTORE => {

@@ -83,7 +83,7 @@ impl Located {
         Located::at(source, range).await.map(Some)
     }
 
-    /// Reads and validates the part.
+    /// Reads the part.
     pub(crate) async fn decode(self, source: &mut impl ByteSource) -> SqlResult<Jsonb> {
         Jsonb::from_stored(source.bytes(self.start..self.end).await?).ok_or_else(corrupt_row_error)
     }

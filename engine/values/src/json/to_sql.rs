@@ -1,8 +1,9 @@
 //! Conversion of JSON to SQL values (`populate_record`).
 
+use std::borrow::Cow;
 use std::sync::Arc;
 
-use super::{Document, Json, JsonContents};
+use super::{Document, Json, JsonContents, Number};
 use crate::array::Dimension;
 use crate::{
     Array, Datum, FormatContext, Record, RowShape, SqlError, SqlResult, SqlType, decode_text, oids, sqlstate,
@@ -15,6 +16,38 @@ pub(crate) fn populate_record(
     base: Option<&Record>,
     f: &FormatContext<'_>,
 ) -> SqlResult<Datum> {
+    // A jsonb object is searched where it is.
+    let (encoded, members) = match document {
+        Document::Encoded(Json::Object(encoded)) => (Some(encoded), Vec::new()),
+        _ => (None, sorted_members(document)?),
+    };
+    let mut values = Vec::with_capacity(shape.fields.len());
+    for (n, field) in shape.fields.iter().enumerate() {
+        let found = match encoded {
+            Some(encoded) => encoded.get(&field.name).map(Document::Encoded),
+            None => {
+                let at = members.partition_point(|(key, _)| key.as_ref() < field.name.as_str());
+                members.get(at).filter(|(key, _)| *key == field.name).map(|(_, value)| *value)
+            }
+        };
+        let before = base.and_then(|base| base.values.get(n));
+        values.push(match found {
+            // A nested record also takes its missing fields from the base value.
+            Some(value)
+                if let Some(row) = before.and_then(Datum::as_record)
+                    && matches!(value.contents()?, JsonContents::Object(_)) =>
+            {
+                populate_record(value, &row.shape, Some(row), f)?
+            }
+            Some(value) => json_to_datum(value, field.ty, f, &field.name)?,
+            None => before.cloned().unwrap_or_default(),
+        });
+    }
+    Ok(Datum::record(Arc::clone(shape), values))
+}
+
+/// Returns the members of an object, sorted by key. The last of duplicate keys comes first.
+fn sorted_members(document: Document<'_>) -> SqlResult<Vec<(Cow<'_, str>, Document<'_>)>> {
     let mut members = match document.contents()? {
         JsonContents::Object(members) => members,
         other => {
@@ -23,26 +56,9 @@ pub(crate) fn populate_record(
             return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));
         }
     };
-    // The last duplicate key wins.
     members.reverse();
     members.sort_by(|(a, _), (b, _)| a.cmp(b));
-    let value = |(n, field): (usize, &crate::RowField)| {
-        let at = members.partition_point(|(key, _)| key.as_ref() < field.name.as_str());
-        let before = base.and_then(|base| base.values.get(n));
-        match members.get(at).filter(|(key, _)| *key == field.name) {
-            // A nested record also takes its missing fields from the base value.
-            Some((_, value))
-                if let Some(row) = before.and_then(Datum::as_record)
-                    && matches!(value.contents()?, JsonContents::Object(_)) =>
-            {
-                populate_record(*value, &row.shape, Some(row), f)
-            }
-            Some((_, value)) => json_to_datum(*value, field.ty, f, &field.name),
-            None => Ok(before.cloned().unwrap_or_default()),
-        }
-    };
-    let values = shape.fields.iter().enumerate().map(value).collect::<SqlResult<_>>()?;
-    Ok(Datum::record(Arc::clone(shape), values))
+    Ok(members)
 }
 
 /// Converts a JSON value to the SQL type `ty`. `key` identifies the value in error messages.
@@ -53,16 +69,29 @@ pub(crate) fn json_to_datum(
     key: &str,
 ) -> SqlResult<Datum> {
     sextant_resources::checkpoint();
-    let Some(text) = document.to_sql_text()? else { return Ok(Datum::Null) };
     let is_string = match document {
+        Document::Encoded(Json::Null) => return Ok(Datum::Null),
         Document::Encoded(json) => matches!(json, Json::String(_)),
         Document::JsonText(text) => text.trim_start().starts_with('"'),
     };
-    match ty.element() {
+    // The text of a jsonb value is written only if the type reads it.
+    let text = match document {
+        Document::JsonText(_) => match document.to_sql_text()? {
+            None => return Ok(Datum::Null),
+            text => text,
+        },
+        Document::Encoded(_) => None,
+    };
+    match (ty.element(), document) {
+        (_, Document::Encoded(_)) if ty.oid == oids::JSONB => document.datum(),
         _ if matches!(ty.oid, oids::JSON | oids::JSONB) => decode_text(&document.to_json_text(), ty, f),
-        Some(element) if !is_string => array_as(document, element, f, key),
-        None if ty.is_row() && !is_string => populate_record(document, &f.row_shape(ty)?, None, f),
-        _ => decode_text(&text, ty, f),
+        (Some(element), _) if !is_string => array_as(document, element, f, key),
+        (None, _) if ty.is_row() && !is_string => populate_record(document, &f.row_shape(ty)?, None, f),
+        (_, Document::Encoded(Json::Number(Number::Integer(n)))) => {
+            decode_text(itoa::Buffer::new().format(n), ty, f)
+        }
+        (_, Document::Encoded(Json::String(string))) => decode_text(string, ty, f),
+        _ => decode_text(&text.unwrap_or_else(|| document.to_json_text()), ty, f),
     }
 }
 
@@ -126,6 +155,14 @@ mod tests {
             r#"(5,"{{1,2},{3,NULL}}","{""a"" : 1}")"#
         );
         assert_eq!(shown(r#"{"x": 1, "y": "{7}", "x": null}"#), "(,{7},)");
+        for text in [
+            r#"{"x": "5", "y": [[1, "2"], [3, null]], "j": {"a": 1}}"#,
+            r#"{"x": -7, "y": "{7}", "j": null}"#,
+        ] {
+            let json = crate::json::Node::parse(text).unwrap();
+            let from_jsonb = populate_record(Document::Encoded(json.root()), &shape, None, &f);
+            assert_eq!(from_jsonb.unwrap(), read(text, None).unwrap());
+        }
         let base = read(r#"{"x": 9}"#, None).unwrap();
         let filled = read(r#"{"y": []}"#, base.as_record()).unwrap();
         assert_eq!(to_text(&filled, ty, &f), "(9,{},)");

@@ -10,7 +10,9 @@ pub(crate) fn write(json: Json<'_>, out: &mut String) {
         Json::Array(items) => {
             out.push('[');
             for (n, item) in items.iter().enumerate() {
-                out.push_str(if n > 0 { ", " } else { "" });
+                if n > 0 {
+                    out.push_str(", ");
+                }
                 write(item, out);
             }
             out.push(']');
@@ -18,7 +20,9 @@ pub(crate) fn write(json: Json<'_>, out: &mut String) {
         Json::Object(members) => {
             out.push('{');
             for (n, (key, value)) in members.iter().enumerate() {
-                out.push_str(if n > 0 { ", " } else { "" });
+                if n > 0 {
+                    out.push_str(", ");
+                }
                 quote(key, out);
                 out.push_str(": ");
                 write(value, out);
