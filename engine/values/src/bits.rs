@@ -137,6 +137,19 @@ impl Bits {
         (0..self.len).map(|n| self.get(n))
     }
 
+    /// Appends the binary digits.
+    pub(crate) fn write(&self, out: &mut String) {
+        const NIBBLES: &str = "0000000100100011010001010110011110001001101010111100110111101111";
+        let end = out.len() + self.len as usize;
+        out.reserve(8 * self.bytes.len());
+        for byte in &self.bytes {
+            for at in [4 * usize::from(byte >> 4), 4 * usize::from(byte & 15)] {
+                out.push_str(&NIBBLES[at..at + 4]);
+            }
+        }
+        out.truncate(end);
+    }
+
     /// Coerces the value to the declared length of `ty`, and returns `None` if no change is needed. `bit(n)` requires exactly n
     /// bits and `varbit(n)` at most n. An explicit cast truncates or pads with zeros instead of failing.
     pub(crate) fn coerce_to_length(&self, ty: SqlType, explicit: bool) -> SqlResult<Option<Bits>> {
@@ -167,8 +180,8 @@ impl Bits {
 
     /// Converts the bits to an integer. Returns `None` if there are more than `width` bits.
     pub(crate) fn to_integer(&self, width: u32) -> Option<i64> {
-        let value = self.iter().fold(0i64, |n, bit| n << 1 | i64::from(bit));
-        (self.len <= width).then_some(value)
+        let padded = self.bytes.iter().fold(0u64, |n, byte| n << 8 | u64::from(*byte));
+        (self.len <= width).then_some((padded >> (self.len.next_multiple_of(8) - self.len)).cast_signed())
     }
 }
 
@@ -178,7 +191,8 @@ fn not_a_digit(c: char, kind: &str) -> SqlError {
 
 impl fmt::Display for Bits {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let digits: String = self.iter().map(|bit| if bit { '1' } else { '0' }).collect();
+        let mut digits = String::new();
+        self.write(&mut digits);
         f.write_str(&digits)
     }
 }
@@ -198,6 +212,15 @@ mod tests {
         assert_eq!(three.coerce_to_length(bit(5), false).unwrap_err().sqlstate, "22026");
         assert_eq!(three.coerce_to_length(SqlType { typmod: 5, ..SqlType::VARBIT }, false), Ok(None));
         assert_eq!(Bits::from_integer(-2, 40).to_string(), format!("{}0", "1".repeat(39)));
+        for (text, n) in [("", 0), ("101", 5), ("100000001", 257)] {
+            assert_eq!(Bits::parse(text).unwrap().to_integer(64), Some(n));
+        }
+        let wide = Bits::from_integer(0x0123_4567_89ab_cdef, 64);
+        assert_eq!(
+            (wide.to_string(), wide.to_integer(32)),
+            (format!("{:064b}", 0x0123_4567_89ab_cdef_u64), None)
+        );
+        assert_eq!(Bits::from_integer(-2, 64).to_integer(64), Some(-2));
         assert_eq!(Bits::new(3, vec![0xff]).unwrap().to_string(), "111");
         assert_eq!(Bits::new(9, vec![0xff]), None);
     }

@@ -3,6 +3,7 @@
 use bytes::{BufMut, BytesMut};
 
 use super::{Datum, FormatContext, SqlType, encode_binary_declared, encode_text, oids};
+use crate::text::DIGIT_PAIRS;
 
 /// The size of a field's length.
 const HEADER: usize = size_of::<u32>();
@@ -24,6 +25,7 @@ pub fn encode_field(
             out.put_u32(text.len() as u32);
             out.put_slice(text.as_bytes());
         }
+        Datum::Int2(n) if !is_binary => put_number(i64::from(*n), 0, out),
         Datum::Int4(n) if !is_binary => put_number(i64::from(*n), 0, out),
         Datum::Int8(n) if !is_binary && ty.oid == oids::INT8 => put_number(*n, 0, out),
         Datum::Numeric(n)
@@ -45,7 +47,7 @@ pub fn encode_field(
 }
 
 /// Appends the field of the number `unscaled / 10^scale`. The digits are written in place, because copying a few bytes takes as long.
-#[inline]
+#[inline(always)]
 fn put_number(unscaled: i64, scale: usize, out: &mut BytesMut) {
     let (mut rest, start, sign) = (unscaled.unsigned_abs(), out.len(), usize::from(unscaled < 0));
     let digits = (rest.checked_ilog10().unwrap_or(0) as usize).max(scale) + 1;
@@ -55,13 +57,27 @@ fn put_number(unscaled: i64, scale: usize, out: &mut BytesMut) {
     out.truncate(start + HEADER + len);
     let (header, text) = out[start..].split_at_mut(HEADER);
     header.copy_from_slice(&(len as u32).to_be_bytes());
-    for (from_end, byte) in text[sign..].iter_mut().rev().enumerate() {
-        if from_end == scale && scale > 0 {
-            *byte = b'.';
-        } else {
-            (*byte, rest) = (b'0' + (rest % 10) as u8, rest / 10);
-        }
+    let mut whole = &mut text[sign..];
+    if scale > 0 {
+        let (front, fraction) = whole.split_at_mut(digits - scale);
+        fraction[0] = b'.';
+        rest = put_last_digits(rest, &mut fraction[1..]);
+        whole = front;
     }
+    put_last_digits(rest, whole);
+}
+
+/// Fills `text` with the last digits of `n`, and returns the number that the other digits form.
+#[inline(always)]
+fn put_last_digits(mut n: u64, text: &mut [u8]) -> u64 {
+    let (first, pairs) = text.as_rchunks_mut::<2>();
+    for pair in pairs.iter_mut().rev() {
+        (*pair, n) = (DIGIT_PAIRS[(n % 100) as usize], n / 100);
+    }
+    if let [digit] = first {
+        (*digit, n) = (b'0' + (n % 10) as u8, n / 10);
+    }
+    n
 }
 
 #[cfg(test)]

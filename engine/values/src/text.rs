@@ -17,6 +17,16 @@ thread_local! {
     static SCRATCH: Cell<String> = const { Cell::new(String::new()) };
 }
 
+/// The two digits of each number below 100.
+pub(crate) static DIGIT_PAIRS: [[u8; 2]; 100] = {
+    let (mut pairs, mut n) = ([[0u8; 2]; 100], 0usize);
+    while n < 100 {
+        pairs[n] = [b'0' + (n / 10) as u8, b'0' + (n % 10) as u8];
+        n += 1;
+    }
+    pairs
+};
+
 /// The largest capacity that [`SCRATCH`] keeps.
 const SCRATCH_BYTES_MAX: usize = 512;
 
@@ -106,7 +116,7 @@ pub(crate) fn append_text(datum: &Datum, ty: SqlType, f: &FormatContext<'_>, s: 
         Datum::Time(t) => datetime::write_time(*t, s),
         Datum::TimeTz(t) => datetime::write_timetz(*t, s),
         Datum::Interval(i) => datetime::write_interval(*i, f.styles.interval_style, s),
-        Datum::Bits(bits) => s.extend(bits.iter().map(|bit| if bit { '1' } else { '0' })),
+        Datum::Bits(bits) => bits.write(s),
         Datum::Money(cents) => s.push_str(&money::text(*cents)),
         Datum::Numeric(n) => drop(write!(s, "{n}")),
         Datum::Uuid(id) => uuid::write(id, s),

@@ -32,7 +32,7 @@ pub(crate) fn write(uuid: &[u8; 16], out: &mut String) {
     for (byte, at) in uuid.iter().zip(POSITIONS) {
         (text[at], text[at + 1]) = (DIGITS[usize::from(byte >> 4)], DIGITS[usize::from(byte & 15)]);
     }
-    out.push_str(std::str::from_utf8(&text).unwrap_or_default());
+    out.push_str(crate::as_utf8(&text).unwrap_or_default());
 }
 
 #[cfg(test)]

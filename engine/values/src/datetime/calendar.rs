@@ -16,13 +16,15 @@ pub(super) fn days_from_civil(year: i64, month: u32, day: u32) -> i64 {
 pub(super) fn civil_from_days(days: i64) -> (i64, u32, u32) {
     let z = days + 719_468;
     let era = z.div_euclid(146_097);
-    let doe = z.rem_euclid(146_097);
-    let yoe = (doe - doe / 1460 + doe / 36_524 - doe / 146_096) / 365;
-    let doy = doe - (365 * yoe + yoe / 4 - yoe / 100);
-    let mp = (5 * doy + 2) / 153;
-    let day = (doy - (153 * mp + 2) / 5 + 1) as u32;
-    let month = if mp < 10 { mp + 3 } else { mp - 9 } as u32;
-    (yoe + era * 400 + i64::from(month <= 2), month, day)
+    // An era begins on March 1 and has four centuries. These steps count quarters of a day (C. Neri and L. Schneider,
+    // "Euclidean affine functions and their application to calendar algorithms").
+    let of_era = 4 * (z - era * 146_097) as u32 + 3;
+    let of_century = (of_era % 146_097) | 3;
+    let of_year = 5 * (of_century % 1461 / 4) + 461;
+    let (year, month, day) =
+        (100 * (of_era / 146_097) + of_century / 1461, of_year / 153, of_year % 153 / 5 + 1);
+    let (year, month) = if month > 12 { (year + 1, month - 12) } else { (year, month) };
+    (era * 400 + i64::from(year), month, day)
 }
 
 pub(super) fn days_in_month(year: i64, month: u32) -> u32 {
@@ -62,8 +64,9 @@ mod tests {
 
     #[test]
     fn every_day_comes_back() {
-        for days in (-2_000_000..2_000_000).step_by(997) {
+        for days in (-2_000_000..2_000_000).step_by(997).chain(0..146_097) {
             let (y, m, d) = civil_from_days(days);
+            assert!((1..=12).contains(&m) && (1..=days_in_month(y, m)).contains(&d));
             assert_eq!(days_from_civil(y, m, d), days);
         }
     }

@@ -4,6 +4,7 @@ use std::fmt::Write;
 
 use super::calendar::civil_from_days;
 use super::{EPOCH_DAYS, TimeTz, TimeZone, USECS_PER_DAY};
+use crate::text::DIGIT_PAIRS;
 use crate::{DateOrder, DateStyle, FormatSettings};
 
 /// 0001-01-01 in days since 2000-01-01.
@@ -33,6 +34,11 @@ pub(crate) fn write_date(date: i32, styles: &FormatSettings, out: &mut String) {
     match date {
         i32::MAX => out.push_str("infinity"),
         i32::MIN => out.push_str("-infinity"),
+        _ if styles.date_style == DateStyle::Iso
+            && let Some(text) = iso_timestamp(i64::from(date), 0) =>
+        {
+            out.push_str(crate::as_utf8(&text[..10]).unwrap_or_default());
+        }
         _ => {
             write_day(i64::from(date), styles, styles.date_style == DateStyle::Postgres, out);
             write_era(i64::from(date), out);
@@ -118,7 +124,7 @@ pub(crate) fn write_timestamp(us: i64, zone: Option<&TimeZone>, styles: &FormatS
         write_time(time, out);
         let _ = write!(out, " {:04}", if year > 0 { year } else { 1 - year });
     } else if styles.date_style == DateStyle::Iso
-        && let Some(text) = iso_timestamp(date, time / 1_000_000)
+        && let Some(text) = iso_timestamp(date, (time / 1_000_000) as u32)
     {
         // This leaves room for a fraction and a zone.
         out.reserve(32);
@@ -140,15 +146,18 @@ pub(crate) fn write_timestamp(us: i64, zone: Option<&TimeZone>, styles: &FormatS
 }
 
 /// Returns a day and a second of it as `2026-11-22 21:34:00`, if the year is from 1 to 9999.
-fn iso_timestamp(date: i64, second: i64) -> Option<[u8; 19]> {
+#[inline(always)]
+fn iso_timestamp(date: i64, second: u32) -> Option<[u8; 19]> {
     let (year @ 1..=9999, month, day) = civil_from_days(date + EPOCH_DAYS) else { return None };
-    let date = [(0, year / 100), (2, year % 100), (5, i64::from(month)), (8, i64::from(day))];
-    let time = [(11, second / 3600), (14, second / 60 % 60), (17, second % 60)];
-    let mut text = *b"0000-00-00 00:00:00";
-    let mut put =
-        |(at, n): (usize, i64)| (text[at], text[at + 1]) = (b'0' + n as u8 / 10, b'0' + n as u8 % 10);
-    date.into_iter().for_each(&mut put);
-    time.into_iter().for_each(&mut put);
+    let (mut text, year) = (*b"0000-00-00 00:00:00", year as u32);
+    let mut put = |at: usize, n: u32| text[at..at + 2].copy_from_slice(&DIGIT_PAIRS[n as usize]);
+    put(0, year / 100);
+    put(2, year % 100);
+    put(5, month);
+    put(8, day);
+    put(11, second / 3600);
+    put(14, second / 60 % 60);
+    put(17, second % 60);
     Some(text)
 }
 

@@ -217,7 +217,9 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
     }),
     function!("bit_length", [BYTEA] -> INT4, |_, a| int4_from_usize(8 * bytes(&a[0]).len())),
     function!("bit_count", [BYTEA] -> INT8, |_, a| {
-        Ok(Datum::Int8(bytes(&a[0]).iter().map(|byte| i64::from(byte.count_ones())).sum()))
+        let (words, rest) = bytes(&a[0]).as_chunks::<8>();
+        let in_words: i64 = words.iter().map(|word| i64::from(u64::from_ne_bytes(*word).count_ones())).sum();
+        Ok(Datum::Int8(in_words + rest.iter().map(|byte| i64::from(byte.count_ones())).sum::<i64>()))
     }),
     function!("position", [BYTEA, BYTEA] -> INT4, |_, a| int4_from_usize(position(bytes(&a[0]), bytes(&a[1])))),
     function!("substring", [BYTEA, INT4] -> BYTEA, |_, a| substring(bytes(&a[0]), int(&a[1]), None)),

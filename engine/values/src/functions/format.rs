@@ -1,5 +1,6 @@
 //! format(), parse_ident() and the quoting functions.
 
+use std::borrow::Cow;
 use std::iter::repeat_n;
 use std::sync::LazyLock;
 
@@ -38,7 +39,7 @@ fn identifier(s: &str) -> String {
 /// `standard_conforming_strings`.
 #[must_use]
 pub fn literal(s: &str) -> String {
-    if !s.contains(['\\', '\'']) {
+    if memchr::memchr2(b'\\', b'\'', s.as_bytes()).is_none() {
         return ["'", s, "'"].concat();
     }
     let prefix = if s.contains('\\') { "E" } else { "" };
@@ -104,7 +105,7 @@ fn format(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let unterminated =
         || refused("unterminated format() type specifier").hint("For a single \"%\" use \"%%\".");
     let mut args = Arguments { cx, values: a, last: 0 };
-    let (mut out, mut rest) = (String::with_capacity(64), text(&a[0]));
+    let (mut out, mut rest) = (String::with_capacity(128), text(&a[0]));
     while let Some(at) = rest.bytes().position(|byte| byte == b'%') {
         out.push_str(&rest[..at]);
         rest = &rest[at + 1..];
@@ -132,10 +133,12 @@ fn format(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
             let message = format!("unrecognized format() type specifier \"{kind}\"");
             return Err(refused(&message).hint("For a single \"%\" use \"%%\"."));
         }
-        let shown = match (kind, args.shown(argument)?) {
-            ('s', value) => value.unwrap_or_default(),
-            ('L', value) => value.map_or_else(|| Text::from("NULL"), |value| Text::from(literal(&value))),
-            (_, Some(value)) => Text::from(identifier(&value)),
+        let value = args.shown(argument)?;
+        let shown: Cow<'_, str> = match (kind, value.as_deref()) {
+            ('s', value) => value.unwrap_or_default().into(),
+            ('L', None) => "NULL".into(),
+            ('L', Some(value)) => literal(value).into(),
+            (_, Some(value)) => identifier(value).into(),
             (_, None) => {
                 let message = "null values cannot be formatted as an SQL identifier";
                 return Err(SqlError::new(sqlstate::NULL_NOT_ALLOWED, message));

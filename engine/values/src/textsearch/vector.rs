@@ -87,9 +87,11 @@ impl TsVector {
         });
         let mut bytes = 0;
         for lexeme in &mut lexemes {
-            // If a position occurs with several weights, the highest wins.
-            lexeme.places.sort_by_key(|place| (place.position(), 3 - place.weight()));
-            lexeme.places.dedup_by_key(|place| place.position());
+            if !lexeme.places.is_sorted_by(|a, b| a.position() < b.position()) {
+                // If a position occurs with several weights, the highest wins.
+                lexeme.places.sort_by_key(|place| (place.position(), 3 - place.weight()));
+                lexeme.places.dedup_by_key(|place| place.position());
+            }
             lexeme.places.truncate(positions_max);
             if lexeme.word.len() > WORD_MAX {
                 let (len, most) = (lexeme.word.len(), WORD_MAX);
@@ -221,37 +223,40 @@ impl TsVector {
     #[must_use]
     pub fn decode(bytes: &[u8]) -> Option<TsVector> {
         let mut vector = TsVector::default();
-        vector.read(bytes)?;
-        if vector.is_sorted() { Some(vector) } else { TsVector::from_entries(vector.lexemes).ok() }
+        let is_sorted = vector.read(bytes)?;
+        if is_sorted { Some(vector) } else { TsVector::from_entries(vector.lexemes).ok() }
     }
 
     /// Replaces the value by a binary form. Returns `None` if that is invalid or its lexemes are not sorted.
     pub(crate) fn read_sorted(&mut self, bytes: &[u8]) -> Option<()> {
-        self.read(bytes).filter(|()| self.is_sorted())
+        self.read(bytes)?.then_some(())
     }
 
-    fn is_sorted(&self) -> bool {
-        self.lexemes.is_sorted_by(|a, b| a.word.bytes().lt(b.word.bytes()))
-    }
-
-    fn read(&mut self, bytes: &[u8]) -> Option<()> {
+    /// Replaces the value by a binary form, and returns whether the lexemes are sorted.
+    fn read(&mut self, bytes: &[u8]) -> Option<bool> {
         let (count, mut rest) = bytes.split_first_chunk()?;
         // A lexeme takes at least three bytes.
         let count = Some(u32::from_be_bytes(*count) as usize).filter(|count| *count <= rest.len() / 3)?;
         self.exported = ExportedLexemes::default();
         self.lexemes.resize_with(count, WordEntry::default);
+        let (mut previous, mut is_sorted): (Option<&[u8]>, bool) = (None, true);
         for lexeme in &mut self.lexemes {
-            let end = rest.iter().position(|byte| *byte == 0)?;
-            lexeme.word.assign(as_utf8(&rest[..end])?);
-            let (places, behind) = rest[end + 1..].split_first_chunk()?;
-            let (places, behind) = behind.split_at_checked(2 * usize::from(u16::from_be_bytes(*places)))?;
-            lexeme.places.clear();
-            for raw in places.as_chunks::<2>().0 {
-                lexeme.places.push(LexemePosition(u16::from_be_bytes(*raw)));
+            let (word, behind) = rest.split_at(rest.iter().position(|byte| *byte == 0)?);
+            lexeme.word.assign(as_utf8(word)?);
+            is_sorted &= previous.replace(word).is_none_or(|previous| previous.iter().lt(word));
+            let ([_, high, low], behind) = behind.split_first_chunk::<3>()?;
+            let (places, behind) =
+                behind.split_at_checked(2 * usize::from(u16::from_be_bytes([*high, *low])))?;
+            let places = places.as_chunks::<2>().0;
+            if lexeme.places.len() != places.len() {
+                lexeme.places.resize(places.len(), LexemePosition(0));
+            }
+            for (place, raw) in lexeme.places.iter_mut().zip(places) {
+                *place = LexemePosition(u16::from_be_bytes(*raw));
             }
             rest = behind;
         }
-        rest.is_empty().then_some(())
+        rest.is_empty().then_some(is_sorted)
     }
 
     /// Returns a sort key. As in PostgreSQL, vectors are compared by size first.
@@ -322,8 +327,20 @@ impl TsVector {
         let moved = |place: &LexemePosition| {
             LexemePosition::new(usize::from(place.position()) + offset, place.weight())
         };
-        let next = next.map_positions(|lexeme| lexeme.places.iter().map(moved).collect::<Positions>());
-        TsVector::from_entries(self.lexemes.iter().cloned().chain(next.lexemes).collect())
+        // Lexemes that are in order already are quick to sort.
+        let mut lexemes = Vec::with_capacity(self.lexemes.len() + next.lexemes.len());
+        let mut own = self.lexemes.iter().peekable();
+        for lexeme in &next.lexemes {
+            while let Some(before) = own.next_if(|before| before.word.bytes().le(lexeme.word.bytes())) {
+                lexemes.push(before.clone());
+            }
+            lexemes.push(WordEntry {
+                word: lexeme.word.clone(),
+                places: lexeme.places.iter().map(moved).collect(),
+            });
+        }
+        lexemes.extend(own.cloned());
+        TsVector::from_entries(lexemes)
     }
 }
 
