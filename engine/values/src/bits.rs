@@ -132,11 +132,6 @@ impl Bits {
         n < self.len && self.bytes[n as usize / 8] & (0x80 >> (n % 8)) != 0
     }
 
-    /// Iterates over the bits from left to right.
-    pub(crate) fn iter(&self) -> impl DoubleEndedIterator<Item = bool> + '_ {
-        (0..self.len).map(|n| self.get(n))
-    }
-
     /// Appends the binary digits.
     pub(crate) fn write(&self, out: &mut String) {
         const NIBBLES: &str = "0000000100100011010001010110011110001001101010111100110111101111";
@@ -181,7 +176,7 @@ impl Bits {
     /// Converts the bits to an integer. Returns `None` if there are more than `width` bits.
     pub(crate) fn to_integer(&self, width: u32) -> Option<i64> {
         let padded = self.bytes.iter().fold(0u64, |n, byte| n << 8 | u64::from(*byte));
-        (self.len <= width).then_some((padded >> (self.len.next_multiple_of(8) - self.len)).cast_signed())
+        (self.len <= width).then_some((padded >> (self.len.wrapping_neg() % 8)).cast_signed())
     }
 }
 

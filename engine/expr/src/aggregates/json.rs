@@ -29,6 +29,11 @@ fn type_of(cx: &AggregateContext<'_>, n: usize) -> SqlType {
     cx.types.get(n).copied().unwrap_or(SqlType::TEXT)
 }
 
+/// Returns the text of an array or object with its end, or NULL if no row has begun it.
+fn closed(text: &str, end: &str) -> Datum {
+    if text.is_empty() { Datum::Null } else { Datum::text(sextant_values::Text::concat(&[text, end])) }
+}
+
 /// The state of `json_agg`: the array's text without the closing bracket.
 struct Text(String);
 
@@ -44,7 +49,7 @@ impl TransitionState for Text {
     }
 
     fn result(&self, _: &AggregateContext<'_>) -> SqlResult<Datum> {
-        Ok(if self.0.is_empty() { Datum::Null } else { Datum::text(format!("{}]", self.0)) })
+        Ok(closed(&self.0, "]"))
     }
 }
 
@@ -86,7 +91,7 @@ impl TransitionState for ObjectText {
     }
 
     fn result(&self, _: &AggregateContext<'_>) -> SqlResult<Datum> {
-        Ok(if self.0.is_empty() { Datum::Null } else { Datum::text(format!("{} }}", self.0)) })
+        Ok(closed(&self.0, " }"))
     }
 }
 
