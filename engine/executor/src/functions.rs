@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
-use sextant_expr::{ColumnMapping, Expr, FunctionScanItem, RowsSource};
+use sextant_expr::{ColumnMapping, EvalCx, Expr, FunctionScanItem, RowsSource, SetReturningCall};
 use sextant_resources::Lazy;
 use sextant_resources::sync::Mutex;
 use sextant_session::routine_body::{BodyKind, parsed_body};
@@ -16,11 +16,14 @@ use sextant_values::{Array, Datum, SqlResult, SqlType};
 
 use super::ExecCx;
 use super::node::{BATCH, BATCH_BYTES, Node};
+use crate::eval::evaluate;
 use crate::routines::PartialSet;
 use crate::spill::heap_size;
 
 /// The number of rows for which a function's batch has room at first.
 const FIRST_CAPACITY: usize = 8;
+/// Built-in functions return this many rows before the clock is read, which takes longer than a row.
+const UNTIMED_ROWS: usize = 16;
 
 /// The function `unnest(anyarray)`, which also scans the small transition tables of triggers.
 static UNNEST: Lazy<Option<&'static SetReturningFunction>> = Lazy::new(|| {
@@ -29,6 +32,23 @@ static UNNEST: Lazy<Option<&'static SetReturningFunction>> = Lazy::new(|| {
 
 /// Set-returning functions that run in lockstep. An entry is `None` once its function has ended.
 struct Running(Vec<Option<Source>>);
+
+/// The empty lists of an earlier run, which save the next run two allocations.
+#[derive(Default)]
+struct SpareLists {
+    sources: Vec<Option<Source>>,
+    args: Vec<Datum>,
+}
+
+impl SpareLists {
+    /// Ends a run, if there is one, and keeps its list.
+    fn reclaim(&mut self, running: &mut Option<Running>) {
+        if let Some(Running(mut sources)) = running.take() {
+            sources.clear();
+            self.sources = sources;
+        }
+    }
+}
 
 /// The source of the rows of one set-returning function.
 enum Source {
@@ -44,6 +64,48 @@ enum Source {
     Elements(Arc<Array>, usize),
 }
 
+impl Source {
+    /// Starts a built-in function.
+    fn of_call(
+        call: &SetReturningCall,
+        form: &ColumnMapping,
+        args: &[Datum],
+        cx: &EvalCx<'_>,
+    ) -> SqlResult<Source> {
+        Ok(match args {
+            [Datum::Int4(first), Datum::Int4(last)] if call.function.is_integer_series() => {
+                Source::Integers(*first..=*last)
+            }
+            [Datum::Int8(first), Datum::Int8(last)] if call.function.is_bigint_series() => {
+                Source::BigIntegers(*first..=*last)
+            }
+            [Datum::Array(array)]
+                if matches!(form, ColumnMapping::Values(1) | ColumnMapping::Fields(_))
+                    && UNNEST.is_some_and(|unnest| std::ptr::eq(unnest, call.function)) =>
+            {
+                Source::Elements(array.clone(), 0)
+            }
+            _ => Source::BuiltIn(Mutex::new(call.begin(args, cx)?)),
+        })
+    }
+
+    fn of_row(values: Vec<Datum>) -> Source {
+        let rows: Rows = Box::new(std::iter::once(Ok(values)));
+        Source::BuiltIn(Mutex::new(rows))
+    }
+
+    /// Whether the source is known to have no more rows.
+    fn is_drained(&mut self) -> bool {
+        match self {
+            Source::BuiltIn(rows) => rows.get_mut().size_hint().1 == Some(0),
+            Source::UserDefined(..) => false,
+            Source::Integers(range) => RangeInclusive::is_empty(range),
+            Source::BigIntegers(range) => RangeInclusive::is_empty(range),
+            Source::Elements(array, position) => *position == array.items.len(),
+        }
+    }
+}
+
 impl Running {
     /// Starts the functions for one input row. With `is_on_demand`, SQL functions may stop early. With
     /// `columns`, a routine runs to its end and may omit its other columns.
@@ -52,63 +114,68 @@ impl Running {
         row: &[Datum],
         is_on_demand: bool,
         columns: Option<&Arc<[usize]>>,
+        spare: &mut SpareLists,
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<Running> {
-        let mut sources = Vec::with_capacity(items.len());
+        let mut sources = std::mem::take(&mut spare.sources);
+        sources.reserve_exact(items.len());
         for item in items {
-            let args = cx.values(item.source.exprs(), row).await?;
-            if let (RowsSource::Call(call), [Datum::Int4(first), Datum::Int4(last)]) =
-                (&item.source, &args[..])
-                && call.function.is_integer_series()
+            yielding::yield_if_due_amortized().await;
+            let mut args = std::mem::take(&mut spare.args);
             {
-                sources.push(Some(Source::Integers(*first..=*last)));
-                continue;
+                let (eval, exprs) = (cx.eval_context(), item.source.exprs());
+                args.reserve_exact(exprs.len());
+                for expr in exprs {
+                    args.push(evaluate!(cx, &eval, expr, row).into_owned());
+                }
             }
-            if let (RowsSource::Call(call), [Datum::Int8(first), Datum::Int8(last)]) =
-                (&item.source, &args[..])
-                && call.function.is_bigint_series()
-            {
-                sources.push(Some(Source::BigIntegers(*first..=*last)));
-                continue;
-            }
-            if let (RowsSource::Call(call), [Datum::Array(array)]) = (&item.source, &args[..])
-                && matches!(item.form, ColumnMapping::Values(1) | ColumnMapping::Fields(_))
-                && UNNEST.is_some_and(|unnest| std::ptr::eq(unnest, call.function))
-            {
-                sources.push(Some(Source::Elements(array.clone(), 0)));
-                continue;
-            }
-            if let RowsSource::Foreign(scan) = &item.source {
-                sources
-                    .push(Some(Source::UserDefined(None, cx.routines.foreign_rows(scan, args, cx).await?)));
-                continue;
-            }
-            let RowsSource::Routine(call, declared) = &item.source else {
-                let rows: Rows = match &item.source {
-                    RowsSource::Call(call) => call.begin(&args, &cx.eval_context())?,
-                    _ => Box::new(std::iter::once(Ok(args))),
-                };
-                sources.push(Some(Source::BuiltIn(Mutex::new(rows))));
-                continue;
-            };
-            if call.callee.routine.strict && args.iter().any(Datum::is_null) {
+            let source = match &item.source {
+                RowsSource::Call(call) => {
+                    let source = Source::of_call(call, &item.form, &args, &cx.eval_context())?;
+                    args.clear();
+                    spare.args = args;
+                    Some(source)
+                }
+                RowsSource::Value(_) => Some(Source::of_row(args)),
+                RowsSource::Foreign(scan) => {
+                    Some(Source::UserDefined(None, cx.routines.foreign_rows(scan, args, cx).await?))
+                }
                 // A function that does not return a set returns one row of NULLs.
-                let nulls = std::iter::once(Ok(vec![Datum::Null; item.width()]));
-                sources.push(
-                    (!call.callee.routine.gives_rows).then(|| Source::BuiltIn(Mutex::new(Box::new(nulls)))),
-                );
-                continue;
-            }
-            let (callee, declared) = (&call.callee, declared.as_ref());
-            let whole = |rows| PartialSet { rows, rest: None };
-            let rows = match columns {
-                Some(used) => whole(cx.routines.rows_for_columns((callee, used), args, declared, cx).await?),
-                None if is_on_demand => cx.routines.first_rows(callee, args, declared, cx).await?,
-                None => whole(cx.routines.rows(callee, args, declared, cx).await?),
+                RowsSource::Routine(call, _)
+                    if call.callee.routine.strict && args.iter().any(Datum::is_null) =>
+                {
+                    (!call.callee.routine.gives_rows).then(|| Source::of_row(vec![Datum::Null; item.width()]))
+                }
+                RowsSource::Routine(call, declared) => {
+                    let (callee, declared) = (&call.callee, declared.as_ref());
+                    let whole = |rows| PartialSet { rows, rest: None };
+                    let rows = match columns {
+                        Some(used) => {
+                            whole(cx.routines.rows_for_columns((callee, used), args, declared, cx).await?)
+                        }
+                        None if is_on_demand => cx.routines.first_rows(callee, args, declared, cx).await?,
+                        None => whole(cx.routines.rows(callee, args, declared, cx).await?),
+                    };
+                    Some(Source::UserDefined(None, rows))
+                }
             };
-            sources.push(Some(Source::UserDefined(None, rows)));
+            sources.push(source);
         }
         Ok(Running(sources))
+    }
+
+    /// Ends the functions that are known to have no more rows, and returns whether all have ended. This saves building a
+    /// row only to discard it.
+    #[inline]
+    fn end_drained(&mut self) -> bool {
+        let mut have_ended = true;
+        for source in &mut self.0 {
+            if source.as_mut().is_some_and(Source::is_drained) {
+                *source = None;
+            }
+            have_ended &= source.is_none();
+        }
+        have_ended
     }
 
     fn has_routine(&self) -> bool {
@@ -204,11 +271,16 @@ impl BatchLimits {
         BatchLimits { pace: YieldCheck::default(), bytes: 0 }
     }
 
-    fn is_there(&mut self, out: &RowBatch) -> bool {
+    /// Counts the last row of `out`, and returns whether the batch may take another.
+    fn has_room(&mut self, out: &RowBatch) -> bool {
         if let Some(last) = out.len().checked_sub(1) {
             self.bytes += heap_size(out.row(last));
         }
-        out.len() < BATCH && self.bytes < BATCH_BYTES && !self.pace.should_yield()
+        out.len() < BATCH && self.bytes < BATCH_BYTES
+    }
+
+    fn has_time(&mut self) -> bool {
+        !self.pace.should_yield()
     }
 }
 
@@ -228,6 +300,7 @@ pub struct FunctionScanNode {
     ordinality: bool,
     width: usize,
     running: Option<Running>,
+    spare: SpareLists,
     count: i64,
     /// The columns that the consumer reads, in order, if a routine may omit the others.
     used_columns: Option<Arc<[usize]>>,
@@ -243,6 +316,7 @@ impl FunctionScanNode {
             ordinality,
             width,
             running: None,
+            spare: SpareLists::default(),
             count: 0,
             used_columns: None,
             is_on_demand: false,
@@ -251,7 +325,8 @@ impl FunctionScanNode {
 
     /// Returns to the start, if this is the node for `items`.
     pub(super) fn rescan(&mut self, items: &Arc<Vec<FunctionScanItem>>) -> bool {
-        (self.running, self.count) = (None, 0);
+        self.spare.reclaim(&mut self.running);
+        self.count = 0;
         Arc::ptr_eq(&self.items, items)
     }
 
@@ -280,15 +355,10 @@ impl FunctionScanNode {
     }
 
     pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
+        self.start(cx).await?;
         let (items, used) = (&self.items, self.used_columns.as_ref().filter(|_| !self.is_on_demand));
-        let running = match &mut self.running {
-            Some(running) => running,
-            None => self.running.insert(Running::begin(items, &[], self.is_on_demand, used, cx).await?),
-        };
-        let (mut out, mut room) = (RowBatch::new(self.width), BatchLimits::new());
-        if let Some(Some(Source::Elements(array, position))) = running.0.first() {
-            out.reserve((array.items.len() - position + 1).min(BATCH));
-        }
+        let Some(running) = &mut self.running else { return Ok(None) };
+        let mut out = RowBatch::new(self.width);
         // The rows of a single function need no lockstep.
         if !self.ordinality && matches!(items[..], [FunctionScanItem { form: ColumnMapping::Values(_), .. }])
         {
@@ -322,24 +392,53 @@ impl FunctionScanNode {
                 _ => {}
             }
         }
-        let has_routine = running.has_routine();
-        out.reserve(FIRST_CAPACITY);
-        loop {
-            if has_routine && !running.fetch(&out, cx).await? {
-                return Ok(Some(out));
+        out.reserve(match running.0.first() {
+            Some(Some(Source::Elements(array, position))) => (array.items.len() - position).min(BATCH),
+            _ => FIRST_CAPACITY,
+        });
+        self.append_rows(&[], &mut out, cx).await?;
+        Ok((!out.is_empty()).then_some(out))
+    }
+
+    /// Starts the functions, unless they are running.
+    async fn start(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<()> {
+        if self.running.is_none() {
+            let used = self.used_columns.as_ref().filter(|_| !self.is_on_demand);
+            let running =
+                Running::begin(&self.items, &[], self.is_on_demand, used, &mut self.spare, cx).await?;
+            self.running = Some(running);
+        }
+        Ok(())
+    }
+
+    /// Appends the next rows of the running functions, each after the values of `prefix`, until `out` is full.
+    async fn append_rows(
+        &mut self,
+        prefix: &[Datum],
+        out: &mut RowBatch,
+        cx: &mut ExecCx<'_>,
+    ) -> SqlResult<()> {
+        let Some(running) = &mut self.running else { return Ok(()) };
+        let (has_routine, mut room) = (running.has_routine(), BatchLimits::new());
+        let timed_from = if has_routine { 0 } else { out.len() + UNTIMED_ROWS };
+        while !running.end_drained() {
+            if has_routine && !running.fetch(out, cx).await? {
+                break;
             }
             let has_row = out.push_with(|data| {
-                let has_row = running.put_next(items, data)?;
+                data.extend_from_slice(prefix);
+                let has_row = running.put_next(&self.items, data)?;
                 if has_row && self.ordinality {
                     self.count += 1;
                     data.push(Datum::Int8(self.count));
                 }
                 SqlResult::Ok(has_row)
             })?;
-            if !has_row || !room.is_there(&out) {
-                return Ok((!out.is_empty()).then_some(out));
+            if !has_row || !room.has_room(out) || (out.len() >= timed_from && !room.has_time()) {
+                break;
             }
         }
+        Ok(())
     }
 }
 
@@ -360,6 +459,7 @@ pub struct ProjectSetNode {
     /// The index in `batch` of the row for which the functions are running.
     row: usize,
     running: Option<Running>,
+    spare: SpareLists,
     /// Whether the rows of one input row are returned before the functions run for the next.
     is_stepwise: bool,
     /// Whether SQL functions compute their rows only as the consumer asks for them.
@@ -381,6 +481,7 @@ impl ProjectSetNode {
             batch: RowBatch::new(0),
             row: 0,
             running: None,
+            spare: SpareLists::default(),
             is_stepwise,
             is_on_demand,
             select_list: None,
@@ -442,23 +543,26 @@ impl ProjectSetNode {
     /// Appends output rows until `out` is full or the current input batch is used up.
     async fn fill(&mut self, cx: &mut ExecCx<'_>, out: &mut RowBatch) -> SqlResult<()> {
         let mut room = BatchLimits::new();
-        while self.row < self.batch.len() && room.is_there(out) {
+        while self.row < self.batch.len() && room.has_room(out) && room.has_time() {
             let row = self.batch.row(self.row);
             let running = match &mut self.running {
                 Some(running) => running,
                 None => {
-                    self.running.insert(Running::begin(&self.sets, row, self.is_on_demand, None, cx).await?)
+                    let begun =
+                        Running::begin(&self.sets, row, self.is_on_demand, None, &mut self.spare, cx).await?;
+                    self.running.insert(begun)
                 }
             };
             if running.has_routine() && !running.fetch(out, cx).await? {
                 break;
             }
-            let has_row = out.push_with(|data| {
-                data.extend(row.iter().cloned());
-                running.put_next(&self.sets, data)
-            })?;
+            let has_row = !running.end_drained()
+                && out.push_with(|data| {
+                    data.extend(row.iter().cloned());
+                    running.put_next(&self.sets, data)
+                })?;
             if !has_row {
-                self.running = None;
+                self.spare.reclaim(&mut self.running);
                 self.row += 1;
                 self.has_ended_row = self.select_list.is_some();
                 if self.has_ended_row || self.is_stepwise && !out.is_empty() {

@@ -149,12 +149,19 @@ impl FunctionScanItem {
             ColumnMapping::Values(_) => out.extend(values),
             ColumnMapping::Record(shape) => out.push(Datum::record(shape.clone(), values).checked_size()?),
             ColumnMapping::Fields(_) | ColumnMapping::Declared(_) => {
-                let record = values.first().and_then(Datum::as_record);
-                if let (ColumnMapping::Declared(declared), Some(record)) = (&self.form, record) {
-                    record.shape.check_column_definitions(declared)?;
+                let end = out.len() + self.width();
+                if let Some(Datum::Record(record)) = values.into_iter().next() {
+                    if let ColumnMapping::Declared(declared) = &self.form
+                        && !Arc::ptr_eq(&record.shape, declared)
+                    {
+                        record.shape.check_column_definitions(declared)?;
+                    }
+                    match Arc::try_unwrap(record) {
+                        Ok(record) => out.extend(record.values),
+                        Err(shared) => out.extend_from_slice(&shared.values),
+                    }
                 }
-                let fields = record.into_iter().flat_map(|record| record.values.iter().cloned());
-                out.extend(fields.chain(std::iter::repeat(Datum::Null)).take(self.width()));
+                out.resize_with(end, Datum::default);
             }
         }
         Ok(())
