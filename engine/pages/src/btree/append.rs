@@ -1,12 +1,16 @@
 //! Bulk insertion of a sorted run of entries, used for loading rows, inserting their keys and building indexes.
 //!
 //! All entries that belong to one leaf are inserted together. Entries after the tree's last key go into new leaves, each of which
-//! is written once as a whole.
+//! is written once as a whole. So does a long series of index entries between two keys, such as the new rows of a posting list.
 
-use super::build::{NodeHeaderPlan, SplitKey, build, common_prefix};
-use super::change::{entry_size, insert_all, insert_at, set_right};
+use std::cmp::Ordering;
+
+use super::build::{NodeHeaderPlan, SplitKey, build, entries, size};
+use super::change::{entry_size, insert_all, insert_at, set_right, truncate};
 use super::descend::Target;
-use super::node::{CAPACITY, Node, SLACK};
+use super::diff::common_prefix;
+use super::node::{CAPACITY, Node, SLACK, compare_keys};
+use super::shape::start_of_child;
 use super::split::Incoming;
 use super::{MAX_KEY, Tree, max_value};
 use crate::buffer::{Step, StorageError};
@@ -23,6 +27,9 @@ const LOADED: usize = CAPACITY - SLACK;
 const LONG_VALUE: usize = 2 * SLACK;
 /// The maximum log bytes that a new leaf needs in addition to its entries.
 const LEAF_LOG: usize = 256;
+/// The bytes of entries between two keys of a leaf from which they get leaves of their own. Fewer would leave the pages around
+/// them emptier than a split does.
+const LONG_GAP: usize = 2 * CAPACITY;
 
 /// Specifies which entries a sorted bulk insertion skips.
 #[derive(Debug)]
@@ -64,8 +71,8 @@ struct LeafInsertPlan {
     entries: Vec<(usize, usize)>,
     /// The number of run entries that were accepted or skipped.
     done: usize,
-    /// Whether the next entry also belongs to this leaf but does not fit.
-    is_full: bool,
+    /// The position of the next entry in this leaf, if it belongs there but does not fit.
+    full_at: Option<usize>,
 }
 
 /// Returns an upper bound on the log bytes that one call of [`Tree::insert_sorted`] writes for these entries.
@@ -83,8 +90,8 @@ pub fn max_run_log_bytes(run: &[RunEntry<'_>]) -> u64 {
 }
 
 impl Tree {
-    /// Inserts the first entries of an ascending run in one MTR: all that belong to one leaf and fit there, or that follow the
-    /// tree's last entry. Returns the number of entries inserted or skipped. It is at least one, unless
+    /// Inserts the first entries of an ascending run in one MTR: all that belong to one leaf and fit there, or that fill
+    /// new leaves behind it. Returns the number of entries inserted or skipped. It is at least one, unless
     /// [`RunFilter::WhileAlone`] stops at the first.
     ///
     /// # Errors
@@ -101,13 +108,13 @@ impl Tree {
         check_size(first, value)?;
         let leaf = self.find_to_change(mtr, Target::At(first), 0, true)?;
         let node = Node(mtr.bytes(leaf));
-        let LeafInsertPlan { entries, mut done, is_full } = take(node, run, admit);
-        let ends_tree = node.right().is_none() && entries.last().is_none_or(|(_, at)| *at == node.count());
-        insert_taken(mtr, leaf, run, &entries);
-        if is_full && ends_tree {
-            done += self.extend(mtr, leaf, &run[done..], admit)?;
+        let LeafInsertPlan { entries: taken, mut done, full_at } = take(node, run, admit);
+        let count = full_at.map_or(0, |at| count_for_new_leaves(node, at, &run[done..], admit));
+        insert_taken(mtr, leaf, run, &taken);
+        if count > 0 {
+            done += self.extend(mtr, leaf, &run[done..done + count])?;
         }
-        if done == 0 && is_full {
+        if done == 0 && full_at.is_some() {
             self.split_for(mtr, leaf, run)?;
             done = 1;
         }
@@ -123,46 +130,54 @@ impl Tree {
         self.split_at(mtr, leaf, incoming, separator)
     }
 
-    /// Appends the first entries of a run to the tree in new leaves. The caller has found that the first entry does not fit in
-    /// the last leaf. Returns the number of entries appended, or 0 if appending needs a larger change than new entries in the
-    /// leaf's parent, such as a split.
-    fn extend(
-        &self,
-        mtr: &mut MiniTxn<'_>,
-        leaf: PageHandle,
-        run: &[RunEntry<'_>],
-        admit: &RunFilter<'_>,
-    ) -> Step<usize> {
+    /// Puts the first entries of a run in new leaves behind a full leaf. The run is the result of [`count_for_new_leaves`]. The
+    /// leaf's entries after it, its *tail*, move to one more new leaf. Returns the number of entries inserted, or 0 if that needs a
+    /// larger change than new entries in the leaf's parent, such as a split.
+    fn extend(&self, mtr: &mut MiniTxn<'_>, leaf: PageHandle, run: &[RunEntry<'_>]) -> Step<usize> {
         mtr.track_staged(leaf);
-        let node = Node(mtr.bytes(leaf));
-        let Some(last) = node.count().checked_sub(1) else { return Ok(0) };
-        let before = [node.prefix(), node.suffix(last)].concat();
-        if mtr.page(leaf) == self.root || before.as_slice() >= run[0].0 {
-            return Ok(0);
-        }
-        let mut leaves = cut(&before, run, admit);
-        if node.free() < leaves[0].low.len() {
+        let copy = *mtr.bytes(leaf);
+        let node = Node(&copy);
+        let at = match node.search(run[0].0) {
+            Err(at) if at > 0 && mtr.page(leaf) != self.root => at,
+            _ => return Ok(0),
+        };
+        let key_at = |n: usize| [node.prefix(), node.suffix(n)].concat();
+        let mut leaves = cut(&key_at(at - 1), run);
+        let first_of_tail = (at < node.count()).then(|| key_at(at));
+        let tail_low = first_of_tail.as_deref().map(|first| separator(run[run.len() - 1].0, first));
+        let tail_plan = tail_low.map(|low| NodeHeaderPlan {
+            root: self.root,
+            level: 0,
+            low,
+            high: node.high(),
+            right: node.right(),
+        });
+        let tail = || entries(node).skip(at);
+        let moved: usize = tail().map(|(key, value)| entry_size(key.suffix.len(), value.len())).sum();
+        if node.free() + moved + node.high().map_or(0, <[u8]>::len) < leaves[0].low.len()
+            || tail_plan.as_ref().is_some_and(|plan| size(plan, tail()) > CAPACITY)
+        {
             return Ok(0);
         }
         let parent = self.find_to_change(mtr, Target::At(leaves[0].low), 1, true)?;
         let above = Node(mtr.bytes(parent));
-        let (at, mut room) = (above.count(), above.free());
-        let fitting = leaves.iter().take_while(|new| {
-            let entry = entry_size(new.low.len(), 8);
-            let fits = entry <= room;
-            room = room.saturating_sub(entry);
-            fits
+        let place = match above.search(leaves[0].low) {
+            Err(place) if place > 0 && above.child(place - 1) == Some(mtr.page(leaf)) => place,
+            _ => return Ok(0),
+        };
+        let (prefix, room) = (above.prefix_len(), above.free());
+        let mut needed = tail_low.map_or(0, |low| entry_size(low.len(), 8));
+        leaves.retain(|new| {
+            needed += entry_size(new.low.len(), 8);
+            needed <= room
         });
-        let fitting = fitting.count();
-        if above.right().is_some() || above.search(leaves[0].low) != Err(at) || fitting == 0 {
-            return Ok(0);
-        }
-        leaves.truncate(fitting);
-        if let Some(last) = leaves.last_mut() {
-            last.to = last.from + fitting_last(last.low, &run[last.from..last.to]);
-        }
-        let mut pages = Vec::with_capacity(leaves.len());
-        for _ in &leaves {
+        let Some(last) = leaves.last_mut() else { return Ok(0) };
+        let fences = last.low.len() + tail_low.or(node.high()).map_or(0, <[u8]>::len);
+        last.to = last.from + fitting_last(fences, &run[last.from..last.to]);
+        let inserted = last.to;
+        let lows: Vec<&[u8]> = leaves.iter().map(|new| new.low).chain(tail_low).collect();
+        let mut pages = Vec::with_capacity(lows.len());
+        for _ in &lows {
             pages.push(mtr.allocate_beside(self.root)?);
         }
         for (n, new) in leaves.iter().enumerate() {
@@ -170,18 +185,40 @@ impl Tree {
                 root: self.root,
                 level: 0,
                 low: new.low,
-                high: leaves.get(n + 1).map(|next| next.low),
-                right: pages.get(n + 1).map(|next| mtr.page(*next)),
+                high: lows.get(n + 1).copied().or(node.high()),
+                right: pages.get(n + 1).map(|next| mtr.page(*next)).or(node.right()),
             };
             build(mtr, pages[n], &plan, run[new.from..new.to].iter().map(whole));
         }
-        set_right(mtr, leaf, mtr.page(pages[0]), leaves[0].low);
+        if let Some(plan) = &tail_plan {
+            build(mtr, pages[leaves.len()], plan, tail());
+            truncate(mtr, leaf, at);
+        }
+        set_right(mtr, leaf, mtr.page(pages[0]), lows[0]);
         let children: Vec<[u8; 8]> = pages.iter().map(|page| mtr.page(*page).0.to_le_bytes()).collect();
-        let prefix = Node(mtr.bytes(parent)).prefix_len();
-        let entries = leaves.iter().zip(&children).map(|(new, page)| (&new.low[prefix..], &page[..]));
-        insert_all(mtr, parent, at, entries);
-        Ok(leaves.last().map_or(0, |last| last.to))
+        let pointers = lows.iter().zip(&children).map(|(low, page)| (&low[prefix..], &page[..]));
+        insert_all(mtr, parent, place, pointers);
+        Ok(inserted)
     }
+}
+
+/// Returns how many leading entries of a run may go into new leaves, given that the first has passed the filter `admit` and belongs
+/// before the entry `at` of a full leaf. They all lie between the same two keys of the tree.
+fn count_for_new_leaves(node: Node<'_>, at: usize, run: &[RunEntry<'_>], admit: &RunFilter<'_>) -> usize {
+    let Some(end) = start_of_child(node, at) else { return usable(run, admit) };
+    let (mut count, mut bytes) = (0, 0);
+    for (key, value) in run {
+        let may_be_rival = admit.stem(key).is_some_and(|stem| end.starts_with(stem));
+        // Entries with values gain too little from a longer common prefix.
+        if bytes >= LEAVES_AT_ONCE * CAPACITY || !value.is_empty() || *key >= end.as_slice() || may_be_rival {
+            break;
+        }
+        (count, bytes) = (count + 1, bytes + entry_size(key.len(), 0));
+    }
+    let run = if bytes >= LONG_GAP { &run[..usable(&run[..count], admit)] } else { &[] };
+    // A duplicate key may have ended the series early.
+    let bytes: usize = run.iter().map(|(key, _)| entry_size(key.len(), 0)).sum();
+    if bytes >= LONG_GAP { run.len() } else { 0 }
 }
 
 /// Returns the separator that leaves a full leaf nine tenths full once the run has been merged into it. Returns `None` if the run
@@ -235,21 +272,21 @@ fn holds(node: Node<'_>, key: &[u8]) -> bool {
 
 /// Chooses the leading entries of `run` that are in the node's key range and fit in its free space.
 fn take(node: Node<'_>, run: &[RunEntry<'_>], admit: &mut RunFilter<'_>) -> LeafInsertPlan {
-    let prefix = node.prefix_len();
-    let mut taken = LeafInsertPlan { entries: Vec::new(), done: 0, is_full: false };
+    let (prefix, count, high) = (node.prefix_len(), node.count(), node.high());
+    let mut taken = LeafInsertPlan { entries: Vec::new(), done: 0, full_at: None };
     let (mut used, mut from) = (0, 0);
     for (n, entry) in run.iter().enumerate() {
         let (key, value) = entry;
-        let ascends = n == 0 || run[n - 1].0 < *key;
-        if !ascends || !is_legal(entry) || !holds(node, key) {
+        let ascends = if n == 0 { *key >= node.low() } else { compare_keys(run[n - 1].0, key).is_lt() };
+        if !ascends || !is_legal(entry) || high.is_some_and(|high| compare_keys(key, high).is_ge()) {
             break;
         }
         // An entry often goes directly after the previous one, so try that position before searching the
         // node.
-        let place = match from < node.count() && node.suffix(from) < &key[prefix..] {
-            true => node.search(key),
-            false if node.has_key(from, key) => Ok(from),
-            false => Err(from),
+        let place = match (from < count).then(|| compare_keys(node.suffix(from), &key[prefix..])) {
+            Some(Ordering::Less) => node.search(key),
+            Some(Ordering::Equal) => Ok(from),
+            Some(Ordering::Greater) | None => Err(from),
         };
         let is_admitted = |at: &usize| {
             admit.stem(key).is_none_or(|stem| {
@@ -265,12 +302,14 @@ fn take(node: Node<'_>, run: &[RunEntry<'_>], admit: &mut RunFilter<'_>) -> Leaf
             continue;
         };
         from = at;
-        let size = entry_size(key.len() - prefix, value.len());
-        if used + size > node.room_at(at) && used + size + reserve_after(key, value) > node.free() {
-            taken.is_full = true;
+        used += entry_size(key.len() - prefix, value.len());
+        // A new leaf behind this one needs room here for a longer high fence.
+        let fence =
+            high.filter(|_| at == count && at > 0).map_or(0, |high| key.len().saturating_sub(high.len()));
+        if used + fence > node.room_at(at) && used + reserve_after(key, value) > node.free() {
+            taken.full_at = Some(at);
             break;
         }
-        used += size;
         taken.entries.push((n, at));
         taken.done += 1;
     }
@@ -320,8 +359,7 @@ fn separator<'k>(before: &[u8], key: &'k [u8]) -> &'k [u8] {
 
 /// Divides the start of a run into new leaves. Each leaf keeps a tenth of its space free, like other leaves that fill up at the
 /// end of the tree.
-fn cut<'r>(before: &[u8], run: &[RunEntry<'r>], admit: &RunFilter<'_>) -> Vec<NewLeaf<'r>> {
-    let run = &run[..usable(run, admit)];
+fn cut<'r>(before: &[u8], run: &[RunEntry<'r>]) -> Vec<NewLeaf<'r>> {
     let (mut leaves, mut from, mut low) = (Vec::new(), 0, separator(before, run[0].0));
     while from < run.len() && leaves.len() < LEAVES_AT_ONCE {
         let to = from + fitting(low, &run[from..]);
@@ -343,7 +381,7 @@ fn usable(run: &[RunEntry<'_>], admit: &RunFilter<'_>) -> usize {
     {
         let (before, key) = (run[count - 1].0, entry.0);
         let is_rival = admit.stem(key).is_some_and(|stem| admit.stem(before) == Some(stem));
-        if before >= key || is_rival || !is_legal(entry) {
+        if compare_keys(before, key).is_ge() || is_rival || !is_legal(entry) {
             break;
         }
         bytes += entry_size(key.len(), entry.1.len());
@@ -375,9 +413,9 @@ fn fitting(low: &[u8], run: &[RunEntry<'_>]) -> usize {
     count
 }
 
-/// Returns how many entries of a run fit in a new rightmost leaf, which has no high fence and so no prefix compression.
-fn fitting_last(low: &[u8], run: &[RunEntry<'_>]) -> usize {
-    let mut bytes = low.len();
+/// Returns how many entries of a run fit in the last new leaf, whose fences take `fences` bytes and may have no common prefix.
+fn fitting_last(fences: usize, run: &[RunEntry<'_>]) -> usize {
+    let mut bytes = fences;
     let fits = |(key, value): &&RunEntry<'_>| {
         bytes += entry_size(key.len(), value.len());
         bytes + reserve_after(key, value) <= CAPACITY

@@ -2,18 +2,15 @@
 
 use sextant_redo::{PAGE_HEADER_SIZE, PAGE_SIZE, Page, PageId};
 
+use super::change::cell_header;
+use super::diff::common_prefix;
 use super::node::{
-    CAPACITY, CELL_HEADER_SIZE, ENTRY, ENTRY_COUNT_OFFSET, HEAP_START_OFFSET, HIGH_FENCE_OFFSET,
-    LEVEL_OFFSET, LOW_FENCE_OFFSET, Node, PREFIX_LEN_OFFSET, RIGHT_SIBLING_OFFSET, ROOT_PAGE_OFFSET,
-    SLOT_SIZE, SLOTS_OFFSET,
+    CELL_HEADER_SIZE, ENTRY, ENTRY_COUNT_OFFSET, HEAP_START_OFFSET, HIGH_FENCE_OFFSET, LEVEL_OFFSET,
+    LOW_FENCE_OFFSET, Node, PREFIX_LEN_OFFSET, RIGHT_SIBLING_OFFSET, ROOT_PAGE_OFFSET, SLOT_SIZE,
+    SLOTS_OFFSET,
 };
 use crate::mtr::{MiniTxn, PageHandle};
 use crate::space::{PAGE_TYPE, page_type};
-
-/// Returns the length of the common prefix of two keys.
-pub(super) fn common_prefix(a: &[u8], b: &[u8]) -> usize {
-    a.iter().zip(b).take_while(|(a, b)| a == b).count()
-}
 
 /// The header fields and fences of a new node.
 pub(super) struct NodeHeaderPlan<'a> {
@@ -54,7 +51,9 @@ impl SplitKey<'_> {
 
     /// Appends the key to `out`, without its first `skip` bytes.
     fn append_after(&self, skip: usize, out: &mut Vec<u8>) {
-        out.extend_from_slice(self.prefix.get(skip..).unwrap_or(&[]));
+        if skip < self.prefix.len() {
+            out.extend_from_slice(&self.prefix[skip..]);
+        }
         out.extend_from_slice(self.suffix.get(skip.saturating_sub(self.prefix.len())..).unwrap_or(&[]));
     }
 }
@@ -80,7 +79,7 @@ pub(super) fn separator(level: u8, before: SplitKey<'_>, key: SplitKey<'_>) -> V
     key
 }
 
-/// Returns how many bytes of [`CAPACITY`] a node with these entries uses.
+/// Returns how many bytes of [`super::node::CAPACITY`] a node with these entries uses.
 pub(super) fn size<'a>(plan: &NodeHeaderPlan<'_>, entries: impl Iterator<Item = Entry<'a>>) -> usize {
     let prefix = plan.prefix_len();
     plan.fences() + entries.map(|(key, value)| ENTRY + key.len() - prefix + value.len()).sum::<usize>()
@@ -95,14 +94,14 @@ pub(super) fn build<'a>(
     entries: impl Iterator<Item = Entry<'a>>,
 ) {
     let prefix = plan.prefix_len();
-    let mut slots: Vec<u8> = Vec::new();
+    // The header is followed by the slots, which hold offsets into `cells` until the heap's start is known.
+    let mut front = Vec::with_capacity(SLOTS_OFFSET + SLOT_SIZE * entries.size_hint().0);
+    front.resize(SLOTS_OFFSET, 0_u8);
     // The cells are laid out in entry order, starting at the lowest offset.
-    let mut cells: Vec<u8> = Vec::new();
-    let mut offsets = Vec::new();
+    let mut cells = mtr.take_scratch();
     for (key, value) in entries {
-        offsets.push(cells.len());
-        cells.extend_from_slice(&((key.len() - prefix) as u16).to_le_bytes());
-        cells.extend_from_slice(&(value.len() as u16).to_le_bytes());
+        front.extend_from_slice(&(cells.len() as u16).to_le_bytes());
+        cells.extend_from_slice(&cell_header(key.len() - prefix, value.len()));
         key.append_after(prefix, &mut cells);
         cells.extend_from_slice(value);
     }
@@ -110,19 +109,20 @@ pub(super) fn build<'a>(
     cells.extend_from_slice(plan.low);
     cells.extend_from_slice(plan.high.unwrap_or(&[]));
     assert!(
-        cells.len() + SLOT_SIZE * offsets.len() <= CAPACITY,
+        front.len() + cells.len() <= PAGE_SIZE,
         "the caller has checked that the entries fit in the node"
     );
     let heap = PAGE_SIZE - cells.len();
-    for offset in &offsets {
-        slots.extend_from_slice(&((heap + offset) as u16).to_le_bytes());
+    let (header, slots) = front.split_at_mut(SLOTS_OFFSET);
+    header.copy_from_slice(&head(plan, slots.len() / SLOT_SIZE, heap, heap + fences));
+    for slot in slots.as_chunks_mut::<SLOT_SIZE>().0 {
+        *slot = (u16::from_le_bytes(*slot) + heap as u16).to_le_bytes();
     }
-    let head = head(plan, offsets.len(), heap, heap + fences);
-    let body = [&head[PAGE_HEADER_SIZE..], &slots[..]].concat();
-    mtr.set_image(h, &body);
+    mtr.set_image(h, &front[PAGE_HEADER_SIZE..]);
     if !cells.is_empty() {
         mtr.set(h, heap, &cells);
     }
+    mtr.return_scratch(cells);
 }
 
 /// Returns the image of the root of an empty tree.

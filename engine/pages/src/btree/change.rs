@@ -23,9 +23,14 @@ fn slot_at(n: usize) -> usize {
     SLOTS_OFFSET + SLOT_SIZE * n
 }
 
+/// Encodes the lengths that precede a cell's key and value.
+pub(super) fn cell_header(suffix: usize, value: usize) -> [u8; CELL_HEADER_SIZE] {
+    let ([a, b], [c, d]) = (u16_bytes(suffix), u16_bytes(value));
+    [a, b, c, d]
+}
+
 fn put_cell(out: &mut Vec<u8>, suffix: &[u8], value: &[u8]) {
-    out.extend_from_slice(&u16_bytes(suffix.len()));
-    out.extend_from_slice(&u16_bytes(value.len()));
+    out.extend_from_slice(&cell_header(suffix.len(), value.len()));
     out.extend_from_slice(suffix);
     out.extend_from_slice(value);
 }
@@ -95,19 +100,21 @@ pub(super) fn insert_at<'e>(
     let node = Node(mtr.bytes(h));
     let (count, garbage, heap) = (node.count(), node.garbage(), node.heap() - cells);
     let mut bytes = mtr.take_scratch();
-    // Groups of adjacent new entries: the position before which each group goes, and its slots.
-    let mut groups: Vec<(usize, Vec<u8>)> = Vec::new();
+    let (mut places, mut slots) = (Vec::with_capacity(added), Vec::with_capacity(SLOT_SIZE * added));
     for (at, (suffix, value)) in entries {
-        if groups.last().is_none_or(|(last, _)| *last != at) {
-            groups.push((at, Vec::new()));
-        }
-        if let Some((_, slots)) = groups.last_mut() {
-            slots.extend_from_slice(&u16_bytes(heap + bytes.len()));
-        }
+        places.push(at);
+        slots.extend_from_slice(&u16_bytes(heap + bytes.len()));
         put_cell(&mut bytes, suffix, value);
     }
     mtr.set(h, heap, &bytes);
     mtr.return_scratch(bytes);
+    // Groups of adjacent new entries: the position before which each group goes, and its slots.
+    let (mut groups, mut rest) = (Vec::<(usize, &[u8])>::with_capacity(added), &slots[..]);
+    for group in places.chunk_by(|a, b| a == b) {
+        let (own, later) = rest.split_at(SLOT_SIZE * group.len());
+        groups.push((group[0], own));
+        rest = later;
+    }
     let first = groups.first().map_or(count, |(at, _)| *at);
     if GROUP_COST * groups.len() < SLOT_SIZE * (count - first) {
         move_slots(mtr, h, &groups, (count, added));
@@ -121,7 +128,7 @@ pub(super) fn insert_at<'e>(
 fn move_slots(
     mtr: &mut MiniTxn<'_>,
     h: PageHandle,
-    groups: &[(usize, Vec<u8>)],
+    groups: &[(usize, &[u8])],
     (count, added): (usize, usize),
 ) {
     let (mut end, mut shift) = (count, added);
@@ -139,11 +146,11 @@ fn move_slots(
 fn write_slots(
     mtr: &mut MiniTxn<'_>,
     h: PageHandle,
-    groups: &[(usize, Vec<u8>)],
+    groups: &[(usize, &[u8])],
     (first, count): (usize, usize),
 ) {
     let page = mtr.bytes(h);
-    let (mut all, mut from) = (Vec::new(), first);
+    let (mut all, mut from) = (Vec::with_capacity(SLOT_SIZE * (count - first + groups.len())), first);
     for (at, slots) in groups {
         all.extend_from_slice(&page[slot_at(from)..slot_at(*at)]);
         all.extend_from_slice(slots);

@@ -9,13 +9,34 @@ const PATCH_COST: usize = 4;
 /// bytes is cheaper.
 const MOVE_COST: usize = 8;
 
+/// Returns the bits in which two words differ. The lowest belong to their first byte.
+fn differing_bits(a: &[u8; 8], b: &[u8; 8]) -> u64 {
+    u64::from_le_bytes(*a) ^ u64::from_le_bytes(*b)
+}
+
+/// Returns the length of the common prefix of two keys or values.
+#[inline]
+#[must_use]
+pub fn common_prefix(a: &[u8], b: &[u8]) -> usize {
+    let words = a.as_chunks::<8>().0.iter().zip(b.as_chunks::<8>().0);
+    let len = 8 * words.take_while(|(x, y)| x == y).count();
+    len + a[len..].iter().zip(&b[len..]).take_while(|(x, y)| x == y).count()
+}
+
+/// Returns the length of the common suffix of two keys or values.
+#[inline]
+#[must_use]
+pub fn common_suffix(a: &[u8], b: &[u8]) -> usize {
+    let words = a.as_rchunks::<8>().1.iter().rev().zip(b.as_rchunks::<8>().1.iter().rev());
+    let len = 8 * words.take_while(|(x, y)| x == y).count();
+    let bytes = a[..a.len() - len].iter().rev().zip(b[..b.len() - len].iter().rev());
+    len + bytes.take_while(|(x, y)| x == y).count()
+}
+
 /// Calls `f` for each range in which the equally long `old` and `new` differ, merging nearby ranges.
 fn differences(old: &[u8], new: &[u8], mut f: impl FnMut(usize, usize)) {
     let mut run: Option<(usize, usize)> = None;
-    // Most changes leave the end of a value alone, and a deletion all but its header.
-    let chunks = old.as_rchunks::<16>().1.iter().rev().zip(new.as_rchunks::<16>().1.iter().rev());
-    let end = old.len() - 16 * chunks.take_while(|(a, b)| old.len() == new.len() && a == b).count();
-    for (at, _) in old[..end].iter().zip(new).enumerate().filter(|(_, (a, b))| a != b) {
+    let mut note = |at: usize| {
         run = match run {
             Some((from, to)) if at - to <= PATCH_COST => Some((from, at + 1)),
             Some((from, to)) => {
@@ -24,6 +45,20 @@ fn differences(old: &[u8], new: &[u8], mut f: impl FnMut(usize, usize)) {
             }
             None => Some((at, at + 1)),
         };
+    };
+    let ((old_words, old_rest), (new_words, new_rest)) = (old.as_chunks::<8>(), new.as_chunks::<8>());
+    for (n, (a, b)) in old_words.iter().zip(new_words).enumerate() {
+        let mut bits = differing_bits(a, b);
+        while bits != 0 {
+            let byte = bits.trailing_zeros() as usize / 8;
+            note(8 * n + byte);
+            bits &= !(0xff_u64 << (8 * byte));
+        }
+    }
+    for (n, (a, b)) in old_rest.iter().zip(new_rest).enumerate() {
+        if a != b {
+            note(8 * old_words.len() + n);
+        }
     }
     if let Some((from, to)) = run {
         f(from, to);
@@ -64,7 +99,7 @@ pub(super) fn stage_value(
     }
     let old = &mtr.bytes(h)[source..source + old_len];
     let most = old_len.min(new.len());
-    let tail = old.iter().rev().zip(new.iter().rev()).take(most).take_while(|(a, b)| a == b).count();
+    let tail = common_suffix(old, new);
     let tail = if tail > MOVE_COST { tail } else { 0 };
     // The first `head` bytes of the new value are compared with the old value. The bytes between them and the common suffix are
     // logged in full.
@@ -83,5 +118,32 @@ pub(super) fn stage_value(
     }
     if !rest.is_empty() {
         mtr.set(h, at + head, rest);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    fn bytes() -> impl Strategy<Value = Vec<u8>> {
+        proptest::collection::vec(prop_oneof![12 => Just(0u8), 1 => any::<u8>()], 0..50)
+    }
+
+    proptest! {
+        #[test]
+        fn words_compare_as_their_bytes_do(a in bytes(), b in bytes()) {
+            let prefix = a.iter().zip(&b).take_while(|(x, y)| x == y).count();
+            let suffix = a.iter().rev().zip(b.iter().rev()).take_while(|(x, y)| x == y).count();
+            prop_assert_eq!((common_prefix(&a, &b), common_suffix(&a, &b)), (prefix, suffix));
+            let len = a.len().min(b.len());
+            let mut patched = a[..len].to_vec();
+            differences(&a[..len], &b[..len], |from, to| {
+                assert!(a[from] != b[from] && a[to - 1] != b[to - 1]);
+                patched[from..to].copy_from_slice(&b[from..to]);
+            });
+            prop_assert_eq!(&patched[..], &b[..len]);
+        }
     }
 }

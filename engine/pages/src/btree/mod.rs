@@ -55,6 +55,7 @@ pub use append::{RunEntry, RunFilter, max_run_log_bytes};
 pub(crate) use build::empty_root;
 pub use delete::Deleted;
 pub use descend::PositionHint;
+pub use diff::{common_prefix, common_suffix};
 pub use free::LEAVES_FREED_PER_MTR;
 pub use leaf::{CopiedLeaf, Leaf, UpcomingLeaves};
 pub use shape::Child;

@@ -91,16 +91,15 @@ impl<'a> Overfull<'a> {
                 return Some((left, self.separator(left)));
             }
         }
-        let mut best: Option<(usize, usize)> = None;
-        let mut bytes = 0;
+        // Each split point with its skew and the bytes on its left. Testing one builds a separator, so the best come first.
+        let (mut points, mut bytes) = (Vec::<(usize, usize, usize)>::with_capacity(count), 0_usize);
         for left in 1..count {
             bytes += sizes[left - 1];
-            let skew = bytes.abs_diff(total - bytes);
-            if best.is_none_or(|(_, least)| skew < least) && fits(left, bytes) {
-                best = Some((left, skew));
-            }
+            points.push((bytes.abs_diff(total - bytes), left, bytes));
         }
-        best.map(|(left, _)| (left, self.separator(left)))
+        points.sort();
+        let best = points.into_iter().find(|(_, left, bytes)| fits(*left, *bytes));
+        best.map(|(_, left, _)| (left, self.separator(left)))
     }
 }
 

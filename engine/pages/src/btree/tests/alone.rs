@@ -64,3 +64,31 @@ async fn no_two_entries_of_a_run_share_a_stem() {
     assert_eq!(sound.entries.into_keys().collect::<Vec<_>>(), wanted);
     assert!(needless * 50 < wanted.len(), "{needless} of {} were refused needlessly", wanted.len());
 }
+
+#[tokio::test]
+async fn a_long_series_between_two_entries_skips_their_stems() {
+    let (pool, tree) = fresh(MemoryStore::new(), 1024).await;
+    // The old rows have higher ids, so that a duplicate is the last entry of its series.
+    let old: BTreeSet<u32> = (0..2000).map(|n| n * 3000).collect();
+    for stem in &old {
+        put(&pool, tree, &entry(*stem, 9), &[]).await;
+    }
+    let stems = 600_000..615_000u32;
+    let keys: Vec<Vec<u8>> = stems.clone().map(|stem| entry(stem, 1)).collect();
+    let run: Vec<RunEntry<'_>> = keys.iter().map(|key| (&key[..], &[][..])).collect();
+    let (mut at, mut skipped) = (0_usize, BTreeSet::<u32>::new());
+    while at < run.len() {
+        let (rest, mut refused) = (&run[at..], Vec::new());
+        let step = |mtr: &mut MiniTxn<'_>| {
+            refused.clear();
+            tree.insert_sorted(mtr, rest, &mut RunFilter::Alone(TAIL, &mut refused))
+        };
+        let (done, _) = pool.write_with_reservation(max_run_log_bytes(rest), step).await.unwrap();
+        skipped.extend(refused.iter().map(|n| stems.start + (at + n) as u32));
+        at += done;
+    }
+    assert!(old.range(stems.clone()).all(|stem| skipped.contains(stem)) && skipped.len() < 50, "{skipped:?}");
+    let new = stems.filter(|stem| !skipped.contains(stem)).map(|stem| entry(stem, 1));
+    let wanted: BTreeSet<Vec<u8>> = old.iter().map(|stem| entry(*stem, 9)).chain(new).collect();
+    assert!(check(&pool, tree).await.entries.keys().eq(&wanted));
+}

@@ -5,7 +5,7 @@ use sextant_volume_interface::memory::MemoryStore;
 use super::{fresh, put, random, remove};
 use crate::btree::{RunFilter, max_run_log_bytes};
 use crate::mtr::MiniTxn;
-use crate::testing::check;
+use crate::testing::{check, check_cache, check_space};
 
 /// Builds a row as the table layer writes it: a version header followed by the columns.
 fn row(n: u64, version: u64, text: &str) -> Vec<u8> {
@@ -111,6 +111,44 @@ async fn a_run_of_rows_logs_little_more_than_the_rows() {
     assert!(overhead < 10.0, "{overhead}");
     let fill = sound.leaf_fill.iter().sum::<usize>() * 100 / (sound.leaf_fill.len() * 8128);
     assert!((86..=90).contains(&fill), "{fill} %");
+}
+
+#[tokio::test]
+async fn long_posting_lists_grow_by_leaves_that_omit_their_key() {
+    let store = MemoryStore::new();
+    let (pool, tree) = fresh(store.clone(), 1024).await;
+    let entry =
+        |key: u64, row: u64| [key.wrapping_mul(0x9e37_79b9_7f4a_7c15), row].map(u64::to_be_bytes).concat();
+    let mut wanted: Vec<Vec<u8>> = (0..2000).map(|key| entry(key, 0)).collect();
+    for key in &wanted {
+        put(&pool, tree, key, &[]).await;
+    }
+    let (pages, before) = (check(&pool, tree).await.pages.len(), store.log_bytes());
+    // In the second round, each list has entries that exist already.
+    for rows in [1..8000u64, 7000..16_001] {
+        let mut keys: Vec<Vec<u8>> = Vec::new();
+        for key in [3, 500, 1999] {
+            keys.extend(rows.clone().map(|row| entry(key, row)));
+        }
+        keys.sort();
+        let run: Vec<_> = keys.iter().map(|key| (&key[..], &[0u8; 0][..])).collect();
+        let mut rest = &run[..];
+        while !rest.is_empty() {
+            let step = |mtr: &mut MiniTxn<'_>| tree.insert_sorted(mtr, rest, &mut RunFilter::New);
+            let (done, _) = pool.write_with_reservation(max_run_log_bytes(rest), step).await.unwrap();
+            rest = &rest[done..];
+        }
+        wanted.extend(keys);
+    }
+    wanted.sort();
+    wanted.dedup();
+    let sound = check(&pool, tree).await;
+    assert!(sound.entries.keys().eq(&wanted));
+    check_space(&pool, &[&sound]).await;
+    check_cache(&pool).await;
+    // The 48,000 new entries would take 22 bytes each with their keys, or 130 full pages.
+    let (added, logged) = (sound.pages.len() - pages, (store.log_bytes() - before) / 48_000);
+    assert!(added < 110 && logged < 18, "{added} pages, {logged} bytes of log an entry");
 }
 
 #[tokio::test]
