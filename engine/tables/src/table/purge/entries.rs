@@ -7,9 +7,8 @@ use sextant_pages::buffer::{Step, StepInterruption, StorageError};
 
 use super::Sweep;
 use super::claims::Claim;
-use crate::table::index::entry_key;
 use crate::table::method::IndexStorage;
-use crate::table::{Index, RowId, SortedPrefetch, row_key};
+use crate::table::{Index, KeyBuffer, RowId, SortedPrefetch, row_key};
 use crate::txn::version::Header;
 use crate::txn::{Outcome, TxnError};
 use crate::yielding;
@@ -137,8 +136,10 @@ impl Sweep<'_> {
         entries: &[(RowId, Vec<u8>)],
     ) -> Result<u64, TxnError> {
         let Some(method) = index.method().filter(|method| !method.has_plain_entries()) else {
-            let mut keys: Vec<Vec<u8>> = entries.iter().map(|(row, key)| entry_key(key, *row)).collect();
-            keys.sort_unstable();
+            let mut sorted = KeyBuffer::default();
+            entries.iter().for_each(|(row, key)| sorted.add(*row, key, false));
+            sorted.sort().await;
+            let keys: Vec<&[u8]> = sorted.entries().map(|(entry, _)| entry).collect();
             return self.remove_sorted(index.tree, &keys).await;
         };
         let mut removed = 0;

@@ -34,11 +34,13 @@ pub(crate) struct Notes {
     writer: TxId,
     root: PageId,
     pub(crate) bytes: Vec<u8>,
+    /// A reusable buffer for the contents of a note about keys.
+    scratch: Vec<u8>,
 }
 
 impl Notes {
     pub(crate) fn new(writer: TxId, root: PageId) -> Notes {
-        Notes { writer, root, bytes: Vec::new() }
+        Notes { writer, root, bytes: Vec::new(), scratch: Vec::new() }
     }
 
     fn push(&mut self, row: u64, body: &[u8]) {
@@ -76,7 +78,10 @@ impl Notes {
     }
 
     fn keys<'k>(&mut self, kind: u8, index: PageId, row: u64, keys: impl IntoIterator<Item = &'k [u8]>) {
-        let mut body = body(kind, index.0);
+        let mut body = std::mem::take(&mut self.scratch);
+        body.clear();
+        body.push(kind);
+        put_varint(&mut body, index.0);
         let start = body.len();
         for key in keys {
             if key.len() > KEY_BYTES_MAX {
@@ -91,6 +96,7 @@ impl Notes {
         if body.len() > start {
             self.push(row, &body);
         }
+        self.scratch = body;
     }
 }
 

@@ -17,7 +17,7 @@ use sextant_pages::space::{PAGE_TYPE, page_type};
 use sextant_redo::{PAGE_SIZE, PageId};
 
 use super::UndoSlot;
-use super::record::UndoRecord;
+use super::record::{UndoRecord, encoded_length};
 use crate::txn::version::UndoRef;
 
 const MARK_AT: usize = PAGE_TYPE;
@@ -64,14 +64,6 @@ pub(super) fn clear(mtr: &mut MiniTxn<'_>, page: PageId) -> Step<()> {
     Ok(())
 }
 
-/// Returns the location that `part` of the bytes of the next [`append`] will have, if it fits.
-fn next_location(mtr: &mut MiniTxn<'_>, slot: &UndoSlot, part: Range<usize>) -> Step<Option<UndoRef>> {
-    let handle = mtr.latch(slot.page.id)?;
-    let at = end_of(slot.page.id, mtr.bytes(handle))?;
-    Ok((at + part.end <= PAGE_SIZE)
-        .then_some(UndoRef { page: slot.page.id, offset: (at + part.start) as u16 }))
-}
-
 /// Returns the location of the next [`append`], without keeping the page latched. Only the slot's holder can change it.
 pub(crate) fn end_location(pool: &BufferPool, slot: &UndoSlot) -> Step<UndoRef> {
     let (page, bytes) = (slot.page.id, pool.read(slot.page.id)?);
@@ -93,9 +85,10 @@ pub(crate) fn append(mtr: &mut MiniTxn<'_>, slot: &UndoSlot, record: &[u8]) -> S
 
 /// Appends as many of the leading records as fit, and returns their length.
 pub(super) fn append_leading(mtr: &mut MiniTxn<'_>, slot: &UndoSlot, records: &[u8]) -> Step<usize> {
-    let mut len = 0;
-    while let Ok((_, next)) = UndoRecord::decode(&records[len..])
-        && next_location(mtr, slot, len..len + next)?.is_some()
+    let handle = mtr.latch(slot.page.id)?;
+    let (room, mut len) = (PAGE_SIZE - end_of(slot.page.id, mtr.bytes(handle))?, 0);
+    while let Some(next) = encoded_length(&records[len..])
+        && len + next <= room
     {
         len += next;
     }

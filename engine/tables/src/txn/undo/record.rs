@@ -16,6 +16,7 @@
 //! A [purge note](super::note) has zeros after its flags, and its contents in place of the older version's bytes. Builds of earlier
 //! formats ignore bits 4 to 6, and no row points to a note, so they take it for an unreferenced version.
 
+use sextant_pages::btree::{common_prefix, common_suffix};
 use sextant_redo::codec::{DecodeError, Reader, put_byte_string, put_varint, put_varints};
 use sextant_redo::{PAGE_SIZE, PageId};
 
@@ -66,10 +67,6 @@ pub(crate) struct NewerVersion<'a> {
     pub(crate) is_deletion: bool,
 }
 
-fn common(a: impl Iterator<Item = u8>, b: impl Iterator<Item = u8>) -> usize {
-    a.zip(b).take_while(|(x, y)| x == y).count()
-}
-
 /// Appends the undo record that restores the version `old`, with contents `old_bytes`, from `newer`.
 pub(crate) fn encode(newer: NewerVersion<'_>, old: &Header, old_bytes: &[u8], out: &mut Vec<u8>) {
     let start = out.len();
@@ -88,10 +85,9 @@ pub(crate) fn encode(newer: NewerVersion<'_>, old: &Header, old_bytes: &[u8], ou
         put_varint(out, u64::from(undo.offset));
     }
     let new = newer.bytes;
-    let prefix =
-        if old_bytes == new { new.len() } else { common(old_bytes.iter().copied(), new.iter().copied()) };
+    let prefix = common_prefix(old_bytes, new);
     let (old_rest, new_rest) = (&old_bytes[prefix..], &new[prefix..]);
-    let suffix = common(old_rest.iter().rev().copied(), new_rest.iter().rev().copied());
+    let suffix = common_suffix(old_rest, new_rest);
     let middle = &old_rest[..old_rest.len() - suffix];
     put_varint(out, prefix as u64);
     put_varint(out, suffix as u64);
@@ -109,6 +105,11 @@ pub(super) fn encode_note((writer, root, row): (TxId, PageId, u64), contents: &[
     out.extend_from_slice(&[0; 4]);
     put_byte_string(out, contents);
     set_length(out, start);
+}
+
+/// Returns the length of the encoded record at the start of `bytes`, or `None` if there is none.
+pub(super) fn encoded_length(bytes: &[u8]) -> Option<usize> {
+    bytes.first_chunk::<2>().map(|len| 2 + usize::from(u16::from_le_bytes(*len)))
 }
 
 fn set_length(out: &mut [u8], start: usize) {

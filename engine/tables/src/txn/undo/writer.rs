@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use sextant_redo::PageId;
+use sextant_redo::{PAGE_SIZE, PageId};
 
 use super::page::append_leading;
 use super::{Notes, UndoSlot, UndoSpace};
@@ -13,6 +13,8 @@ use crate::txn::{METRICS, Transaction, TxId, TxnError};
 const ROWS_AHEAD_MAX: u64 = 256;
 /// The number of tables for which a transaction remembers its last note of insertions.
 const TABLES_MAX: usize = 16;
+/// The log bytes that are reserved for an undo page besides its new notes.
+const NOTES_LOG_OVERHEAD: usize = 128;
 
 /// The row ids that a transaction or subtransaction may use without another note.
 struct NotedRows {
@@ -77,7 +79,8 @@ impl Transaction {
         let mut rest = &notes.bytes[..];
         while !rest.is_empty() {
             let slot = self.undo_slot(table).await?;
-            let (len, _) = table.system.pool().write(|mtr| append_leading(mtr, slot, rest)).await?;
+            let (pool, log) = (table.system.pool(), (rest.len().min(PAGE_SIZE) + NOTES_LOG_OVERHEAD) as u64);
+            let (len, _) = pool.write_with_reservation(log, |mtr| append_leading(mtr, slot, rest)).await?;
             rest = &rest[len..];
             if !rest.is_empty() {
                 self.seal_undo(table);
