@@ -20,7 +20,21 @@ use crate::objects::index::{IndexColumn, IndexInfo};
 use crate::objects::index_method;
 
 /// Inserts a row and its index entries. A duplicate key fails with 23505, which names the constraint.
-pub async fn insert(txn: &mut Transaction, table: &TableInfo, row: &[Datum]) -> SqlResult<RowId> {
+pub fn insert(
+    txn: &mut Transaction,
+    table: &TableInfo,
+    row: &[Datum],
+) -> impl Future<Output = SqlResult<RowId>> {
+    insert_where(txn, table, row, |_| true)
+}
+
+/// Like [`insert`], but of the indexes that have an index method, only the `wanted` ones get the row's keys.
+pub async fn insert_where(
+    txn: &mut Transaction,
+    table: &TableInfo,
+    row: &[Datum],
+    wanted: fn(&IndexInfo) -> bool,
+) -> SqlResult<RowId> {
     let id = table.store.allocate_row_ids(1).await?;
     let bytes = stored::encode_new_row(txn, table, id, row).await?;
     let inserted = table.store.insert_with_id(txn, id, stored::row_bytes(&bytes)).await;
@@ -32,7 +46,7 @@ pub async fn insert(txn: &mut Transaction, table: &TableInfo, row: &[Datum]) -> 
         }
     }
     if index_method::has_indexes(table) {
-        Box::pin(index_method::insert(txn, table, vec![(id, row)], |_| true)).await?;
+        Box::pin(index_method::insert(txn, table, vec![(id, row)], wanted)).await?;
     }
     Ok(id)
 }

@@ -2,6 +2,7 @@
 //!
 //! Indexes that were created by builds without their method stay empty until REINDEX.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use sextant_pages::space;
@@ -105,19 +106,18 @@ pub(crate) fn read_options(
     }
 }
 
-/// Returns the keys of a row, sorted and without duplicates.
-fn keys_of_row(
-    method: &dyn IndexMethod,
+/// Returns the values of a row in the columns of an index, or `None` if a partial index excludes the row.
+fn indexed_values(
     parts: &[IndexColumn],
     predicate: Option<&IndexExpr>,
     row: &[Datum],
-) -> SqlResult<Vec<Vec<u8>>> {
+) -> SqlResult<Option<Vec<Datum>>> {
     if let Some(predicate) = predicate
         && !predicate.eval(row)?.is_true()
     {
-        return Ok(Vec::new());
+        return Ok(None);
     }
-    Ok(method.keys(Some(&parts.iter().map(|part| part.value(row)).collect::<SqlResult<Vec<_>>>()?)))
+    parts.iter().map(|part| part.value(row)).collect::<SqlResult<Vec<_>>>().map(Some)
 }
 
 /// Returns the function that extracts keys from stored rows. A row version whose expression fails has no keys, because the
@@ -132,9 +132,9 @@ pub(crate) fn key_extractor(
     let own = method.clone();
     let keys_of = move |bytes: Option<&[u8]>| {
         let Some(bytes) = bytes else { return own.keys(None) };
-        let keys = decode(bytes)
-            .and_then(|row| reporting_failure(keys_of_row(&*own, &parts, predicate.as_deref(), &row)));
-        keys.unwrap_or_default()
+        let values = decode(bytes)
+            .and_then(|row| reporting_failure(indexed_values(&parts, predicate.as_deref(), &row)));
+        values.flatten().map_or_else(Vec::new, |values| own.keys(Some(&values[..])))
     };
     KeyExtractor::Method(Arc::new(keys_of), method)
 }
@@ -169,13 +169,27 @@ impl IndexInfo {
 
     /// Returns the keys that the index method stores for a row, sorted and without duplicates. A B-tree has none.
     pub fn method_keys(&self, table: &TableInfo, row: &[Datum]) -> SqlResult<Vec<Vec<u8>>> {
-        let Some(method) = self.store.method() else { return Ok(Vec::new()) };
+        let mut keys = Vec::new();
+        self.visit_method_keys(table, row, &mut |key| keys.push(key.to_vec()))?;
+        Ok(keys)
+    }
+
+    /// Calls `visit` with each of the row's [keys](IndexInfo::method_keys), in order. A failure precedes the first call.
+    pub fn visit_method_keys(
+        &self,
+        table: &TableInfo,
+        row: &[Datum],
+        visit: &mut dyn FnMut(&[u8]),
+    ) -> SqlResult<()> {
+        let Some(method) = self.store.method() else { return Ok(()) };
         // Apply the same length limit as for stored rows.
         if self.store.reads.iter().any(|n| table.layout.is_longer_than(*n, &row[*n], MAX_INDEXED_VALUE_BYTES))
         {
-            return Ok(method.keys(None));
+            method.visit_keys(None, visit);
+        } else if let Some(values) = indexed_values(&self.columns, self.predicate.as_deref(), row)? {
+            method.visit_keys(Some(&values[..]), visit);
         }
-        keys_of_row(method, &self.columns, self.predicate.as_deref(), row)
+        Ok(())
     }
 
     /// Returns the keys of the index method that an update takes from a row, and those that it adds.
@@ -184,10 +198,22 @@ impl IndexInfo {
         table: &TableInfo,
         (old, new): (&[Datum], &[Datum]),
     ) -> SqlResult<[Vec<Vec<u8>>; 2]> {
-        let (mut lost, keys) = (self.method_keys(table, old)?, self.method_keys(table, new)?);
-        let (kept, gained): (Vec<_>, Vec<_>) =
-            keys.into_iter().partition(|key| lost.binary_search(key).is_ok());
-        lost.retain(|key| kept.binary_search(key).is_err());
+        let (mut bytes, mut places) = (Vec::<u8>::with_capacity(256), Vec::with_capacity(32));
+        self.visit_method_keys(table, old, &mut |key| {
+            places.push(bytes.len()..bytes.len() + key.len());
+            bytes.extend_from_slice(key);
+        })?;
+        let mut earlier = places.into_iter().map(|place: Range<usize>| &bytes[place]).peekable();
+        let (mut lost, mut gained) = (Vec::new(), Vec::new());
+        self.visit_method_keys(table, new, &mut |key| {
+            while let Some(gone) = earlier.next_if(|other| *other < key) {
+                lost.push(gone.to_vec());
+            }
+            if earlier.next_if(|other| *other == key).is_none() {
+                gained.push(key.to_vec());
+            }
+        })?;
+        lost.extend(earlier.map(<[u8]>::to_vec));
         Ok([lost, gained])
     }
 }

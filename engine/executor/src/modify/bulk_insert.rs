@@ -175,7 +175,7 @@ impl PendingIndexKeys {
     }
 }
 
-fn is_inverted(index: &IndexInfo) -> bool {
+pub(super) fn is_inverted(index: &IndexInfo) -> bool {
     index.entries == IndexEntryKind::Inverted
 }
 
@@ -207,9 +207,9 @@ impl Part {
                     continue;
                 }
                 if wanted.inverted && is_inverted(index) {
-                    for key in index.method_keys(&self.table, row).map_err(|error| (number(n), error))? {
-                        self.postings[at].push(id, key);
-                    }
+                    let postings = &mut self.postings[at];
+                    let added = index.visit_method_keys(&self.table, row, &mut |key| postings.add(id, key));
+                    added.map_err(|error| (number(n), error))?;
                     continue;
                 }
                 let written = self.keys[at].push(id, |out| {

@@ -69,15 +69,20 @@ impl ModifyTable {
             let policies = &self.policy_checks.inserted_row_checks;
             let (leaf, row) = self.leaf_tables.route_and_validate(row, None, policies, cx).await?;
             let table = &self.leaf_tables.get(leaf).table;
+            let is_unindexed = relation::is_unindexed(table);
             // A serialization failure must be raised by the statement that causes it.
-            let can_buffer = relation::is_unindexed(table)
+            let can_buffer = (is_unindexed || insert_series::has_inverted_index(table))
                 && !matches!(cx.txn.isolation(), Isolation::Serializable)
-                && !cx.db.capture().is_recording();
-            if can_buffer && insert_series::append(cx.txn, table, &row).await? {
+                && !cx.db.capture().is_recording()
+                && insert_series::lengthen(cx.txn);
+            if can_buffer && is_unindexed && insert_series::append(cx.txn, table, &row).await? {
                 return Ok(());
             }
             if insert_series::has_buffered_rows(cx.txn, table) {
                 bulk_insert::flush_pending_keys(cx.txn).await?;
+            }
+            if can_buffer && !is_unindexed {
+                return Box::pin(insert_series::insert_with_buffered_postings(cx.txn, table, &row)).await;
             }
             relation::insert(cx.txn, table, &row).await?;
             capture::inserted(table, std::iter::once(&row[..]), cx).await

@@ -29,6 +29,13 @@ impl PostingBuffer {
         rows.push(row);
     }
 
+    /// Like [`PostingBuffer::push`], but copies the key only if it is new.
+    pub fn add(&mut self, row: RowId, key: &[u8]) {
+        let Some(rows) = self.lists.get_mut(key) else { return self.push(row, key.to_vec()) };
+        rows.push(row);
+        self.bytes += ROW_BYTES;
+    }
+
     /// Returns the approximate memory in use, in bytes.
     #[must_use]
     pub fn memory_bytes(&self) -> usize {

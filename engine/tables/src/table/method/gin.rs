@@ -11,7 +11,7 @@ use sextant_volume_interface::BoxFuture;
 use super::super::index::entry_key;
 use super::super::{BuildError, RowId};
 use super::gin_scan::GinScan;
-use super::gin_terms::{Term, lexeme_key};
+use super::gin_terms::{Term, stored_lexeme, write_lexeme_key};
 use super::{
     BuildOptions, Candidates, IndexCondition, IndexMethod, IndexOperation, IndexQuery, IndexStorage, Pending,
     ScanCost, Vacuum,
@@ -26,9 +26,12 @@ const TRIGRAMS_MAX: usize = 1000;
 /// Returns the key for an element's hash in the zero-based index column.
 #[must_use]
 pub fn gin_key(column: usize, hash: u64) -> Vec<u8> {
-    let mut key = Vec::with_capacity(OVERSIZED_VALUE_KEY.len() + 8);
-    key.push(column as u8);
-    key.extend_from_slice(&hash.to_be_bytes());
+    hash_key(column, hash).to_vec()
+}
+
+fn hash_key(column: usize, hash: u64) -> [u8; 9] {
+    let mut key = [column as u8; 9];
+    key[1..].copy_from_slice(&hash.to_be_bytes());
     key
 }
 
@@ -82,22 +85,40 @@ fn similar(column: usize, operand: &Datum, threshold: f64) -> KeyCondition<Term>
 
 impl IndexMethod for Gin {
     fn keys(&self, values: Option<&[Datum]>) -> Vec<Vec<u8>> {
-        let Some(values) = values else { return vec![OVERSIZED_VALUE_KEY.to_vec()] };
-        let (mut keys, mut hashes) = (Vec::new(), Vec::new());
-        for (column, (class, value)) in self.0.iter().zip(values).enumerate() {
-            if *class == Some(GinOperatorClass::LexemeTexts) {
-                let mut texts: Vec<_> = lexemes_of(value).map(|lexeme| lexeme_key(column, lexeme)).collect();
-                texts.sort_unstable();
-                texts.dedup();
-                keys.append(&mut texts);
-                continue;
-            }
-            class.iter().for_each(|class| class.extract_keys(value, &mut hashes));
-            hashes.sort_unstable();
-            hashes.dedup();
-            keys.extend(hashes.drain(..).map(|hash| gin_key(column, hash)));
-        }
+        let mut keys = Vec::new();
+        self.visit_keys(values, &mut |key| {
+            // The spare room is for the row id of the key's entry.
+            let mut own = Vec::with_capacity(key.len() + size_of::<RowId>());
+            own.extend_from_slice(key);
+            keys.push(own);
+        });
         keys
+    }
+
+    fn visit_keys(&self, values: Option<&[Datum]>, visit: &mut dyn FnMut(&[u8])) {
+        let Some(values) = values else { return visit(&OVERSIZED_VALUE_KEY) };
+        for (column, (class, value)) in self.0.iter().zip(values).enumerate() {
+            match class {
+                None => {}
+                Some(GinOperatorClass::LexemeTexts) => {
+                    let mut texts: Vec<&[u8]> = lexemes_of(value).map(stored_lexeme).collect();
+                    texts.sort_unstable();
+                    texts.dedup();
+                    let mut key = Vec::with_capacity(32);
+                    for text in texts {
+                        write_lexeme_key(column, text, &mut key);
+                        visit(&key);
+                    }
+                }
+                Some(class) => {
+                    let mut hashes = Vec::with_capacity(32);
+                    class.extract_keys(value, &mut hashes);
+                    hashes.sort_unstable();
+                    hashes.dedup();
+                    hashes.into_iter().for_each(|hash| visit(&hash_key(column, hash)));
+                }
+            }
+        }
     }
 
     fn build<'a>(

@@ -12,9 +12,18 @@ use crate::txn::{KeyPredicate, Snapshot, TxnError};
 /// The most bytes of a lexeme in its key. Longer lexemes that begin alike share a key.
 const LEXEME_BYTES_MAX: usize = 64;
 
-/// Returns the key of a lexeme in the zero-based index column. It ends with a zero byte, which no lexeme has.
-pub(super) fn lexeme_key(column: usize, lexeme: &str) -> Vec<u8> {
-    [&[column as u8], &lexeme.as_bytes()[..lexeme.len().min(LEXEME_BYTES_MAX)], &[0]].concat()
+/// Returns the part of a lexeme that its key stores. Keys sort as these parts do.
+pub(super) fn stored_lexeme(lexeme: &str) -> &[u8] {
+    &lexeme.as_bytes()[..lexeme.len().min(LEXEME_BYTES_MAX)]
+}
+
+/// Puts the key of a [stored lexeme](stored_lexeme) in `key`, for the zero-based index column. It ends with a zero byte, which no
+/// lexeme has.
+pub(super) fn write_lexeme_key(column: usize, stored: &[u8], key: &mut Vec<u8>) {
+    key.clear();
+    key.push(column as u8);
+    key.extend_from_slice(stored);
+    key.push(0);
 }
 
 /// A test of a row's keys.
@@ -29,7 +38,8 @@ pub(crate) enum Term {
 
 impl Term {
     pub(super) fn lexeme(column: usize, lexeme: &str, is_prefix: bool) -> Term {
-        let mut key = lexeme_key(column, lexeme);
+        let mut key = Vec::new();
+        write_lexeme_key(column, stored_lexeme(lexeme), &mut key);
         if !is_prefix {
             return Term::Key(key);
         }

@@ -43,6 +43,11 @@ pub trait IndexMethod: Send + Sync {
     /// than [`super::MAX_INDEXED_VALUE_BYTES`].
     fn keys(&self, values: Option<&[Datum]>) -> Vec<Vec<u8>>;
 
+    /// Calls `visit` with each of the row's [keys](IndexMethod::keys), in order.
+    fn visit_keys(&self, values: Option<&[Datum]>, visit: &mut dyn FnMut(&[u8])) {
+        self.keys(values).iter().for_each(|key| visit(key));
+    }
+
     /// Adds the keys of all row versions that may be visible, and returns their number.
     fn build<'a>(
         &'a self,
