@@ -291,7 +291,7 @@ fn plan_request(rel: Rel, request: Request, rewrites: RewriteMode) -> Plan {
 }
 
 /// Plans the scan of a table whose rows will be modified. It reads all columns, but fetches out-of-line values only for those in
-/// `looked_at`.
+/// `looked_at` and in the keys of the indexes that it reads.
 pub fn plan_target_scan(
     table: Arc<TableInfo>,
     alias: String,
@@ -308,9 +308,12 @@ pub fn plan_target_scan(
         None => AccessPath::Table,
     };
     placement::guards_first(&mut filters);
+    // An index entry is checked against the key of its row.
+    let mut fetched: Vec<usize> = access.indexes().iter().flat_map(|of| &of.index.inputs).copied().collect();
+    fetched.extend(looked_at);
     Arc::new(Scan {
         needed_columns: vec![true; table.columns.len()],
-        detoasted_columns: (0..table.columns.len()).map(|n| looked_at.contains(&n)).collect(),
+        detoasted_columns: (0..table.columns.len()).map(|n| fetched.contains(&n)).collect(),
         table,
         alias,
         remaining_filter: access.remaining_filter(&filters),

@@ -48,11 +48,13 @@ enum Action {
 }
 
 impl Merge {
+    /// Plans a MERGE whose RETURNING list reads the `returned` columns of the joined row.
     pub fn new(
         table: &Arc<TableInfo>,
         found: TargetRowSource,
         whens: Vec<MergeWhenClause>,
         source_presence: Option<SourcePresence>,
+        returned: Vec<usize>,
         rewrites: RewriteMode,
     ) -> Merge {
         let action = |action| match action {
@@ -67,11 +69,19 @@ impl Merge {
             _ => Sides::SourceOnly,
         };
         let whens = whens.into_iter().map(|when| (sides(&when), when.condition, action(when.action)));
-        Merge {
-            joined_rows: TargetRows::new(table, found, None, rewrites),
-            whens: whens.collect(),
-            source_presence,
+        let (whens, mut looked_at): (Vec<(Sides, Option<Expr>, Action)>, _) = (whens.collect(), returned);
+        for (_, condition, action) in &whens {
+            condition.iter().for_each(|condition| condition.collect_columns(&mut looked_at));
+            match action {
+                Action::Insert(row) => row.iter().for_each(|value| value.collect_columns(&mut looked_at)),
+                Action::Update(sets) => sets.collect_input_columns(&mut looked_at),
+                Action::Delete | Action::Nothing => {}
+            }
         }
+        // All columns of the target are fetched, but of the source only those that are read.
+        looked_at.extend(0..table.columns.len());
+        let looked_at = source_presence.is_none().then_some(&looked_at[..]);
+        Merge { joined_rows: TargetRows::new(table, found, looked_at, rewrites), whens, source_presence }
     }
 
     pub(super) fn add_scans(&self, scans: &mut ReachableScans<'_>) {

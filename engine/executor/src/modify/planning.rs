@@ -16,7 +16,7 @@ use super::foreign_table::{ForeignChange, read_after_change};
 use super::insert_source::with_defaults_in_select_list;
 use super::leaves::TargetLeafTables;
 use super::merge::Merge;
-use super::target::{TargetRows, constraint_columns, sees_all};
+use super::target::{TargetRows, foreign_key_columns, sees_all};
 
 /// Returns the columns that the assignments, indexes, constraints and checks of an update read.
 fn columns_read_by_update(
@@ -26,7 +26,8 @@ fn columns_read_by_update(
     sets: &SetClause,
     (view_checks, policy_checks): (&[BoundCheck], &RowSecurityChecks),
 ) -> Vec<usize> {
-    let mut columns = constraint_columns(table, foreign_keys);
+    let mut columns = foreign_key_columns(table, foreign_keys);
+    columns.extend(table.indexes.iter().flat_map(|index| index.store.reads.iter().copied()));
     leaves.as_slice().iter().for_each(|leaf| columns.extend(leaf.constraints.referenced_columns()));
     sets.collect_input_columns(&mut columns);
     view_checks.iter().for_each(|check| check.condition.collect_columns(&mut columns));
@@ -150,7 +151,8 @@ impl ModifyTable {
             return ModifyTable::of_foreign_table(target, change, bound.returning, Vec::new());
         }
         let sees_all = sees_all(&bound.table, &bound.foreign_key_graph);
-        let mut looked_at = constraint_columns(&bound.table, &bound.foreign_key_graph);
+        // A deletion leaves the row's index entries to purge, so it needs no keys.
+        let mut looked_at = foreign_key_columns(&bound.table, &bound.foreign_key_graph);
         bound.returning.collect_input_columns(bound.table.columns.len(), &mut looked_at);
         ModifyTable {
             kind: ModifyKind::Delete(TargetRows::new(
@@ -194,8 +196,10 @@ impl ModifyTable {
     }
 
     pub fn plan_merge(bound: BoundMerge, rewrites: RewriteMode) -> ModifyTable {
-        let merge =
-            Merge::new(&bound.table, bound.row_source, bound.when_clauses, bound.source_presence, rewrites);
+        let mut returned = Vec::new();
+        bound.returning.collect_input_columns(bound.table.columns.len(), &mut returned);
+        let (found, whens) = (bound.row_source, bound.when_clauses);
+        let merge = Merge::new(&bound.table, found, whens, bound.source_presence, returned, rewrites);
         ModifyTable {
             table: bound.table,
             kind: ModifyKind::Merge(Box::new(merge)),

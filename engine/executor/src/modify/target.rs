@@ -73,6 +73,7 @@ impl TargetRows {
             TargetRowSource::Joined { rel, mut condition, semi_joins, divided } => {
                 let mut columns: Vec<usize> = looked_at.map(<[usize]>::to_vec).unwrap_or_default();
                 condition.iter().for_each(|condition| condition.collect_columns(&mut columns));
+                columns.extend(semi_joins.columns());
                 let own = table.columns.len();
                 condition.iter_mut().for_each(|condition| reject_ctid_matches(condition, own));
                 // The target's columns are followed by the row id and, with partitions or child tables, the table OID.
@@ -397,10 +398,9 @@ pub(crate) fn sees_all(table: &TableInfo, foreign_key_graph: &ForeignKeyGraph) -
     of_rows && (table.partitioning.is_some() || foreign_key_graph.triggers.contains_key(&table.oid))
 }
 
-/// Returns the columns that indexes and foreign keys read when a row is modified.
-pub(crate) fn constraint_columns(table: &TableInfo, foreign_key_graph: &ForeignKeyGraph) -> Vec<usize> {
-    let mut columns: Vec<usize> =
-        table.indexes.iter().flat_map(|index| index.store.reads.iter().copied()).collect();
+/// Returns the columns that foreign keys read when a row is modified.
+pub(crate) fn foreign_key_columns(table: &TableInfo, foreign_key_graph: &ForeignKeyGraph) -> Vec<usize> {
+    let mut columns: Vec<usize> = Vec::new();
     if let Some(linked) = foreign_key_graph.tables.get(&table.oid) {
         columns.extend(linked.incoming.iter().flat_map(|link| &link.foreign_key.parent_columns));
         columns.extend(linked.outgoing.iter().flat_map(|link| &link.foreign_key.columns));
