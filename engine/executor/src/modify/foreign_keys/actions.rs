@@ -11,6 +11,7 @@ use sextant_tables::txn::{LockWait, RowLock, Snapshot, TableLock};
 use sextant_values::cast::cast;
 use sextant_values::{Datum, FormatContext, SqlError, SqlResult, coerce_length, sqlstate};
 
+use super::action_series::ActionSeries;
 use super::rows::{ReferencingRows, same_key};
 use super::tables::lock_for_action;
 use super::{AfterEventQueue, RemovedKey};
@@ -31,12 +32,14 @@ pub(super) fn assigned_columns(link: &ForeignKeyLink, is_deleted: bool) -> &[usi
     }
 }
 
-/// Applies a referential action to the rows of one table or leaf partition that the snapshot `newest` sees.
+/// Applies a referential action to the rows of one table or leaf partition that the snapshot `newest` sees. If the
+/// `series` is open, the changes may stay buffered.
 pub(super) async fn apply_action(
     cache: &ForeignKeyCache,
     (link, foreign_key_graph): (&ForeignKeyLink, &ForeignKeyGraph),
     key: &RemovedKey,
     newest: &Snapshot,
+    series: &mut ActionSeries,
     made: &mut AfterEventQueue,
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
@@ -47,11 +50,11 @@ pub(super) async fn apply_action(
     let deletes = action == ForeignAction::Cascade && new.is_none();
     let following = ActionContext { link, linked, new, action, newest };
     let Some(mut rows) = ReferencingRows::new(link, old, newest) else { return Ok(()) };
-    // The rows after the first are written together, unless triggers run between them.
+    // The rows of a series, or else those after the first, are written together, unless triggers run between them.
     let (can_buffer, mut count) = (!foreign_key_graph.triggers.contains_key(&child.oid), 0_u64);
     while let Some(id) = rows.next_id(cx).await? {
         count += 1;
-        let may_wait = can_buffer && count > 1;
+        let may_wait = can_buffer && (count > 1 || series.is_open());
         link.refuse_skipped_rule(deletes)?;
         if deletes {
             let Some(row) = following.lock(id, RowLock::Update, cx).await? else { continue };
@@ -105,10 +108,11 @@ pub(super) async fn apply_action(
         }
         linked.row_constraints.validate_row(child, &changed, cx).await?;
         write_row(child, (id, Some((&row[..], &changed[..]))), may_wait, cx).await?;
+        series.add_updated_row(link, &changed)?;
         made.row_id = Some(id);
         made.record_row_change(foreign_key_graph, child.oid, Some(&row), Some(&changed), cx).await?;
     }
-    if can_buffer && count > 1 {
+    if can_buffer && count > 1 && !series.is_open() {
         bulk_insert::flush_pending_keys(cx.txn).await?;
     }
     Ok(())

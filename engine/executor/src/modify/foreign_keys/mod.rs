@@ -10,6 +10,7 @@
 //! | `run` | running the queued events in order |
 //! | `check` | checks that a key exists or is no longer referenced |
 //! | `actions` | CASCADE, SET NULL, SET DEFAULT |
+//! | `action_series` | writing the changes of consecutive actions together |
 //! | `statement_triggers` | statement-level triggers that CTEs and actions share |
 //! | `validate` | validation of whole tables |
 //! | `errors` | errors for violations |
@@ -18,6 +19,7 @@
 //! | `prefetch` | prefetching for a series of checks |
 //! | `event_list` | the list of events, which spills to disk |
 
+mod action_series;
 mod actions;
 mod check;
 mod errors;

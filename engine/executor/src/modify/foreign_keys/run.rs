@@ -14,6 +14,7 @@ use sextant_tables::txn::TableLock;
 use sextant_tables::yielding;
 use sextant_values::SqlResult;
 
+use super::action_series::ActionSeries;
 use super::actions::{apply_action, assigned_columns};
 use super::check::{check_removed_key, lock_referenced_row, lock_referenced_row_or_check_unused};
 use super::event_list::EventList;
@@ -39,6 +40,7 @@ struct EventRunner<'a> {
     /// The events that the current level has caused.
     caused: EventList,
     statements: StatementTriggers,
+    series: ActionSeries,
     /// Whether an action, trigger or function may have changed a row since its check was queued.
     may_be_outdated: bool,
 }
@@ -52,6 +54,7 @@ pub(crate) async fn run_queues(
         levels: VecDeque::new(),
         caused: EventList::default(),
         statements: StatementTriggers::default(),
+        series: ActionSeries::default(),
         may_be_outdated: has_run_others(cx),
     };
     for (cache, mut queue) in queues {
@@ -67,6 +70,7 @@ pub(crate) async fn run_queues(
         while let Some(events) = level.events.next_batch().await? {
             runner.run_events(&mut level, events, cx).await?;
         }
+        runner.series.end(cx.txn).await?;
         bulk_insert::flush_pending_keys(cx.txn).await?;
         level.events = std::mem::take(&mut runner.caused);
         runner.push(level);
@@ -111,6 +115,9 @@ impl<'a> EventRunner<'a> {
             }
             let Some(event) = events.next() else { return Ok(()) };
             yielding::yield_if_due().await;
+            if !matches!(&event, AfterEvent::Gone(key) if self.series.admits(key)) {
+                self.series.end(cx.txn).await?;
+            }
             match &event {
                 AfterEvent::BeginAction(_) | AfterEvent::AfterStatement(_) => {
                     bulk_insert::flush_pending_keys(cx.txn).await?
@@ -188,9 +195,15 @@ impl<'a> EventRunner<'a> {
             queue.statement = Some(Box::new(statement));
         }
         queue.todo.push(AfterEvent::BeginAction(queue.transition_tables.clone()));
+        // Triggers and the check after SET DEFAULT must see the changes at once.
+        if is_partitioned || !graph.triggers.is_empty() || key.action == ForeignAction::SetDefault {
+            self.series.end(cx.txn).await?;
+        } else {
+            self.series.add_action(key);
+        }
         let newest = cx.txn.unbounded_snapshot();
         for (leaf, graph) in &leaves {
-            apply_action(cache, (&**leaf, &**graph), key, &newest, &mut queue, cx).await?;
+            apply_action(cache, (&**leaf, &**graph), key, &newest, &mut self.series, &mut queue, cx).await?;
         }
         if cx.db.catalog.version(Some(&*cx.txn)) != view.version {
             let written = leaves.iter().map(|(leaf, _)| leaf.referencing_table.oid).chain([root]);
