@@ -10,7 +10,7 @@
 use sextant_redo::PageId;
 
 use super::Tree;
-use super::node::{Node, compare_keys};
+use super::node::{Node, compare_keys, window};
 use crate::buffer::{BufferPool, FrameLocation, ReadGuard, Step, StepInterruption, StorageError};
 use crate::mtr::{MiniTxn, PageHandle};
 
@@ -26,6 +26,29 @@ pub struct PositionHint {
     pub(super) next: usize,
     /// Whether the last two keys looked up are far apart in the tree.
     apart: bool,
+    /// The outline of the leaf, if the leaf before it was of no use. Scattered lookups then do not latch two leaves each.
+    outline: Option<Outline>,
+}
+
+/// The first eight bytes of a leaf's fences, and the number of its entries.
+#[derive(Clone, Copy, Debug)]
+struct Outline {
+    low: u64,
+    high: u64,
+    count: usize,
+}
+
+impl Outline {
+    fn of(node: Node<'_>) -> Outline {
+        let high = node.high().map_or(u64::MAX, |high| window(high, 0));
+        Outline { low: window(node.low(), 0), high, count: node.count() }
+    }
+
+    /// Whether a search that continues at position `next` would not find the leaf of `key` from here.
+    fn excludes(self, key: &[u8], next: usize) -> bool {
+        let start = window(key, 0);
+        start < self.low || start > self.high && next != self.count
+    }
 }
 
 impl PositionHint {
@@ -147,8 +170,9 @@ impl Tree {
                 (page, leaf, at)
             }
         };
-        *near =
-            PositionHint { leaf: Some(leaf.location(page)), next: at.map_or_else(|n| n, |n| n + 1), apart };
+        let outline = (apart && near.leaf.is_some()).then(|| Outline::of(Node(&leaf)));
+        let next = at.map_or_else(|n| n, |n| n + 1);
+        *near = PositionHint { leaf: Some(leaf.location(page)), next, apart, outline };
         Ok((leaf, at))
     }
 
@@ -162,6 +186,9 @@ impl Tree {
         near: PositionHint,
     ) -> Option<(PageId, ReadGuard<'p>, Result<usize, usize>)> {
         let (spot, mut next) = (near.leaf?, near.next);
+        if near.outline.is_some_and(|outline| outline.excludes(key, next)) {
+            return None;
+        }
         let (mut page, mut leaf) = (spot.page, pool.read_at(spot)?);
         loop {
             let node = Node(&leaf);
@@ -380,6 +407,25 @@ mod tests {
             };
             assert!(at.is_ok() && at == Node(&leaf).search(&key));
         }
+    }
+
+    #[tokio::test]
+    async fn scattered_lookups_do_not_latch_the_previous_leaf() {
+        let (pool, tree) = fresh(MemoryStore::new(), 64).await;
+        for n in 0..1000u64 {
+            put(&pool, tree, &n.to_be_bytes(), &[1; 100]).await;
+        }
+        let mut near = PositionHint::default();
+        for n in [10u64, 900, 500] {
+            assert!(tree.find_near(&pool, &n.to_be_bytes(), &mut near).is_ok());
+        }
+        let (hits, outline) = (pool.stats().hits, near.outline.unwrap());
+        let finds =
+            |n: u64, next| tree.search_near(&pool, &n.to_be_bytes(), PositionHint { next, ..near }).is_some();
+        assert!(!finds(10, 0) && !finds(900, 0));
+        assert_eq!(pool.stats().hits, hits);
+        assert!(finds(499, 0) || finds(501, 0), "a neighbour in the same leaf");
+        assert!(finds(outline.high + 1, outline.count), "the right sibling follows the last entry");
     }
 
     #[tokio::test]

@@ -19,7 +19,7 @@ const ODD: u64 = 0x9e37_79b9_7f4a_7c15;
 impl Tree {
     /// Returns the hash under which the hint to the target's leaf is stored.
     pub(super) fn hint(&self, target: Target<'_>) -> Option<u64> {
-        let Target::At(key) = target else { return None };
+        let (Target::At(key) | Target::Below(key)) = target else { return None };
         Some(hash(self.root, key))
     }
 

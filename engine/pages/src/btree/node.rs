@@ -254,7 +254,7 @@ pub(super) fn compare_keys(a: &[u8], b: &[u8]) -> Ordering {
 }
 
 /// Returns eight bytes of a key, starting at `skip`, as a big-endian number padded with zeros.
-fn window(key: &[u8], skip: usize) -> u64 {
+pub(super) fn window(key: &[u8], skip: usize) -> u64 {
     let rest = key.get(skip..).unwrap_or(&[]);
     match rest.first_chunk() {
         Some(raw) => u64::from_be_bytes(*raw),
