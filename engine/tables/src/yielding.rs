@@ -6,6 +6,7 @@
 //! | function | call it between |
 //! | --- | --- |
 //! | [`yield_if_due`] | steps that may be slow, such as a leaf or a batch of rows |
+//! | [`yield_if_due_between_batches`] | steps that are often short, and stop at a [`YieldCheck`] if they are not |
 //! | [`yield_if_due_amortized`] | steps of a few microseconds, such as one row |
 //! | [`YieldCheck::should_yield`] | rows of a synchronous loop, which then returns so that its caller can yield |
 
@@ -18,6 +19,8 @@ pub const TIME_SLICE: Duration = Duration::from_millis(1);
 
 /// The clock is read only once per this many short steps, because reading it can cost as much as a step.
 const STEPS: u32 = 16;
+/// The number of short steps that a batch counts for.
+const STEPS_PER_BATCH: u32 = 4;
 
 thread_local! {
     /// The start of the current task's time slice, or `None` until the first check.
@@ -58,7 +61,12 @@ pub fn is_idle() -> bool {
 pub fn should_yield() -> bool {
     let now = Instant::now();
     match BEGAN.get() {
-        Some(began) => now.saturating_duration_since(began) >= TIME_SLICE,
+        Some(began) if now.saturating_duration_since(began) < TIME_SLICE => false,
+        Some(_) => {
+            // A loop that stops now relies on the next check to yield, so that one must read the clock.
+            STEPS_LEFT.set(0);
+            true
+        }
         None => {
             BEGAN.set(Some(now));
             false
@@ -83,6 +91,18 @@ pub async fn yield_if_due_amortized() {
             yield_if_due().await;
         }
         left => STEPS_LEFT.set(left - 1),
+    }
+}
+
+/// Like [`yield_if_due`], but checks the clock only at every fifth call, or once a [`YieldCheck`] has stopped a loop. A plan that
+/// runs for each outer row passes batches of one row through several nodes.
+pub async fn yield_if_due_between_batches() {
+    match STEPS_LEFT.get().checked_sub(STEPS_PER_BATCH) {
+        Some(left) => STEPS_LEFT.set(left),
+        None => {
+            STEPS_LEFT.set(STEPS);
+            yield_if_due().await;
+        }
     }
 }
 
@@ -175,6 +195,19 @@ mod tests {
         sleep(TIME_SLICE);
         let steps = (0..=STEPS).find(|_| gives_way(yield_if_due_amortized()));
         assert!(steps.is_some(), "short steps look now and then");
+    }
+
+    #[test]
+    fn batches_yield_soon_and_at_once_after_a_loop_has_stopped() {
+        for has_loop in [false, true] {
+            begin_time_slice();
+            STEPS_LEFT.set(STEPS);
+            assert!(!should_yield());
+            sleep(TIME_SLICE);
+            assert!(!has_loop || should_yield());
+            let skipped = (0..=STEPS).find(|_| gives_way(yield_if_due_between_batches()));
+            assert_eq!(skipped, Some(if has_loop { 0 } else { STEPS / STEPS_PER_BATCH }));
+        }
     }
 
     #[test]

@@ -261,7 +261,7 @@ impl IndexScan {
             }
         }
         self.count(RelationCounter::RowsRead, out.len() as u64);
-        yielding::yield_if_due().await;
+        yielding::yield_if_due_between_batches().await;
         self.from = match resume {
             Resume::Continue(next) => Some(next),
             Resume::Stopped if out.len() == self.batch_entries => {
