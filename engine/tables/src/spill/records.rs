@@ -86,22 +86,23 @@ impl Records {
         self.last_len = 0;
     }
 
-    /// Sorts the records stably by their keys, and frees all but the first `keep`.
+    /// Sorts the records stably by their keys, and removes all but the first `keep`. The buffers keep their room for more.
     pub(super) fn sort_and_truncate(&mut self, keep: usize) {
         let Records { bytes, offsets, .. } = self;
         key_sort::sort(offsets, bytes);
         if offsets.len() > keep {
             offsets.truncate(keep);
-            let mut kept = Vec::with_capacity(
-                offsets.iter().map(|offset| HEADER + record_at(bytes, *offset).len()).sum(),
-            );
-            for offset in offsets {
-                let record = record_at(bytes, *offset);
-                kept.extend_from_slice(&(record.len() as u32).to_le_bytes());
-                *offset = kept.len() as u64;
-                kept.extend_from_slice(record);
+            // The records stay in the order of their arrival, which keeps the next sort stable.
+            let mut by_position: Vec<(u64, usize)> = offsets.iter().copied().zip(0..).collect();
+            by_position.sort_unstable_by_key(|(offset, _)| *offset);
+            let mut end = 0;
+            for (offset, n) in by_position {
+                let (start, len) = (offset as usize - HEADER, HEADER + record_at(bytes, offset).len());
+                bytes.copy_within(start..start + len, end);
+                offsets[n] = (end + HEADER) as u64;
+                end += len;
             }
-            *bytes = kept;
+            bytes.truncate(end);
         }
     }
 }
