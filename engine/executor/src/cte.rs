@@ -1,14 +1,15 @@
 //! Scans of CTEs that are not inlined. Each CTE runs once, and only as far as its readers need. Its rows are cached
 //! for the other readers, in memory up to `work_mem` and then in temporary files.
 //!
-//! A recursive CTE with one reader is not cached, unless that reader runs again.
+//! A recursive CTE with one reader is not cached, unless that reader runs again. A CTE that runs with many outer values
+//! [rescans](crate::rescan) its nodes.
 
 use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
 use sextant_expr::Expr;
 use sextant_expr::rel::Cte;
-use sextant_planner::CtePlan;
+use sextant_planner::{CtePlan, Instrumentation, Plan};
 use sextant_resources::sync::Mutex;
 use sextant_tables::spill::Budget;
 use sextant_values::{Datum, SqlError, SqlResult};
@@ -16,17 +17,22 @@ use sextant_values::{Datum, SqlError, SqlResult};
 use super::ExecCx;
 use super::node::Node;
 use super::spill::{SpilledRowReader, SpilledRun, Spool, budget, row_size};
+use crate::rescan::Rescan;
 
 /// The cached rows of a CTE, shared by its readers.
 pub(crate) struct CteRows {
     /// The values of the outer references for which the CTE runs.
     args: Vec<Datum>,
+    /// Whether the nodes are kept after their last row, for the run with the next arguments.
+    keeps_nodes: bool,
     kept: Mutex<CteBuffer>,
 }
 
 struct CteBuffer {
     /// The plan node that produces the remaining rows.
     source: Option<Box<Node>>,
+    /// That node, once it has returned all rows.
+    spent: Option<Box<Node>>,
     /// The chunks of rows that have spilled to temporary files.
     stored: Vec<SpilledRun>,
     /// The rows that follow the spilled chunks.
@@ -46,8 +52,15 @@ enum Found {
 impl CteRows {
     pub(crate) fn new(source: Node, args: Vec<Datum>) -> CteRows {
         let source = Some(Box::new(source));
-        let kept = CteBuffer { source, stored: Vec::new(), memory: Vec::new(), budget: None };
-        CteRows { args, kept: Mutex::new(kept) }
+        let kept = CteBuffer { source, spent: None, stored: Vec::new(), memory: Vec::new(), budget: None };
+        CteRows { args, keeps_nodes: false, kept: Mutex::new(kept) }
+    }
+
+    /// Starts a run of `plan` with other arguments. It takes over the nodes of this run, if no reader can still need them.
+    fn next_run(&self, plan: &Plan, args: Vec<Datum>, watch: Option<&Instrumentation>) -> CteRows {
+        let spent = self.kept.lock().spent.take();
+        let source = Rescan { watch, has_new_outer_values: true }.renewed(spent.map(|node| *node), plan);
+        CteRows { keeps_nodes: self.keeps_nodes || !plan.has_ordered_effects(), ..CteRows::new(source, args) }
     }
 
     /// Reads the next batch of the CTE and caches it.
@@ -55,7 +68,12 @@ impl CteRows {
         let mut inner = ExecCx { outer_values: &self.args, epq_rows: &[], ..cx.reborrow() };
         // This reader may postpone an error, and the others must not take the rows so far for all rows.
         let fail = |error: &SqlError| self.kept.lock().source = Some(Box::new(Node::Failed(error.clone())));
-        let Some(batch) = source.next_boxed(&mut inner).await.inspect_err(fail)? else { return Ok(()) };
+        let Some(batch) = source.next_boxed(&mut inner).await.inspect_err(fail)? else {
+            if self.keeps_nodes {
+                self.kept.lock().spent = Some(source);
+            }
+            return Ok(());
+        };
         let overflowing = {
             let mut kept = self.kept.lock();
             let held: usize = batch.rows().map(row_size).sum();
@@ -131,12 +149,15 @@ impl CteScanNode {
         let values = cx.values(&self.args, &[]).await?;
         let remembered = cx.subplan_cache()?;
         let plan = sextant_resources::interruptible(|| self.query.plan())?;
-        let source = || Node::instrumented(plan, remembered.watch.as_ref());
+        let watch = remembered.watch.as_ref();
+        let source = || Node::instrumented(plan, watch);
         if remembered.is_first_scan_of(&self.query) && self.query.can_stream() {
             self.stream = Some((Box::new(source()), values));
         } else {
-            self.rows =
-                Some(remembered.cte_rows(&self.query, &values, || CteRows::new(source(), values.clone())));
+            self.rows = Some(remembered.cte_rows(&self.query, &values, |before| match before {
+                Some(before) => before.next_run(plan, values.clone(), watch),
+                None => CteRows::new(source(), values.clone()),
+            }));
         }
         Ok(())
     }

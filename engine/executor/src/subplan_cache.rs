@@ -148,12 +148,13 @@ impl SubplanCache {
         self.scanned_ctes.lock().insert(Arc::as_ptr(query).addr())
     }
 
-    /// Returns the cached rows of a CTE for these arguments. Calls `new` if the CTE has not run, or last ran with other arguments.
+    /// Returns the cached rows of a CTE for these arguments. Calls `new` if the CTE has not run, or with the rows of its last
+    /// run if that had other arguments.
     pub(super) fn cte_rows(
         &self,
         query: &Arc<Cte>,
         args: &[Datum],
-        new: impl FnOnce() -> CteRows,
+        new: impl FnOnce(Option<&CteRows>) -> CteRows,
     ) -> Arc<CteRows> {
         let place = Arc::as_ptr(query).addr();
         let key = self.key(args, &query.outer_working_tables);
@@ -161,11 +162,11 @@ impl SubplanCache {
         match common.iter_mut().find(|(other, ..)| *other == place) {
             Some((_, of, rows)) if *of == key => rows.clone(),
             Some((_, of, rows)) => {
-                (*of, *rows) = (key, Arc::new(new()));
+                (*of, *rows) = (key, Arc::new(new(Some(&**rows))));
                 rows.clone()
             }
             None => {
-                let rows = Arc::new(new());
+                let rows = Arc::new(new(None));
                 common.push((place, key, rows.clone()));
                 rows
             }
