@@ -18,6 +18,7 @@
 //! | `aggregate`, `window` | aggregation; window functions |
 //! | `distinct`, `set`, `key_index` | duplicate elimination; set operations; their hash table |
 //! | `sort`, `small_sort`, `ties` | sorting; sorting of small inputs; `FETCH ... WITH TIES` |
+//! | `first_of_group` | the rows that a sort below DISTINCT ON keeps |
 //! | `incremental`, `merge_append` | sorting and grouping of presorted rows; merging of sorted inputs |
 //! | `pruned_append` | partitions that are pruned at run time |
 //! | `cte`, `recursive`, `recursive_inline` | shared CTEs; recursive CTEs; those that need no nodes |
@@ -44,6 +45,7 @@ mod distinct;
 mod eval;
 pub mod explain;
 mod filter;
+mod first_of_group;
 mod first_row;
 mod functions;
 mod hashed_exists;

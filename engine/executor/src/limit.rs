@@ -11,6 +11,9 @@ use super::ExecCx;
 use super::node::{BATCH, Node};
 use crate::rescan::Rescan;
 
+/// An OFFSET of fewer rows does not pay for preparing a scan to decode them in part.
+const DISCARDED_ROWS_MIN: usize = 16;
+
 /// What a LIMIT tells the scans whose order reaches it.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct RowLimit {
@@ -59,6 +62,9 @@ impl Limit {
                 }
                 let count = usize::try_from(skip.saturating_add(give)).unwrap_or(usize::MAX);
                 self.input.hint_row_limit(RowLimit { count, is_sorted_again: false });
+                if let Ok(count @ DISCARDED_ROWS_MIN..) = usize::try_from(skip) {
+                    self.input.hint_discarded_rows(count, Vec::new());
+                }
                 (skip, give)
             }
         };

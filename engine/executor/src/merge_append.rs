@@ -59,8 +59,8 @@ impl MergeAppendNode {
             && let Some(Reverse((key, n))) = self.heads.pop()
         {
             let input = &mut self.inputs[n];
-            let row = input.batch.row(input.taken);
-            out.get_or_insert_with(|| RowBatch::new(row.len())).push(row.iter().cloned());
+            let rows = out.get_or_insert_with(|| RowBatch::new(input.batch.width()));
+            input.batch.move_row(input.taken, rows);
             input.taken += 1;
             self.enqueue(n, key, cx).await?;
         }

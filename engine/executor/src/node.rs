@@ -200,7 +200,13 @@ impl Node {
             Plan::Distinct(input, types) => {
                 Node::Distinct(Box::new(DistinctNode::new(new(input), types.clone())))
             }
-            Plan::DistinctOn(input, keys) => Node::DistinctOn(boxed(input), keys.clone(), None),
+            Plan::DistinctOn(input, keys) => {
+                let mut input = boxed(input);
+                if let Node::Sort(sort) = input.bare_mut() {
+                    sort.hint_distinct_on(keys);
+                }
+                Node::DistinctOn(input, keys.clone(), None)
+            }
             // The inputs are reversed because they are popped from the end.
             Plan::Append(inputs, None) => Node::Append(inputs.iter().rev().map(new).collect(), None),
             Plan::MergeAppend(inputs, None, keys) => Node::MergeAppend(Box::new(MergeAppendNode::new(
@@ -348,6 +354,30 @@ impl Node {
         }
     }
 
+    /// Hints, before the first batch, that the consumer reads only the columns `used` of the first `count` rows. Their other
+    /// columns may be NULL. Expressions are still evaluated for those rows, as in PostgreSQL.
+    pub(super) fn hint_discarded_rows(&mut self, count: usize, mut used: Vec<usize>) {
+        match self.bare_mut() {
+            Node::Scan(scanner) => scanner.hint_discarded_rows(count, used),
+            Node::Project(projection) => {
+                let used = projection.input_columns_for(&used);
+                projection.input.hint_discarded_rows(count, used);
+            }
+            // Each of the first `count` input rows is removed or becomes one of the first `count` output rows.
+            Node::Filter(input, filter) => {
+                filter.collect_columns(&mut used);
+                input.hint_discarded_rows(count, used);
+            }
+            Node::OneTimeFilter(input, _) | Node::RowAtATime(input, _) => {
+                input.hint_discarded_rows(count, used)
+            }
+            Node::Choice(choice) => {
+                choice.inputs.iter_mut().for_each(|input| input.hint_discarded_rows(count, used.clone()))
+            }
+            _ => {}
+        }
+    }
+
     /// Tells the scans whose order reaches a LIMIT how many rows it reads. Only such a scan may be approximate. It leaves out the
     /// rows that it finds too late for their order, which a filter or join above might need to fill the LIMIT. The hint therefore
     /// passes those only if late rows can be sorted in.
@@ -374,18 +404,13 @@ impl Node {
     }
 
     /// Lets a scan or an aggregation discard rows that sort after `last` by `keys`. This applies only to plain column keys: computed keys may raise
-    /// errors, so they must be evaluated for all rows.
+    /// errors, so they must be evaluated for all rows. Of the inputs of an append, only the one that is running learns of it.
     pub(super) fn discard_rows_after(&mut self, last: &[Datum], keys: &[SortKey]) {
         let column = |key: &SortKey| if let Expr::Column(n) = key.expr { Some(n) } else { None };
         let Some(columns) = keys.iter().map(column).collect::<Option<Vec<usize>>>() else { return };
         let (Some(key), Some(first)) = (keys.first(), columns.first()) else { return };
-        let (source, places) = match self.bare_mut() {
-            Node::Project(projection) => {
-                let Some(given) = &projection.columns else { return };
-                (projection.input.bare_mut(), columns.iter().map(|n| given[*n]).collect())
-            }
-            other => (other, columns.clone()),
-        };
+        let mut places = columns.clone();
+        let Some(source) = self.running_source(&mut places) else { return };
         if let Node::Aggregate(aggregate) = source {
             let values = columns.iter().map(|n| last[*n].clone());
             return aggregate.hint_cutoff(Cutoff::new(keys, places.into_iter().zip(values)));
@@ -402,6 +427,20 @@ impl Node {
             wanted.push(Expr::IsNull(false, Box::new(Expr::Column(column))));
         }
         scanner.hint_filter(Expr::Or(wanted));
+    }
+
+    /// Returns the node whose rows currently pass through appends and plain projections, and renumbers `columns` for it.
+    fn running_source(&mut self, columns: &mut [usize]) -> Option<&mut Node> {
+        match self.bare_mut() {
+            Node::Project(projection) => {
+                let given = projection.columns.as_ref()?;
+                columns.iter_mut().for_each(|n| *n = given[*n]);
+                projection.input.running_source(columns)
+            }
+            Node::Append(inputs, _) => inputs.last_mut()?.running_source(columns),
+            Node::PrunedAppend(pruned) => pruned.append.as_mut()?.running_source(columns),
+            other => Some(other),
+        }
     }
 
     /// Returns the next non-empty batch, or `None` at the end. The most common nodes run without boxing a future.
@@ -433,7 +472,7 @@ impl Node {
             Node::Sort(sort) => Box::pin(sort.next(cx, keep)),
             Node::Project(projection) => Box::pin(async move {
                 sextant_resources::check_stack()?;
-                yielding::yield_if_due().await;
+                yielding::yield_if_due_between_batches().await;
                 projection.next(cx, keep).await
             }),
             Node::Incremental(incremental) => Box::pin(incremental.next(cx, keep)),
@@ -453,7 +492,7 @@ impl Node {
             ($next:expr) => {
                 Box::pin(async move {
                     sextant_resources::check_stack()?;
-                    yielding::yield_if_due().await;
+                    yielding::yield_if_due_between_batches().await;
                     $next
                 })
             };

@@ -66,6 +66,17 @@ impl Projection {
         }
     }
 
+    /// Returns the input columns that the output columns `used` and all computed ones read.
+    pub(super) fn input_columns_for(&self, used: &[usize]) -> Vec<usize> {
+        let mut columns = Vec::new();
+        for (n, expr) in self.exprs.iter().enumerate() {
+            if used.contains(&n) || !matches!(expr, Expr::Column(_)) {
+                expr.collect_columns(&mut columns);
+            }
+        }
+        columns
+    }
+
     /// Returns to the start, if this is the node for `exprs`.
     pub(super) fn rescan(&mut self, input: &Plan, exprs: &Arc<Vec<Expr>>, how: Rescan<'_>) -> bool {
         let is_own = Arc::ptr_eq(&self.exprs, exprs);

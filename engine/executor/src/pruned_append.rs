@@ -19,7 +19,8 @@ pub struct PrunedAppendNode {
     /// The arguments of the hints that have not been passed on yet.
     pub(crate) early_stop: Option<bool>,
     pub(crate) row_limit: Option<RowLimit>,
-    append: Option<Node>,
+    /// The node for the partitions that remain, once they are known.
+    pub(crate) append: Option<Node>,
 }
 
 impl PrunedAppendNode {

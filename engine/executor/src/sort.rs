@@ -1,4 +1,4 @@
-//! The sort node. Under a LIMIT, it retains only as many rows as the limit can return.
+//! The sort node. Under a LIMIT, it retains only as many rows as the limit can return, and under DISTINCT ON few rows of each group.
 
 use std::sync::Arc;
 
@@ -10,12 +10,13 @@ use sextant_session::session::debug_switches::ExecutionPathSwitch;
 use sextant_tables::spill::{SortedReader, Sorter};
 
 use sextant_tables::yielding::YieldCheck;
-use sextant_values::{Datum, SqlResult, key};
+use sextant_values::{Datum, SqlResult, SqlType, key};
 
 use super::ExecCx;
 use super::node::{BATCH, BATCH_BYTES, Node};
-use super::spill::{Row, budget};
+use super::spill::{Row, budget, hash_budget};
 use crate::eval::{evaluate, yield_between_rows};
+use crate::first_of_group::FirstOfGroups;
 use crate::rescan::Rescan;
 use crate::small_sort::{SmallSorter, SortedRows};
 use crate::vectorized::{preselect_top_rows, run_ahead, tree};
@@ -24,6 +25,8 @@ use crate::vectorized::{preselect_top_rows, run_ahead, tree};
 pub struct SortNode {
     input: Node,
     keys: Arc<Vec<SortKey>>,
+    /// The number of leading keys that define groups, if the consumer keeps at most the first row of each.
+    group_keys: Option<usize>,
     sorted: Option<InOrder>,
     width: usize,
 }
@@ -44,7 +47,19 @@ const BOUND_UPDATE_ROWS: usize = 256;
 
 impl SortNode {
     pub(super) fn new(input: Node, keys: Arc<Vec<SortKey>>) -> SortNode {
-        SortNode { input, keys, sorted: None, width: 0 }
+        SortNode { input, keys, group_keys: None, sorted: None, width: 0 }
+    }
+
+    /// Hints that the consumer discards each row that equals the one before it in the expressions `on`.
+    pub(super) fn hint_distinct_on(&mut self, on: &[(Expr, SqlType)]) {
+        let keys = &self.keys;
+        let count = on.iter().try_fold(0, |count: usize, (expr, ty)| {
+            let sorts =
+                |key: &SortKey| key.expr == *expr && key.ty.oid == ty.oid && key.ty.has_same_equality(*ty);
+            keys.iter().position(sorts).map(|at| count.max(at + 1))
+        });
+        self.group_keys =
+            count.filter(|count| keys[..*count].iter().all(|key| matches!(key.expr, Expr::Column(_))));
     }
 
     pub(super) fn rescan(&mut self, input: &Plan, keys: &Arc<Vec<SortKey>>, how: Rescan<'_>) {
@@ -102,6 +117,10 @@ impl SortNode {
                 ActiveSorter::Few(SmallSorter::new(keep, budget(cx).limit()))
             }
         };
+        // The small sorter must see all rows, to order ties as PostgreSQL does.
+        let mut first_rows = self
+            .group_keys
+            .map(|count| Box::new(FirstOfGroups::new(self.keys.clone(), count, hash_budget(cx))));
         let (mut untold, mut key, eval) = (0, Vec::new(), cx.eval_context());
         while !self.input.is_exhausted()
             && let Some(mut batch) = self.input.next_boxed(cx).await?
@@ -117,14 +136,20 @@ impl SortNode {
                 }
                 let is_full = match &mut taking {
                     ActiveSorter::Few(few) => !few.push(&key, &mut batch, n),
+                    ActiveSorter::Many(sorter) if first_rows.is_some() => {
+                        if let Some(rows) = first_rows.take_if(|rows| !rows.push(&key, &mut batch, n)) {
+                            Box::pin(rows.move_to(sorter)).await?;
+                        }
+                        false
+                    }
                     ActiveSorter::Many(sorter) => sorter.push_with(&key, |out| encode_row(batch.row(n), out)),
                 };
                 if is_full {
-                    taking = ActiveSorter::Many(Box::pin(self.make_room(taking, keep, cx)).await?);
+                    taking = ActiveSorter::Many(Box::pin(taking.make_room(keep, cx)).await?);
                 }
             }
-            if let (ActiveSorter::Few(few), true) = (&taking, untold > BOUND_UPDATE_ROWS)
-                && let Some(last) = few.last_kept()
+            if untold > BOUND_UPDATE_ROWS
+                && let Some(last) = taking.cutoff()
             {
                 self.input.discard_rows_after(last, &self.keys);
                 untold = 0;
@@ -132,18 +157,28 @@ impl SortNode {
         }
         match taking {
             ActiveSorter::Few(few) => Ok(InOrder::Few(few.sorted())),
-            ActiveSorter::Many(sorter) => Box::pin(sorter.finish()).await.map(InOrder::Many),
+            ActiveSorter::Many(mut sorter) => {
+                if let Some(rows) = first_rows {
+                    Box::pin(rows.move_to(&mut sorter)).await?;
+                }
+                Box::pin(sorter.finish()).await.map(InOrder::Many)
+            }
+        }
+    }
+}
+
+impl ActiveSorter {
+    /// Returns a row after which no row is needed, once one is known.
+    fn cutoff(&self) -> Option<&[Datum]> {
+        match self {
+            ActiveSorter::Few(few) => few.last_kept(),
+            ActiveSorter::Many(sorter) => sorter.top_n_cutoff().map(|Row(last)| last.as_slice()),
         }
     }
 
-    /// Returns a general sorter with the rows of `full`, and with room for more.
-    async fn make_room(
-        &mut self,
-        full: ActiveSorter,
-        keep: usize,
-        cx: &ExecCx<'_>,
-    ) -> SqlResult<Sorter<Row>> {
-        match full {
+    /// Returns a general sorter with the same rows, and with room for more.
+    async fn make_room(self, keep: usize, cx: &ExecCx<'_>) -> SqlResult<Sorter<Row>> {
+        match self {
             ActiveSorter::Few(few) => {
                 let mut sorter = Sorter::new(budget(cx), keep);
                 for n in 0..few.count() {
@@ -156,9 +191,6 @@ impl SortNode {
             }
             ActiveSorter::Many(mut sorter) => {
                 sorter.prune_or_spill().await?;
-                if let Some(Row(last)) = sorter.top_n_cutoff() {
-                    self.input.discard_rows_after(last, &self.keys);
-                }
                 Ok(sorter)
             }
         }
@@ -167,7 +199,7 @@ impl SortNode {
 
 /// Like [`put_sort_key`] for an empty `out`, if all keys are columns. Otherwise it leaves `out` empty and returns false.
 #[inline]
-fn put_column_keys(keys: &[SortKey], row: &[Datum], out: &mut Vec<u8>) -> bool {
+pub(super) fn put_column_keys(keys: &[SortKey], row: &[Datum], out: &mut Vec<u8>) -> bool {
     for key in keys {
         let Expr::Column(n) = key.expr else {
             out.clear();

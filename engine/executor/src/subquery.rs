@@ -114,8 +114,10 @@ async fn collect(subquery: &PlannedSubquery, node: &mut Node, cx: &mut ExecCx<'_
         SubqueryKind::Scalar => scalar(node, cx).await?,
         SubqueryKind::List | SubqueryKind::Elements | SubqueryKind::Array => {
             let mut items = Vec::new();
-            while let Some(batch) = node.next_boxed(cx).await? {
-                items.extend(batch.into_rows().filter_map(|row| row.into_iter().next()));
+            while !node.is_exhausted()
+                && let Some(batch) = node.next_boxed(cx).await?
+            {
+                items.extend(batch.rows().filter_map(|row| row.first().cloned()));
             }
             match subquery.ty.element() {
                 Some(element) if subquery.kind == SubqueryKind::Array => {

@@ -12,17 +12,14 @@ use sextant_values::row::has_large_values;
 use sextant_values::{Datum, SqlResult};
 
 use super::decode::{decode_any, decode_large};
+use super::discarded::{DiscardedRows, decoding};
 use super::prefetch::prefetch_ranges;
 use super::range::KeyRange;
 use super::skip::SkipScan;
-use super::{FETCH_MAX, FIRST_ROWS, ROWS_MAX, direction, index};
+use super::{FAR, FETCH_MAX, FIRST_ROWS, ROWS_MAX, SOON, direction, index};
 use crate::ExecCx;
 use crate::eval::keep_last_if;
 
-/// In scattered row lookups, the first CPU prefetch for a row is issued this many rows ahead.
-const FAR: usize = 6;
-/// The second CPU prefetch for a row is issued this many rows ahead.
-const SOON: usize = 3;
 /// A batch of entries counts toward building a visibility map if at least this many of its rows are not in the map.
 const UNMAPPED_ROWS_MIN: usize = 8;
 
@@ -89,6 +86,21 @@ impl IndexState {
         }
     }
 
+    /// Boxes a new state. It takes the memory and the buffers of an earlier run of the same scan, if there was one.
+    pub(super) fn in_place_of(mut self, earlier: Option<Box<IndexState>>) -> Box<IndexState> {
+        let Some(mut place) = earlier else { return Box::new(self) };
+        std::mem::swap(&mut self.entries, &mut place.entries);
+        std::mem::swap(&mut self.values, &mut place.values);
+        std::mem::swap(&mut self.by_row, &mut place.by_row);
+        std::mem::swap(&mut self.adjacent.0, &mut place.adjacent.0);
+        std::mem::swap(&mut self.row_key, &mut place.row_key);
+        self.entries.clear();
+        self.by_row.clear();
+        self.adjacent.0.clear();
+        *place = self;
+        place
+    }
+
     /// Returns the number of rows that an index-only scan has fetched since the last call.
     pub(super) fn take_fetched_rows(&mut self) -> u64 {
         std::mem::take(&mut self.fetched_rows)
@@ -98,6 +110,7 @@ impl IndexState {
     pub(super) async fn fill(
         &mut self,
         scan: &Scan,
+        discarded: Option<&DiscardedRows>,
         cx: &mut ExecCx<'_>,
         bytes: &mut Vec<u8>,
         (ids, out): (&mut Vec<RowId>, &mut RowBatch),
@@ -120,7 +133,8 @@ impl IndexState {
                 };
                 if !is_decoded {
                     self.fetched_rows += u64::from(index_only.is_some());
-                    if let Some((id, len)) = self.fetch_row(scan, access, cx, bytes, out).await? {
+                    let decoded = decoding(scan, discarded, out.len());
+                    if let Some((id, len)) = self.fetch_row((scan, decoded), access, cx, bytes, out).await? {
                         ids.push(id);
                         large_bytes += len;
                     }
@@ -145,6 +159,19 @@ impl IndexState {
                 self.by_row.extend(0..self.entries.len() as u32);
                 self.by_row.sort_by_key(|n| self.entries.id(*n as usize));
             }
+            if index_only.is_none() {
+                self.prefetch_first_rows(scan);
+            }
+        }
+    }
+
+    /// Issues CPU prefetches for the first rows of new entries if they are scattered. No earlier lookup has done that for them.
+    fn prefetch_first_rows(&self, scan: &Scan) {
+        let id = |at: usize| self.entries.id(self.position(at));
+        if id(0).zip(id(1)).is_some_and(|(a, b)| a.0.abs_diff(b.0) > NEAR_ROW_IDS) {
+            let (table, wanted) = (&scan.table.store, self.rows.min(self.entries.len()));
+            (0..wanted.min(FAR + 2)).for_each(|at| table.prefetch(id(at), None));
+            (0..wanted.min(SOON + 2)).for_each(|at| table.prefetch(None, id(at)));
         }
     }
 
@@ -200,10 +227,10 @@ impl IndexState {
     }
 
     /// Appends the row of the next entry, if it is visible, has the entry's key and passes the filter. Returns its id and the
-    /// number of bytes fetched for its out-of-line values.
+    /// number of bytes fetched for its out-of-line values. `decoded` is the plan that says which columns are needed.
     async fn fetch_row(
         &mut self,
-        scan: &Scan,
+        (scan, decoded): (&Scan, &Scan),
         access: &IndexAccess,
         cx: &mut ExecCx<'_>,
         bytes: &mut Vec<u8>,
@@ -241,7 +268,7 @@ impl IndexState {
             SqlResult::Ok(access.index.encode_key(row, row_key)?.is_some() && row_key == entry_key)
         };
         if has_large_values(bytes) {
-            let Some(len) = Box::pin(decode_large(scan, scan.filter.as_ref(), id, bytes, cx, out)).await?
+            let Some(len) = Box::pin(decode_large(decoded, scan.filter.as_ref(), id, bytes, cx, out)).await?
             else {
                 return Ok(None);
             };
@@ -256,7 +283,7 @@ impl IndexState {
         let filter = if is_fallback { &scan.filter } else { &scan.remaining_filter };
         let is_current = out.push_with(|data| {
             let start = data.len();
-            decode_any(scan, id, bytes, data)?;
+            decode_any(decoded, id, bytes, data)?;
             has_key(&data[start..])
         })?;
         // The conditions that the key enforces may guard the others against errors, so the key is checked first.

@@ -18,7 +18,7 @@ use sextant_tables::table::method::{
 use sextant_tables::yielding;
 use sextant_values::{Datum, SqlResult, key};
 
-use super::{FETCH_MAX, FIRST_ROWS, ROWS_MAX, fetch_row};
+use super::{FAR, FETCH_MAX, FIRST_ROWS, ROWS_MAX, SOON, fetch_row};
 use crate::ExecCx;
 use crate::limit::RowLimit;
 
@@ -159,6 +159,10 @@ impl MethodScan {
             let rows: Vec<_> =
                 self.candidates.iter().rev().take(upcoming.len()).map(|next| next.row).collect();
             Box::pin(at.table.prefetch_rows_by_id(&rows)).await?;
+        }
+        if self.near.is_random_access() {
+            let later = |rows: usize| self.candidates.iter().nth_back(rows).map(|next| next.row);
+            at.table.prefetch(later(FAR), later(SOON));
         }
         Ok(self.candidates.pop().filter(|next| self.seen.as_mut().is_none_or(|seen| seen.insert(next.row))))
     }

@@ -2,6 +2,7 @@
 
 mod btree;
 pub(crate) mod decode;
+mod discarded;
 pub(crate) mod lookup;
 mod method;
 pub(crate) mod prefetch;
@@ -15,6 +16,7 @@ use std::sync::Arc;
 
 use btree::IndexState;
 use decode::{decode, decode_newest};
+use discarded::{DiscardedRows, narrowed};
 use method::MethodScan;
 use range::ranges;
 use row_ids::RowIdScan;
@@ -42,6 +44,11 @@ pub(super) const ROWS_MAX: usize = 256;
 /// A batch ends once this many bytes of out-of-line values have been fetched.
 pub(super) const FETCH_MAX: usize = 1 << 20;
 
+/// In scattered row lookups, the first CPU prefetch for a row is issued this many rows ahead.
+const FAR: usize = 6;
+/// The second CPU prefetch for a row is issued this many rows ahead.
+const SOON: usize = 3;
+
 /// The cost of one index lookup, as the number of rows that a sequential scan reads and filters in the same time.
 pub(super) const ROWS_PER_LOOKUP: u64 = 16;
 /// An array with at most this many elements always uses index lookups, whatever the table's size.
@@ -61,6 +68,11 @@ pub struct Scanner {
     first_rows: Option<usize>,
     /// The row that was returned before the index scan started, and that the scan will find first.
     returned_row: Option<RowId>,
+    discarded: Option<Box<DiscardedRows>>,
+    /// Whether the scan has been rescanned, and so is likely to run again.
+    is_repeated: bool,
+    /// The state of the previous index scan, whose buffers the next one takes over.
+    spare: Option<Box<IndexState>>,
     /// The LIMIT above, if it allows an approximate search.
     pub(super) row_limit: Option<RowLimit>,
     /// The rows that an index-only scan has fetched from the table.
@@ -105,6 +117,9 @@ impl Scanner {
             wanted: None,
             first_rows: None,
             returned_row: None,
+            discarded: None,
+            is_repeated: false,
+            spare: None,
             row_limit: None,
             fetched_rows: 0,
             bytes,
@@ -115,8 +130,17 @@ impl Scanner {
     pub(super) fn rescan(&mut self) {
         self.batch_row_ids.clear();
         self.unlocked.clear();
-        (self.state, self.wanted) = (State::Start, None);
+        (self.is_repeated, self.wanted, self.discarded) = (true, None, None);
         (self.first_rows, self.returned_row, self.row_limit) = (None, None, None);
+        self.end_run(State::Start);
+    }
+
+    fn end_run(&mut self, next: State) {
+        if let State::Index(index) = std::mem::replace(&mut self.state, next)
+            && self.is_repeated
+        {
+            self.spare = Some(index);
+        }
     }
 
     /// Hints that the consumer discards rows that fail `condition`. Such rows may still be returned, because only sequential scans
@@ -136,26 +160,19 @@ impl Scanner {
     }
 
     /// Hints that the consumer reads only these columns. A sequential scan then does not decode the others.
-    pub(super) fn hint_used_columns(&mut self, mut used: Vec<usize>) {
+    pub(super) fn hint_used_columns(&mut self, used: Vec<usize>) {
         let scan = &*self.scan;
         if !matches!((&self.state, &scan.access, scan.locking), (State::Start, AccessPath::Table, None)) {
             return;
         }
-        scan.filter.iter().for_each(|filter| filter.collect_columns(&mut used));
-        let narrowed = |columns: &[bool]| -> Vec<bool> {
-            columns.iter().enumerate().map(|(n, is_wanted)| *is_wanted && used.contains(&n)).collect()
-        };
-        self.scan = Arc::new(Scan {
-            table: scan.table.clone(),
-            alias: scan.alias.clone(),
-            access: AccessPath::Table,
-            filter: scan.filter.clone(),
-            remaining_filter: scan.remaining_filter.clone(),
-            entry_decoder: None,
-            needed_columns: narrowed(&scan.needed_columns),
-            detoasted_columns: narrowed(&scan.detoasted_columns),
-            ..*scan
-        });
+        self.scan = Arc::new(narrowed(scan, used));
+    }
+
+    /// See [`Node::hint_discarded_rows`](crate::Node::hint_discarded_rows).
+    pub(super) fn hint_discarded_rows(&mut self, count: usize, used: Vec<usize>) {
+        if matches!(self.state, State::Start) && self.scan.locking.is_none() {
+            self.discarded = Some(Box::new(DiscardedRows::new(&self.scan, count, used)));
+        }
     }
 
     pub(super) fn is_exhausted(&self) -> bool {
@@ -194,7 +211,13 @@ impl Scanner {
         );
         match self.scan.locking {
             Some(locking) => Box::pin(self.next_locked(cx, locking)).await,
-            None => self.next_unlocked(cx).await,
+            None => {
+                let batch = self.next_unlocked(cx).await?;
+                if let (Some(discarded), Some(batch)) = (&mut self.discarded, &batch) {
+                    discarded.advance(batch.len());
+                }
+                Ok(batch)
+            }
         }
     }
 
@@ -226,7 +249,9 @@ impl Scanner {
                     yielding::yield_if_due_amortized().await;
                     return Ok(Some(row));
                 }
-                State::Start if let Some(state) = start_plain(&self.scan, self.first_rows, cx) => {
+                State::Start
+                    if let Some(state) = start_plain(&self.scan, self.first_rows, &mut self.spare, cx) =>
+                {
                     self.state = state
                 }
                 State::Start => {
@@ -243,8 +268,9 @@ impl Scanner {
                     // The filter is not evaluated beyond the rows that the consumer needs.
                     let most = self.first_rows.filter(|rows| *rows > 0).unwrap_or(usize::MAX);
                     let (began, mut rows) = (BatchStart::now(cx), RowBatch::new(self.scan.width()));
-                    let taken =
-                        reading.take(&self.scan, (&mut self.batch_row_ids, &mut rows), most, cx).await;
+                    let (discarded, found) =
+                        (self.discarded.as_deref(), (&mut self.batch_row_ids, &mut rows));
+                    let taken = reading.take(&self.scan, discarded, found, most, cx).await;
                     if let Err(error) = taken {
                         rows.truncate(self.batch_row_ids.len());
                         self.state = State::Failed(began.postpone(error, &rows, cx)?);
@@ -261,7 +287,8 @@ impl Scanner {
                     let began = BatchStart::now(cx);
                     let has_more = match (&mut self.state, &scan.access) {
                         (State::Index(index), _) => {
-                            let has_more = index.fill(scan, cx, bytes, found).await;
+                            let has_more =
+                                index.fill(scan, self.discarded.as_deref(), cx, bytes, found).await;
                             self.fetched_rows += index.take_fetched_rows();
                             has_more
                         }
@@ -273,7 +300,7 @@ impl Scanner {
                     };
                     match has_more {
                         Ok(true) => {}
-                        Ok(false) => self.state = State::Done,
+                        Ok(false) => self.end_run(State::Done),
                         Err(error) => {
                             out.truncate(self.batch_row_ids.len());
                             self.state = State::Failed(began.postpone(error, &out, cx)?);
@@ -314,13 +341,18 @@ impl Scanner {
 }
 
 /// Starts the commonest scans without a future. Returns `None` if [`start`] has more to do, or an error to raise.
-fn start_plain(scan: &Scan, first_rows: Option<usize>, cx: &ExecCx<'_>) -> Option<State> {
+fn start_plain(
+    scan: &Scan,
+    first_rows: Option<usize>,
+    spare: &mut Option<Box<IndexState>>,
+    cx: &ExecCx<'_>,
+) -> Option<State> {
     match &scan.access {
         _ if scan.table.materialized.is_some() => None,
         AccessPath::Table => Some(State::Table(Box::new(Reading::new(TableScan::new(cx.snapshot.clone()))))),
         AccessPath::Index(access) if scan.access.waiting_keys().is_empty() => {
             let ranges = ranges(access, &KeyCx::new(cx.eval_context())).ok()?;
-            Some(State::Index(Box::new(IndexState::new(access, false, ranges, first_rows))))
+            Some(State::Index(IndexState::new(access, false, ranges, first_rows).in_place_of(spare.take())))
         }
         _ => None,
     }

@@ -209,20 +209,20 @@ fn bounded(
 ) -> SqlResult<Option<KeyRange>> {
     let ty = part.ty;
     // This prefix covers all non-NULL values.
-    let mut all = prefix.to_vec();
-    all.push(VALUE);
+    let all = || Bound::Included([prefix, &[VALUE]].concat());
     let end = |bound: &Option<(Expr, bool)>, beyond: fn(&Key) -> bool| -> SqlResult<Option<Bound<Vec<u8>>>> {
-        let Some((value, included)) = bound else { return Ok(Some(Bound::Included(all.clone()))) };
+        let Some((value, included)) = bound else { return Ok(Some(all())) };
         let value = cx.value(value)?;
         Ok(match to_key(&value, ty) {
             Key::Null => None,
             Key::Exact(value) => {
-                let mut key = prefix.to_vec();
+                let mut key = Vec::with_capacity(prefix.len() + 16);
+                key.extend_from_slice(prefix);
                 key::encode(&value, ty, part.order, &mut key);
                 Some(if *included { Bound::Included(key) } else { Bound::Excluded(key) })
             }
             // An out-of-range bound either admits every value of the type or none, depending on its side.
-            outside if beyond(&outside) => Some(Bound::Included(all.clone())),
+            outside if beyond(&outside) => Some(all()),
             _ => None,
         })
     };

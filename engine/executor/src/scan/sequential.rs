@@ -12,6 +12,7 @@ use sextant_values::SqlResult;
 use sextant_values::row::has_large_values;
 
 use super::decode::{decode_any, decode_large};
+use super::discarded::{DiscardedRows, decoding};
 use super::sample::Sample;
 use super::{FETCH_MAX, FIRST_ROWS};
 use crate::ExecCx;
@@ -116,12 +117,14 @@ impl Reading {
     pub(super) async fn take(
         &mut self,
         scan: &Scan,
+        discarded: Option<&DiscardedRows>,
         (ids, out): (&mut Vec<RowId>, &mut RowBatch),
         most: usize,
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<()> {
         ids.clear();
-        let is_sifted = !self.candidates.as_slice().is_empty() || self.sift(scan, (ids, out), cx)?;
+        let is_sifted =
+            !self.candidates.as_slice().is_empty() || self.sift(scan, discarded, (ids, out), cx)?;
         if scan.filter.is_none() && !is_sifted {
             out.reserve(most.min(self.batch.len() - self.taken));
         }
@@ -140,13 +143,13 @@ impl Reading {
                 cx.count_removed(1);
                 continue;
             }
-            let (id, bytes) = self.batch.get(position);
+            let ((id, bytes), decoded) = (self.batch.get(position), decoding(scan, discarded, out.len()));
             let passes = if has_large_values(bytes) {
-                let len = Box::pin(decode_large(scan, filter.as_ref(), id, bytes, cx, out)).await?;
+                let len = Box::pin(decode_large(decoded, filter.as_ref(), id, bytes, cx, out)).await?;
                 fetched += len.unwrap_or(0);
                 len.is_some()
             } else {
-                out.push_with(|data| decode_any(scan, id, bytes, data))?;
+                out.push_with(|data| decode_any(decoded, id, bytes, data))?;
                 keep_last_if!(cx, &eval, filter, out)
             };
             if passes {
@@ -161,6 +164,7 @@ impl Reading {
     fn sift(
         &mut self,
         scan: &Scan,
+        discarded: Option<&DiscardedRows>,
         (ids, out): (&mut Vec<RowId>, &mut RowBatch),
         cx: &ExecCx<'_>,
     ) -> SqlResult<bool> {
@@ -177,8 +181,8 @@ impl Reading {
         }
         out.reserve(sifted.passing.len());
         for n in sifted.passing {
-            let (id, bytes) = self.batch.get(n as usize);
-            out.push_with(|data| decode_any(scan, id, bytes, data))?;
+            let ((id, bytes), decoded) = (self.batch.get(n as usize), decoding(scan, discarded, out.len()));
+            out.push_with(|data| decode_any(decoded, id, bytes, data))?;
             ids.push(id);
         }
         Ok(true)
@@ -195,7 +199,7 @@ pub(crate) async fn test_first_rows(scan: &Scan, cx: &mut ExecCx<'_>) -> SqlResu
     let mut has_passed = false;
     while !reading.is_used_up() && (!has_passed || has_pending_subquery(scan, cx)) {
         yielding::yield_if_due().await;
-        reading.take(scan, (&mut ids, &mut RowBatch::new(scan.width())), FIRST_ROWS, cx).await?;
+        reading.take(scan, None, (&mut ids, &mut RowBatch::new(scan.width())), FIRST_ROWS, cx).await?;
         has_passed |= !ids.is_empty();
     }
     Ok(has_passed)

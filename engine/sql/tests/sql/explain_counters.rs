@@ -137,12 +137,32 @@ async fn repeated_runs_read_an_unchanged_side_a_bounded_number_of_times() {
         "with recursive r (n) as (select 1 union all select b from r left join e on a = n where n > 0) select count(*) from r",
         "select (select max(b) from generate_series(id, id + 1) n left join e on a = n) from t",
         "select * from t, lateral (select count(*) from generate_series(id, id + 1) n left join e on a = n) x",
+        "select (with c as materialized (select max(b) m from generate_series(id, id + 1) n left join e on a = n) select m from c) from t",
     ] {
         let plan = analyzed(&mut c, sql).await;
         let scan = plan.lines().find(|line| line.contains("Seq Scan on e")).expect(&plan);
         let loops: u32 = scan.split_once("loops=").expect(&plan).1.trim_end_matches(')').parse().unwrap();
         assert!(loops <= 6 && plan.contains("Hash Table Reuses"), "{sql}:\n{plan}");
     }
+}
+
+#[tokio::test]
+async fn a_sort_below_distinct_on_keeps_few_rows_of_each_group() {
+    let mut c = tables().await;
+    c.sql("set work_mem = '64kB'").await;
+    let before = c.db.spill.bytes_written();
+    let sql = "select sum(id), min(s) from (select distinct on (k) id, s from t order by k, id desc) latest";
+    assert_eq!(c.sql(sql).await, "29955|row 2991");
+    assert_eq!(c.db.spill.bytes_written(), before);
+}
+
+#[tokio::test]
+async fn the_bound_of_a_top_n_sort_reaches_the_inputs_of_an_append() {
+    let mut c = fresh().await;
+    c.sql("create table n as select generate_series(1, 5000) as id").await;
+    let plan = analyzed(&mut c, "select id from n union all select id from n order by id limit 3").await;
+    let rows = plan.split_once("Append (actual rows=").expect(&plan).1.split(' ').next().unwrap();
+    assert!(rows.parse::<u32>().unwrap() < 5000, "{plan}");
 }
 
 #[tokio::test]

@@ -84,6 +84,23 @@ async fn a_value_is_read_only_when_somebody_looks_at_it() {
 }
 
 #[tokio::test]
+async fn the_values_of_rows_that_an_offset_discards_are_not_read() {
+    let store = prepared_store();
+    let mut c = open(&store).await;
+    c.run(&[
+        "create table t (id int primary key, body text)",
+        "alter table t alter body set storage external",
+        "insert into t select n, repeat(chr(64 + n), 100000) from generate_series(1, 21) n",
+    ])
+    .await;
+    let (warm, query) = ("select id from t", "select * from t where id > 0");
+    let all = pages_read(&store, warm, &format!("select count(md5(body)) from ({query}) s")).await.0;
+    let (last, row) = pages_read(&store, warm, &format!("{query} offset 20")).await;
+    assert!(row == format!("21|{}", "U".repeat(100_000)));
+    assert!(last < all / 3, "{last} of {all} pages");
+}
+
+#[tokio::test]
 async fn a_part_of_a_value_is_read_without_the_rest() {
     for storage in ["external", "extended"] {
         let store = prepared_store();
