@@ -5,6 +5,8 @@ use std::hash::BuildHasher;
 
 use foldhash::fast::RandomState;
 
+use crate::short_bytes::are_equal;
+
 /// A set of keys with linear probing.
 #[derive(Default)]
 pub(crate) struct KeyIndex {
@@ -41,7 +43,7 @@ impl KeyIndex {
         let mut at = hash as usize & mask;
         while let Some(slot) = self.slots.get(at).filter(|slot| slot.ordinal > 0) {
             let n = slot.ordinal as usize - 1;
-            if slot.hash == hash && self.key(n) == key {
+            if slot.hash == hash && are_equal(self.key(n), key) {
                 return Ok(n);
             }
             at = (at + 1) & mask;
@@ -67,8 +69,9 @@ impl KeyIndex {
         self.find(key).map_err(|missing| self.add(key, missing)).is_err()
     }
 
+    /// Returns the key with the number `n`.
     #[inline]
-    fn key(&self, n: usize) -> &[u8] {
+    pub(crate) fn key(&self, n: usize) -> &[u8] {
         &self.bytes[n.checked_sub(1).map_or(0, |before| self.ends[before])..self.ends[n]]
     }
 

@@ -69,6 +69,7 @@ pub mod routines;
 mod row_mark_copy;
 mod scan;
 mod set;
+mod short_bytes;
 mod small_sort;
 mod sort;
 mod spill;

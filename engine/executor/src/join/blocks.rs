@@ -9,7 +9,7 @@ use sextant_planner::Join;
 use sextant_tables::spill::Budget;
 use sextant_tables::yielding;
 use sextant_tables::yielding::YieldCheck;
-use sextant_values::{Datum, SqlError, SqlResult};
+use sextant_values::{SqlError, SqlResult};
 
 use super::rows::{InputRow, JoinRows, join_key, meet};
 use super::table::Table;
@@ -22,8 +22,10 @@ use crate::spill::{Source, SpilledRowReader, SpilledRun};
 pub(super) struct BlockNestedLoop {
     join: Arc<Join>,
     left: Source,
-    /// Left rows that did not fit in the previous block, in reverse order.
-    rest: Vec<Vec<Datum>>,
+    /// The current batch of left rows.
+    rest: RowBatch,
+    /// The number of rows of `rest` that have been moved into blocks.
+    loaded: usize,
     right: SpilledRun,
     /// The current block of left rows.
     table: Table,
@@ -65,13 +67,14 @@ struct Passing {
 
 impl BlockNestedLoop {
     pub(super) fn new(join: Arc<Join>, left: Source, right: SpilledRun, budget: Budget) -> BlockNestedLoop {
-        let (rest, matched) = (Vec::new(), Vec::new());
+        let (rest, matched) = (RowBatch::default(), Vec::new());
         let count = if join.kind == JoinKind::Full { right.rows() as usize } else { 0 };
         let found = vec![false; count];
         BlockNestedLoop {
             join,
             left,
             rest,
+            loaded: 0,
             right,
             table: Table::new(budget),
             matched,
@@ -172,8 +175,7 @@ impl BlockNestedLoop {
                 return Ok(());
             }
             let Some(batch) = self.left.next(cx).await? else { return Ok(()) };
-            self.rest.extend(batch.into_rows());
-            self.rest.reverse();
+            (self.rest, self.loaded) = (batch, 0);
         }
     }
 
@@ -184,13 +186,13 @@ impl BlockNestedLoop {
 
     /// Moves pending left rows into the block until it is full.
     async fn load_rest(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<()> {
-        let eval = cx.eval_context();
-        while !self.is_full()
-            && let Some(row) = self.rest.pop()
-        {
-            let mut key = Vec::with_capacity(16);
-            let has_key = join_key(&self.join, InputRow::Left(&row), &eval, cx, &mut key).await?;
-            self.table.push(has_key.then_some(key), row);
+        let (eval, mut key) = (cx.eval_context(), Vec::new());
+        while !self.is_full() && self.loaded < self.rest.len() {
+            key.clear();
+            let row = InputRow::Left(self.rest.row(self.loaded));
+            let has_key = join_key(&self.join, row, &eval, cx, &mut key).await?;
+            self.table.push(has_key.then_some(&key[..]), &mut self.rest, self.loaded);
+            self.loaded += 1;
         }
         Ok(())
     }

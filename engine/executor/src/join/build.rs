@@ -10,7 +10,7 @@ use sextant_planner::Join;
 use sextant_tables::spill::Budget;
 use sextant_tables::yielding;
 use sextant_tables::yielding::YieldCheck;
-use sextant_values::{Datum, SqlResult};
+use sextant_values::SqlResult;
 
 use super::key_filter::SpilledKeyFilter;
 use super::rows::{InputRow, join_key};
@@ -59,17 +59,20 @@ pub(super) struct Build {
     rows: u64,
     dividing: Option<Dividing>,
     /// Rows of the current batch that were not added because memory ran out.
-    rest: Vec<Vec<Datum>>,
+    rest: RowBatch,
+    /// The encoded key of the current row.
+    key: Vec<u8>,
 }
 
 impl Build {
     pub(super) fn new(join: Arc<Join>, budget: Budget, level: u32) -> Build {
-        Build { join, table: Table::new(budget), level, rows: 0, dividing: None, rest: Vec::new() }
+        let (table, rest) = (Table::new(budget), RowBatch::default());
+        Build { join, table, level, rows: 0, dividing: None, rest, key: Vec::new() }
     }
 
-    pub(super) async fn take(&mut self, batch: RowBatch, cx: &mut ExecCx<'_>) -> SqlResult<Fit> {
-        let mut rows = batch.into_rows();
-        while let Some(need) = self.take_some(&mut rows, cx).await? {
+    pub(super) async fn take(&mut self, mut batch: RowBatch, cx: &mut ExecCx<'_>) -> SqlResult<Fit> {
+        let mut taken = 0;
+        while let Some(need) = self.take_some(&mut batch, &mut taken, cx).await? {
             match need {
                 Need::Flush(n) => {
                     if let Some(dividing) = &mut self.dividing {
@@ -79,7 +82,8 @@ impl Build {
                 Need::Turn => yielding::yield_if_due().await,
                 Need::Room if self.level < LEVELS => self.divide().await?,
                 Need::Room => {
-                    self.rest = rows.collect();
+                    batch.skip(taken);
+                    self.rest = batch;
                     return Ok(Fit::No);
                 }
             }
@@ -87,10 +91,11 @@ impl Build {
         Ok(Fit::Yes)
     }
 
-    /// Adds rows until none is left or an asynchronous step is needed.
+    /// Adds the rows after the first `taken` until none is left or an asynchronous step is needed.
     async fn take_some(
         &mut self,
-        rows: &mut impl Iterator<Item = Vec<Datum>>,
+        batch: &mut RowBatch,
+        taken: &mut usize,
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<Option<Need>> {
         let (eval, mut pace) = (cx.eval_context(), YieldCheck::default());
@@ -98,28 +103,32 @@ impl Build {
             if pace.should_yield() {
                 return Ok(Some(Need::Turn));
             }
-            let Some(row) = rows.next() else { return Ok(None) };
-            let mut key = Vec::with_capacity(16);
-            if !join_key(&self.join, InputRow::Right(&row), &eval, cx, &mut key).await? {
+            let row = *taken;
+            if row == batch.len() {
+                return Ok(None);
+            }
+            *taken += 1;
+            self.key.clear();
+            if !join_key(&self.join, InputRow::Right(batch.row(row)), &eval, cx, &mut self.key).await? {
                 if self.join.kind != JoinKind::Full {
                     continue;
                 }
                 // A full join must still output a row with a NULL key, so store it under the empty key, which matches no left row.
-                key.clear();
+                self.key.clear();
             }
             self.rows += 1;
             if let Some(dividing) = &mut self.dividing {
-                let hash = hash_of(self.level, &key);
+                let hash = hash_of(self.level, &self.key);
                 let n = partition(hash);
                 if n >= dividing.resident {
                     dividing.keys.add(hash);
-                    match dividing.partitions.put(n, &row) {
+                    match dividing.partitions.put(n, batch.row(row)) {
                         true => return Ok(Some(Need::Flush(n))),
                         false => continue,
                     }
                 }
             }
-            self.table.push(Some(key), row);
+            self.table.push(Some(&self.key[..]), batch, row);
             if self.table.budget.is_full() {
                 return Ok(Some(Need::Room));
             }
@@ -137,18 +146,23 @@ impl Build {
             }),
         };
         dividing.resident /= 2;
-        let mut drain = self.table.drain();
-        while let Some((key, row)) = drain.next(&mut self.table.budget) {
-            let hash = hash_of(self.level, key);
-            let n = partition(hash);
-            if n < dividing.resident {
-                self.table.push(Some(key.to_vec()), row);
-                continue;
+        let (batches, keys) = self.table.drain();
+        let mut first = 0;
+        for mut batch in batches {
+            for row in 0..batch.len() {
+                let key = keys.of(first + row);
+                let hash = hash_of(self.level, key);
+                let n = partition(hash);
+                if n < dividing.resident {
+                    self.table.push(Some(key), &mut batch, row);
+                    continue;
+                }
+                dividing.keys.add(hash);
+                if dividing.partitions.put(n, batch.row(row)) {
+                    dividing.partitions.flush(n).await?;
+                }
             }
-            dividing.keys.add(hash);
-            if dividing.partitions.put(n, &row) {
-                dividing.partitions.flush(n).await?;
-            }
+            first += batch.len();
         }
         Ok(())
     }
@@ -170,8 +184,10 @@ impl Build {
 
     /// Returns the rows that a build at the last partitioning level has taken, without those that cannot match.
     pub(super) fn into_batches(self) -> VecDeque<RowBatch> {
-        let mut batches = self.table.into_batches(self.join.right_width);
-        batches.extend(self.rest.into_iter().map(RowBatch::from_row));
+        let mut batches = self.table.into_batches();
+        if !self.rest.is_empty() {
+            batches.push_back(self.rest);
+        }
         batches
     }
 
@@ -187,17 +203,13 @@ impl Build {
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<(SpilledRun, Budget)> {
         let mut spool = Spool::new(&self.table.budget)?;
-        let mut drain = self.table.drain();
-        while let Some((_, row)) = drain.next(&mut self.table.budget) {
-            spool.push(&row).await?;
+        let (batches, _) = self.table.drain();
+        for batch in batches {
+            spool.push_all(&batch).await?;
         }
-        for row in self.rest.drain(..) {
-            spool.push(&row).await?;
-        }
+        spool.push_all(&self.rest).await?;
         while let Some(batch) = right.next(cx).await? {
-            for row in batch.rows() {
-                spool.push(row).await?;
-            }
+            spool.push_all(&batch).await?;
         }
         Ok((spool.finish().await?, self.into_budget()))
     }

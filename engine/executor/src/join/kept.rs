@@ -127,19 +127,19 @@ impl Kept {
 
 /// Hashes all left rows. If they do not fit in memory, `left` still returns all that have a key.
 async fn load_left(join: &Join, left: &mut Source, cx: &mut ExecCx<'_>) -> SqlResult<Option<Table>> {
-    let (mut table, eval) = (Table::new(hash_budget(cx)), cx.eval_context());
+    let (mut table, eval, mut key) = (Table::new(hash_budget(cx)), cx.eval_context(), Vec::new());
     while !table.budget.is_full() {
-        let Some(batch) = left.next(cx).await? else { return Ok(Some(table)) };
-        for row in batch.into_rows() {
+        let Some(mut batch) = left.next(cx).await? else { return Ok(Some(table)) };
+        for row in 0..batch.len() {
             yielding::yield_if_due_amortized().await;
-            let mut key = Vec::with_capacity(16);
-            if join_key(join, InputRow::Left(&row), &eval, cx, &mut key).await? {
-                table.push(Some(key), row);
+            key.clear();
+            if join_key(join, InputRow::Left(batch.row(row)), &eval, cx, &mut key).await? {
+                table.push(Some(&key[..]), &mut batch, row);
             }
         }
     }
     let rest = left.node_mut().map(|node| Box::new(node.detach()));
-    *left = Source::Kept(Box::new(Node::ReadAhead(table.into_batches(join.left_width), rest)), false);
+    *left = Source::Kept(Box::new(Node::ReadAhead(table.into_batches(), rest)), false);
     Ok(None)
 }
 

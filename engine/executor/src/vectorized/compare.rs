@@ -6,6 +6,7 @@ use sextant_values::{Comparison, SqlType};
 
 use super::vector::{Values, Vector, place, zip};
 use super::{RowFallback, VectorResult};
+use crate::short_bytes::are_equal;
 
 /// Up to this many texts are searched one by one.
 const LINEAR_SEARCH_MAX: usize = 12;
@@ -51,22 +52,6 @@ pub(super) fn is_text(not: bool, a: &Vector<'_>, b: &Vector<'_>) -> VectorResult
     }
 }
 
-/// Whether two texts have the same bytes. Short ones are compared as two words, which may overlap.
-#[inline(always)]
-fn are_equal(a: &[u8], b: &[u8]) -> bool {
-    fn have_equal_ends<const N: usize>(a: &[u8], b: &[u8]) -> bool {
-        (a.first_chunk::<N>() == b.first_chunk()) & (a.last_chunk::<N>() == b.last_chunk())
-    }
-    a.len() == b.len()
-        && match b.len() {
-            0..2 => have_equal_ends::<1>(a, b),
-            2..4 => have_equal_ends::<2>(a, b),
-            4..8 => have_equal_ends::<4>(a, b),
-            8..=16 => have_equal_ends::<8>(a, b),
-            _ => a == b,
-        }
-}
-
 /// Whether a text is one of `items`, which are sorted by length and then by bytes.
 #[inline]
 pub(super) fn is_among(text: &[u8], items: &[Vec<u8>]) -> bool {
@@ -103,23 +88,5 @@ pub(super) fn order_at((a, m): (&Vector<'_>, usize), (b, n): (&Vector<'_>, usize
             sextant_values::compare(at(a, m), at(b, n), ty).unwrap_or(Ordering::Equal)
         }
         _ => Ordering::Equal,
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn every_byte_of_a_text_counts_for_equality() {
-        for len in 0..20 {
-            let text = vec![b'a'; len];
-            assert!(are_equal(&text, &text.clone()) && !are_equal(&text, &vec![b'a'; len + 1]));
-            for at in 0..len {
-                let mut other = text.clone();
-                other[at] = b'b';
-                assert!(!are_equal(&text, &other), "byte {at} of {len}");
-            }
-        }
     }
 }
