@@ -224,6 +224,10 @@ impl Compiler<'_> {
         if is_text(ty) {
             return self.text(expr, ty);
         }
+        if let (Expr::Column(n), oids::UUID) = (expr, ty.oid) {
+            // A vector of texts holds the stored bytes of any column.
+            return (self.ty(*n)?.oid == oids::UUID).then_some(VectorExpr::Column(*n, VectorKind::Text));
+        }
         let (code, of) = self.compile(expr)?;
         are_ints(of, ty).then_some(code)
     }

@@ -1,8 +1,8 @@
 //! The hash table of a vectorized join, which stores the right rows column by column.
 //!
 //! Each key is reduced to one integer: the value itself, or a hash of the encoded bytes for text and multi-column keys, whose
-//! bytes are then compared as well. Rows in the same bucket are chained in insertion order. A lookup therefore usually touches one
-//! word of `heads` and one of `keys`.
+//! bytes are then compared as well. The entries of a bucket are adjacent and in insertion order. A lookup therefore usually touches
+//! one cache line of `starts` and one of `entries`, even if its key has several rows.
 
 use std::hash::BuildHasher;
 
@@ -14,11 +14,12 @@ use super::decimal::Decimals;
 use super::load::bare;
 use super::vector::{Values, Vector, VectorKind, int_of};
 use super::{RowFallback, VectorResult};
+use crate::short_bytes::are_equal;
 
 /// The row index that means "no row".
 pub(super) const NONE: u32 = u32::MAX;
-/// The memory overhead per row, in bytes: its key, its chain link, and its share of the bucket heads and key bits.
-const ROW: usize = 8 + 4 + 12 + 3;
+/// The memory overhead per row, in bytes: its entry, and its share of the buckets and key bits.
+const ROW: usize = size_of::<Entry>() + 12 + 3;
 /// The least number of bits in the Bloom filter for each row.
 const FILTER_BITS: usize = 16;
 /// Up to this many buckets, most are kept empty, so that a probe without a match takes a predictable branch.
@@ -58,30 +59,45 @@ pub(crate) struct ColumnarJoinTable {
     /// The stored columns, with `None` for unused ones.
     columns: Vec<Option<Column>>,
     len: usize,
-    keys: Vec<i64>,
+    /// The integer of each row's key, until the entries are built.
+    hashes: Vec<i64>,
     /// For hashed keys, the concatenated key bytes.
     key_bytes: Vec<u8>,
     /// The end offset of each key in `key_bytes`.
     key_ends: Vec<u32>,
-    heads: Vec<u32>,
-    next: Vec<u32>,
-    /// A Bloom filter of the keys with one hash function, which fits in the CPU cache when `heads` does not.
+    /// The start of each bucket in `entries`, and the end of the last.
+    starts: Vec<u32>,
+    entries: Vec<Entry>,
+    /// A Bloom filter of the keys with one hash function, which fits in the CPU cache when `starts` does not.
     key_bits: Vec<u64>,
 }
 
-/// The join key of a row.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Key<'k> {
-    Int(i64),
-    Bytes(&'k [u8]),
+/// A row in its bucket.
+#[derive(Clone, Copy, Default)]
+struct Entry {
+    hash: i64,
+    row: u32,
+    /// Whether the entry before it has the same key, so that a lookup need not compare that again.
+    is_repeat: bool,
 }
 
-impl Key<'_> {
-    fn hash(&self) -> i64 {
-        match self {
-            Key::Int(key) => *key,
-            Key::Bytes(bytes) => FixedState::with_seed(0x5e87_a417).hash_one(bytes) as i64,
-        }
+/// The join key of a row.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Key<'k> {
+    hash: i64,
+    /// The encoded values. They are empty for all rows of a join that has a single integer key, or no key.
+    bytes: &'k [u8],
+}
+
+impl<'k> Key<'k> {
+    #[inline]
+    pub(super) fn int(value: i64) -> Key<'k> {
+        Key { hash: value, bytes: &[] }
+    }
+
+    #[inline]
+    pub(super) fn encoded(bytes: &'k [u8]) -> Key<'k> {
+        Key { hash: FixedState::with_seed(0x5e87_a417).hash_one(bytes) as i64, bytes }
     }
 }
 
@@ -264,17 +280,19 @@ impl ColumnarJoinTable {
             self.columns.iter_mut().flatten().for_each(|column| column.truncate(self.len));
             return Err(RowFallback);
         }
-        if let Key::Bytes(bytes) = key {
-            self.key_bytes.extend_from_slice(bytes);
+        if !key.bytes.is_empty() {
+            self.key_bytes.extend_from_slice(key.bytes);
             self.key_ends.push(self.key_bytes.len() as u32);
         }
-        self.keys.push(key.hash());
+        self.hashes.push(key.hash);
         self.len += 1;
         Ok(())
     }
 
-    fn head(&self, key: i64) -> usize {
-        spread(key) & (self.heads.len() - 1)
+    #[inline]
+    fn bucket(&self, hash: i64) -> usize {
+        // The number of buckets is a power of two.
+        spread(hash) & (self.starts.len() - 2)
     }
 
     /// Returns the word and the bit of a key in `key_bits`.
@@ -291,39 +309,59 @@ impl ColumnarJoinTable {
         self.key_bits[word] & bit != 0
     }
 
-    /// Builds the bucket chains after the last row has been added. Lookups work only after this call.
+    /// Sorts the rows into buckets after the last one has been added. Lookups work only after this call.
     pub(super) fn finish(&mut self) {
-        let buckets = (self.len * 16).min(SPARSE_BUCKETS_MAX).max(self.len * 2);
-        self.heads = vec![NONE; buckets.next_power_of_two()];
-        self.next = vec![NONE; self.len];
+        let buckets = (self.len * 16).min(SPARSE_BUCKETS_MAX).max(self.len * 2).next_power_of_two();
+        let hashes = std::mem::take(&mut self.hashes);
+        self.starts = vec![0; buckets + 1];
         self.key_bits = vec![0; (self.len * FILTER_BITS / 64).next_power_of_two()];
-        // Insert in reverse, so that each chain is in insertion order.
-        for n in (0..self.len).rev() {
-            let (head, (word, bit)) = (self.head(self.keys[n]), self.key_bit(self.keys[n]));
+        for hash in &hashes {
+            let (bucket, (word, bit)) = (self.bucket(*hash), self.key_bit(*hash));
+            self.starts[bucket] += 1;
             self.key_bits[word] |= bit;
-            self.next[n] = std::mem::replace(&mut self.heads[head], n as u32);
+        }
+        let mut end = 0;
+        for start in &mut self.starts {
+            end += *start;
+            *start = end;
+        }
+        // Each bucket fills from its end, which leaves `starts` at its first entry.
+        self.entries = vec![Entry::default(); self.len];
+        for (row, hash) in hashes.into_iter().enumerate().rev() {
+            let bucket = self.bucket(hash);
+            self.starts[bucket] -= 1;
+            self.entries[self.starts[bucket] as usize] = Entry { hash, row: row as u32, is_repeat: false };
+        }
+        for n in 1..self.len {
+            let (before, own) = (self.entries[n - 1], self.entries[n]);
+            self.entries[n].is_repeat =
+                before.hash == own.hash && are_equal(self.bytes_of(before.row), self.bytes_of(own.row));
         }
     }
 
-    /// Calls `f` with the index of each row that has this key.
+    /// Appends the index of each row that has this key to `found`, or only the first if `is_one_enough`.
     #[inline]
-    pub(super) fn each(&self, key: Key<'_>, mut f: impl FnMut(u32)) {
-        let hash = key.hash();
-        let mut row = self.heads[self.head(hash)];
-        while row != NONE {
-            let n = row as usize;
-            if self.keys[n] == hash && self.has_bytes(n, &key) {
-                f(row);
+    pub(super) fn find(&self, key: Key<'_>, is_one_enough: bool, found: &mut Vec<u32>) {
+        let (bucket, mut is_match) = (self.bucket(key.hash), false);
+        for entry in &self.entries[self.starts[bucket] as usize..self.starts[bucket + 1] as usize] {
+            if !entry.is_repeat {
+                is_match = entry.hash == key.hash && are_equal(self.bytes_of(entry.row), key.bytes);
             }
-            row = self.next[n];
+            if is_match {
+                found.push(entry.row);
+                if is_one_enough {
+                    return;
+                }
+            }
         }
     }
 
+    /// Returns the encoded values of a row's key.
     #[inline]
-    fn has_bytes(&self, n: usize, key: &Key<'_>) -> bool {
-        let Key::Bytes(bytes) = key else { return true };
-        let start = if n == 0 { 0 } else { self.key_ends[n - 1] as usize };
-        self.key_bytes[start..self.key_ends[n] as usize] == **bytes
+    fn bytes_of(&self, row: u32) -> &[u8] {
+        let Some(end) = self.key_ends.get(row as usize) else { return &[] };
+        let start = if row == 0 { 0 } else { self.key_ends[row as usize - 1] };
+        &self.key_bytes[start as usize..*end as usize]
     }
 
     /// Returns one column of the given rows as a vector, with NULL for `NONE`.
@@ -343,5 +381,39 @@ impl ColumnarJoinTable {
             })?;
         }
         Ok(out)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn rows_are_found_in_insertion_order_among_others_with_their_hash() {
+        let keys: [&[u8]; 3] = [b"a", b"b", b"a longer key"];
+        let key_of = |n: u32| Key { hash: (n % 50).into(), bytes: keys[(n / 100 % 3) as usize] };
+        let mut table = ColumnarJoinTable::new(&[]);
+        (0..1000).for_each(|n| table.push(&[], key_of(n)).unwrap());
+        table.finish();
+        let find = |key, is_one_enough| {
+            let mut found = Vec::new();
+            table.find(key, is_one_enough, &mut found);
+            found
+        };
+        for n in 0..300 {
+            let wanted: Vec<u32> = (0..1000).filter(|m| m % 50 == n % 50 && m / 100 % 3 == n / 100).collect();
+            assert_eq!(find(key_of(n), false), wanted);
+            assert_eq!(find(key_of(n), true), [wanted[0]]);
+        }
+        assert!(find(Key { hash: 7, bytes: b"c" }, false).is_empty());
+        assert!(find(Key { hash: 50, bytes: b"a" }, false).is_empty());
+    }
+
+    #[test]
+    fn an_empty_table_has_no_key() {
+        let (mut table, mut found) = (ColumnarJoinTable::new(&[]), Vec::new());
+        table.finish();
+        table.find(Key::int(0), false, &mut found);
+        assert!(found.is_empty() && !table.may_have(0));
     }
 }

@@ -21,7 +21,8 @@ pub(super) const FOUND_MAX: usize = 32 * ROWS;
 /// The left side of a join key.
 pub(super) struct JoinKey {
     pub(super) code: VectorExpr,
-    /// The type of a key that is neither an integer nor a text that compares by its bytes. Such a key is encoded as in the row executor.
+    /// The type of a key that is not an integer, a `uuid` column or a text that compares by its bytes. Such a key is encoded as in the
+    /// row executor.
     pub(super) encoded_as: Option<SqlType>,
 }
 
@@ -79,12 +80,13 @@ impl VectorJoin {
                     key::encode_for_equality(value, *ty, &mut self.bytes)
                 }
                 (Datum::Text(text), _) => put_text(bare(text, ty.is_bpchar_or_citext()), &mut self.bytes),
+                (Datum::Uuid(id), _) => put_text(id, &mut self.bytes),
                 (_, Some((n, _))) if self.is_int => key = Some(n),
                 (_, Some((n, _))) => self.bytes.extend_from_slice(&n.to_le_bytes()),
                 (_, None) => return Err(UnsupportedRow),
             }
         }
-        let key = key.map_or(Key::Bytes(&self.bytes), Key::Int);
+        let key = key.map_or_else(|| Key::encoded(&self.bytes), Key::int);
         self.right.push(row, key).map_err(|RowFallback| UnsupportedRow)
     }
 
@@ -198,12 +200,13 @@ impl VectorJoin {
             _ => (0..chunk.len() as u32).collect(),
         };
         let (mut bytes, has_nulls) = (Vec::new(), keys.iter().any(|key| !key.nulls.is_empty()));
+        let is_one_enough = kind.outputs_left_only();
         for n in candidates.into_iter().map(|n| n as usize) {
             let before = found.len();
             // A NULL key matches nothing.
             if !(has_nulls && keys.iter().any(|key| key.is_null(n))) {
                 let key = match ints {
-                    Some(values) => Key::Int(values[place(values.len(), n)]),
+                    Some(values) => Key::int(values[place(values.len(), n)]),
                     None => {
                         bytes.clear();
                         for (vector, own) in keys.iter().zip(&self.keys) {
@@ -212,10 +215,10 @@ impl VectorJoin {
                                 None => put_key(&vector.values, n, &mut bytes)?,
                             }
                         }
-                        Key::Bytes(&bytes)
+                        Key::encoded(&bytes)
                     }
                 };
-                self.right.each(key, |row| found.push(row));
+                self.right.find(key, is_one_enough, &mut found);
             }
             end_left_row(kind, &mut found, before);
             places.resize(found.len(), n as u32);
@@ -243,6 +246,7 @@ fn put_key(values: &Values<'_>, n: usize, out: &mut Vec<u8>) -> VectorResult<()>
     match values {
         Values::Ints(values) => out.extend_from_slice(&values[place(values.len(), n)].to_le_bytes()),
         Values::Texts(values) => put_text(values[place(values.len(), n)], out),
+        Values::Datums(values) if let Datum::Uuid(id) = &values[place(values.len(), n)] => put_text(id, out),
         _ => return Err(RowFallback),
     }
     Ok(())
