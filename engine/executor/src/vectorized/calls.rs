@@ -86,9 +86,9 @@ impl Call {
         let flags = |code| Typed { code, ty: SqlType::BOOL, kind: VectorKind::NullFlagOnly };
         let arg = match (&call.args[..], &call.arg_types[..]) {
             ([], _) => flags(VectorExpr::Constant(Vector::new(Values::NullFlagOnly, Vec::new()))),
-            ([arg], _)
+            ([arg], types)
                 if operation == Operation::Count
-                    && let Some(code) = compiler.presence(arg) =>
+                    && let Some(code) = compiler.presence(arg, types.first().copied()) =>
             {
                 flags(code)
             }
@@ -125,7 +125,8 @@ impl Call {
             let filter = filter.eval(chunk)?;
             let Values::Bools(values) = &filter.values else { return Err(RowFallback) };
             rejected.extend((0..chunk.len()).map(|n| filter.is_null(n) || !values[place(values.len(), n)]));
-            let Some(arg) = self.arg.code.eval_where(chunk, |n| !rejected[n])? else { return Ok(None) };
+            let wanted: Vec<bool> = rejected.iter().map(|is_rejected: &bool| !*is_rejected).collect();
+            let Some(arg) = self.arg.code.eval_where(chunk, &wanted)? else { return Ok(None) };
             arg
         } else {
             self.arg.code.eval(chunk)?

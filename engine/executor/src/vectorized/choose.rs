@@ -16,17 +16,17 @@ pub(super) fn choose<'a>(
     let mut taken = vec![usize::MAX; len];
     let mut branches = Vec::with_capacity(whens.len() + 1);
     for (when, then) in whens {
-        let Some(when) = when.eval_where(chunk, |row| taken[row] == usize::MAX)? else { break };
+        let Some(when) = when.eval_where(chunk, &rows_of(&taken, usize::MAX))? else { break };
         let n = branches.len();
         for row in true_at(&when, len)? {
             let taken = &mut taken[row as usize];
             *taken = n.min(*taken);
         }
-        branches.extend(then.eval_where(chunk, |row| taken[row] == n)?);
+        branches.extend(then.eval_where(chunk, &rows_of(&taken, n))?);
     }
     let last = branches.len();
     taken.iter_mut().for_each(|taken| *taken = last.min(*taken));
-    branches.extend(otherwise.eval_where(chunk, |row| taken[row] == last)?);
+    branches.extend(otherwise.eval_where(chunk, &rows_of(&taken, last))?);
     let nulls = match branches.iter().all(|branch| branch.nulls.is_empty()) {
         true => Vec::new(),
         false => taken.iter().enumerate().map(|(row, n)| branches[*n].is_null(row)).collect(),
@@ -53,6 +53,11 @@ pub(super) fn choose<'a>(
         Values::Datums(_) | Values::NullFlagOnly => return Err(RowFallback),
     };
     Ok(Vector::new(values, nulls))
+}
+
+/// Returns for each row whether it has taken `branch`.
+fn rows_of(taken: &[usize], branch: usize) -> Vec<bool> {
+    taken.iter().map(|own| *own == branch).collect()
 }
 
 fn pick<'v, 'a, T: Copy + 'v>(

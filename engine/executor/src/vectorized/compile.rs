@@ -79,19 +79,16 @@ impl Compiler<'_> {
         self.typed(expr, SqlType::BOOL).map(|typed| typed.code)
     }
 
-    /// Compiles an expression whose result is only tested for NULL.
-    pub(super) fn presence(&self, expr: &Expr) -> Option<VectorExpr> {
+    /// Compiles an expression whose result is only tested for NULL. Without its type `ty`, it must be known not to be composite.
+    pub(super) fn presence(&self, expr: &Expr, ty: Option<SqlType>) -> Option<VectorExpr> {
         match expr {
             Expr::Column(n) if self.ty(*n).is_some() => {
                 Some(VectorExpr::Column(*n, VectorKind::NullFlagOnly))
             }
             _ if expr.depth() > DEPTH_MAX => None,
             _ => self.vectorized(expr).map(|(code, _)| code).or_else(|| {
-                self.scalar(
-                    expr,
-                    result_type(expr).filter(|ty| has_plain_null(*ty))?,
-                    VectorKind::NullFlagOnly,
-                )
+                let ty = ty.or_else(|| result_type(expr).filter(|ty| has_plain_null(*ty)))?;
+                self.scalar(expr, ty, VectorKind::NullFlagOnly)
             }),
         }
     }
@@ -118,7 +115,7 @@ impl Compiler<'_> {
             Expr::Not(of) => Some((VectorExpr::Not(self.condition(of)?.into()), SqlType::BOOL)),
             Expr::IsNull(not, of) => match **of {
                 Expr::Column(n) if !has_plain_null(self.ty(n)?) => None,
-                _ => Some((VectorExpr::IsNull(*not, self.presence(of)?.into()), SqlType::BOOL)),
+                _ => Some((VectorExpr::IsNull(*not, self.presence(of, None)?.into()), SqlType::BOOL)),
             },
             Expr::In(needle, list, ty, not) => self.members(needle, list, *ty, *not),
             Expr::InSubquery(needle, n, ty, not) => {
@@ -146,19 +143,23 @@ impl Compiler<'_> {
 
     fn call(&self, call: &Call) -> Option<Compiled> {
         let is_of_texts = call.arg_types.iter().all(|ty| is_unpadded(*ty) && for_equality(*ty).is_some());
-        let (function, of) = match (call.function.name, &call.args[..]) {
+        let (function, operand) = match (call.function.name, &call.args[..]) {
             ("~~", [text, pattern]) if is_of_texts => {
                 let pattern = Pattern::new(self.fixed(pattern)?.as_str()?);
                 let text = self.typed(text, SqlType::TEXT)?.code;
                 return Some((VectorExpr::Like(false, text.into(), pattern), SqlType::BOOL));
             }
-            ("length" | "char_length", [text]) if is_of_texts => (Function::Length, text),
-            (name @ ("extract" | "date_trunc"), [unit, of]) => {
-                (Function::of_time(name, self.fixed(unit)?.as_str()?, *call.arg_types.last()?)?, of)
+            ("length" | "char_length", [_]) if is_of_texts => (Function::Length, 0),
+            (name @ ("extract" | "date_trunc"), [unit, _]) => {
+                (Function::of_time(name, self.fixed(unit)?.as_str()?, *call.arg_types.last()?)?, 1)
+            }
+            (name @ ("+" | "-"), [_, by]) if call.arg_types.last()?.oid == oids::INTERVAL => {
+                let Datum::Interval(by) = self.fixed(by)? else { return None };
+                (Function::of_shift(name == "-", by, *call.arg_types.first()?)?, 0)
             }
             _ => return None,
         };
-        let of = self.typed(of, *call.arg_types.last()?)?;
+        let of = self.typed(&call.args[operand], *call.arg_types.get(operand)?)?;
         Some((VectorExpr::Function(function, of.code.into()), call.result_type))
     }
 

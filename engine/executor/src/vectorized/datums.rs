@@ -1,5 +1,6 @@
 //! Makes vectors from the values of the row executor.
 
+use std::borrow::Borrow;
 use std::cell::OnceCell;
 
 use sextant_catalog::RowBatch;
@@ -32,23 +33,23 @@ pub(super) struct DecodedRows<'a> {
     pub(super) columns: &'a [PipelineColumn],
 }
 
-impl DecodedRows<'_> {
+impl<'a> DecodedRows<'a> {
     /// Loads one column of the rows at the positions `picked`.
-    pub(super) fn load<'t>(
-        self,
-        (column, kind): (usize, VectorKind),
-        picked: &[u32],
-        texts: &'t TextArena,
-    ) -> VectorResult<Vector<'t>> {
-        let Some(PipelineColumn::Used(ty)) = self.columns.get(column) else { return Err(RowFallback) };
-        let mut values = Vec::with_capacity(picked.len());
-        for row in picked {
-            match self.batch.row(*row as usize).get(column) {
-                Some(Datum::Large(_)) if kind != VectorKind::NullFlagOnly => return Err(RowFallback),
-                value => values.push(value.ok_or(RowFallback)?.clone()),
+    pub(super) fn load(self, column: usize, kind: VectorKind, picked: &[u32]) -> VectorResult<Vector<'a>> {
+        let batch: &'a RowBatch = self.batch;
+        match self.columns.get(column) {
+            Some(PipelineColumn::Used(ty)) if column < batch.width() => {
+                let values: Vec<&Datum> =
+                    picked.iter().map(|row| &batch.row(*row as usize)[column]).collect();
+                let nulls = null_flags(&values);
+                let values = match held_as(*ty, kind) {
+                    VectorKind::Text => texts_of(values.into_iter(), *ty)?,
+                    kind => copied(&values, *ty, kind)?,
+                };
+                Ok(Vector::new(values, nulls))
             }
+            _ => Err(RowFallback),
         }
-        vector_of(values, *ty, kind, texts)
     }
 }
 
@@ -59,27 +60,46 @@ pub(super) fn vector_of(
     kind: VectorKind,
     texts: &TextArena,
 ) -> VectorResult<Vector<'_>> {
-    // Only regular stored rows can lend the bytes of values that are not texts.
+    let nulls = null_flags(&values);
+    let values = match held_as(ty, kind) {
+        VectorKind::Text => texts_of(texts.keep(values).iter(), ty)?,
+        VectorKind::Datum => Values::Datums(values),
+        kind => copied(&values, ty, kind)?,
+    };
+    Ok(Vector::new(values, nulls))
+}
+
+/// Returns the representation that stands for `kind`. Only regular stored rows can lend the bytes of values that are not texts.
+fn held_as(ty: SqlType, kind: VectorKind) -> VectorKind {
     let is_lent = kind == VectorKind::Text && VectorKind::of_column(ty) != Some(VectorKind::Text);
-    let kind = if is_lent { VectorKind::Datum } else { kind };
-    let has_null = values.iter().any(Datum::is_null);
-    let nulls = if has_null { values.iter().map(Datum::is_null).collect() } else { Vec::new() };
-    let values = match kind {
-        VectorKind::Int => Values::Ints(convert(&values, |value| {
+    if is_lent { VectorKind::Datum } else { kind }
+}
+
+fn null_flags<D: Borrow<Datum>>(values: &[D]) -> Vec<bool> {
+    let flags = || values.iter().map(|value| <D as Borrow<Datum>>::borrow(value).is_null());
+    if flags().any(|is_null| is_null) { flags().collect() } else { Vec::new() }
+}
+
+fn texts_of<'a>(values: impl ExactSizeIterator<Item = &'a Datum>, ty: SqlType) -> VectorResult<Values<'a>> {
+    convert(values, |value| Some(bare(value.as_str()?, ty.oid == oids::BPCHAR))).map(Values::Texts)
+}
+
+/// Converts values to a representation that borrows nothing.
+fn copied<D: Borrow<Datum>>(values: &[D], ty: SqlType, kind: VectorKind) -> VectorResult<Values<'static>> {
+    let values = values.iter().map(<D as Borrow<Datum>>::borrow);
+    Ok(match kind {
+        VectorKind::Int => Values::Ints(convert(values, |value| {
             int_of(value).and_then(|(n, of)| (of.oid == ty.oid).then_some(n))
         })?),
-        VectorKind::Float => Values::Floats(convert(&values, |value| match (value, ty.oid) {
-            (Datum::Float4(f), oids::FLOAT4) => Some((*f).into()),
+        VectorKind::Float => Values::Floats(convert(values, |value| match (value, ty.oid) {
+            (Datum::Float4(f), oids::FLOAT4) => Some(f64::from(*f)),
             (Datum::Float8(f), oids::FLOAT8) => Some(*f),
             _ => None,
         })?),
-        VectorKind::Bool => Values::Bools(values.iter().map(Datum::is_true).collect()),
-        VectorKind::Text => Values::Texts(convert(texts.keep(values), |value| {
-            Some(bare(value.as_str()?, ty.oid == oids::BPCHAR))
-        })?),
+        VectorKind::Bool => Values::Bools(values.map(Datum::is_true).collect()),
         VectorKind::Decimal => {
-            let mut decimals = Decimals::default();
-            for value in &values {
+            let mut decimals = Decimals { values: Vec::with_capacity(values.len()), ..Decimals::default() };
+            for value in values {
                 match value {
                     Datum::Null => decimals.push_null(),
                     Datum::Numeric(value) => decimals.push_numeric(value)?,
@@ -88,15 +108,22 @@ pub(super) fn vector_of(
             }
             Values::Decimals(decimals)
         }
-        VectorKind::Datum => Values::Datums(values),
+        VectorKind::Datum => Values::Datums(convert(values, |value| match value {
+            Datum::Large(_) => None,
+            value => Some(value.clone()),
+        })?),
         VectorKind::NullFlagOnly => Values::NullFlagOnly,
-    };
-    Ok(Vector::new(values, nulls))
+        VectorKind::Text => return Err(RowFallback),
+    })
 }
 
-fn convert<'a, T: Default>(values: &'a [Datum], f: impl Fn(&'a Datum) -> Option<T>) -> VectorResult<Vec<T>> {
-    values
-        .iter()
-        .map(|value| if value.is_null() { Ok(T::default()) } else { f(value).ok_or(RowFallback) })
-        .collect()
+fn convert<'a, T: Default>(
+    values: impl ExactSizeIterator<Item = &'a Datum>,
+    f: impl Fn(&'a Datum) -> Option<T>,
+) -> VectorResult<Vec<T>> {
+    let mut converted = Vec::with_capacity(values.len());
+    for value in values {
+        converted.push(if value.is_null() { T::default() } else { f(value).ok_or(RowFallback)? });
+    }
+    Ok(converted)
 }

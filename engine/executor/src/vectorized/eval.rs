@@ -112,7 +112,7 @@ impl<'a> Chunk<'a> {
                 Some(joined) => joined.held.gather(n - joined.first, &joined.rows)?,
                 None => match self.rows.batch {
                     Batch::Stored(rows) => rows.load(n, kind, &self.picked)?,
-                    Batch::Decoded(rows) => rows.load((n, kind), &self.picked, self.rows.texts)?,
+                    Batch::Decoded(rows) => rows.load(n, kind, &self.picked)?,
                 },
             };
             self.columns.push((n, kind, vector));
@@ -209,23 +209,24 @@ impl VectorExpr {
     pub(super) fn eval_where<'v, 'a>(
         &'a self,
         chunk: &'v Chunk<'a>,
-        wanted: impl Fn(usize) -> bool,
+        wanted: &[bool],
     ) -> VectorResult<Option<VectorRef<'v, 'a>>> {
-        if !(0..chunk.len()).any(&wanted) {
+        let count: usize = wanted.iter().map(|is_wanted| usize::from(*is_wanted)).sum();
+        if count == 0 {
             return Ok(None);
         }
-        if (0..chunk.len()).all(&wanted) {
+        if count == chunk.len() {
             return self.eval(chunk).map(Some);
         }
         // Computing a plain vector for all rows costs less than copying many of them.
-        let is_sparse = (0..chunk.len()).filter(|n| wanted(*n)).count() < chunk.len() / SPARSE_SHARE;
+        let is_sparse = count < chunk.len() / SPARSE_SHARE;
         if !is_sparse
             && !self.has_scalar()
             && let Ok(all) = self.eval(chunk)
         {
             return Ok(Some(all));
         }
-        let (kept, mut places) = (positions((0..chunk.len()).map(wanted)), vec![0; chunk.len()]);
+        let (kept, mut places) = (positions(wanted.iter().copied()), vec![0; chunk.len()]);
         kept.iter().zip(0..).for_each(|(n, place)| places[*n as usize] = place);
         let mut some = self.eval(&chunk.subset(&kept, self))?.into_owned();
         some.pick(&places);
@@ -315,22 +316,22 @@ fn junction<'v, 'a>(
     decides: bool,
 ) -> VectorResult<VectorRef<'v, 'a>> {
     let len = chunk.len();
-    let (mut decided, mut unknown) = (vec![false; len], Vec::new());
+    let (mut undecided, mut unknown) = (vec![true; len], Vec::new());
     for part in parts {
-        let Some(part) = part.eval_where(chunk, |n| !decided[n])? else { break };
+        let Some(part) = part.eval_where(chunk, &undecided)? else { break };
         let Values::Bools(values) = &part.values else { return Err(RowFallback) };
         if part.nulls.is_empty() && values.len() == len {
-            decided.iter_mut().zip(values).for_each(|(decided, value)| *decided |= *value == decides);
+            undecided.iter_mut().zip(values).for_each(|(undecided, value)| *undecided &= *value != decides);
             continue;
         }
         unknown.resize(len, false);
         for n in 0..len {
             let is_null = part.is_null(n);
-            decided[n] |= !is_null & (values[place(values.len(), n)] == decides);
+            undecided[n] &= is_null | (values[place(values.len(), n)] != decides);
             unknown[n] |= is_null;
         }
     }
-    let nulls = decided.iter().zip(&unknown).map(|(decided, unknown)| !decided & unknown).collect();
-    let values = decided.into_iter().map(|decided| decided == decides).collect();
+    let nulls = undecided.iter().zip(&unknown).map(|(undecided, unknown)| undecided & unknown).collect();
+    let values = undecided.into_iter().map(|undecided| undecided != decides).collect();
     Ok(Cow::Owned(Vector::new(Values::Bools(values), nulls)))
 }

@@ -1,6 +1,6 @@
 //! The casts and functions of one vector that have vectorized code.
 
-use sextant_values::{SqlType, USECS_PER_DAY, date_parts, oids};
+use sextant_values::{Interval, SqlType, USECS_PER_DAY, date_parts, oids};
 
 use super::decimal::Decimals;
 use super::vector::{Values, Vector};
@@ -11,6 +11,8 @@ const MINUTE: i64 = 60 * SECOND;
 const HOUR: i64 = 60 * MINUTE;
 /// Dates within this many days of the year 2000 are finite and within the range of timestamps.
 const DAYS_MAX: i64 = 10_000_000;
+/// The range of timestamps starts more than this many days before the year 2000.
+const DAYS_BEFORE_MAX: i64 = 2_000_000;
 
 /// A strict function of one argument.
 #[derive(Debug, Clone, Copy)]
@@ -30,6 +32,8 @@ pub(super) enum Function {
     },
     /// Rounds a timestamp down to a multiple of this many microseconds.
     Truncate(i64),
+    /// Adds this many microseconds to a timestamp.
+    Shift(i64),
     /// Counts the characters of a text.
     Length,
 }
@@ -49,6 +53,17 @@ impl Function {
             ("date_trunc", oids::TIMESTAMP, "second") => Function::Truncate(SECOND),
             _ => return None,
         })
+    }
+
+    /// Returns the function that adds an interval to a value of type `ty`, or subtracts it, if the interval has the same length for
+    /// all values.
+    pub(super) fn of_shift(subtracts: bool, by: Interval, ty: SqlType) -> Option<Function> {
+        let is_fixed =
+            by.months == 0 && (ty.oid == oids::TIMESTAMP || ty.oid == oids::TIMESTAMPTZ && by.days == 0);
+        let sign: i64 = if subtracts { -1 } else { 1 };
+        let of_days = i64::from(by.days).checked_mul(sign * USECS_PER_DAY)?;
+        let micros = by.micros.checked_mul(sign)?.checked_add(of_days)?;
+        is_fixed.then_some(Function::Shift(micros))
     }
 
     pub(super) fn apply<'a>(self, of: &Vector<'_>) -> VectorResult<Vector<'a>> {
@@ -80,6 +95,7 @@ impl Function {
             Function::Truncate(unit) => {
                 Values::Ints(times()?.map(|time| time - time.rem_euclid(unit)).collect())
             }
+            Function::Shift(micros) => Values::Ints(shifted(values, micros)?),
             Function::ClockField { unit, period } => {
                 decimals(times()?.map(|time| (time.rem_euclid(period) / unit).into()).collect())
             }
@@ -94,6 +110,21 @@ impl Function {
             Function::Length => return Err(RowFallback),
         })
     }
+}
+
+/// Adds `micros` to each finite timestamp.
+fn shifted(times: &[i64], micros: i64) -> VectorResult<Vec<i64>> {
+    let (range, mut are_in_range) = (-DAYS_BEFORE_MAX * USECS_PER_DAY..DAYS_MAX * USECS_PER_DAY, true);
+    let shift = |time: &i64| match *time {
+        i64::MIN | i64::MAX => *time,
+        finite => {
+            let sum = finite.saturating_add(micros);
+            are_in_range &= range.contains(&sum);
+            sum
+        }
+    };
+    let sums: Vec<i64> = times.iter().map(shift).collect();
+    if are_in_range { Ok(sums) } else { Err(RowFallback) }
 }
 
 /// Counts the bytes that start a character in UTF-8.

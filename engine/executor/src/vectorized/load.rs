@@ -3,7 +3,7 @@
 
 use sextant_layout::row::{ColumnLocation, null_bit};
 use sextant_tables::table::RowBatch;
-use sextant_values::row::RowLayout;
+use sextant_values::row::{RowLayout, decode_value};
 use sextant_values::{Datum, oids, trim_blanks};
 
 use super::datums::{TextArena, vector_of};
@@ -73,6 +73,16 @@ impl<'a> Rows<'a> {
                     }
                 }
                 Values::Decimals(values)
+            }
+            (VectorKind::Datum, ColumnLocation::Fixed { at, len }) => {
+                let (ty, mut values) = (self.layout.column_type(column), Vec::with_capacity(picked.len()));
+                for bytes in self.each(of, |row| row.get(at..at + len).map(Some))? {
+                    values.push(match bytes {
+                        Some(bytes) => decode_value(bytes, ty, self.layout.user_types()).ok()?,
+                        None => Datum::Null,
+                    });
+                }
+                Values::Datums(values)
             }
             (VectorKind::NullFlagOnly, _) => self.each(of, |_| Some(())).map(|_| Values::NullFlagOnly)?,
             _ => return None,

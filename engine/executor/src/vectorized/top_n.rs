@@ -17,7 +17,7 @@ use super::datums::vector_of;
 use super::drive::{Driven, Sink, drive};
 use super::eval::Chunk;
 use super::parallel::Parallelism;
-use super::vector::{Vector, VectorKind, VectorRef};
+use super::vector::{Vector, VectorRef};
 use super::{Pipeline, VectorResult, tree};
 use crate::ExecCx;
 use crate::node::Node;
@@ -125,11 +125,7 @@ impl Program {
         let others = given
             .iter()
             .filter(|expr| !matches!(expr, Expr::Column(_) | Expr::Const(_)) && !exprs.contains(expr));
-        let others = others.map(|expr| {
-            compiler
-                .presence(expr)
-                .or_else(|| compiler.scalar(expr, SqlType::UNKNOWN, VectorKind::NullFlagOnly))
-        });
+        let others = others.map(|expr| compiler.presence(expr, Some(SqlType::UNKNOWN)));
         Some(Program { keys: keys.collect::<Option<_>>()?, others: others.collect::<Option<_>>()? })
     }
 
