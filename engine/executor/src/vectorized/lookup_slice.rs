@@ -15,6 +15,7 @@ use sextant_values::{Datum, SqlError, key};
 use super::lookup_plan::LookupPlan;
 use crate::scan::decode::decode_any;
 use crate::scan::range::{Key, to_key};
+use crate::short_bytes::are_equal;
 
 /// The most index entries of a slice.
 const ENTRIES_MAX: usize = 4096;
@@ -88,13 +89,16 @@ pub(super) async fn join_slice(plan: &LookupPlan, left: &RowBatch) -> Result<Joi
         join.test_all(&keys, rows).await?;
     } else {
         join.join_rows(&keys, &rows, usize::MAX).await?;
+        // The filter may have left most of the reserved rows unused.
+        if join.out.len() < join.counts.removed as usize {
+            join.out.shrink_to_fit();
+        }
     }
     let size = (join.steps.max(left.len()) * STEP_BYTES).max(join.out_bytes).max(join.fetched_bytes);
     Ok(JoinedSlice { rows: join.out, counts: join.counts, size })
 }
 
 /// The encoded key of each left row. A row that can match nothing has an empty one.
-#[derive(Default)]
 struct LeftKeys {
     bytes: Vec<u8>,
     places: Vec<Range<usize>>,
@@ -107,8 +111,9 @@ impl LeftKeys {
 
     /// Returns the distinct keys of `rows` in order, and for each of the rows the number of its key.
     fn sorted(&self, rows: &[usize]) -> (Vec<&[u8]>, Vec<Option<usize>>) {
-        let keys = rows.iter().enumerate().map(|(n, row)| (self.get(*row), n));
-        let mut keys: Vec<(&[u8], usize)> = keys.filter(|(key, _)| !key.is_empty()).collect();
+        let mut keys: Vec<(&[u8], usize)> =
+            rows.iter().enumerate().map(|(n, row)| (self.get(*row), n)).collect();
+        keys.retain(|(key, _)| !key.is_empty());
         keys.sort_unstable_by_key(|(key, _)| *key);
         let (mut distinct, mut numbers) = (Vec::with_capacity(keys.len()), vec![None; rows.len()]);
         for (key, n) in keys {
@@ -138,7 +143,8 @@ struct SliceJoin<'a> {
 
 impl SliceJoin<'_> {
     async fn encode_keys(&self) -> Result<LeftKeys, SliceFailure> {
-        let (mut keys, mut pace) = (LeftKeys::default(), YieldCheck::default());
+        let mut keys = LeftKeys { bytes: Vec::new(), places: Vec::with_capacity(self.left.len()) };
+        let mut pace = YieldCheck::default();
         for n in 0..self.left.len() {
             if pace.should_yield() {
                 yielding::yield_if_due().await;
@@ -182,6 +188,7 @@ impl SliceJoin<'_> {
             }
             (rows, entries) = (undecided, entries.saturating_mul(ENTRIES_GROWTH));
         }
+        self.out.reserve(is_kept.iter().filter(|is_kept| **is_kept).count());
         for (row, _) in self.left.rows().zip(is_kept).filter(|(_, is_kept)| *is_kept) {
             self.out.push(row.iter().cloned());
         }
@@ -220,7 +227,11 @@ impl SliceJoin<'_> {
         let (kind, all_left) = (self.plan.kind, self.left);
         let (mut results, mut pairs, mut pace) = (Vec::with_capacity(rows.len()), 0, YieldCheck::default());
         if !kind.outputs_left_only() {
-            self.out.reserve(rows.len().min(found.entry_count()));
+            let least = usize::from(kind == JoinKind::Left);
+            let of_row =
+                |number: &Option<usize>| number.map_or(0, |key| found.entry_count_of(key)).max(least);
+            let most = BYTES_MAX / (self.out.width().max(1) * size_of::<Datum>());
+            self.out.reserve(numbers.iter().map(of_row).sum::<usize>().min(most));
         }
         for (row, number) in rows.iter().zip(numbers) {
             let (left, mut counts) = (all_left.row(*row), ScanCounts::default());
@@ -284,7 +295,7 @@ impl SliceJoin<'_> {
     /// Makes the row of an entry the current right row, and returns its stored size. Returns `None` if the entry is stale.
     fn decode(&mut self, id: RowId, key: &[u8], row: EntryRow<'_>) -> Result<Option<usize>, SliceFailure> {
         let (scan, unsupported) = (&*self.plan.scan, |_: SqlError| SliceFailure::Unsupported);
-        self.right.clear();
+        Datum::truncate_list(&mut self.right, 0);
         match (row, &scan.entry_decoder) {
             (EntryRow::Invisible, _) => Ok(None),
             (EntryRow::Fetched(bytes), _) if !has_large_values(bytes) => {
@@ -292,7 +303,7 @@ impl SliceJoin<'_> {
                 self.row_key.clear();
                 let is_indexed =
                     self.index.encode_key(&self.right, &mut self.row_key).map_err(unsupported)?;
-                Ok((is_indexed.is_some() && self.row_key == key).then_some(bytes.len()))
+                Ok((is_indexed.is_some() && are_equal(&self.row_key, key)).then_some(bytes.len()))
             }
             (EntryRow::Covered(value), Some(decoder)) => {
                 self.right.resize_with(scan.table.columns.len(), Datum::default);

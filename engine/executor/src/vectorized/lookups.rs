@@ -22,7 +22,7 @@ use crate::spill::hash_budget;
 /// A batch with fewer left rows does not pay for compiling the lookups. The first slice has this many.
 const LEFT_ROWS_MIN: usize = 8;
 /// The size that a slice should have, in the bytes of [`JoinedSlice::size`].
-const SLICE_BYTES: usize = 512 << 10;
+const SLICE_BYTES: usize = 256 << 10;
 /// A slice has at most this many times the rows of those before it. After one that was too large, it has that much fewer.
 const SLICE_GROWTH: usize = 8;
 /// The number of slices that justify an additional worker.

@@ -18,6 +18,8 @@ const FAR: usize = 8;
 const SOON: usize = 4;
 /// A batch counts toward building a visibility map if at least this many of its rows are not in the map.
 const UNMAPPED_ROWS_MIN: usize = 8;
+/// The size of all rows of a batch is estimated from at least this many.
+const SAMPLE_ROWS: usize = 8;
 
 /// What a batch of lookups reads.
 #[derive(Debug, Clone, Copy)]
@@ -147,7 +149,7 @@ impl Index {
         // A map vouches only for entries that are read after it was finished.
         let (id, maps) = ((self.oid, self.tree.root), &table.shared.visibility);
         let map = options.is_index_only.then(|| maps.current(id, snapshot.lsn)).flatten();
-        let mut found = KeyMatches::default();
+        let mut found = KeyMatches { keys: Vec::with_capacity(keys.len()), ..KeyMatches::default() };
         if !self.read_entries(table, keys, options, &mut found).await? {
             return Ok(Err(KeyBatchRefusal::TooLarge));
         }
@@ -254,10 +256,9 @@ impl Table {
         found: &mut KeyMatches,
     ) -> Result<bool, TxnError> {
         let entries = found.entries.iter().zip(&found.places).enumerate();
-        let mut wanted: Vec<(RowId, usize)> = entries
-            .filter(|(_, (_, place))| **place == RowPlace::Nowhere)
-            .map(|(n, ((row, _), _))| (row, n))
-            .collect();
+        let unplaced = entries.filter(|(_, (_, place))| **place == RowPlace::Nowhere);
+        let mut wanted: Vec<(RowId, usize)> = Vec::with_capacity(found.places.len());
+        wanted.extend(unplaced.map(|(n, ((row, _), _))| (row, n)));
         wanted.sort_unstable_by_key(|(row, _)| *row);
         let mut rows: Vec<RowId> = wanted.iter().map(|(row, _)| *row).collect();
         rows.dedup();
@@ -287,12 +288,19 @@ impl Table {
         let keys: Vec<[u8; 8]> = rows.iter().map(|row| row_key(row.0)).collect();
         let (pool, mut prefetch) = (self.system.pool(), SortedPrefetch::new(&self.system, self.tree));
         let (mut near, mut version, mut at, mut misses) = (PositionHint::default(), Vec::new(), 0, 0);
+        let mut is_reserved = false;
         while at < rows.len() && out.arena_len() <= bytes_max {
             yielding::yield_if_due_amortized().await;
             if near.is_random_access() {
                 self.prefetch(rows.get(at + FAR).copied(), rows.get(at + SOON).copied());
             }
             let before = out.len();
+            if !is_reserved && before >= SAMPLE_ROWS {
+                // Growing step by step would copy the rows several times, each time to fresh memory.
+                let expected = out.arena_len() / before * (rows.len() - at);
+                out.arena().reserve((expected + expected / 4).min(bytes_max));
+                is_reserved = true;
+            }
             self.append_rows_of_leaf(snapshot, keys[at..].iter().copied(), &mut near, out);
             if out.len() > before {
                 at += out.len() - before;
