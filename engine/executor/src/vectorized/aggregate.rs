@@ -15,7 +15,7 @@ use sextant_values::SqlResult;
 
 use super::build::{build_hash_tables, build_stream_tables};
 use super::calls::{Call, CallInput, Operation};
-use super::code::Typed;
+use super::code::{Typed, VectorExpr};
 use super::compile::Compiler;
 use super::drive::{Driven, Sink, drive};
 use super::eval::Chunk;
@@ -84,7 +84,13 @@ impl VectorAggregation {
         let (pipeline, building) = Work::of(build_hash_tables(pipeline, input, cx)).await;
         let Some(pipeline) = pipeline? else { return Ok(None) };
         let rows = pipeline.scan.table.store.max_stored_rows().await?;
-        let parallelism = Parallelism::of(rows, cx);
+        // Workers divide the memory for groups and must merge them, which pays only for a large table.
+        let parallelism = if self.keys.is_empty() && self.calls.iter().all(Call::merges_exactly) {
+            let of_calls: u64 = self.calls.iter().flat_map(Call::codes).map(VectorExpr::cost).sum();
+            Parallelism::of_work(rows, pipeline.row_cost() + of_calls, cx)
+        } else {
+            Parallelism::of(rows, cx)
+        };
         // As in PostgreSQL, floats are added in the order of the rows unless the plan is parallel.
         let is_ordered = self.calls.iter().any(Call::adds_floats)
             && (rows < ROWS_PER_WORKER || parallelism == Parallelism::NONE);

@@ -113,6 +113,18 @@ impl Call {
             && matches!(self.operation, Operation::Sum | Operation::Average | Operation::Deviation)
     }
 
+    /// Whether the partial results of workers are small, and merge into exactly the result of a serial scan. That is not so for the
+    /// extreme of equal values that print differently, such as 1.0 and 1.00.
+    pub(super) fn merges_exactly(&self) -> bool {
+        match self.operation {
+            Operation::CountDistinct => false,
+            Operation::Extreme(_) => {
+                matches!(self.arg.kind, VectorKind::Int | VectorKind::Bool | VectorKind::Text)
+            }
+            _ => !self.adds_floats(),
+        }
+    }
+
     /// Returns the call's FILTER and argument expressions.
     pub(super) fn codes(&self) -> impl Iterator<Item = &VectorExpr> {
         self.filter.iter().chain([&self.arg.code])

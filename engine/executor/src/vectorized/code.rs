@@ -7,6 +7,9 @@ use super::pattern::Pattern;
 use super::scalar::Scalar;
 use super::vector::{Vector, VectorKind};
 
+/// The cost of running scalar code for a row, in vectorized operations.
+const SCALAR_COST: u64 = 32;
+
 /// An arithmetic operator.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Operator {
@@ -64,6 +67,19 @@ impl VectorExpr {
         let mut found = false;
         self.visit(&mut |part| found |= matches!(part, VectorExpr::Scalar(_)));
         found
+    }
+
+    /// Estimates the work for one row, in vectorized operations. Loading a column counts as one.
+    pub(super) fn cost(&self) -> u64 {
+        let mut cost = 0;
+        self.visit(&mut |part| {
+            cost += match part {
+                VectorExpr::Constant(_) | VectorExpr::Text(_) | VectorExpr::Null(_) => 0,
+                VectorExpr::Scalar(_) => SCALAR_COST,
+                _ => 1,
+            }
+        });
+        cost
     }
 
     /// Calls `f` for the expression and all its parts.

@@ -89,7 +89,10 @@ async fn gather_from(
     cx: &ExecCx<'_>,
 ) -> SqlResult<Gathered> {
     let rows = pipeline.scan.table.store.max_stored_rows().await?;
-    let workers = if resume_at.is_some() { Parallelism::NONE } else { Parallelism::of(rows, cx) }.reserve();
+    let workers = match resume_at {
+        Some(_) => Parallelism::NONE.reserve(),
+        None => Parallelism::of_work(rows, pipeline.row_cost(), cx).reserve(),
+    };
     let limit = hash_budget(cx).limit().min(if resume_at.is_some() { RESUMED_BYTES } else { usize::MAX });
     let (room, found) = (limit / workers.count(), Arc::<AtomicUsize>::default());
     let new_sink = || RowSink {

@@ -8,6 +8,7 @@ use std::task::Poll;
 use std::thread::available_parallelism;
 
 use sextant_pages::buffer::PageUsage;
+use sextant_resources::sync::Mutex;
 use sextant_resources::{Delegation, Stop};
 use sextant_session::session::debug_switches::ExecutionPathSwitch;
 use sextant_values::{SqlError, SqlResult};
@@ -19,8 +20,10 @@ use tokio::task::JoinHandle;
 use super::ROWS;
 use crate::ExecCx;
 
-/// The number of rows required for each additional worker. Smaller tables are read by one worker.
+/// The number of rows required for each additional worker. Smaller tables are read by one worker, unless their rows are costly.
 pub(super) const ROWS_PER_WORKER: u64 = 128 * ROWS as u64;
+/// The work that pays for starting a worker, in vectorized operations on one row. It takes about a millisecond.
+const COST_OF_WORKER: u64 = 256 * ROWS as u64;
 
 /// The number of additional workers under `sextant.debug_parallel = force`. They do not count against the process-wide worker
 /// limit.
@@ -65,6 +68,13 @@ impl Parallelism {
         }
     }
 
+    /// Like [`Parallelism::of`], for rows that each cost `row_cost` vectorized operations. Each further worker requires twice the
+    /// work, so that a short statement does not take all processors.
+    pub(super) fn of_work(rows: u64, row_cost: u64, cx: &ExecCx<'_>) -> Parallelism {
+        let workers = (rows.saturating_mul(row_cost) / COST_OF_WORKER + 1).ilog2();
+        Parallelism::of(rows.max(u64::from(workers) * ROWS_PER_WORKER), cx)
+    }
+
     /// Reserves as many of the workers as are free.
     pub(super) fn reserve(self) -> Workers {
         Workers(match self {
@@ -83,6 +93,9 @@ impl Parallelism {
 /// The right to run one additional worker. A running job shares it, because the job may outlive a cancelled statement.
 type Permit = Option<Arc<SemaphorePermit<'static>>>;
 
+/// A job with its permit, until a thread takes it.
+type WaitingJob<T> = Arc<Mutex<Option<(BoxFuture<'static, SqlResult<T>>, Permit)>>>;
+
 /// The session and the additional workers that it has reserved.
 pub(super) struct Workers(Vec<Permit>);
 
@@ -100,21 +113,29 @@ impl Workers {
         self.0.len() + 1
     }
 
-    /// Runs at most [`Workers::count`] jobs at the same time, and returns their results in the same order.
+    /// Runs at most [`Workers::count`] jobs at the same time, and returns their results in the same order. The session
+    /// takes back a job whose thread has not started when its own ends, so that it does not wait for a busy processor.
     pub(super) async fn run<T: Send + 'static>(
         &self,
         jobs: Vec<impl Future<Output = SqlResult<T>> + Send + 'static>,
     ) -> SqlResult<Vec<T>> {
         let (guard, mut jobs) = (AbandonOnDrop(Delegation::of_current_session()), jobs.into_iter());
         let Some(own) = jobs.next() else { return Ok(Vec::new()) };
-        let others: Vec<_> = jobs
-            .enumerate()
-            .map(|(n, job)| start(Box::pin(job), self.0.get(n).cloned().flatten(), guard.0.clone()))
-            .collect();
+        let mut others = Vec::new();
+        for (n, job) in jobs.enumerate() {
+            let job: BoxFuture<'static, SqlResult<T>> = Box::pin(job);
+            let waiting = Arc::new(Mutex::new(Some((job, self.0.get(n).cloned().flatten()))));
+            others.push((start(waiting.clone(), guard.0.clone()), waiting));
+        }
         let mut results = vec![own.await?];
-        for other in others {
+        for (thread, waiting) in others {
+            if let Some(job) = take_back(&waiting) {
+                results.push(job.await?);
+                continue;
+            }
+            let ended = thread.await.ok().flatten();
             let (result, pages) =
-                other.await.map_err(|_| SqlError::internal("a parallel worker exited unexpectedly"))?;
+                ended.ok_or_else(|| SqlError::internal("a parallel worker exited unexpectedly"))?;
             pages.charge();
             results.push(result?);
         }
@@ -122,21 +143,51 @@ impl Workers {
     }
 }
 
+/// Returns a job that has not started. A forced worker has no permit, and always runs its job.
+fn take_back<T>(waiting: &WaitingJob<T>) -> Option<BoxFuture<'static, SqlResult<T>>> {
+    waiting.lock().take_if(|(_, permit)| permit.is_some()).map(|(job, _)| job)
+}
+
+/// Runs a job on another thread, which returns `None` if the session has taken it back.
 fn start<T: Send + 'static>(
-    mut job: BoxFuture<'static, SqlResult<T>>,
-    permit: Permit,
+    waiting: WaitingJob<T>,
     delegation: Delegation,
-) -> JoinHandle<(SqlResult<T>, PageUsage)> {
+) -> JoinHandle<Option<(SqlResult<T>, PageUsage)>> {
     #[cfg(feature = "testing")]
     super::counters::PARALLEL_WORKERS_STARTED.set(super::counters::PARALLEL_WORKERS_STARTED.get() + 1);
     let (runtime, statement) = (Handle::current(), statement::current_id());
     tokio::task::spawn_blocking(move || {
-        let (_permit, delegation) = (permit, &delegation);
+        let (mut job, _permit) = waiting.lock().take()?;
+        let delegation = &delegation;
         // A job yields after each time slice, as the session's code does, and that is where it is stopped.
         let job = poll_fn(move |cx| match delegation.is_abandoned() {
             true => Poll::Ready(Err(Stop::Interrupted.into())),
             false => job.as_mut().poll(cx),
         });
-        delegation.run(|| runtime.block_on(statement::with_statement_id(statement, PageUsage::of(job))))
+        Some(delegation.run(|| runtime.block_on(statement::with_statement_id(statement, PageUsage::of(job)))))
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use std::thread;
+
+    use tokio::runtime::Builder;
+
+    use super::*;
+
+    #[test]
+    fn the_session_runs_a_job_whose_thread_has_not_started() {
+        static PERMITS: Semaphore = Semaphore::const_new(1);
+        let runtime = Builder::new_current_thread().max_blocking_threads(1).build().unwrap();
+        // The only blocking thread is busy until the test ends.
+        let (_release, held) = std::sync::mpsc::channel::<()>();
+        let _busy = runtime.spawn_blocking(move || held.recv());
+        let workers = Workers(vec![Some(Arc::new(PERMITS.try_acquire().unwrap()))]);
+        let job = |n: usize| async move { SqlResult::Ok((n, thread::current().id())) };
+        let results = runtime.block_on(workers.run(vec![job(0), job(1)])).unwrap();
+        assert_eq!(results, [(0, thread::current().id()), (1, thread::current().id())]);
+        drop(workers);
+        assert_eq!(PERMITS.available_permits(), 1);
+    }
 }

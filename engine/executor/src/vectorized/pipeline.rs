@@ -61,6 +61,11 @@ impl Pipeline {
         self.filter.is_some() || self.stages.may_remove_rows()
     }
 
+    /// Estimates the work for one row besides reading it, in vectorized operations, as if no stage removed rows.
+    pub(super) fn row_cost(&self) -> u64 {
+        self.filter.as_ref().map_or(0, VectorExpr::cost) + self.stages.row_cost()
+    }
+
     /// Runs the next chunk of a batch through the filter and through the joins whose hash tables are built. Appends two
     /// numbers for each of these stages to `counts`: the rows that its condition removed, and the rows that remain.
     pub(super) fn chunk<'a>(

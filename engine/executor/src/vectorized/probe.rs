@@ -18,6 +18,9 @@ use super::{ROWS, RowFallback, VectorResult};
 /// The maximum number of output rows per chunk. A join with a higher fan-out falls back to the row executor.
 pub(super) const FOUND_MAX: usize = 32 * ROWS;
 
+/// The cost of looking a key up in a hash table, in vectorized operations.
+const PROBE_COST: u64 = 8;
+
 /// The left side of a join key.
 pub(super) struct JoinKey {
     pub(super) code: VectorExpr,
@@ -93,6 +96,12 @@ impl VectorJoin {
     /// Returns the size of the hash table, in bytes.
     pub(crate) fn bytes(&self) -> usize {
         self.right.bytes()
+    }
+
+    /// Estimates the work for one left row, in vectorized operations.
+    pub(super) fn row_cost(&self) -> u64 {
+        let codes = self.keys.iter().map(|key| &key.code).chain(&self.filter);
+        PROBE_COST + codes.map(VectorExpr::cost).sum::<u64>()
     }
 
     /// Removes and returns the hash table.

@@ -69,6 +69,13 @@ impl Stages {
         self.filled > 0 || self.filters.iter().any(|(joins, _)| *joins == 0)
     }
 
+    /// Estimates the work for one row in the stages that can run so far, in vectorized operations.
+    pub(super) fn row_cost(&self) -> u64 {
+        let filters = self.filters.iter().filter(|(joins, _)| *joins <= self.filled);
+        let joins = self.joins[..self.filled].iter().map(VectorJoin::row_cost);
+        joins.chain(filters.map(|(_, filter)| filter.cost())).sum()
+    }
+
     /// Adds a join of the current output, given as the expressions `left`, with right rows that have the columns `right`. Returns
     /// the join's output expressions, or `None` if it cannot be vectorized.
     pub(super) fn join(
