@@ -7,12 +7,14 @@ use sextant_expr::rel::{JoinKind, Rel};
 use sextant_values::{Comparison, SqlType};
 
 use super::apply::Lateral;
+use super::fallibility::{may_fail, rel_may_fail};
 use super::partitions::fixed_keys::{
     has_partitioned_table, implied_by_conjunct, implied_by_join_input, implied_by_rows,
 };
 use super::placement::runs_last;
 use super::pushdown::{implied, implied_by_coalesce, implied_by_constant};
 use super::remapped::RemappedPlan;
+use super::rewrites::with_cheaper_semi_join_order;
 use super::system_scan::tested_column;
 use super::{
     Join, Plan, PlannerContext, Request, apply, build_remapped, build_restricted, filtered, lookup, order,
@@ -144,6 +146,8 @@ pub(super) fn build(
     columns.extend((left.width..left.width + right_width).map(Expr::Column));
     let mut conditions: Vec<Expr> = here.iter().chain(&to_right).cloned().collect();
     conditions.iter_mut().for_each(|condition| condition.substitute_columns(&columns));
+    let may_run_earlier =
+        kind.outputs_left_only() && !conditions.iter().any(may_fail) && !rel_may_fail(&right);
     for condition in &mut to_right {
         condition.shift_columns(&|n| n - left_width);
     }
@@ -182,8 +186,10 @@ pub(super) fn build(
     };
     let is_whole = left.columns.is_none() && (kind.outputs_left_only() || right.columns.is_none());
     columns.truncate(given);
+    let plan = Plan::Join(Box::new(left.plan), Box::new(right.plan), Arc::new(join));
+    let plan = if may_run_earlier { with_cheaper_semi_join_order(plan) } else { plan };
     RemappedPlan {
-        plan: filtered(Plan::Join(Box::new(left.plan), Box::new(right.plan), Arc::new(join)), above),
+        plan: filtered(plan, above),
         width: left_width + if kind.outputs_left_only() { 0 } else { right_width },
         columns: (!is_whole).then_some(columns),
     }

@@ -214,3 +214,53 @@ async fn aggregates_over_any_node_agree_with_the_row_executor() {
     ];
     assert_same_rows(&mut c, &queries.each_ref().map(String::as_str)).await;
 }
+
+#[tokio::test]
+async fn uuid_keys_match_in_stored_older_and_joined_rows() {
+    let mut c = tables().await;
+    c.run(&[
+        "create table a as select n, md5(nullif(n % 50, 7)::text)::uuid as u from generate_series(1, 2000) n",
+        "alter table a add column late int default 1",
+        "insert into a select n + 2000, u, 2 from a",
+        "create table b as select n, md5(nullif(n % 30, 9)::text)::uuid as u from generate_series(1, 90) n",
+    ])
+    .await;
+    let queries = [
+        "select count(*), sum(a.n * b.n) from a join b using (u)",
+        "select count(*), sum(a.n * b.n) from a join b on a.u = b.u and a.n % 3 = b.n % 4",
+        "select count(*), sum(c.n) from a left join b on b.n = a.n % 100 left join b c on c.u = b.u",
+        "select count(*), sum(n) from a where not exists (select from b where b.u = a.u)",
+        "select u, count(*) from a group by 1",
+    ];
+    assert_same_rows(&mut c, &queries).await;
+}
+
+#[tokio::test]
+async fn small_tables_with_costly_rows_give_the_results_of_a_serial_scan() {
+    let mut c = tables().await;
+    let queries = [
+        "select count(s || tag), max(md5(s)), sum(price) from r where reverse(s) like '1%'",
+        "select count(nullif(k, 5)::real * 2::real), count(row(nullif(k, 5))) from r",
+        "select string_agg(r.s, '') from r left join l on l.id = r.k + 0 where md5(r.s) < '1'",
+    ];
+    assert_same_rows(&mut c, &queries).await;
+}
+
+#[tokio::test]
+async fn a_selective_anti_join_runs_before_a_semi_join_unless_it_can_fail() {
+    let mut c = tables().await;
+    let query = |condition: &str| {
+        format!(
+            "select count(*), sum(id) from l where exists (select from r where r.k = l.k and r.id <> l.id) \
+             and not exists (select from r where r.k = l.id and r.id > 19100 and {condition})"
+        )
+    };
+    // The semi join removes the row that would divide by zero.
+    for (condition, is_anti_join_first) in [("r.v <> l.id", true), ("r.v <> l.id + 0 / (l.id - 301)", false)]
+    {
+        assert_eq!(c.sql(&query(condition)).await, "84|4249");
+        let plan = c.sql(&format!("explain {}", query(condition))).await;
+        let [semi, anti] = ["Semi Join", "Anti Join"].map(|kind| plan.find(kind).expect(&plan));
+        assert_eq!(semi < anti, is_anti_join_first, "{plan}");
+    }
+}

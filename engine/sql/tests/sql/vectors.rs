@@ -228,3 +228,51 @@ async fn a_snapshot_is_seen_by_columns_too() {
     assert_eq!(c.sql("select sum(a), sum(b) from v").await, "5|6");
     c.rollback();
 }
+
+#[tokio::test]
+async fn intervals_are_added_as_in_postgresql() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create table w as select timestamp '2024-03-30' + i * interval '1 minute' as at from generate_series(1, 3000) i",
+        "insert into w values (null), ('infinity'), ('-infinity'), ('9999-12-31')",
+        "set timezone = 'Europe/Berlin'",
+    ])
+    .await;
+    c.check(&[
+        (
+            "select min(at + interval '1 day -2 hours'), max(at - interval '36 hours') from w where isfinite(at)",
+            "2024-03-30 22:01:00|9999-12-29 12:00:00",
+        ),
+        (
+            "select min(at + interval '1 day'), max(at - interval '1 day'), count(at + interval '1 second') from w",
+            "-infinity|infinity|3003",
+        ),
+        // Daylight saving time starts on 31 March.
+        (
+            "select min(at::timestamptz + interval '2 days')::timestamp, \
+             min(at::timestamptz + interval '48 hours')::timestamp, min(at + interval '1 month') \
+             from w where isfinite(at)",
+            "2024-04-01 00:01:00|2024-04-01 01:01:00|2024-04-30 00:00:00",
+        ),
+    ])
+    .await;
+    let error = c.err("select count(at - interval '2500000 days') from w").await;
+    assert_eq!(error.message, "timestamp out of range");
+}
+
+#[tokio::test]
+async fn a_scan_compares_a_date_with_a_timestamp_as_two_dates() {
+    let mut c = filled(100).await;
+    c.sql(
+        "insert into v (d) values ('infinity'), ('-infinity'), ('5000000-01-01'), ('1999-12-30'), ('1999-12-31')",
+    )
+    .await;
+    for time in ["2000-01-05", "2000-01-05 00:00:01", "1999-12-31", "1999-12-30 23:00", "infinity"] {
+        for op in ["<", "<=", "=", "<>", ">=", ">"] {
+            both(&mut c, "d", &format!("where d {op} timestamp '{time}'")).await;
+            both(&mut c, "d", &format!("where not timestamp '{time}' {op} d")).await;
+        }
+    }
+    let plan = c.sql("explain select a from v where d < date '2000-01-05' + interval '12 hours'").await;
+    assert!(plan.contains("(d <= '2000-01-05')"), "{plan}");
+}
