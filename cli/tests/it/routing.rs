@@ -137,6 +137,8 @@ async fn idle_sessions_outlive_a_switchover_and_a_killed_writer() {
         and replay_lag >= '0 s' and application_name like 'engine-%'";
     until(&first, distance, "2").await;
     assert_eq!(text(&reader, "select status from pg_stat_wal_receiver").await, "streaming");
+    assert_eq!(text(&reader, "select status from pg_stat_get_wal_receiver()").await, "streaming");
+    until(&first, "select count(*) from pg_stat_get_wal_senders() where sent_lsn >= replay_lsn", "2").await;
     assert_eq!(text(&reader, "select now() - pg_last_xact_replay_timestamp() < '1 min'").await, "t");
 
     let idlers = [Idler::at(writers, "a").await, Idler::at(writers, "b").await];

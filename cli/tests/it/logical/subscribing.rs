@@ -101,6 +101,11 @@ fn a_conflict_names_its_key_and_can_be_skipped() {
             .sql("select subskiplsn, apply_error_count from pg_subscription, pg_stat_subscription_stats"),
         "0/0|1"
     );
+    // The functions behind the views say the same.
+    let errors = "select apply_error_count from pg_subscription, pg_stat_get_subscription_stats(oid)";
+    assert_eq!(subscriber.sql(errors), "1");
+    subscriber.wait_for("select count(*) = 1 from pg_subscription, pg_stat_get_subscription(oid)");
+    publisher.wait_for("select active from pg_get_replication_slots() where slot_name = 'mirror'");
     // Unlike in PostgreSQL, a row is also found by values that have no equality operator.
     for database in [&subscriber, &publisher] {
         database.sql("create table loose (doc json, at point); alter table loose replica identity full");

@@ -87,3 +87,36 @@ AS $$ SELECT datid, a.pid, usesysid, application_name, state, query, wait_event_
     backend_xid, backend_xmin, backend_type, ssl, version, cipher, bits, client_dn, client_serial,
     issuer_dn, false, NULL::text, false, leader_pid, query_id FROM pg_catalog.pg_stat_activity a LEFT JOIN
     pg_catalog.pg_stat_ssl s ON s.pid = a.pid WHERE $1 IS NULL OR a.pid = $1 $$;
+
+CREATE FUNCTION pg_get_replication_slots(OUT slot_name name, OUT plugin name, OUT slot_type text,
+    OUT datoid oid, OUT temporary boolean, OUT active boolean, OUT active_pid integer, OUT xmin xid,
+    OUT catalog_xmin xid, OUT restart_lsn pg_lsn, OUT confirmed_flush_lsn pg_lsn, OUT wal_status text,
+    OUT safe_wal_size bigint, OUT two_phase boolean) RETURNS SETOF record
+AS $$ SELECT slot_name, plugin, slot_type, datoid, temporary, active, active_pid, xmin, catalog_xmin,
+    restart_lsn, confirmed_flush_lsn, wal_status, safe_wal_size, two_phase
+    FROM pg_catalog.pg_replication_slots $$;
+CREATE FUNCTION pg_stat_get_wal_senders(OUT pid integer, OUT state text, OUT sent_lsn pg_lsn,
+    OUT write_lsn pg_lsn, OUT flush_lsn pg_lsn, OUT replay_lsn pg_lsn, OUT write_lag interval,
+    OUT flush_lag interval, OUT replay_lag interval, OUT sync_priority integer, OUT sync_state text,
+    OUT reply_time timestamptz) RETURNS SETOF record
+AS $$ SELECT pid, state, sent_lsn, write_lsn, flush_lsn, replay_lsn, write_lag, flush_lag, replay_lag,
+    sync_priority, sync_state, reply_time FROM pg_catalog.pg_stat_replication $$;
+CREATE FUNCTION pg_stat_get_wal_receiver(OUT pid integer, OUT status text, OUT receive_start_lsn pg_lsn,
+    OUT receive_start_tli integer, OUT written_lsn pg_lsn, OUT flushed_lsn pg_lsn, OUT received_tli integer,
+    OUT last_msg_send_time timestamptz, OUT last_msg_receipt_time timestamptz, OUT latest_end_lsn pg_lsn,
+    OUT latest_end_time timestamptz, OUT slot_name text, OUT sender_host text, OUT sender_port integer,
+    OUT conninfo text)
+AS $$ SELECT pid, status, receive_start_lsn, receive_start_tli, written_lsn, flushed_lsn, received_tli,
+    last_msg_send_time, last_msg_receipt_time, latest_end_lsn, latest_end_time, slot_name, sender_host,
+    sender_port, conninfo FROM pg_catalog.pg_stat_wal_receiver $$;
+-- The view also has a row for each subscription without a worker.
+CREATE FUNCTION pg_stat_get_subscription(subid oid, OUT subid oid, OUT relid oid, OUT pid integer,
+    OUT received_lsn pg_lsn, OUT last_msg_send_time timestamptz, OUT last_msg_receipt_time timestamptz,
+    OUT latest_end_lsn pg_lsn, OUT latest_end_time timestamptz) RETURNS SETOF record CALLED ON NULL INPUT
+AS $$ SELECT s.subid, relid, pid, received_lsn, last_msg_send_time, last_msg_receipt_time, latest_end_lsn,
+    latest_end_time FROM pg_catalog.pg_stat_subscription s
+    WHERE pid IS NOT NULL AND ($1 IS NULL OR s.subid = $1) $$;
+CREATE FUNCTION pg_stat_get_subscription_stats(subid oid, OUT subid oid, OUT apply_error_count bigint,
+    OUT sync_error_count bigint, OUT stats_reset timestamptz)
+AS $$ SELECT $1, coalesce(apply_error_count, 0), coalesce(sync_error_count, 0), stats_reset
+    FROM (SELECT) AS one LEFT JOIN pg_catalog.pg_stat_subscription_stats s ON s.subid = $1 $$;

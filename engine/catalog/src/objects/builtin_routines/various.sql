@@ -53,3 +53,34 @@ CREATE FUNCTION "like"(text, text) RETURNS boolean IMMUTABLE AS $$ SELECT $1 LIK
 CREATE FUNCTION "like"(bytea, bytea) RETURNS boolean IMMUTABLE AS $$ SELECT $1 LIKE $2 $$;
 CREATE FUNCTION notlike(text, text) RETURNS boolean IMMUTABLE AS $$ SELECT $1 NOT LIKE $2 $$;
 CREATE FUNCTION notlike(bytea, bytea) RETURNS boolean IMMUTABLE AS $$ SELECT $1 NOT LIKE $2 $$;
+
+CREATE FUNCTION pg_sequence_parameters(sequence_oid oid, OUT start_value bigint, OUT minimum_value bigint,
+    OUT maximum_value bigint, OUT increment bigint, OUT cycle_option boolean, OUT cache_size bigint,
+    OUT data_type oid) LANGUAGE plpgsql
+AS $$ BEGIN
+    SELECT seqstart, seqmin, seqmax, seqincrement, seqcycle, seqcache, seqtypid
+        INTO start_value, minimum_value, maximum_value, increment, cycle_option, cache_size, data_type
+        FROM pg_catalog.pg_sequence WHERE seqrelid = sequence_oid;
+    IF NOT FOUND THEN
+        RAISE undefined_table USING MESSAGE = pg_catalog.format('sequence with OID %s does not exist', sequence_oid);
+    END IF;
+    IF NOT pg_catalog.has_sequence_privilege(sequence_oid, 'SELECT, UPDATE, USAGE') THEN
+        RAISE insufficient_privilege USING MESSAGE = pg_catalog.format('permission denied for sequence %s',
+            (SELECT relname FROM pg_catalog.pg_class WHERE oid = sequence_oid));
+    END IF;
+END $$;
+
+-- An engine keeps no WAL files, so their list is empty.
+CREATE FUNCTION pg_ls_waldir(OUT name text, OUT size bigint, OUT modification timestamptz)
+    RETURNS SETOF record VOLATILE
+AS $$ SELECT NULL::text, NULL::bigint, NULL::timestamptz WHERE false $$;
+
+-- As in PostgreSQL, the name is computed, and the file need not exist. It stands for the segment that has the byte
+-- before the position. The timeline is 1, as IDENTIFY_SYSTEM says, and wal_segment_size is 16 MB.
+CREATE FUNCTION pg_walfile_name(pg_lsn) RETURNS text IMMUTABLE
+AS $$ SELECT pg_catalog.upper(pg_catalog.concat('00000001', pg_catalog.lpad(pg_catalog.to_hex(segment / 256), 8, '0'),
+    pg_catalog.lpad(pg_catalog.to_hex(segment % 256), 8, '0')))
+    FROM (SELECT pg_catalog.div(($1 - '0/0'::pg_lsn + 18446744073709551615) % 18446744073709551616,
+        16777216)::bigint) AS counted (segment) $$;
+CREATE FUNCTION pg_walfile_name_offset(lsn pg_lsn, OUT file_name text, OUT file_offset integer) IMMUTABLE
+AS $$ SELECT pg_catalog.pg_walfile_name($1), (($1 - '0/0'::pg_lsn) % 16777216)::integer $$;

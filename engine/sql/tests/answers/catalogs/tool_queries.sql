@@ -129,3 +129,66 @@ create materialized view seats as select seat from visitors;
 select ev_action like '({QUERY %:relid ' || t || ' %:resorigtbl ' || t || ' :resorigcol 3 %'
   from pg_rewrite, cast('visitors'::regclass as oid) t where ev_class = 'seats'::regclass;
 --> t
+
+-- pg-diff reads the parameters of sequences with the function behind information_schema.sequences.
+create sequence tens as smallint start 30 increment -10 minvalue -50 maxvalue 90 cycle cache 2;
+--> CREATE SEQUENCE
+
+select start_value, minimum_value, maximum_value, increment, cycle_option, cache_size, data_type::regtype
+from (select oid from pg_class where relname = 'tens') s, lateral pg_sequence_parameters(s.oid) p;
+--> 30|-50|90|-10|t|2|smallint
+
+do $$ begin perform pg_sequence_parameters(1); exception when undefined_table then raise notice 'missing'; end $$;
+--> DO
+--. NOTICE: missing
+
+create role sequence_visitor;
+--> CREATE ROLE
+
+set role sequence_visitor;
+--> SET
+
+select pg_sequence_parameters(oid) from pg_class where relname = 'tens';
+--! 42501 permission denied for sequence tens
+
+reset role;
+--> RESET
+
+grant update on sequence tens to sequence_visitor;
+--> GRANT
+
+set role sequence_visitor;
+--> SET
+
+select pg_sequence_parameters(oid) from pg_class where relname = 'tens';
+--> (30,-50,90,-10,t,2,21)
+
+reset role;
+--> RESET
+
+drop sequence tens;
+--> DROP SEQUENCE
+
+drop role sequence_visitor;
+--> DROP ROLE
+
+-- The functions behind the replication views find nothing on a server without replication.
+select (select count(*) from pg_stat_get_wal_senders()), (select count(*) from pg_stat_get_subscription(null)),
+  (select pid from pg_stat_get_wal_receiver()), pg_stat_get_subscription_stats(1);
+--> 0|0|-|(1,0,0,)
+
+-- pgCluu and check_postgres count WAL files, and pgCluu names the current one.
+select count(*) from pg_ls_waldir() where name ~ '[.]ready$' and size >= 0 and modification <= now();
+--> 0
+
+select lsn, pg_walfile_name(lsn), file_name = pg_walfile_name(lsn), file_offset
+from unnest('{0/0,0/1,0/1000000,0/1000001,1/0,AB/CD123456,FFFFFFFF/FFFFFFFF}'::pg_lsn[]) as given (lsn),
+  pg_walfile_name_offset(lsn)
+order by lsn;
+--> 0/0|00000001FFFFFFFF000000FF|t|0
+--> 0/1|000000010000000000000000|t|1
+--> 0/1000000|000000010000000000000000|t|0
+--> 0/1000001|000000010000000000000001|t|1
+--> 1/0|0000000100000000000000FF|t|0
+--> AB/CD123456|00000001000000AB000000CD|t|1193046
+--> FFFFFFFF/FFFFFFFF|00000001FFFFFFFF000000FF|t|16777215
