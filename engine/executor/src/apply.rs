@@ -154,15 +154,24 @@ impl ApplyNode {
             }
             let (left, Some(node)) = (self.batch.row(self.row), self.tree.running()) else { break };
             let mut inner = ExecCx { outer_values: &self.args, ..cx.reborrow() };
-            let found = node.next_batch(&mut inner).await?;
-            let has_matched = self.has_matched == Some(true) || found.is_some();
+            let has_found = if let Node::Functions(functions) = &mut *node
+                && !gives_left
+                && functions.are_built_in()
+            {
+                functions.join_rows(left, out, &mut inner).await?
+            } else if let Some(found) = node.next_batch(&mut inner).await? {
+                if !gives_left {
+                    found.append_to(out, left);
+                }
+                true
+            } else {
+                false
+            };
+            let has_matched = self.has_matched == Some(true) || has_found;
             self.has_matched = Some(has_matched);
             // Semi and anti joins return no right columns, so they stop after the first match.
-            if let Some(found) = found.filter(|_| !gives_left) {
-                found.append_to(out, left);
-                if !node.is_exhausted() {
-                    continue;
-                }
+            if has_found && !gives_left && !node.is_exhausted() {
+                continue;
             }
             let is_alone = match self.apply.kind {
                 JoinKind::Inner | JoinKind::Full => false,

@@ -400,6 +400,25 @@ impl FunctionScanNode {
         Ok((!out.is_empty()).then_some(out))
     }
 
+    pub(super) fn are_built_in(&self) -> bool {
+        self.items.iter().all(|item| matches!(item.source, RowsSource::Call(_)))
+    }
+
+    /// Like [`FunctionScanNode::next`] for built-in functions, but appends the rows to the batch of a LATERAL join, each after
+    /// the values of `left`. Returns whether there were any.
+    pub(super) async fn join_rows(
+        &mut self,
+        left: &[Datum],
+        out: &mut RowBatch,
+        cx: &mut ExecCx<'_>,
+    ) -> SqlResult<bool> {
+        self.start(cx).await?;
+        let before = out.len();
+        let appended = self.append_rows(left, out, cx).await;
+        appended.inspect_err(|_| out.truncate(before))?;
+        Ok(out.len() > before)
+    }
+
     /// Starts the functions, unless they are running.
     async fn start(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<()> {
         if self.running.is_none() {
