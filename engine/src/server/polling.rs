@@ -12,6 +12,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use std::time::{Duration, Instant};
 
 use sextant_node::tries::AttemptBackoff;
+use sextant_resources::sync::Mutex;
 use tokio::sync::Notify;
 
 use super::metrics;
@@ -47,8 +48,9 @@ impl Outcome {
 /// The busy-polling state of one session thread.
 #[derive(Debug, Default)]
 pub(super) struct Poller {
-    /// Notified when the thread is about to sleep.
+    /// Notified when the thread is about to sleep and should poll first.
     idle: Notify,
+    tries: Mutex<AttemptBackoff>,
     /// Whether the current polling period has ended. The thread does not poll again until it has slept.
     over: AtomicBool,
     /// The number of times that a session has been run on this thread.
@@ -56,10 +58,17 @@ pub(super) struct Poller {
 }
 
 impl Poller {
-    /// Called before the runtime parks its thread. A task that is woken here runs before the thread parks.
+    /// Called before the runtime parks its thread. A task that is woken here runs before the thread parks. That costs a whole
+    /// round of the scheduler, so the backoff is applied here and not in the task.
     pub(super) fn before_sleep(&self) {
-        if !self.over.load(Relaxed) {
+        if self.over.load(Relaxed) {
+            return;
+        }
+        let mut tries = self.tries.lock();
+        if tries.is_due() {
             self.idle.notify_one();
+        } else {
+            tries.record_opportunity();
         }
     }
 
@@ -75,18 +84,12 @@ impl Poller {
 
     /// The polling task, which runs for the lifetime of the thread's runtime.
     pub(super) async fn run(&self) {
-        let mut tries = AttemptBackoff::default();
         loop {
             self.idle.notified().await;
-            let mut found = false;
-            if tries.is_due() {
-                let outcome = self.poll().await;
-                found = outcome == Outcome::Found;
-                tries.record_attempt(found);
-                outcome.count();
-            } else {
-                tries.record_opportunity();
-            }
+            let outcome = self.poll().await;
+            let found = outcome == Outcome::Found;
+            self.tries.lock().record_attempt(found);
+            outcome.count();
             self.over.store(!found, Relaxed);
         }
     }
@@ -114,7 +117,29 @@ impl Poller {
 
 #[cfg(test)]
 mod tests {
+    use std::pin::pin;
+    use std::task::{Context, Waker};
+
     use super::*;
+
+    #[test]
+    fn the_task_is_woken_only_when_it_is_to_poll() {
+        let poller = Poller::default();
+        let wakes_task = || {
+            poller.before_sleep();
+            let notified = pin!(poller.idle.notified());
+            notified.poll(&mut Context::from_waker(Waker::noop())).is_ready()
+        };
+        assert!(wakes_task());
+        for _ in 0..2 {
+            poller.tries.lock().record_attempt(false);
+        }
+        assert_eq!([(); 4].map(|()| wakes_task()), [false, false, false, true]);
+        poller.over.store(true, Relaxed);
+        assert!(!wakes_task());
+        poller.after_sleep();
+        assert!(wakes_task());
+    }
 
     #[test]
     fn polling_ends_by_itself_and_finds_what_runs() {
