@@ -5,7 +5,7 @@
 //!
 //! Sessions share a thread in [time slices](sextant_tables::yielding) of one millisecond, which is long compared with a point select.
 //! So a session whose statement exhausts [`TURNS_AT_HOME`] slices in a row moves to a second set of threads for long-running work,
-//! and moves back after its next short statement. The [`Gate`] limits how many of all these threads run at once.
+//! and moves back after its next statement that exhausts fewer. The [`Gate`] limits how many of all these threads run at once.
 //!
 //! Each runtime is a multi-thread runtime with one worker, because only that kind can move its tasks to a new thread. A session
 //! makes it do so during a long function call, which cannot yield.
@@ -25,9 +25,12 @@ use tokio::runtime::{Builder, Handle, Runtime};
 use super::gate::{Gate, Pass};
 use super::polling::Poller;
 
-/// The number of consecutive exhausted time slices after which a session counts as long-running. A single slice can be exhausted
-/// just because the operating system preempted the thread.
-const TURNS_AT_HOME: u32 = 2;
+/// The number of consecutive exhausted time slices after which a session counts as long-running. A transaction in a routine can
+/// need one or two, and a slice can also be exhausted just because the operating system preempted the thread.
+const TURNS_AT_HOME: u32 = 4;
+/// A thread looks this often, in tasks, for sessions that another thread has woken. Those have got a lock, a page or a durable
+/// commit, and others may be waiting for them.
+const REMOTE_WAKE_INTERVAL: u32 = 2;
 
 /// The session thread pools. Dropping this value stops the threads and their sessions.
 pub(super) struct Threads {
@@ -126,6 +129,7 @@ impl Thread {
         let given_back = Arc::clone(&pass);
         let runtime = Builder::new_multi_thread()
             .worker_threads(1)
+            .global_queue_interval(REMOTE_WAKE_INTERVAL)
             .thread_name(name)
             .thread_stack_size(sextant_sql::STACK_BYTES)
             .on_thread_start(sextant_resources::cache_freed_blocks)
@@ -196,13 +200,14 @@ impl MigratingSession {
         let Some(place) = Place::with_fewest(&self.for_long_work) else { return };
         let Thread { runtime, poller, pass, .. } = place.0.clone();
         runtime.spawn(async move {
-            let mut was_long = true;
+            // The time slices that the current statement has exhausted.
+            let mut used_up = TURNS_AT_HOME;
             let goes_home = poll_fn(|context| {
                 if self.turn((&poller, &pass), context).is_ready() {
                     return Poll::Ready(false);
                 }
-                was_long |= yielding::was_time_slice_exhausted();
-                if yielding::is_idle() && !std::mem::take(&mut was_long) {
+                used_up = used_up.saturating_add(u32::from(yielding::was_time_slice_exhausted()));
+                if yielding::is_idle() && std::mem::take(&mut used_up) < TURNS_AT_HOME {
                     Poll::Ready(true)
                 } else {
                     Poll::Pending
