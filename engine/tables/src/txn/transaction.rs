@@ -447,20 +447,36 @@ impl Transaction {
 
     /// Locks a table until the end of the transaction.
     pub async fn lock_table(&mut self, oid: u32, lock: TableLock, wait: LockWait) -> Result<(), TxnError> {
+        let unlocked = self.system.last_unlocked_commit();
+        if !self.try_lock_table(oid, lock) {
+            let (key, session) = (LockKey::table(self.system.number, oid), self.session_owner());
+            let locks = &self.system.locks;
+            Box::pin(locks.acquire_table(session, key, Mode::from(lock), wait, self.wait_limits())).await?;
+            self.record_table_lock(key, lock, unlocked);
+        }
+        Ok(())
+    }
+
+    /// Locks a table if that needs no queue, and returns whether the lock is now held. Otherwise it has no effect.
+    pub fn try_lock_table(&mut self, oid: u32, lock: TableLock) -> bool {
         let key = LockKey::table(self.system.number, oid);
         if self.holds_table(key, lock) {
-            return Ok(());
+            return true;
         }
         let unlocked = self.system.last_unlocked_commit();
-        let (locks, session, mode) = (&self.system.locks, self.session_owner(), Mode::from(lock));
-        if !locks.try_fast_path(session, key, mode) {
-            Box::pin(locks.acquire_table(session, key, mode, wait, self.wait_limits())).await?;
+        let is_granted = self.system.locks.try_fast_path(self.session_owner(), key, Mode::from(lock));
+        if is_granted {
+            self.record_table_lock(key, lock, unlocked);
         }
-        self.locks.push_table(key, mode.bit);
+        is_granted
+    }
+
+    /// Records a granted lock. `unlocked` is the newest commit that had released its locks before the request.
+    fn record_table_lock(&mut self, key: LockKey, lock: TableLock, unlocked: Lsn) {
+        self.locks.push_table(key, Mode::from(lock).bit);
         self.has_locked |= lock != TableLock::AccessShare
             || self.system.last_unlocked_commit() != unlocked
             || self.system.redefined.contains(key, self.system.pool().store().vdl());
-        Ok(())
     }
 
     /// Whether the transaction has locked all these tables.
@@ -612,17 +628,19 @@ impl Transaction {
         Ok(lsn)
     }
 
-    /// Ends the transaction at once if committing would write nothing and wait for nothing. Otherwise returns it, and the caller
-    /// must call [`Transaction::commit`].
+    /// Whether committing would write nothing and wait for nothing, so that dropping the transaction has the same effect.
     #[must_use]
-    pub fn try_commit_read_only(mut self) -> Option<Transaction> {
+    pub fn has_nothing_to_commit(&self) -> bool {
         let is_unwritten = self.active.is_none() && self.tracked.is_none() && self.attached.is_empty();
         // If the client has seen a commit that is not durable yet, a full commit is needed to wait for it.
-        if !is_unwritten || self.observed > self.system.pool().store().vdl() {
-            return Some(self);
-        }
-        self.finish();
-        None
+        is_unwritten && self.observed <= self.system.pool().store().vdl()
+    }
+
+    /// Ends the transaction at once if it [has nothing to commit](Transaction::has_nothing_to_commit). Otherwise returns it, and the
+    /// caller must call [`Transaction::commit`].
+    #[must_use]
+    pub fn try_commit_read_only(self) -> Option<Transaction> {
+        (!self.has_nothing_to_commit()).then_some(self)
     }
 
     /// Rolls back the transaction. Its row versions become dead without any page being changed.

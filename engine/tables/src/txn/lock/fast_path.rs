@@ -51,7 +51,9 @@ impl Holding {
             gone |= u8::from(self.counts[n] == 0) << n;
         }
         self.modes &= !gone;
-        self.watchers.retain(|(awaited, _)| awaited & self.modes != 0);
+        if !self.watchers.is_empty() {
+            self.watchers.retain(|(awaited, _)| awaited & self.modes != 0);
+        }
         gone
     }
 }

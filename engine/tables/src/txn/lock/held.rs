@@ -12,6 +12,36 @@ use sextant_redo::PageId;
 use super::{AcquiredLock, Block, BlockLocks, BlockRow, LockKey, LockManager};
 use crate::txn::LockOwner;
 
+/// The modes of this many tables are kept without an allocation.
+const FIRST_TABLES: usize = 8;
+
+/// The modes that a transaction holds on each table. Entries are never removed.
+#[derive(Default)]
+struct TableModes {
+    first: [Option<(LockKey, u8)>; FIRST_TABLES],
+    others: Option<HashMap<LockKey, u8>>,
+}
+
+impl TableModes {
+    fn get(&self, key: LockKey) -> u8 {
+        for slot in &self.first {
+            match slot {
+                Some((known, modes)) if *known == key => return *modes,
+                Some(_) => {}
+                None => return 0,
+            }
+        }
+        self.others.as_ref().and_then(|others| others.get(&key)).copied().unwrap_or(0)
+    }
+
+    fn entry(&mut self, key: LockKey) -> &mut u8 {
+        match self.first.iter().position(|slot| slot.is_none_or(|(known, _)| known == key)) {
+            Some(at) => &mut self.first[at].get_or_insert((key, 0)).1,
+            None => self.others.get_or_insert_default().entry(key).or_default(),
+        }
+    }
+}
+
 struct Layer {
     /// The number of acquisitions before the layer's first.
     start: usize,
@@ -30,7 +60,7 @@ pub(crate) struct HeldLocks {
     savepoint: usize,
     highest_mark: AtomicUsize,
     /// The modes held on each table, so that a repeated request touches no shared state.
-    tables: HashMap<LockKey, u8>,
+    tables: TableModes,
 }
 
 impl HeldLocks {
@@ -82,11 +112,11 @@ impl HeldLocks {
     }
 
     pub(crate) fn table_modes(&self, key: LockKey) -> u8 {
-        self.tables.get(&key).copied().unwrap_or(0)
+        self.tables.get(key)
     }
 
     pub(crate) fn push_table(&mut self, key: LockKey, modes: u8) {
-        let held = self.tables.entry(key).or_default();
+        let held = self.tables.entry(key);
         let before = *held;
         *held |= modes;
         self.push(AcquiredLock { key, before });
@@ -139,6 +169,12 @@ impl HeldLocks {
         (owner, session): (LockOwner, LockOwner),
         mark: usize,
     ) {
+        let highest = self.highest_mark.get_mut();
+        *highest = mark.min(*highest);
+        if mark >= self.count {
+            return;
+        }
+        self.count = mark;
         let first = self.listed.partition_point(|(before, _)| *before < mark);
         let is_table = |lock: &AcquiredLock| matches!(lock.key, LockKey::Table(..));
         for (_, lock) in self.listed[first..].iter().rev().filter(|(_, lock)| !is_table(lock)) {
@@ -159,14 +195,39 @@ impl HeldLocks {
             table.shard_of_block(row.block).lock().release_block(owner, row.block, &one);
         }
         // The tables come last, so that no block names a tree that its next owner may drop.
-        for (_, lock) in self.listed.drain(first..).rev().filter(|(_, lock)| is_table(lock)) {
-            if let Some(held) = self.tables.get_mut(&lock.key) {
-                table.release_table(session, lock.key, *held & !lock.before);
-                *held = lock.before;
+        for (_, lock) in self.listed[first..].iter().rev().filter(|(_, lock)| is_table(lock)) {
+            let held = std::mem::replace(self.tables.entry(lock.key), lock.before);
+            table.release_table(session, lock.key, held & !lock.before);
+        }
+        self.listed.truncate(first);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::txn::lock::Mode;
+    use crate::txn::{DatabaseNumber, TableLock};
+
+    #[test]
+    fn the_modes_of_any_number_of_tables_are_kept_and_released() {
+        let (manager, owner, mut held) = (LockManager::new(), LockOwner(1), HeldLocks::default());
+        let count = 3 * FIRST_TABLES;
+        let keys = || (0..count).map(|n| LockKey::Table(DatabaseNumber::FIRST, 20_000 + n as u32));
+        let [reads, writes] = [TableLock::AccessShare, TableLock::RowExclusive].map(Mode::from);
+        for (mode, before) in [(reads, 0), (writes, reads.bit)] {
+            for key in keys() {
+                assert_eq!(held.table_modes(key), before);
+                assert!(manager.try_fast_path(owner, key, mode));
+                held.push_table(key, mode.bit);
             }
         }
-        self.count = self.count.min(mark);
-        let highest = self.highest_mark.get_mut();
-        *highest = mark.min(*highest);
+        for (mark, modes) in [(2 * count, reads.bit | writes.bit), (count, reads.bit), (0, 0), (0, 0)] {
+            held.release_since(&manager, (owner, owner), mark);
+            assert_eq!((held.count(), held.keys().len()), (mark, mark));
+            assert!(keys().all(|key| held.table_modes(key) == modes));
+            let shared: Vec<u8> = manager.fast_path_locks().into_iter().map(|(.., modes)| modes).collect();
+            assert_eq!(shared, vec![modes; mark.min(count)]);
+        }
     }
 }

@@ -1,5 +1,7 @@
 //! Lock keys, lock modes and their conflicts, following tables 13.2 and 13.3 of the PostgreSQL manual.
 
+use std::hash::{Hash, Hasher};
+
 use crate::txn::FIRST_USER_OID;
 
 /// The number that identifies an open database in the lock table. It is needed because table OIDs are unique only within a
@@ -29,7 +31,7 @@ impl DatabaseNumber {
 const SHARED: [u32; 5] = [1260, 1261, 1262, 2396, 2964];
 
 /// The identity of a lockable object.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum LockKey {
     /// A table, identified by its OID.
     Table(DatabaseNumber, u32),
@@ -39,6 +41,21 @@ pub(crate) enum LockKey {
     Turn(DatabaseNumber, u32, u64),
     /// An advisory lock key. The flag is true for a pair of 32-bit keys.
     Advisory(DatabaseNumber, bool, u64),
+}
+
+/// A key is hashed as one number, because each lock and each release hashes it.
+impl Hash for LockKey {
+    #[inline]
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        let (kind, database, high, low) = match *self {
+            LockKey::Table(database, oid) => (0_u64, database, 0, u64::from(oid)),
+            LockKey::Row(database, table, row) => (1, database, table, row),
+            LockKey::Turn(database, table, row) => (2, database, table, row),
+            LockKey::Advisory(database, is_pair, key) => (3, database, u32::from(is_pair), key),
+        };
+        let high = (kind << 48) | (u64::from(database.0) << 32) | u64::from(high);
+        state.write_u128((u128::from(high) << 64) | u128::from(low));
+    }
 }
 
 impl LockKey {
@@ -112,8 +129,12 @@ pub(crate) struct Mode {
 pub(super) const MODES: usize = 8;
 
 /// Iterates over the numbers of the modes in a mask.
-pub(super) fn mode_numbers(modes: u8) -> impl Iterator<Item = usize> {
-    (0..MODES).filter(move |n| modes & 1 << n != 0)
+pub(super) fn mode_numbers(mut modes: u8) -> impl Iterator<Item = usize> {
+    std::iter::from_fn(move || {
+        let lowest = modes.trailing_zeros() as usize;
+        modes &= modes.checked_sub(1)?;
+        Some(lowest)
+    })
 }
 
 impl Mode {
@@ -179,6 +200,14 @@ mod tests {
         assert_eq!(DatabaseNumber::first_free(|number| number.0 < 3), Some(DatabaseNumber(3)));
         assert_eq!(DatabaseNumber::first_free(|_| true), None);
         assert_eq!(size_of::<LockKey>(), 16);
+    }
+
+    #[test]
+    fn a_mask_gives_its_modes_in_ascending_order() {
+        for modes in 0..=u8::MAX {
+            let wanted = (0..MODES).filter(|n| modes & (1 << n) != 0);
+            assert!(mode_numbers(modes).eq(wanted), "{modes:08b}");
+        }
     }
 
     fn symmetric(modes: &[Mode]) {
