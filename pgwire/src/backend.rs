@@ -16,13 +16,23 @@ pub enum TransactionStatus {
 
 /// Writes one message; `body` writes its content.
 pub fn message<R>(out: &mut BytesMut, tag: u8, body: impl FnOnce(&mut BytesMut) -> R) -> R {
-    out.put_u8(tag);
-    let start = out.len();
-    out.put_u32(0);
+    let start = begin_message(out, tag);
     let result = body(out);
+    end_message(out, start);
+    result
+}
+
+/// Writes the header of a message, and returns the position that [`end_message`] needs.
+#[must_use]
+pub fn begin_message(out: &mut BytesMut, tag: u8) -> usize {
+    out.extend_from_slice(&[tag, 0, 0, 0, 0]);
+    out.len() - 4
+}
+
+/// Fills in the length of the message that ends the buffer.
+pub fn end_message(out: &mut BytesMut, start: usize) {
     let len = u32::try_from(out.len() - start).unwrap_or(u32::MAX);
     out[start..start + 4].copy_from_slice(&len.to_be_bytes());
-    result
 }
 
 fn empty(out: &mut BytesMut, tag: u8) {
@@ -31,9 +41,14 @@ fn empty(out: &mut BytesMut, tag: u8) {
 
 /// Appends a zero-terminated string.
 pub fn string(out: &mut BytesMut, text: &str) {
-    // Drop zero bytes, which would end the string early and make the client misparse the rest.
-    text.as_bytes().split(|byte| *byte == 0).for_each(|part| out.extend_from_slice(part));
-    out.put_u8(0);
+    let bytes = text.as_bytes();
+    if bytes.contains(&0) {
+        // Drop zero bytes, which would end the string early and make the client misparse the rest.
+        bytes.split(|byte| *byte == 0).for_each(|part| out.extend_from_slice(part));
+    } else {
+        out.extend_from_slice(bytes);
+    }
+    out.extend_from_slice(&[0]);
 }
 
 /// Writes AuthenticationOk.
@@ -108,7 +123,7 @@ pub fn parameter_status(out: &mut BytesMut, name: &str, value: &str) {
 
 /// Writes ReadyForQuery.
 pub fn ready_for_query(out: &mut BytesMut, status: TransactionStatus) {
-    message(out, b'Z', |out| out.put_u8(status as u8));
+    out.extend_from_slice(&[b'Z', 0, 0, 0, 5, status as u8]);
 }
 
 /// Writes CommandComplete.
@@ -200,15 +215,21 @@ pub fn row_description<'a>(out: &mut BytesMut, fields: impl ExactSizeIterator<It
     message(out, b'T', |out| {
         out.put_u16(fields.len() as u16);
         for field in fields {
-            string(out, field.name);
-            out.put_u32(field.table);
-            out.put_i16(field.attribute);
-            out.put_u32(field.type_oid);
-            out.put_i16(field.type_len);
-            out.put_i32(field.typmod);
-            out.put_u16(field.format);
+            put_field(out, &field);
         }
     });
+}
+
+fn put_field(out: &mut BytesMut, field: &Field<'_>) {
+    string(out, field.name);
+    let mut numbers = [0; 18];
+    numbers[..4].copy_from_slice(&field.table.to_be_bytes());
+    numbers[4..6].copy_from_slice(&field.attribute.to_be_bytes());
+    numbers[6..10].copy_from_slice(&field.type_oid.to_be_bytes());
+    numbers[10..12].copy_from_slice(&field.type_len.to_be_bytes());
+    numbers[12..16].copy_from_slice(&field.typmod.to_be_bytes());
+    numbers[16..].copy_from_slice(&field.format.to_be_bytes());
+    out.extend_from_slice(&numbers);
 }
 
 /// Writes CopyInResponse (`G`) or CopyOutResponse (`H`) for `columns` columns, all text or all binary.
@@ -263,3 +284,29 @@ pub use self::error_or_notice_response as report;
 pub use self::negotiate_protocol_version as negotiate;
 #[deprecated(since = "0.3.0", note = "renamed to `ready_for_query`")]
 pub use self::ready_for_query as ready;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_description_has_each_number_in_its_place_and_no_zero_in_a_name() {
+        let field =
+            Field { name: "a\0b", table: 1, attribute: -2, type_oid: 3, type_len: 4, typmod: -1, format: 1 };
+        let mut out = BytesMut::new();
+        row_description(&mut out, [field].into_iter());
+        ready_for_query(&mut out, TransactionStatus::InBlock);
+        let wanted: [&[u8]; 9] = [
+            b"T\0\0\0\x1b\0\x01",
+            b"ab\0",
+            &[0, 0, 0, 1],
+            &[0xff, 0xfe],
+            &[0, 0, 0, 3],
+            &[0, 4],
+            &[0xff; 4],
+            &[0, 1],
+            b"Z\0\0\0\x05T",
+        ];
+        assert_eq!(out.to_vec(), wanted.concat());
+    }
+}

@@ -59,6 +59,11 @@ impl<'a> Cursor<'a> {
     /// # Errors
     /// [`MessageError::Malformed`] if the terminator is missing, [`MessageError::Encoding`] if the string is not UTF-8.
     pub fn string(&mut self) -> Result<&'a str, MessageError> {
+        // Most names of portals are empty.
+        if let [0, rest @ ..] = self.rest {
+            self.rest = rest;
+            return Ok("");
+        }
         let end = memchr(self.rest).ok_or(MessageError::Malformed("invalid string in message"))?;
         let bytes = self.take(end)?;
         self.take(1)?;

@@ -37,13 +37,16 @@ pub fn header(input: &[u8], limit: usize) -> Result<Option<(u8, usize)>, LengthE
 }
 
 /// Splits the next message off `input`, or returns `None` if more bytes are needed.
-#[inline]
 pub fn split(input: &mut BytesMut, limit: usize) -> Result<Option<Frame>, LengthError> {
-    Ok(header(input, limit)?.filter(|(_, size)| *size <= input.len()).map(|(tag, size)| {
-        let mut body = input.split_to(size);
-        body.advance(HEADER);
-        Frame { tag, body: body.freeze() }
-    }))
+    let Some((tag, size)) = complete(input, limit)? else { return Ok(None) };
+    input.advance(HEADER);
+    let body = if size == HEADER { Bytes::new() } else { input.split_to(size - HEADER).freeze() };
+    Ok(Some(Frame { tag, body }))
+}
+
+/// Like [`header`], but returns `None` unless `input` has the whole message.
+pub fn complete(input: &[u8], limit: usize) -> Result<Option<(u8, usize)>, LengthError> {
+    Ok(header(input, limit)?.filter(|(_, size)| *size <= input.len()))
 }
 
 /// Splits a startup packet, with its length, off `input`, or returns `None` if more bytes are needed.
