@@ -265,6 +265,12 @@ fn take_all(
         .collect()
 }
 
+/// Whether a cursor has ever been opened in the transaction by a routine, or lent to it.
+#[must_use]
+pub fn may_have_cursors(txn: &Transaction) -> bool {
+    txn.attached::<OpenCursors>().is_some()
+}
+
 /// Lets routines use a cursor of the session until [`reclaim_cursors`].
 pub fn lend_cursor(txn: &mut Transaction, name: &str, cursor: RoutineCursor) {
     if let Some(open) = attached(txn) {

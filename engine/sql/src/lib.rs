@@ -46,8 +46,8 @@ pub mod catalog {
 pub use commit::{commit_within_statement, run_local_pre_commit, run_pre_commit, set_constraints};
 pub use copy::{CopyErrorLocation, CopyIn};
 pub use cursors::{
-    RoutineCursor, close_cursors, cursor_query, forward_only_error, has_cursor, lend_cursor, reclaim_cursors,
-    routine_cursors, take_cursor, undefined_cursor,
+    RoutineCursor, close_cursors, cursor_query, forward_only_error, has_cursor, lend_cursor,
+    may_have_cursors, reclaim_cursors, routine_cursors, take_cursor, undefined_cursor,
 };
 pub use ddl::{
     connect_to_publisher, drop_temporary_tables, has_temporary_objects, has_temporary_relations, reindex,

@@ -21,7 +21,7 @@ fn key_access(scan: &Scan) -> Option<&IndexAccess> {
 }
 
 /// Whether an expression can be evaluated here, and again by the ordinary scan.
-fn is_repeatable(expr: &Expr) -> bool {
+pub(crate) fn is_repeatable(expr: &Expr) -> bool {
     matches!(expr, Expr::Const(_) | Expr::Param(_) | Expr::Outer(_))
         || !(expr.can_wait() || expr.has_side_effects())
 }

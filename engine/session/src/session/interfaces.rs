@@ -328,6 +328,10 @@ impl PreparedStatements {
         self.changed_by_routines.lock().insert(name.into());
     }
 
+    pub fn has_routine_changes(&self) -> bool {
+        !self.changed_by_routines.lock().is_empty()
+    }
+
     pub fn take_routine_changes(&self) -> BTreeSet<Box<str>> {
         std::mem::take(&mut self.changed_by_routines.lock())
     }

@@ -47,13 +47,20 @@ impl SessionContext {
         queue.notices.lock().push(notice);
     }
 
+    /// Whether any notice is queued.
+    #[inline]
+    #[must_use]
+    pub fn has_notices(&self) -> bool {
+        self.own.notices.bytes.load(Relaxed) != 0
+    }
+
     /// Removes and returns the queued notices.
     #[must_use]
     pub fn take_notices(&self) -> Vec<Notice> {
-        let queue = &self.own.notices;
-        if queue.bytes.load(Relaxed) == 0 {
+        if !self.has_notices() {
             return Vec::new();
         }
+        let queue = &self.own.notices;
         queue.bytes.store(0, Relaxed);
         std::mem::take(&mut *queue.notices.lock())
     }

@@ -6,10 +6,10 @@ use std::time::{Duration, Instant};
 
 use sextant_catalog::{RowBatch, recovery_conflict};
 use sextant_executor::{
-    ExecCx, ModifyTable, Node, PendingCteEvents, ReturnedRows, ReturnedRowsBuilder, SubplanCache,
+    ExecCx, FirstRow, ModifyTable, Node, PendingCteEvents, ReturnedRows, ReturnedRowsBuilder, SubplanCache,
 };
 use sextant_expr::SubquerySlot;
-use sextant_planner::Plan;
+use sextant_planner::{Instrumentation, Plan};
 use sextant_redo::Lsn;
 use sextant_resources::sync::LocalArc;
 use sextant_session::{Notice, OpenDatabase, SessionContext, StatementKind};
@@ -35,7 +35,8 @@ pub struct Execution {
     params: Vec<Datum>,
     snapshot: Option<Snapshot>,
     subqueries: Vec<SubquerySlot>,
-    remembered: SubplanCache,
+    /// The cache is large, and a query without nodes needs none.
+    remembered: Option<Box<SubplanCache>>,
     state: State,
     rows: u64,
     /// The command tag, if the statement is DDL.
@@ -91,7 +92,7 @@ impl Execution {
             params,
             snapshot: None,
             subqueries: Vec::new(),
-            remembered: SubplanCache::default(),
+            remembered: None,
             state: State::Start,
             rows: 0,
             tag: Cow::Borrowed(""),
@@ -115,7 +116,7 @@ impl Execution {
             return Box::pin(async move {
                 let began = Instant::now();
                 self.state = State::Done;
-                let mut batch = self.begin(txn).await;
+                let mut batch = self.begin(txn, true).await;
                 if matches!(batch, Ok(None)) && !self.is_exhausted() {
                     batch = self.advance(txn).await;
                 }
@@ -212,7 +213,7 @@ impl Execution {
         let mut cx = ExecCx {
             params: &self.params,
             subquery_results: &self.subqueries,
-            subplan_cache: Some(&self.remembered),
+            subplan_cache: self.remembered.as_deref(),
             ..plain_cx(&self.db, &self.ctx, txn, snapshot)
         };
         let batch = node.fetch(&mut cx).await;
@@ -260,7 +261,8 @@ impl Execution {
         let prepared = self.choose_plan(txn).await?;
         let Task::Query(plan) = &prepared.task else { return Err(SqlError::internal("a query has no plan")) };
         self.opened_in = prepared.locks_rows().then(|| txn.suspend());
-        let mut node = self.start_query(plan, txn);
+        let snapshot = self.seen.take().unwrap_or_else(|| txn.snapshot());
+        let mut node = self.start_query(plan, snapshot);
         node.hint_early_stop(false);
         self.state = State::Query(node);
         Ok(())
@@ -271,14 +273,15 @@ impl Execution {
         Box::pin(async move {
             if matches!((&self.state, &self.prepared.task), (State::Start, Task::Query(_))) {
                 self.state = State::Done;
-                self.begin(txn).await?;
+                self.begin(txn, false).await?;
             }
             Ok(())
         })
     }
 
     /// Starts the statement. Queries and data changes start inline, and the rest in a boxed future, to keep this future small.
-    async fn begin(&mut self, txn: &mut Transaction) -> SqlResult<Option<RowBatch>> {
+    /// A query may return its only row here if the caller `wants_rows` now.
+    async fn begin(&mut self, txn: &mut Transaction, wants_rows: bool) -> SqlResult<Option<RowBatch>> {
         if matches!(self.prepared.task, Task::Fetch) {
             return Box::pin(self.fetch(txn)).await.map(|()| None);
         }
@@ -309,7 +312,11 @@ impl Execution {
         }
         match &prepared.task {
             Task::Query(plan) if !prepared.has_modifying_cte() && self.plan_log.is_none() => {
-                self.state = State::Query(self.start_query(plan, txn));
+                let snapshot = self.seen.take().unwrap_or_else(|| txn.snapshot());
+                if wants_rows && let Some(batch) = self.only_row(plan, txn, &snapshot) {
+                    return batch;
+                }
+                self.state = State::Query(self.start_query(plan, snapshot));
                 Ok(None)
             }
             task => {
@@ -319,7 +326,8 @@ impl Execution {
                 };
                 let batch =
                     batch.map_err(|error| reveal_to_session(&self.db, &self.ctx, Some(txn), error))?;
-                prepared.check_not_altered(&self.db, txn, (&self.params[..], &self.remembered))?;
+                let cache: &SubplanCache = self.remembered.get_or_insert_default();
+                prepared.check_not_altered(&self.db, txn, (&self.params[..], cache))?;
                 Ok(batch)
             }
         }
@@ -339,10 +347,34 @@ impl Execution {
         }
     }
 
-    /// Takes the snapshot of a query, and builds its nodes.
-    fn start_query(&mut self, plan: &Plan, txn: &mut Transaction) -> Node {
-        self.subqueries = self.prepared.before.register_subqueries(&self.remembered);
-        self.snapshot = Some(self.seen.take().unwrap_or_else(|| txn.snapshot()));
+    /// Returns the whole result of a query that needs no nodes, such as the lookup of a unique key in cached pages.
+    fn only_row(
+        &mut self,
+        plan: &Plan,
+        txn: &mut Transaction,
+        snapshot: &Snapshot,
+    ) -> Option<SqlResult<Option<RowBatch>>> {
+        if !self.prepared.before.is_empty() {
+            return None;
+        }
+        let mut cx = plain_cx(&self.db, &self.ctx, txn, snapshot);
+        cx.params = &self.params;
+        let ran = FirstRow::without_waiting(plan, &cx)?;
+        Some(match ran {
+            Ok(FirstRow { first, count }) => {
+                txn.record_read_dependency(self.ctx.sequence_lsn());
+                self.rows = count;
+                Ok(first.map(RowBatch::from_row))
+            }
+            Err(error) => Err(reveal_to_session(&self.db, &self.ctx, Some(txn), error)),
+        })
+    }
+
+    /// Builds the nodes of a query.
+    fn start_query(&mut self, plan: &Plan, snapshot: Snapshot) -> Node {
+        let cache: &SubplanCache = self.remembered.get_or_insert_default();
+        self.subqueries = self.prepared.before.register_subqueries(cache);
+        self.snapshot = Some(snapshot);
         Node::new(plan)
     }
 
@@ -373,12 +405,10 @@ impl Execution {
     async fn run_change(&mut self, change: &ModifyTable, txn: &mut Transaction) -> SqlResult<()> {
         let snapshot = self.seen.take().unwrap_or_else(|| txn.snapshot());
         let watch = self.plan_log.as_ref().and_then(|log| log.watch.as_ref());
-        if let Some(watch) = watch {
-            self.remembered = SubplanCache::instrumented(watch);
-        }
+        self.remembered = Some(new_cache(watch));
         let mut cx = ExecCx {
             params: &self.params,
-            subplan_cache: Some(&self.remembered),
+            subplan_cache: self.remembered.as_deref(),
             has_modifying_cte: self.prepared.has_modifying_cte(),
             ..plain_cx(&self.db, &self.ctx, txn, &snapshot)
         };
@@ -434,10 +464,8 @@ impl Execution {
             return Box::pin(explain.output_rows(&prepared.before, &mut cx)).await.map(Some);
         }
         let watch = self.plan_log.as_ref().and_then(|log| log.watch.as_ref());
-        if let Some(watch) = watch {
-            self.remembered = SubplanCache::instrumented(watch);
-        }
-        cx.subplan_cache = Some(&self.remembered);
+        self.remembered = Some(new_cache(watch));
+        cx.subplan_cache = self.remembered.as_deref();
         let mut made = PendingCteEvents::default();
         if !prepared.before.is_empty() {
             (self.subqueries, made) = Box::pin(prepared.before.start(&mut cx)).await?;
@@ -514,7 +542,9 @@ impl Execution {
             self.db.catalog.ensure_transaction_snapshot(txn).await?;
         }
         loop {
-            self.lock_tables(txn).await?;
+            if !self.prepared.tables.iter().all(|(oid, lock)| txn.try_lock_table(*oid, *lock)) {
+                Box::pin(self.lock_tables(txn)).await?;
+            }
             // The catalog may have changed during a lock wait.
             if self.prepared.is_stale(&self.db, Some(txn))
                 || self.prepared.is_planned_for_other_role(&self.ctx)
@@ -635,19 +665,34 @@ impl Execution {
     /// Returns the command tag, such as "UPDATE 1". Valid once `next_batch` has returned `None`.
     #[must_use]
     pub fn command_tag(&self) -> String {
-        let n = self.rows;
+        self.command_tag_with(self.rows).into_owned()
+    }
+
+    /// Like [`Execution::command_tag`], with another number of rows.
+    #[must_use]
+    pub fn command_tag_with(&self, count: u64) -> Cow<'static, str> {
+        // Most short statements have one row or none, and their tags need no formatting.
+        macro_rules! counted {
+            ($command:literal) => {
+                match count {
+                    0 => Cow::Borrowed(concat!($command, " 0")),
+                    1 => Cow::Borrowed(concat!($command, " 1")),
+                    more => Cow::Owned(format!(concat!($command, " {}"), more)),
+                }
+            };
+        }
         match &self.prepared.kind {
-            StatementKind::Insert => format!("INSERT 0 {n}"),
-            StatementKind::Update => format!("UPDATE {n}"),
-            StatementKind::Delete => format!("DELETE {n}"),
-            StatementKind::Merge => format!("MERGE {n}"),
-            StatementKind::CopyTo(_) => format!("COPY {n}"),
-            StatementKind::Explain(_) => "EXPLAIN".to_owned(),
-            StatementKind::Lock => "LOCK TABLE".to_owned(),
-            StatementKind::Call => "CALL".to_owned(),
-            StatementKind::Do => "DO".to_owned(),
-            StatementKind::Ddl => self.tag.clone().into_owned(),
-            _ => format!("SELECT {n}"),
+            StatementKind::Insert => counted!("INSERT 0"),
+            StatementKind::Update => counted!("UPDATE"),
+            StatementKind::Delete => counted!("DELETE"),
+            StatementKind::Merge => counted!("MERGE"),
+            StatementKind::CopyTo(_) => counted!("COPY"),
+            StatementKind::Explain(_) => Cow::Borrowed("EXPLAIN"),
+            StatementKind::Lock => Cow::Borrowed("LOCK TABLE"),
+            StatementKind::Call => Cow::Borrowed("CALL"),
+            StatementKind::Do => Cow::Borrowed("DO"),
+            StatementKind::Ddl => self.tag.clone(),
+            _ => counted!("SELECT"),
         }
     }
 
@@ -657,10 +702,24 @@ impl Execution {
         self.ctx.formatting(&self.ctx)
     }
 
+    /// Whether [`Execution::take_notices`] would return any.
+    #[inline]
+    #[must_use]
+    pub fn has_notices(&self) -> bool {
+        self.ctx.has_notices() || !self.notices.is_empty()
+    }
+
     /// Returns the notices raised since the previous call.
     pub fn take_notices(&mut self) -> Vec<Notice> {
         let mut all = self.ctx.take_notices();
         all.append(&mut self.notices);
         all
+    }
+}
+
+fn new_cache(watch: Option<&Instrumentation>) -> Box<SubplanCache> {
+    match watch {
+        Some(watch) => Box::new(SubplanCache::instrumented(watch)),
+        None => Box::default(),
     }
 }

@@ -268,3 +268,22 @@ async fn a_recursive_set_returning_function_is_inlined_once() {
         .await;
     assert_eq!(c.sql("select sum(d) from down(3) d").await, "6");
 }
+
+/// Such a query runs without nodes if its pages are cached and its select list never waits.
+#[tokio::test]
+async fn a_query_with_at_most_one_row_has_its_row_or_its_error() {
+    let mut c = with_rows().await;
+    for (query, wanted) in [
+        ("select * from t where id = 2", "2|20|b"),
+        ("select name, k + 1, name, 7 from t where id = 2 limit 1", "b|21|b|7"),
+        ("select name from t where id = 2 and k <> 20", ""),
+        ("select 1 / (k - k) from t where id = 6", ""),
+        ("select k, (select count(*) from u where t_id = t.id) from t where id = 1", "10|2"),
+        ("select (select max(id) from u) from t where id = 1", "4"),
+        ("select 1 + 1", "2"),
+    ] {
+        assert_eq!(c.sql(query).await, wanted, "{query}");
+    }
+    let error = c.err("select 1 / (k - 10) from t where id = 1").await;
+    assert_eq!(error.sqlstate, sqlstate::DIVISION_BY_ZERO);
+}
