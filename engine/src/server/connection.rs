@@ -1,8 +1,10 @@
 //! Handles one connection from accept to close: reads messages, passes them to the session, and waits for the client.
 
+use std::future::poll_fn;
 use std::net::{IpAddr, SocketAddr};
-use std::pin::pin;
+use std::pin::Pin;
 use std::sync::Arc;
+use std::task::Poll;
 
 use sextant_node::proxy::{ProxiedClient, ProxyHeader};
 use sextant_node::router_protocol::{GRANT, OUTCOMES, RESUME};
@@ -26,7 +28,7 @@ use crate::session::{
     Failure, Flow, Refusal, Session, TerminationReason, accounted, codes, log_refusal, printable_ascii,
     report,
 };
-use crate::wire::{Frame, Wire, WireError, backend};
+use crate::wire::{Wire, WireError, backend};
 
 /// The maximum message size before authentication, which limits the memory that an unauthenticated client can use.
 const LOGIN_BYTES_MAX: usize = 10_000;
@@ -336,12 +338,11 @@ async fn converse(
         news: PollOnWake::new(session.wait_for_notifications()),
     };
     loop {
-        let frame = match wire.take_buffered_frame()? {
-            Some(frame) => frame,
-            None => match wait(session, wire, &mut heard).await? {
-                Some(frame) => frame,
-                None => return Ok(()),
-            },
+        let Some(frame) = wire.take_buffered_frame()? else {
+            if wait(session, wire, &mut heard).await? {
+                continue;
+            }
+            return Ok(());
         };
         // A session that must end runs no further message, even one that arrived before the termination request.
         if let Some(end) = ticket.interrupt.termination_between_statements(session.is_in_block_or_pipeline())
@@ -363,28 +364,47 @@ struct IdleEvents<'a> {
     news: PollOnWake<'a, ()>,
 }
 
-/// Waits for the next client message, while watching for engine shutdown and the idle timeout.
-async fn wait(
-    session: &mut Session,
-    wire: &mut Wire,
-    heard: &mut IdleEvents<'_>,
-) -> Result<Option<Frame>, Failure> {
+/// What ends the wait of an idle session.
+enum Woken {
+    /// A message has arrived if this is true, and otherwise the client has disconnected.
+    Client(Result<bool, WireError>),
+    End(SqlError),
+    Timeout,
+    Notifications,
+}
+
+/// Waits until the next client message is buffered, while watching for engine shutdown and the idle timeout. Returns false if the
+/// client has disconnected.
+async fn wait(session: &mut Session, wire: &mut Wire, heard: &mut IdleEvents<'_>) -> Result<bool, Failure> {
     count(wire);
     yielding::mark_idle();
-    let (idle, ended) =
-        (session.idle_timeout(), &mut heard.ends[usize::from(session.is_in_block_or_pipeline())]);
+    let IdleEvents { ends, dropped, news } = heard;
+    let (idle, ended) = (session.idle_timeout(), &mut ends[usize::from(session.is_in_block_or_pipeline())]);
+    let wants_news = session.can_send_notifications();
     loop {
-        {
-            // Pin the futures in place, because `select!` would move them twice for each message.
-            let (frame, expired) = (pin!(wire.next()), pin!(expire(idle)));
-            tokio::select! {
-                biased;
-                frame = frame => return Ok(frame?),
-                end = &mut *ended => return Err(Failure::Fatal(end.error())),
-                () = &mut heard.dropped => return Err(Failure::Fatal(codes::database_dropped())),
-                () = expired => return Err(Failure::Fatal(session.idle_timeout_error())),
-                () = &mut heard.news, if session.can_send_notifications() => heard.news = PollOnWake::new(session.wait_for_notifications()),
-            }
+        let mut timer = idle.map(|limit| Box::pin(tokio::time::sleep(limit)));
+        // This runs twice for each request, and `select!` would cost several times as much.
+        let woken = poll_fn(|cx| {
+            Poll::Ready(if let Poll::Ready(arrived) = wire.poll_frame(cx) {
+                Woken::Client(arrived)
+            } else if let Poll::Ready(end) = Pin::new(&mut *ended).poll(cx) {
+                Woken::End(end.error())
+            } else if Pin::new(&mut *dropped).poll(cx).is_ready() {
+                Woken::End(codes::database_dropped())
+            } else if timer.as_mut().is_some_and(|timer| timer.as_mut().poll(cx).is_ready()) {
+                Woken::Timeout
+            } else if wants_news && Pin::new(&mut *news).poll(cx).is_ready() {
+                Woken::Notifications
+            } else {
+                return Poll::Pending;
+            })
+        })
+        .await;
+        match woken {
+            Woken::Client(arrived) => return Ok(arrived?),
+            Woken::End(error) => return Err(Failure::Fatal(error)),
+            Woken::Timeout => return Err(Failure::Fatal(session.idle_timeout_error())),
+            Woken::Notifications => *news = PollOnWake::new(session.wait_for_notifications()),
         }
         session.write_some_notifications(&mut wire.out)?;
         tokio::select! {
@@ -392,13 +412,6 @@ async fn wait(
             sent = wire.flush() => sent?,
             end = &mut *ended => return Err(Failure::Fatal(end.error())),
         }
-    }
-}
-
-async fn expire(limit: Option<std::time::Duration>) {
-    match limit {
-        Some(limit) => tokio::time::sleep(limit).await,
-        None => std::future::pending().await,
     }
 }
 

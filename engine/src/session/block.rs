@@ -328,13 +328,10 @@ impl Session {
 
     /// Commits without waiting if the transaction wrote nothing. Returns false if a full commit is needed.
     fn commit_at_once(&mut self) -> bool {
-        if self.has_to_prepare() {
+        if self.block.txn.as_ref().is_some_and(|txn| !txn.has_nothing_to_commit()) || self.has_to_prepare() {
             return false;
         }
-        self.block.txn = self.block.txn.take().and_then(Transaction::try_commit_read_only);
-        if self.block.txn.is_some() {
-            return false;
-        }
+        self.block.txn = None;
         self.leave(true);
         true
     }
@@ -382,12 +379,11 @@ impl Session {
         self.refresh();
         self.publish_transaction_settings();
         let lent = self.lend_cursors();
-        let Some(mut txn) = self.block.txn.take() else { return Ok(()) };
+        let Some(txn) = self.block.txn.as_mut() else { return Ok(()) };
         let settled = {
-            let asked = pin!(sextant_sql::run_local_pre_commit(&self.db, &self.context, &mut txn));
+            let asked = pin!(sextant_sql::run_local_pre_commit(&self.db, &self.context, txn));
             self.guard.run(wire, asked).await
         };
-        self.block.txn = Some(txn);
         self.follow_routines(lent);
         settled
     }

@@ -114,10 +114,14 @@ impl Session {
     }
 
     /// Lends the cursors to the transaction before work that may call routines. [`Session::follow_routines`] must come after it.
-    pub(super) fn lend_cursors(&mut self) -> LentPortals {
-        let Some(txn) = self.block.txn.as_mut().filter(|_| self.portals.has_named()) else {
-            return LentPortals::default();
-        };
+    #[inline]
+    pub(super) fn lend_cursors(&mut self) -> Option<LentPortals> {
+        self.portals.has_named().then(|| self.lend_named_cursors())
+    }
+
+    #[inline(never)]
+    fn lend_named_cursors(&mut self) -> LentPortals {
+        let Some(txn) = self.block.txn.as_mut() else { return LentPortals::default() };
         let mut lent = self.portals.take_cursors();
         for (name, portal) in &mut lent {
             if let Progress::Cursor(cursor) = std::mem::replace(&mut portal.progress, Progress::Done) {
@@ -128,8 +132,15 @@ impl Session {
     }
 
     /// Takes the lent cursors back, and adopts the routines' changes to the cursors and prepared statements.
-    pub(super) fn follow_routines(&mut self, mut lent: LentPortals) {
+    pub(super) fn follow_routines(&mut self, lent: Option<LentPortals>) {
         self.statements.follow_routines();
+        if self.block.txn.as_ref().is_some_and(sextant_sql::may_have_cursors) {
+            self.reclaim_cursors(lent.unwrap_or_default());
+        }
+    }
+
+    #[inline(never)]
+    fn reclaim_cursors(&mut self, mut lent: LentPortals) {
         let Some(txn) = self.block.txn.as_mut() else { return };
         for (name, cursor, was_lent) in sextant_sql::reclaim_cursors(txn) {
             let portal = match lent.remove(&name).filter(|_| was_lent) {

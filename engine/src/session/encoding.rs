@@ -72,7 +72,7 @@ pub(super) fn decode_value<'b>(
 ///
 /// # Errors
 /// 22P05 for a character that the encoding lacks.
-#[inline]
+#[inline(always)]
 pub(super) fn put_value(
     out: &mut BytesMut,
     (datum, column): (&Datum, &Column),

@@ -4,8 +4,8 @@
 use std::sync::Arc;
 use std::time::Instant;
 
-use sextant_sql::StatementKind;
 use sextant_sql::catalog::NameResolver;
+use sextant_sql::{CopyEncoding, StatementKind};
 use sextant_values::{Datum, FormatContext, SqlError, SqlResult, decode_binary, decode_text, sqlstate};
 
 use super::block::State;
@@ -22,14 +22,14 @@ impl Session {
     /// Handles an extended-protocol message other than Sync and Flush.
     pub(super) async fn extended(
         &mut self,
-        message: FrontendMessage<'_>,
+        message: &FrontendMessage<'_>,
         wire: &mut Wire,
     ) -> Result<(), Failure> {
-        match message {
+        match *message {
             FrontendMessage::Parse { name, sql, types } => {
                 self.parse(name, sql, types.iter().collect(), wire).await
             }
-            FrontendMessage::Bind(bind) => self.bind(&bind, wire).await,
+            FrontendMessage::Bind(ref bind) => self.bind(bind, wire).await,
             FrontendMessage::Describe(Target::Statement, name) => self.describe_statement(name, wire).await,
             FrontendMessage::Describe(Target::Portal, name) => Ok(self.describe_portal(name, wire)?),
             FrontendMessage::Execute { portal, max_rows } => {
@@ -108,11 +108,17 @@ impl Session {
     }
 
     async fn bind(&mut self, bind: &Bind<'_>, wire: &mut Wire) -> Result<(), Failure> {
-        let statement = self.prepared_statement(bind.statement, wire).await?;
+        // A future that has nothing to do costs more than the test for that, here and below.
+        let mut statement = match self.statements.has_unprepared() {
+            true => self.prepared_statement(bind.statement, wire).await?,
+            false => Arc::clone(self.statements.get(bind.statement)?),
+        };
         self.refuse_in_failed(statement.kind())?;
         self.record_reply_about(statement.kind());
         self.portals.check_free(bind.portal)?;
-        self.await_commits(statement.kind(), wire).await?;
+        if self.waits_for_commits() {
+            self.await_commits(statement.kind(), wire).await?;
+        }
         let is_new = bind.statement.is_empty() && std::mem::take(&mut self.is_unnamed_statement_new);
         let starts_now = is_new
             && bind.portal.is_empty()
@@ -122,7 +128,9 @@ impl Session {
             Box::pin(self.start_on_replica(statement, |session, one| session.bound_portal(bind, one), wire))
                 .await?
         } else {
-            let statement = self.replan_if_stale(bind.statement, statement).await?;
+            if statement.plan.as_ref().is_some_and(|plan| self.is_stale(plan)) {
+                statement = self.replan_if_stale(bind.statement, statement).await?;
+            }
             self.bound_portal(bind, &statement)?
         };
         if !bind.portal.is_empty() {
@@ -148,6 +156,12 @@ impl Session {
 
     /// Decodes the parameter values of a Bind message, within the session's limits on time and memory.
     pub(super) fn decode_parameters(&self, bind: &Bind<'_>, statement: &Statement) -> SqlResult<Vec<Datum>> {
+        if bind.parameters.is_empty()
+            && bind.parameter_formats.is_empty()
+            && statement.parameters().is_empty()
+        {
+            return Ok(Vec::new());
+        }
         let view = statement.with_parameters().map(|plan| plan.local_catalog_snapshot());
         let names = NameResolver::new(view.as_deref().map(Arc::as_ref), &self.context.session().search_path)
             .for_role(self.context.role());
@@ -254,7 +268,7 @@ impl Session {
             }
             PortalOutcome::Suspended => backend::portal_suspended(&mut wire.out),
         }
-        self.guard.send_if_full(wire).await
+        if wire.needs_flush() { self.guard.send(wire).await } else { Ok(()) }
     }
 }
 
@@ -276,17 +290,19 @@ fn parameters(
     }
     let formats = Formats::read(bind.parameter_formats, types.len(), "parameter")?;
     let mut values = Vec::with_capacity(types.len());
-    for (n, (bytes, ty)) in bind.parameters.iter().zip(types).enumerate() {
-        values.push(match bytes {
-            None => Datum::Null,
-            Some(bytes) => {
-                let is_binary = formats.binary(n);
-                let bytes = decode_value(bytes, is_binary, *ty, (formatting.catalog, derived.encoding))?;
-                match is_binary {
-                    true => decode_binary(&bytes, *ty, formatting)?,
-                    false => decode_text(utf8(&bytes)?, *ty, formatting)?,
-                }
-            }
+    for bytes in bind.parameters.iter() {
+        let Some(bytes) = bytes else {
+            values.push(Datum::Null);
+            continue;
+        };
+        let (ty, is_binary) = (types[values.len()], formats.binary(values.len()));
+        let decode = |bytes: &[u8]| match is_binary {
+            true => decode_binary(bytes, ty, formatting),
+            false => decode_text(utf8(bytes)?, ty, formatting),
+        };
+        values.push(match derived.encoding {
+            CopyEncoding::Utf8 => decode(bytes)?,
+            other => decode(&decode_value(bytes, is_binary, ty, (formatting.catalog, other))?)?,
         });
     }
     Ok(values)

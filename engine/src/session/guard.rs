@@ -94,8 +94,12 @@ impl Deadlines {
         self.statement.filter(|_| !self.is_caught.load(Relaxed)).into_iter().chain(transaction).min()
     }
 
+    fn is_set(&self) -> bool {
+        self.statement.is_some() || self.transaction.is_some()
+    }
+
     pub(super) fn have_passed(&self) -> bool {
-        self.earliest().is_some_and(|deadline| deadline <= Instant::now())
+        self.is_set() && self.earliest().is_some_and(|deadline| deadline <= Instant::now())
     }
 }
 
@@ -165,21 +169,27 @@ impl Guard {
     }
 
     /// Starts the timeout `limit` for a new statement, which the timer of its transaction also bounds.
+    #[inline]
     pub(super) fn start(
         &mut self,
-        (limit, transaction): (Option<Duration>, Option<Arc<TransactionTimer>>),
+        (limit, transaction): (Option<Duration>, Option<&Arc<TransactionTimer>>),
         client_check: Option<Duration>,
     ) {
-        if limit.is_some() || transaction.is_some() || self.deadline().is_some() {
-            self.deadlines = Deadlines {
-                statement: limit.map(|limit| Instant::now() + limit),
-                transaction,
-                is_caught: Arc::default(),
-            };
-            self.host.deadlines.lock().clone_from(&self.deadlines);
+        if limit.is_some() || transaction.is_some() || self.deadlines.is_set() {
+            self.set_deadlines(limit, transaction);
         }
         self.account.begin_statement();
         self.client_check = client_check;
+    }
+
+    #[inline(never)]
+    fn set_deadlines(&mut self, limit: Option<Duration>, transaction: Option<&Arc<TransactionTimer>>) {
+        self.deadlines = Deadlines {
+            statement: limit.map(|limit| Instant::now() + limit),
+            transaction: transaction.cloned(),
+            is_caught: Arc::default(),
+        };
+        self.host.deadlines.lock().clone_from(&self.deadlines);
     }
 
     /// Returns the deadline of the running statement.

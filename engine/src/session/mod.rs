@@ -428,14 +428,14 @@ impl Session {
             return Box::pin(self.handle_logged(frame, wire)).await;
         }
         let is_last = matches!(frame.tag, b'Q' | b'S');
-        let flow = self.answer(frame, wire).await?;
+        let flow = self.answer(&frame, wire).await?;
         if is_last {
             sextant_node::statement::reset_id();
         }
         Ok(flow)
     }
 
-    async fn answer(&mut self, frame: Frame, wire: &mut Wire) -> Result<Flow, Failure> {
+    async fn answer(&mut self, frame: &Frame, wire: &mut Wire) -> Result<Flow, Failure> {
         let tag = frame.tag;
         if tag == sextant_node::client_switch::TAG && (self.pooled.is_some() || self.reports_outcomes()) {
             return self.switch_client(&frame.body, wire);
@@ -443,10 +443,14 @@ impl Session {
         if tag == sextant_node::router_protocol::COMMIT_POSITION_TAG && self.reports_outcomes() {
             return self.set_commit_position(&frame.body);
         }
-        let frame = match encoding::decode_frame(frame, self.derived.encoding) {
-            Ok(frame) => frame,
-            Err(error) => return Box::pin(self.refuse_frame(tag, &error, wire)).await,
+        let converted = match self.derived.encoding {
+            CopyEncoding::Utf8 => None,
+            other => match encoding::decode_frame(frame.clone(), other) {
+                Ok(converted) => Some(converted),
+                Err(error) => return Box::pin(self.refuse_frame(tag, &error, wire)).await,
+            },
         };
+        let frame = converted.as_ref().unwrap_or(frame);
         let message = match frontend::decode(frame.tag, &frame.body) {
             Ok(message) => message,
             Err(error) => return Box::pin(self.handle_decode_error(frame.tag, error, wire)).await,
@@ -454,7 +458,7 @@ impl Session {
         if self.portals.is_unnamed_ready() && !self.skipping && delays_unnamed_portal(&message) {
             Box::pin(self.open_unnamed_portal(wire)).await?;
         }
-        match message {
+        match &message {
             FrontendMessage::Query(_) | FrontendMessage::FunctionCall(_) if self.skipping => {}
             FrontendMessage::Query(sql) => {
                 Box::pin(self.simple_query(sql, wire)).await?;
@@ -464,29 +468,25 @@ impl Session {
                 self.sync(wire).await?;
             }
             FrontendMessage::Terminate => return Ok(Flow::End),
-            FrontendMessage::FunctionCall(call) => Box::pin(self.function_call(&call, wire)).await?,
+            FrontendMessage::FunctionCall(call) => Box::pin(self.function_call(call, wire)).await?,
             FrontendMessage::Password => return Err(protocol_violation("unexpected authentication message")),
             // Ignore the rest of a failed COPY, which the client sent before it saw the error.
             FrontendMessage::CopyData(_) | FrontendMessage::CopyDone | FrontendMessage::CopyFail(_) => {}
             _ if self.skipping => {}
             FrontendMessage::Flush => wire.flush().await?,
-            message => self.extended_step(message, &frame, wire).await?,
+            message => {
+                self.in_cycle = true;
+                self.begin_request();
+                match self.extended(message, wire).await {
+                    Ok(()) => {}
+                    Err(Failure::Sql(error)) => {
+                        Box::pin(self.fail_pipeline(&error, Attempt::Message(frame), wire)).await?;
+                    }
+                    Err(failure) => return Err(failure),
+                }
+            }
         }
         Ok(Flow::Continue)
-    }
-
-    async fn extended_step(
-        &mut self,
-        message: FrontendMessage<'_>,
-        frame: &Frame,
-        wire: &mut Wire,
-    ) -> Result<(), Failure> {
-        self.in_cycle = true;
-        self.begin_request();
-        match self.extended(message, wire).await {
-            Err(Failure::Sql(error)) => self.fail_pipeline(&error, Attempt::Message(frame), wire).await,
-            other => other,
-        }
     }
 
     /// Reports an error, and skips the messages up to the next Sync.
@@ -602,7 +602,9 @@ impl Session {
             Box::pin(self.send_notifications(wire)).await?;
         }
         self.renew_receipt(false, &mut wire.out);
-        self.await_reportable_ids().await;
+        if self.outcomes.is_some() {
+            self.await_reportable_ids().await;
+        }
         self.ready(&mut wire.out);
         // Update the activity before the flush, because the client may immediately query it from another session.
         self.activity.mark_waiting(self.transaction_lock_count(), self.block.state == block::State::Failed);

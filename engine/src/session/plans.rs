@@ -1,4 +1,4 @@
-//! A session's plan cache, keyed by statement text, for simple queries and Parse.
+//! A session's plan cache, keyed by statement text, for simple queries and Parse. It also keeps BEGIN, COMMIT and ROLLBACK.
 //!
 //! A plan is cached only when its text is seen a second time. A client that inlines its values (pgbench in simple mode) sends each
 //! text once and should not pay for caching. Each plan is validated against the catalog. A changed setting clears the

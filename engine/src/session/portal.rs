@@ -260,7 +260,15 @@ impl Statements {
     }
 
     /// Adopts the statements that routines have prepared, and forgets those that they have deallocated.
+    #[inline]
     pub(super) fn follow_routines(&mut self) {
+        if self.listed.has_routine_changes() {
+            self.apply_routine_changes();
+        }
+    }
+
+    #[cold]
+    fn apply_routine_changes(&mut self) {
         for name in self.listed.take_routine_changes() {
             self.changes([&*name]);
             self.unprepared.remove(&name);
@@ -367,6 +375,9 @@ impl Portals {
     /// committed transaction.
     pub(super) fn end_transaction(&mut self, committed: bool) {
         self.unnamed = None;
+        if self.named.is_empty() {
+            return;
+        }
         self.named.retain(|_, portal| match &mut portal.progress {
             Progress::Cursor(cursor) => {
                 cursor.is_held |= committed && cursor.options.hold;

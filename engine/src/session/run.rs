@@ -168,9 +168,14 @@ impl Session {
         self.context.set_may_end_transaction(is_routine && !self.is_in_block() && !self.block.used);
         self.context.is_in_block = self.is_in_block() || self.block.used;
         self.block.used = true;
-        let mut cursors = self.portals.cursors();
-        cursors.extend(self.block.txn.iter().flat_map(sextant_sql::routine_cursors));
-        self.context.set_cursors(cursors);
+        if self.portals.has_named()
+            || !self.context.cursors().is_empty()
+            || self.block.txn.as_ref().is_some_and(sextant_sql::may_have_cursors)
+        {
+            let mut cursors = self.portals.cursors();
+            cursors.extend(self.block.txn.iter().flat_map(sextant_sql::routine_cursors));
+            self.context.set_cursors(cursors);
+        }
         self.publish_transaction_settings();
         Ok(())
     }
@@ -247,11 +252,16 @@ impl Session {
         parameters: Vec<Datum>,
     ) -> SqlResult<Running> {
         self.begin_planned(kind, Some(plan))?;
-        Ok(Running {
+        Ok(self.running(plan, parameters))
+    }
+
+    #[inline]
+    fn running(&self, plan: &Arc<PreparedPlan>, parameters: Vec<Datum>) -> Running {
+        Running {
             execution: sextant_sql::Execution::new(self.local_db.clone(), &self.context, plan, parameters),
             batch: RowBatch::default(),
             next: 0,
-        })
+        }
     }
 
     /// Takes the locks and the snapshot of a query, whose rows are pulled later.
@@ -315,9 +325,12 @@ impl Session {
         limit: u64,
         wire: &mut Wire,
     ) -> Result<PortalOutcome, Failure> {
-        let plan = portal.plan.clone().ok_or_else(no_transaction)?;
+        let plan = portal.plan.as_ref().ok_or_else(no_transaction)?;
         let mut running = match std::mem::replace(&mut portal.progress, Progress::Done) {
-            Progress::Ready(parameters) => Box::new(self.start(&plan, portal.kind(), parameters)?),
+            Progress::Ready(parameters) => {
+                self.begin_planned(portal.kind(), Some(plan))?;
+                Box::new(self.running(plan, parameters))
+            }
             Progress::Running(mut running) => {
                 running.execution.continue_as(&self.context);
                 running
@@ -337,14 +350,12 @@ impl Session {
         self.end_statement();
         match sent {
             Sent::All => {
-                Ok(PortalOutcome::Done(
-                    match portal.kind() {
-                        // The count covers this Execute only, not the portal's whole life.
-                        StatementKind::Query => format!("SELECT {}", portal.sent),
-                        _ => running.execution.command_tag(),
-                    }
-                    .into(),
-                ))
+                let count = match portal.kind() {
+                    // The count covers this Execute only, not the portal's whole life.
+                    StatementKind::Query => portal.sent,
+                    _ => running.execution.count(),
+                };
+                Ok(PortalOutcome::Done(running.execution.command_tag_with(count)))
             }
             Sent::Limit => {
                 portal.progress = Progress::Running(running);
@@ -366,20 +377,25 @@ impl Session {
             if running.next < running.batch.len() {
                 let formatting = running.execution.formatting();
                 let how = (&formatting, self.derived.encoding);
-                while running.next < running.batch.len() && !wire.needs_flush() {
-                    let row = running.batch.row(running.next);
-                    rows::write(&mut wire.out, row, portal.columns(), &portal.formats, how)?;
-                    running.next += 1;
-                    portal.sent += 1;
-                    if portal.sent == limit {
-                        // Like PostgreSQL, suspend at the limit without checking for more rows.
-                        return Ok(Sent::Limit);
-                    }
+                let mut count = running.batch.len() - running.next;
+                if limit > 0 {
+                    count = count.min(usize::try_from(limit - portal.sent).unwrap_or(usize::MAX));
+                }
+                let wanted = (&running.batch, running.next..running.next + count);
+                let written =
+                    rows::write_until_full(&mut wire.out, wanted, portal.columns(), &portal.formats, how)?;
+                running.next += written;
+                portal.sent += written as u64;
+                if limit > 0 && portal.sent == limit {
+                    // Like PostgreSQL, suspend at the limit without checking for more rows.
+                    return Ok(Sent::Limit);
                 }
             }
-            let start = self.stopwatch.start();
-            self.guard.send_if_full(wire).await?;
-            self.stopwatch.count(Part::Client, start);
+            if wire.needs_flush() {
+                let start = self.stopwatch.start();
+                self.guard.send(wire).await?;
+                self.stopwatch.count(Part::Client, start);
+            }
             if running.next < running.batch.len() {
                 yielding::yield_if_due().await;
                 self.guard.check()?;
@@ -400,6 +416,9 @@ impl Session {
 
     /// Sends the notices that the statement has raised.
     pub(super) fn notices(&mut self, running: &mut Running, wire: &mut Wire) {
+        if !running.execution.has_notices() {
+            return;
+        }
         for notice in running.execution.take_notices() {
             self.notify(notice.severity, &notice.fields, wire);
         }
@@ -407,6 +426,9 @@ impl Session {
 
     /// Sends the notices that were raised outside a planned statement, as by FETCH, COPY or a deferred trigger.
     pub(super) fn send_pending_notices(&self, wire: &mut Wire) {
+        if !self.context.has_notices() {
+            return;
+        }
         for notice in self.context.take_notices() {
             self.notify(notice.severity, &notice.fields, wire);
         }

@@ -65,7 +65,7 @@ impl Session {
                 self.activity.mark_running(if is_masked { &one.text } else { &one.source });
             }
             let statement = self.statement_of(one, Box::new([])).await?;
-            if let (1, Some(_)) = (count, &statement.plan) {
+            if count == 1 && (statement.plan.is_some() || begins_or_ends_block(statement.kind())) {
                 self.plans.put(sql, &statement);
             }
             if count > 1 {
@@ -90,7 +90,9 @@ impl Session {
         if *statement.declared != *declared {
             return None;
         }
-        metrics::PLANS_REUSED.inc();
+        if statement.plan.is_some() {
+            metrics::PLANS_REUSED.inc();
+        }
         Some(statement)
     }
 
@@ -178,6 +180,11 @@ impl Session {
             _ => Ok(()),
         }
     }
+}
+
+/// Whether a statement is cached although it has no plan. Drivers send these as text even if they prepare all others.
+fn begins_or_ends_block(kind: &StatementKind) -> bool {
+    matches!(kind, StatementKind::Begin(..) | StatementKind::Commit { .. } | StatementKind::Rollback { .. })
 }
 
 /// Writes CommandComplete, or EmptyQueryResponse if there is no tag.

@@ -14,6 +14,16 @@ impl Session {
     /// transaction also starts `transaction_timeout`.
     pub(super) fn restart_statement_timeout(&mut self) {
         self.follow_present();
+        let limit = match (&self.derived.transaction_timeout, &self.context.transaction_timer) {
+            (None, None) => self.derived.statement_timeout,
+            _ => self.follow_transaction_timeout(),
+        };
+        self.guard.start((limit, self.context.transaction_timer.as_ref()), self.derived.client_check);
+    }
+
+    /// Starts or ends the timer of the transaction, and returns the `statement_timeout` that applies beside it.
+    #[inline(never)]
+    fn follow_transaction_timeout(&mut self) -> Option<Duration> {
         let is_open = self.block.status() != TransactionStatus::Idle || self.block.txn.is_some();
         let running = self.context.transaction_timer.take().filter(|_| is_open);
         let start = |limit| running.unwrap_or_else(|| Arc::new(TransactionTimer::start(limit)));
@@ -21,9 +31,7 @@ impl Session {
         // As in PostgreSQL, only a `statement_timeout` that is shorter than `transaction_timeout` applies.
         let is_shorter =
             |limit: &Duration| self.derived.transaction_timeout.is_none_or(|other| *limit < other);
-        let limits =
-            (self.derived.statement_timeout.filter(is_shorter), self.context.transaction_timer.clone());
-        self.guard.start(limits, self.derived.client_check);
+        self.derived.statement_timeout.filter(is_shorter)
     }
 
     fn transaction_deadline(&self) -> Option<Instant> {

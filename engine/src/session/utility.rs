@@ -612,25 +612,24 @@ impl Session {
     }
 
     /// Returns the result columns of `statement`, or `None` if it returns no rows.
-    pub(super) fn columns_of(&self, statement: &Statement) -> Option<Cow<'_, [Column]>> {
-        let of_plan = |plan: &Option<Arc<sextant_sql::PreparedPlan>>| match plan {
-            // A SELECT without columns still returns rows.
-            Some(plan) if !plan.columns.is_empty() || matches!(plan.kind, StatementKind::Query) => {
-                Some(Cow::Owned(plan.columns.clone()))
-            }
-            _ => None,
-        };
+    pub(super) fn columns_of<'a>(&'a self, statement: &'a Statement) -> Option<Cow<'a, [Column]>> {
         match statement.kind() {
             StatementKind::CopyTo(_) => None,
             StatementKind::Show(name) => Some(Cow::Owned(show_columns(name))),
             StatementKind::Execute { within: Some(within), .. } => within.columns().map(Cow::Owned),
-            StatementKind::Execute { name, .. } => of_plan(&self.statements.get(name).ok()?.plan),
+            StatementKind::Execute { name, .. } => {
+                result_columns(self.statements.get(name).ok()?.plan.as_deref()?)
+            }
             StatementKind::Fetch { is_move: true, .. } => None,
             StatementKind::Fetch { name, .. } => match self.portals.get(name) {
-                Ok(portal) => of_plan(&portal.plan),
-                Err(_) => of_plan(&sextant_sql::cursor_query(self.block.txn.as_ref()?, name)),
+                Ok(portal) => result_columns(portal.plan.as_deref()?),
+                Err(_) => {
+                    let plan = sextant_sql::cursor_query(self.block.txn.as_ref()?, name)?;
+                    let columns = result_columns(&plan)?.into_owned();
+                    Some(Cow::Owned(columns))
+                }
             },
-            _ => of_plan(&statement.plan),
+            _ => result_columns(statement.plan.as_deref()?),
         }
     }
 
@@ -649,6 +648,12 @@ impl Session {
             session.settings = STATEMENT_SETTINGS.iter().chain(&[COMPRESSION_SETTING]).map(of).collect();
         });
     }
+}
+
+/// Returns a plan's columns if it returns rows, as even a SELECT without columns does.
+fn result_columns(plan: &PreparedPlan) -> Option<Cow<'_, [Column]>> {
+    let has_rows = !plan.columns.is_empty() || matches!(plan.kind, StatementKind::Query);
+    has_rows.then_some(Cow::Borrowed(plan.columns.as_slice()))
 }
 
 fn show_columns(name: &str) -> Vec<Column> {

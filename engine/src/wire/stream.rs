@@ -4,6 +4,9 @@
 //! that a client claims. Nothing is sent until [`Wire::flush`], which callers also invoke once the write buffer reaches
 //! [`FLUSH_THRESHOLD_BYTES`] ([`Wire::needs_flush`]).
 
+use std::future::poll_fn;
+use std::pin::pin;
+use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
@@ -225,12 +228,16 @@ impl Wire {
     /// # Errors
     /// [`WireError::Length`] or [`WireError::TooLong`], after which the stream cannot be resynchronized.
     pub fn take_buffered_frame(&mut self) -> Result<Option<Frame>, WireError> {
-        let frame = split_frame(&mut self.input, self.frame_bytes_max)?;
-        if frame.as_ref().is_some_and(|frame| frame.body.len() > LARGE_FRAME_BYTES) {
+        let buffered = self.input.len();
+        if buffered == 0 {
+            return Ok(None);
+        }
+        let frame = frame::split(&mut self.input, self.frame_bytes_max);
+        if buffered - self.input.len() > frame::HEADER + LARGE_FRAME_BYTES {
             // The rest of the input would keep the whole buffer allocated.
             self.input = BytesMut::from(&self.input[..]);
         }
-        Ok(frame)
+        frame.map_err(WireError::from)
     }
 
     /// Reads the next frame, or returns `None` if the client closed the connection between frames. Cancel-safe.
@@ -238,14 +245,18 @@ impl Wire {
     /// # Errors
     /// See [`WireError`].
     pub async fn next(&mut self) -> Result<Option<Frame>, WireError> {
-        loop {
-            if let Some(frame) = self.take_buffered_frame()? {
-                return Ok(Some(frame));
-            }
-            if !self.fill().await? {
-                return Ok(None);
+        poll_fn(|cx| self.poll_frame(cx)).await?;
+        self.take_buffered_frame()
+    }
+
+    /// Reads until a whole frame is buffered. Returns false if the client closed the connection between frames.
+    pub(crate) fn poll_frame(&mut self, cx: &mut Context<'_>) -> Poll<Result<bool, WireError>> {
+        while self.input.is_empty() || frame::complete(&self.input, self.frame_bytes_max)?.is_none() {
+            if !ready!(self.poll_fill(cx))? {
+                return Poll::Ready(Ok(false));
             }
         }
+        Poll::Ready(Ok(true))
     }
 
     /// Reads the body of the next startup packet, or returns `None` if the client closed the connection.
@@ -257,7 +268,7 @@ impl Wire {
             if let Some(packet) = split_startup_packet(&mut self.input)? {
                 return Ok(Some(packet));
             }
-            if !self.fill().await? {
+            if !poll_fn(|cx| self.poll_fill(cx)).await? {
                 return Ok(None);
             }
         }
@@ -280,19 +291,20 @@ impl Wire {
         }
     }
 
-    async fn fill(&mut self) -> Result<bool, WireError> {
+    fn poll_fill(&mut self, cx: &mut Context<'_>) -> Poll<Result<bool, WireError>> {
         if self.input.len() > LARGE_FRAME_BYTES {
             sextant_resources::check_memory(0).map_err(|stop| WireError::OutOfMemory(stop.into()))?;
         }
         self.input.reserve(READ_BYTES);
-        match self.stream.read_buf(&mut self.input).await? {
+        let read = ready!(pin!(self.stream.read_buf(&mut self.input)).poll(cx))?;
+        Poll::Ready(match read {
             0 if self.input.is_empty() => Ok(false),
             0 => Err(WireError::Closed),
             read => {
                 self.bytes_in += read as u64;
                 Ok(true)
             }
-        }
+        })
     }
 
     /// Sends the write buffer. If the future is dropped, unsent data stays in the buffer.
@@ -367,6 +379,28 @@ pub use self::split_startup_packet as cut_startup;
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[tokio::test]
+    async fn frames_that_arrive_byte_by_byte_are_returned_whole() {
+        for (end, is_clean) in [(&b""[..], true), (&b"Q\0"[..], false)] {
+            let (mut client, server) = tokio::io::duplex(1);
+            let mut wire = Wire::in_memory(server, 1024);
+            let send = async move {
+                for part in [&b"Q\0\0\0\x06a\0S\0\0\0\x04"[..], end] {
+                    client.write_all(part).await.expect("sent");
+                }
+            };
+            let receive = async {
+                for (tag, body) in [(b'Q', &b"a\0"[..]), (b'S', &b""[..])] {
+                    let frame = wire.next().await.expect("read").expect("a frame");
+                    assert_eq!((frame.tag, &frame.body[..]), (tag, body));
+                }
+                let last = wire.next().await;
+                assert!(matches!((last, is_clean), (Ok(None), true) | (Err(WireError::Closed), false)));
+            };
+            tokio::join!(send, receive);
+        }
+    }
 
     #[tokio::test]
     async fn a_socket_asks_whether_its_peer_is_there() {

@@ -412,3 +412,30 @@ async fn a_session_that_is_discarded_tells_no_values_of_sequences() {
         assert_eq!(told(&raw.ask(&query("select lastval()")).await.1).0, "55000", "{discard}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn transaction_control_works_the_same_once_its_text_is_cached() {
+    let front = Front::start().await;
+    let (mut raw, _) = Raw::session(front.addr, &[]).await;
+    raw.ask(&query("create table t (a int)")).await;
+    for _ in 0..4 {
+        for (sql, wanted) in [
+            ("begin", "CZ"),
+            ("begin", "NCZ"),
+            ("insert into t values (1)", "CZ"),
+            ("rollback", "CZ"),
+            ("begin", "CZ"),
+            ("insert into t values (2)", "CZ"),
+            ("select * from missing", "EZ"),
+            ("begin", "EZ"),
+            ("commit", "CZ"),
+            ("commit", "NCZ"),
+            ("begin", "CZ"),
+            ("insert into t values (3)", "CZ"),
+            ("commit", "CZ"),
+            ("delete from t returning a", "TDCZ"),
+        ] {
+            assert_eq!(raw.ask(&query(sql)).await.0, wanted, "{sql}");
+        }
+    }
+}

@@ -164,7 +164,7 @@ impl Session {
         let message = copy.as_ref().and_then(|copy| frontend::decode(copy.tag, &copy.body).ok());
         let verb = self.before_message(message.as_ref());
         let start = self.stopwatch.begin_message();
-        let flow = self.answer(frame, wire).await?;
+        let flow = self.answer(&frame, wire).await?;
         let duration = start.elapsed();
         self.stopwatch.handled(duration);
         for bytes in self.guard.host().take_closed_files() {

@@ -349,6 +349,9 @@ impl Settings {
     /// Ends the transaction: keeps the values from SET if it committed, and restores all others.
     pub fn end_transaction(&mut self, committed: bool) {
         self.log.clear();
+        if self.saved.is_empty() {
+            return;
+        }
         for (key, saved) in std::mem::take(&mut self.saved) {
             let state = match saved.committed {
                 Some(state) if committed => state,
