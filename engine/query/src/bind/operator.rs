@@ -16,7 +16,7 @@ use sextant_values::{
 use super::call::undetermined_polymorphic_type;
 use super::coerce::convert;
 use super::operands::NodeKey;
-use super::routine::RoutineResolution;
+use super::routine::{Candidate, RoutineResolution};
 use super::{Binder, Scope, TypedExpr};
 
 impl Binder<'_> {
@@ -165,10 +165,12 @@ impl Binder<'_> {
         let is_exact = |routine: &Arc<RoutineInfo>| {
             routine.inputs().map(|input| input.of.ty.oid).eq(given.iter().map(|ty| ty.oid))
         };
-        if self.extension_operator_wins(&name, &given, &made) {
+        let for_domains =
+            self.operator_for_domains(&made, &sides).filter(|_| !self.is_stored_builtin_name(&name));
+        if for_domains.is_none() && self.extension_operator_wins(&name, &given, &made) {
             return Ok(Err(sides));
         }
-        if op.qualifier.is_empty() && !made.is_empty() {
+        if for_domains.is_none() && op.qualifier.is_empty() && !made.is_empty() {
             if operators::find_exact(&op.symbol, &given).is_some() {
                 return Ok(Err(sides));
             }
@@ -182,6 +184,14 @@ impl Binder<'_> {
             }
         }
         let call = placeholder_call(name, sides.len());
+        let best = if for_domains.is_some() {
+            for_domains
+        } else {
+            let candidates: Vec<Candidate> =
+                made.iter().filter_map(|one| Candidate::of(one, &call)).collect();
+            self.best_for_domains(&call, (&candidates, &given), &sides)?
+        };
+        let made = best.map_or(made, |best| vec![best]);
         match self.routine_for(&call, &made, sides, false)? {
             RoutineResolution::Routine(callee, args, collation) => {
                 self.build_routine_call(callee, args, collation).map(Ok)

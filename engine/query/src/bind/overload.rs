@@ -96,15 +96,51 @@ impl Callable for Overload {
     }
 }
 
+fn has_domain(args: &[TypedExpr]) -> bool {
+    args.iter().any(|arg| matches!(arg.domain, ValueDomain::Of(_)))
+}
+
 impl Binder<'_> {
+    /// Returns the OID by which a signature names the type of a value. That is its domain, if it has one.
+    fn declared_oid(&self, value: &TypedExpr) -> u32 {
+        let domain = match value.domain {
+            ValueDomain::Of(domain) => self.catalog_snapshot.type_info(domain),
+            ValueDomain::Base | ValueDomain::Unknown => None,
+        };
+        match domain {
+            Some(info) => DeclaredType::new(value.ty, info).oid,
+            None => self.catalog_snapshot.type_oid(value.ty),
+        }
+    }
+
+    /// Returns the operator for exactly the domains of these operands. An untyped operand takes the other's type.
+    pub(super) fn operator_for_domains(
+        &self,
+        operators: &[Arc<RoutineInfo>],
+        sides: &[TypedExpr],
+    ) -> Option<Arc<RoutineInfo>> {
+        let typed = sides.iter().find(|side| side.ty.oid != oids::UNKNOWN).filter(|_| has_domain(sides))?;
+        let types: Vec<u32> = sides
+            .iter()
+            .map(|side| self.declared_oid(if side.ty.oid == oids::UNKNOWN { typed } else { side }))
+            .collect();
+        operators.iter().find(|one| one.input_oids() == types).cloned()
+    }
+
     /// Whether a call resolves to a built-in function instead of one of `candidates`. As in PostgreSQL, all of them compete, and of
-    /// two with the same argument types the one whose schema comes first wins.
+    /// two with the same argument types the one whose schema comes first wins. A candidate for exactly the arguments' domains
+    /// beats a built-in function for their base types.
     pub(super) fn resolves_to_builtin(
         &self,
         call: &FunctionCall,
         candidates: &[Candidate],
-        given: &[SqlType],
+        (given, args): (&[SqlType], &[TypedExpr]),
     ) -> bool {
+        let is_exact =
+            |one: &Candidate| one.declared_oids().eq(args.iter().map(|arg| self.declared_oid(arg)));
+        if has_domain(args) && candidates.iter().any(is_exact) && !self.is_stored_builtin_name(&call.name) {
+            return false;
+        }
         let name = call.name.name();
         let is_positional = call.args.iter().all(|arg| arg.name.is_none());
         let is_recorded = self.recorded_routines(&call.name).is_some();
@@ -125,8 +161,13 @@ impl Binder<'_> {
             let is_later =
                 Overload::cast_function(name, given).is_none() && is_later_addition(name, &builtin.types);
             let yields = is_later && is_recorded && resolve(candidates, given).is_ok();
+            // In a definition that also calls it, an overload for domains would hide the built-in function.
+            let has_twin = candidates.iter().any(|one| {
+                one.base_oids().eq(builtin.types.iter().map(|ty| ty.oid))
+                    && !one.declared_oids().eq(one.base_oids())
+            });
             let wins = call.name.schema().is_none() && !yields && builtin.wins(candidates, given, hides);
-            if wins && is_later {
+            if wins && (is_later || has_twin) {
                 self.note_shadowed_function(&call.name, "pg_catalog");
             }
             return wins;
@@ -227,10 +268,7 @@ impl Binder<'_> {
         for (n, (arg, base)) in args.iter().zip(chosen.function.base_oids()).enumerate() {
             if twins.iter().any(|one| one.declared_oids().nth(n) != Some(wanted[n])) {
                 wanted[n] = match arg.domain {
-                    ValueDomain::Of(domain) => self
-                        .catalog_snapshot
-                        .type_info(domain)
-                        .map_or(base, |info| DeclaredType::new(arg.ty, info).oid),
+                    ValueDomain::Of(_) => self.declared_oid(arg),
                     ValueDomain::Base => base,
                     // Release 0.2.0 chose the first overload here. Do the same in index expressions, so that
                     // its indexes still load.

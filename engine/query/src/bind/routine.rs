@@ -208,7 +208,7 @@ impl Binder<'_> {
         let args = self.given_arguments(call, scope)?;
         let given: Vec<SqlType> = args.iter().map(|arg| arg.ty).collect();
         let candidates: Vec<Candidate> = routines.iter().filter_map(|one| Candidate::of(one, call)).collect();
-        if !by_call && self.resolves_to_builtin(call, &candidates, &given) {
+        if !by_call && self.resolves_to_builtin(call, &candidates, (&given, &args)) {
             return Ok(RoutineResolution::Other(args));
         }
         let args = self.with_ancestor_rows(call, (&candidates, &given), args)?;
@@ -307,8 +307,9 @@ impl Binder<'_> {
         let args = self.without_recording_calls(|binder| binder.given_arguments(call, scope));
         self.subqueries.truncate(before);
         self.aggregates = aggregates;
-        let given: Vec<SqlType> = args?.iter().map(|arg| arg.ty).collect();
-        if self.resolves_to_builtin(call, &candidates, &given) {
+        let args = args?;
+        let given: Vec<SqlType> = args.iter().map(|arg| arg.ty).collect();
+        if self.resolves_to_builtin(call, &candidates, (&given, &args)) {
             return Ok(false);
         }
         Ok(resolve(&candidates, &given).is_ok_and(|chosen| is_made(chosen.function)))
@@ -323,9 +324,12 @@ impl Binder<'_> {
         let given: Vec<SqlType> = args.iter().map(|arg| arg.ty).collect();
         let name = call.name.name();
         let made = self.user_aggregate_candidates(call);
-        let candidates: Vec<Candidate> = made.iter().filter_map(|one| Candidate::of(one, call)).collect();
-        if candidates.is_empty() || self.resolves_to_builtin(call, &candidates, &given) {
+        let mut candidates: Vec<Candidate> = made.iter().filter_map(|one| Candidate::of(one, call)).collect();
+        if candidates.is_empty() || self.resolves_to_builtin(call, &candidates, (&given, &args)) {
             return Ok(Err(args));
+        }
+        if let Some(best) = self.best_for_domains(call, (&candidates, &given), &args)? {
+            candidates.retain(|one| one.routine.oid == best.oid);
         }
         let chosen = match resolve(&candidates, &given) {
             Ok(chosen) => chosen,
