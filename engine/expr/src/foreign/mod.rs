@@ -7,7 +7,7 @@ mod remote_sql;
 
 use std::sync::Arc;
 
-pub use remote_sql::{RemoteSql, remote_format, remote_literal};
+pub use remote_sql::{RemoteSql, remote_literal, with_remote_format};
 use sextant_catalog::{
     CatalogSnapshot, ForeignKind, ForeignObject, ForeignTable, TableInfo, quote_if_needed,
 };

@@ -4,9 +4,10 @@
 //! server may have otherwise. A part that reads no column is computed here, and sent as a literal.
 //! As in PostgreSQL, the exception is letter case: the default collations are taken to agree on it.
 
+use sextant_session::SessionContext;
 use sextant_values::collation::DEFAULT_COLLATION;
 use sextant_values::functions::quote_literal;
-use sextant_values::{Comparison, Datum, FormatContext, SqlType, TypeCatalog, oids, to_text};
+use sextant_values::{Comparison, Datum, FormatContext, SqlType, oids, to_text};
 
 use super::ForeignRelation;
 use crate::{Call, Expr, SortKey};
@@ -32,9 +33,12 @@ pub struct RemoteSql {
     pub args: Vec<Expr>,
 }
 
-/// Returns the formats in which values are exchanged with servers, whatever the session's settings are.
-pub fn remote_format(catalog: &dyn TypeCatalog) -> FormatContext<'_> {
-    FormatContext { styles: FormatContext::default().styles, catalog, began: None }
+/// Calls `convert` with the formats in which values are exchanged with servers. Of the session's settings, only the
+/// time zone applies. It matters if a `timestamptz` column has no zone on the server.
+pub fn with_remote_format<T>(ctx: &SessionContext, convert: impl FnOnce(&FormatContext<'_>) -> T) -> T {
+    let mut styles = FormatContext::default().styles.clone();
+    styles.timezone.clone_from(&ctx.session().styles.timezone);
+    convert(&FormatContext { styles: &styles, catalog: ctx, began: None })
 }
 
 /// Returns a value as a literal without a type, which the server reads as the type of its column.

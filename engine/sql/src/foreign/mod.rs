@@ -22,7 +22,7 @@ use sextant_catalog::{CatalogSnapshot, ForeignObject, RowBatch};
 use sextant_client::{Row, StatementResult};
 use sextant_executor::routines::{ChangedForeignRows, OpenSet, PartialSet};
 use sextant_executor::{ExecCx, ReturnedRows};
-use sextant_expr::foreign::{ForeignRelation, ForeignScan, remote_format};
+use sextant_expr::foreign::{ForeignRelation, ForeignScan, with_remote_format};
 use sextant_session::SessionContext;
 use sextant_tables::txn::Transaction;
 use sextant_values::{Datum, SqlError, SqlResult, decode_text, sqlstate};
@@ -70,15 +70,18 @@ fn decode(
     row: &Row,
     ctx: &SessionContext,
 ) -> SqlResult<Vec<Datum>> {
-    let (table, format) = (&relation.table, remote_format(ctx));
-    let mut values = vec![Datum::Null; table.columns.len()];
-    for (position, n) in columns.iter().enumerate() {
-        let (Some(text), column) = (row.get(position), &table.columns[*n]) else { continue };
-        values[*n] = decode_text(text, column.ty, &format).map_err(|error| {
-            error.with_context_line(format!("column \"{}\" of foreign table \"{}\"", column.name, table.name))
-        })?;
-    }
-    Ok(values)
+    let table = &relation.table;
+    with_remote_format(ctx, |format| {
+        let mut values = vec![Datum::Null; table.columns.len()];
+        for (position, n) in columns.iter().enumerate() {
+            let (Some(text), column) = (row.get(position), &table.columns[*n]) else { continue };
+            values[*n] = decode_text(text, column.ty, format).map_err(|error| {
+                let place = format!("column \"{}\" of foreign table \"{}\"", column.name, table.name);
+                error.with_context_line(place)
+            })?;
+        }
+        Ok(values)
+    })
 }
 
 /// A scan of a foreign table, which reads through a cursor on the server.
@@ -94,7 +97,7 @@ struct Cursor {
 /// Starts a scan, and returns its first rows.
 pub(crate) async fn scan(scan: &ForeignScan, args: Vec<Datum>, cx: &mut ExecCx<'_>) -> SqlResult<PartialSet> {
     let (relation, view) = (scan.relation.clone(), cx.db.catalog.view(Some(cx.txn)));
-    let query = scan.query(&scan.clauses.render(&args, &remote_format(cx.ctx)));
+    let query = scan.query(&with_remote_format(cx.ctx, |format| scan.clauses.render(&args, format)));
     let access = Access::open(cx.ctx, cx.txn, &view, (&relation.server, relation.role))?;
     let (link, local) = (access.link.clone(), access.local_state(cx.txn));
     let mut ready = link.ready(&local).await?;

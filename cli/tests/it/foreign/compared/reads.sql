@@ -93,3 +93,15 @@ rollback to a;
 move 200 in outside;
 fetch 1 from outside;
 commit;
+
+-- A time without a zone on the server is in the session's zone.
+\connect :far
+create table clocks (id int, shown timestamp);
+insert into clocks values (1, '2020-02-01 00:00');
+\connect :near
+create foreign table clocks (id int, shown timestamptz) server far;
+set timezone = 'Asia/Kolkata';
+insert into clocks values (2, '2020-02-01 12:00');
+select * from clocks order by id;
+\connect :far
+select * from clocks order by id;

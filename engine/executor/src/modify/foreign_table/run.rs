@@ -8,11 +8,12 @@ use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
 use sextant_expr::Expr;
-use sextant_expr::foreign::{ForeignRelation, remote_format, remote_literal};
+use sextant_expr::foreign::{ForeignRelation, remote_literal, with_remote_format};
 use sextant_planner::{Instrumentation, Plan};
 use sextant_query::bind::{BoundCheck, ForeignKeyGraph};
+use sextant_session::SessionContext;
 use sextant_tables::yielding;
-use sextant_values::{Datum, SqlResult, TypeCatalog};
+use sextant_values::{Datum, SqlResult};
 
 use super::{Action, ForeignChange, Method};
 use crate::modify::constraints::check_views;
@@ -104,7 +105,8 @@ impl ForeignChange {
         match &self.method {
             Method::Direct(clauses) => {
                 let values = cx.values(&clauses.args, &[]).await?;
-                let sql = self.statement(&clauses.render(&values, &remote_format(cx.ctx)));
+                let sql =
+                    self.statement(&with_remote_format(cx.ctx, |format| clauses.render(&values, format)));
                 self.send(Message { sql, pending: vec![Pending::default()] }, effects, cx, changed).await
             }
             Method::Rows(plan) => {
@@ -193,7 +195,7 @@ impl ForeignChange {
         &self,
         (row, joined): (&[Datum], &[Datum]),
         rows: &mut ReturnedRows,
-        catalog: &dyn TypeCatalog,
+        ctx: &SessionContext,
     ) -> SqlResult<String> {
         let relation = &self.relation;
         let location = joined.first().and_then(Datum::as_str).unwrap_or("false");
@@ -203,14 +205,13 @@ impl ForeignChange {
                 // A BEFORE trigger can change any column.
                 let columns =
                     if self.row_triggers.before { relation.live_columns() } else { self.assigned_columns() };
-                let set =
-                    |n: usize| format!("{} = {}", relation.remote_column(n), self.literal(row, n, catalog));
+                let set = |n: usize| format!("{} = {}", relation.remote_column(n), self.literal(row, n, ctx));
                 let sets: Vec<String> = columns.into_iter().map(set).collect();
                 format!(" SET {} WHERE {location}", sets.join(", "))
             }
             Action::Insert { skips_conflicts } => {
                 let conflict = if *skips_conflicts { " ON CONFLICT DO NOTHING" } else { "" };
-                self.values_clause(row, rows, catalog).await? + conflict
+                self.values_clause(row, rows, ctx).await? + conflict
             }
         };
         Ok(self.statement(&clauses))
@@ -221,15 +222,14 @@ impl ForeignChange {
         &self,
         first: &[Datum],
         rest: &mut ReturnedRows,
-        catalog: &dyn TypeCatalog,
+        ctx: &SessionContext,
     ) -> SqlResult<String> {
         let columns = self.relation.live_columns();
         if columns.is_empty() {
             return Ok(" DEFAULT VALUES".to_owned());
         }
-        let tuple = |row: &[Datum]| {
-            columns.iter().map(|n| self.literal(row, *n, catalog)).collect::<Vec<_>>().join(", ")
-        };
+        let tuple =
+            |row: &[Datum]| columns.iter().map(|n| self.literal(row, *n, ctx)).collect::<Vec<_>>().join(", ");
         let mut sql = format!(" ({}) VALUES ({})", self.relation.remote_list(&columns), tuple(first));
         for _ in 1..self.relation.size_option("batch_size").filter(|_| !self.row_triggers.before).unwrap_or(1)
         {
@@ -243,10 +243,10 @@ impl ForeignChange {
     }
 
     /// Returns the value of a column as SQL. The server computes a generated column.
-    fn literal(&self, row: &[Datum], n: usize, catalog: &dyn TypeCatalog) -> String {
+    fn literal(&self, row: &[Datum], n: usize, ctx: &SessionContext) -> String {
         match &self.relation.table.columns[n] {
             column if column.generated => "DEFAULT".to_owned(),
-            column => remote_literal(&row[n], column.ty, &remote_format(catalog)),
+            column => with_remote_format(ctx, |format| remote_literal(&row[n], column.ty, format)),
         }
     }
 
