@@ -30,6 +30,7 @@ fn invalid(message: String) -> SqlError {
 impl ExtensionControl {
     /// Returns these parameters, overridden by those of the control file `file` with the contents `text`.
     pub fn with_file(mut self, file: &str, text: &str) -> SqlResult<ExtensionControl> {
+        let text = text.trim_start_matches('\u{feff}');
         for (n, line) in text.lines().map(str::trim).enumerate().filter(|(_, line)| !is_blank(line)) {
             let malformed = || SqlError::syntax(format!("syntax error in file \"{file}\" line {}", n + 1));
             let (name, value) = parameter(line).ok_or_else(malformed)?;
@@ -149,7 +150,7 @@ mod tests {
 
     #[test]
     fn every_spelling_of_a_parameter_is_read() {
-        let text = "# e\r\ncomment = 'it''s \\'#1\\'' # why\n\ndefault_version 1.0\nrelocatable=on#\nrequires = 'A, uuid-ossp,\"B\"'";
+        let text = "\u{feff}# e\r\ncomment = 'it''s \\'#1\\'' # why\n\ndefault_version 1.0\nrelocatable=on#\nrequires = 'A, uuid-ossp,\"B\"'";
         let control = read(text).unwrap();
         assert_eq!(control.comment.as_deref(), Some("it's '#1'"));
         assert_eq!(control.default_version.as_deref(), Some("1.0"));

@@ -6,6 +6,7 @@ use sextant_catalog::{
     CatalogSnapshot, ExtensionControl, ExtensionMember, InstalledExtension, ObjectId, quote_if_needed,
 };
 use sextant_parser::ast::{FunctionOption, Statement};
+use sextant_parser::quote_literal;
 use sextant_query::bind::find_relation;
 use sextant_session::session::changed_settings::{SettingsSavepoint, apply_setting_changes};
 use sextant_session::{OpenDatabase, ParsedStatement, SessionContext, StatementKind};
@@ -17,6 +18,8 @@ use crate::prepare::{execute, prepare};
 
 /// Returns a script with its placeholders replaced, and without the lines that stop psql from running it.
 fn expanded(text: &str, control: &ExtensionControl, [schema, owner]: [&str; 2]) -> SqlResult<String> {
+    // Some editors begin a file with a byte order mark.
+    let text = text.trim_start_matches('\u{feff}');
     let lines = text.split_inclusive('\n').map(|line| if line.starts_with("\\echo") { "\n" } else { line });
     let mut text: String = lines.collect();
     let schema = (!control.is_relocatable).then_some(("@extschema@", "schema", schema));
@@ -96,6 +99,12 @@ fn require_member(
     ))
 }
 
+/// Returns a DO statement that runs `sql`.
+fn in_do_block(sql: &str) -> SqlResult<ParsedStatement> {
+    let block = quote_literal(&format!("BEGIN EXECUTE {}; END", quote_literal(sql)));
+    crate::parse(&format!("DO {block}"))?.pop().ok_or_else(|| SqlError::internal("a DO statement is empty"))
+}
+
 /// Returns the object that a statement with IF NOT EXISTS would leave as it is.
 fn skipped_object(view: &CatalogSnapshot, ctx: &SessionContext, statement: &Statement) -> Option<ObjectId> {
     let name = match statement {
@@ -168,7 +177,7 @@ impl Ddl<'_> {
         text: &str,
     ) -> SqlResult<()> {
         use StatementKind as K;
-        let Some(statement) = crate::parse(text)?.pop() else { return Ok(()) };
+        let Some(mut statement) = crate::parse(text)?.pop() else { return Ok(()) };
         let (before, first) = (self.view(), self.db.catalog.change_count(self.txn));
         apply_setting_changes(ctx, &before)?;
         ctx.set_catalog_snapshot(before.clone());
@@ -177,6 +186,10 @@ impl Ddl<'_> {
                 return ctx.apply_set(&before, name, value.as_deref(), *local).map(drop);
             }
             K::Reset(Some(name)) => return ctx.apply_set(&before, name, None, false).map(drop),
+            // These have no plan, but a routine can run them inside a transaction.
+            K::Notify { .. } | K::Reindex(_) | K::SetConstraints(_) | K::Vacuum(_) => {
+                statement = in_do_block(text)?;
+            }
             kind if kind.needs_executor() && !matches!(kind, K::CopyTo(_)) => {}
             K::Begin(..)
             | K::Commit { .. }
