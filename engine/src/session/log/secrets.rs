@@ -14,6 +14,19 @@ const MASK: &str = "***";
 const STATEMENT_BYTES_MAX: usize = 64 << 10;
 /// How deeply the SQL in strings is examined.
 const DEPTH_MAX: usize = 4;
+/// The functions of `pgcrypto` that take a password or a key.
+const FUNCTIONS_WITH_KEYS: [&str; 10] = [
+    "crypt",
+    "decrypt",
+    "decrypt_iv",
+    "encrypt",
+    "encrypt_iv",
+    "hmac",
+    "pgp_sym_decrypt",
+    "pgp_sym_decrypt_bytea",
+    "pgp_sym_encrypt",
+    "pgp_sym_encrypt_bytea",
+];
 
 /// Cuts `text` off at `bytes_max`, and marks the cut.
 pub(super) fn shortened(text: &str, bytes_max: usize) -> Cow<'_, str> {
@@ -41,7 +54,9 @@ pub(super) fn mentions_password(text: &str) -> bool {
 
 /// Whether a password may follow this token.
 fn is_marker(token: &SqlToken<'_>) -> bool {
-    mentions_password(&token.value) || token.is_name("identified") || token.is_name("crypt")
+    mentions_password(&token.value)
+        || token.is_name("identified")
+        || FUNCTIONS_WITH_KEYS.iter().any(|name| token.is_name(name))
 }
 
 fn is_verb(token: &SqlToken<'_>) -> bool {
@@ -179,6 +194,8 @@ mod tests {
             ("select /* password: secret */ 1", true, "select 1"),
             ("select format('password %L', 'secret')", true, "select format('***', '***')"),
             ("select f('postgres://ann:secret@host/db')", true, "select f('***')"),
+            ("select PGP_SYM_DECRYPT(card, 'secret')", true, "select PGP_SYM_DECRYPT(card, '***')"),
+            ("select hmac(body, 'secret', 'md5')", true, "select hmac(body, '***', '***')"),
             ("set app.password to secret", true, "set app.password to ***"),
             ("update t set password = $1", true, "update t set password = $1"),
             ("do $$begin create user a pasword 'secret'; end$$", true, "do '***'"),
