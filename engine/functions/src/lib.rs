@@ -53,7 +53,9 @@ pub use defaults::{shown_default, with_literal_type};
 pub use information_schema::is_information_schema_function;
 pub use objects::out_parameters;
 pub use partition_condition::partition_check;
-pub use privileges::{DEFAULT_TABLESPACE, TABLESPACES, check_may_signal_session, format_acl as shown_acl};
+pub use privileges::{
+    DEFAULT_TABLESPACE, LANGUAGES, TABLESPACES, check_may_signal_session, format_acl as shown_acl,
+};
 pub use routines::{format_sql_body as routine_body, is_routine_visible};
 pub use sequences::{IS_CALLED, LAST_VALUE};
 pub use sextant_expr::{Function, FunctionImpl};

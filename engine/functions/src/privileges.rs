@@ -1,8 +1,8 @@
 //! Privilege inquiry functions, such as `has_table_privilege`, and the functions of `aclitem`, which Sextant represents as text.
 
 use sextant_catalog::{
-    Acl, AclItem, AclObjectKind, BOOTSTRAP_SUPERUSER_OID, CatalogSnapshot, ForeignKind, Language,
-    ObjectAddress, PUBLIC_GRANTEE, PrivilegeSet, Relation,
+    Acl, AclItem, AclObjectKind, BOOTSTRAP_SUPERUSER_OID, CatalogSnapshot, ForeignKind, ObjectAddress,
+    PUBLIC_GRANTEE, PrivilegeSet, Relation,
 };
 use sextant_expr::EvalCx;
 use sextant_session::database::sessions::undefined_database;
@@ -153,14 +153,14 @@ fn of_type(cx: &EvalCx<'_>, view: &CatalogSnapshot, object: &Datum) -> SqlResult
 }
 
 fn language(_: &EvalCx<'_>, _: &CatalogSnapshot, object: &Datum) -> SqlResult<Option<ObjectAddress>> {
-    const INTERNAL: u32 = 12;
-    let oid = match object {
-        Datum::Text(name) if &**name == "internal" => INTERNAL,
-        Datum::Text(name) => Language::from_name(name).ok_or_else(|| undefined("language", name))?.oid(),
-        number => oid(number),
+    let mut all = LANGUAGES.into_iter();
+    let found = match object {
+        Datum::Text(name) => {
+            Some(all.find(|(_, own)| *own == &**name).ok_or_else(|| undefined("language", name))?)
+        }
+        number => all.find(|(own, _)| *own == oid(number)),
     };
-    let is_there = oid == INTERNAL || Language::from_oid(oid).is_some();
-    Ok(is_there.then_some(ObjectAddress::Language(oid)))
+    Ok(found.map(|(oid, _)| ObjectAddress::Language(oid)))
 }
 
 fn database(cx: &EvalCx<'_>, view: &CatalogSnapshot, object: &Datum) -> SqlResult<Option<ObjectAddress>> {
@@ -459,6 +459,9 @@ pub(super) static ALL: &[SessionFunction] = &[
 ];
 
 pub const DEFAULT_TABLESPACE: u32 = 1663;
+
+/// The OID and name of each language in `pg_language`. No routine can be written in C.
+pub const LANGUAGES: [(u32, &str); 4] = [(12, "internal"), (13, "c"), (14, "sql"), (13_500, "plpgsql")];
 
 /// The OID and name of each tablespace.
 pub const TABLESPACES: [(u32, &str); 2] = [(DEFAULT_TABLESPACE, "pg_default"), (1664, "pg_global")];

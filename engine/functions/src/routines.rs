@@ -77,6 +77,47 @@ fn qualified(cx: &EvalCx<'_>, routine: &RoutineInfo) -> SqlResult<String> {
     Ok(format!("{}.{}", quote_if_needed(schema), quote_if_needed(&routine.name)))
 }
 
+fn volatility_clause(volatility: Volatility) -> &'static str {
+    match volatility {
+        Volatility::Immutable => " IMMUTABLE",
+        Volatility::Stable => " STABLE",
+        Volatility::Volatile => "",
+    }
+}
+
+fn is_aggregate_error(name: &str) -> SqlError {
+    SqlError::new(sqlstate::WRONG_OBJECT_TYPE, format!("\"{name}\" is an aggregate function"))
+}
+
+fn builtin_arguments(names: &NameResolver<'_>, builtin: &BuiltinProc) -> String {
+    let types = builtin.arg_types().iter().filter_map(|ty| names.object_name(SqlType::REGTYPE, ty.oid));
+    types.collect::<Vec<_>>().join(", ")
+}
+
+/// Prints a built-in function as its row in `pg_proc` describes it.
+fn builtin_definition(cx: &EvalCx<'_>, builtin: &BuiltinProc) -> SqlResult<String> {
+    if builtin.prokind == "a" {
+        return Err(is_aggregate_error(&builtin.name));
+    }
+    let (view, names) = (cx.catalog_snapshot()?, &cx.name_resolver);
+    let schema = view.builtin_schema(builtin.extension()).and_then(|schema| view.namespace_name(schema));
+    let mut words = String::from(if builtin.prokind == "w" { " WINDOW" } else { "" });
+    words += volatility_clause(builtin.volatility);
+    words += if builtin.is_parallel_safe() { " PARALLEL SAFE" } else { " PARALLEL RESTRICTED" };
+    words += if builtin.is_strict { " STRICT" } else { "" };
+    if builtin.cost != 1.0 {
+        words += &format!(" COST {}", builtin.cost);
+    }
+    Ok(format!(
+        "CREATE OR REPLACE FUNCTION {}.{}({})\n RETURNS {}\n LANGUAGE internal\n{words}\nAS $function${}$function$\n",
+        quote_if_needed(schema.unwrap_or("pg_catalog")),
+        quote_if_needed(&builtin.name),
+        builtin_arguments(names, builtin),
+        builtin.result_text(names),
+        builtin.name
+    ))
+}
+
 fn definition(cx: &EvalCx<'_>, routine: &RoutineInfo) -> SqlResult<String> {
     let (names, word) = (&cx.name_resolver, if routine.is_procedure { "PROCEDURE" } else { "FUNCTION" });
     let args = arguments(cx, routine, true)?;
@@ -86,11 +127,7 @@ fn definition(cx: &EvalCx<'_>, routine: &RoutineInfo) -> SqlResult<String> {
     }
     text += &format!(" LANGUAGE {}\n", routine.language.name());
     let mut words = String::new();
-    words += match routine.volatility {
-        Volatility::Immutable => " IMMUTABLE",
-        Volatility::Stable => " STABLE",
-        Volatility::Volatile => "",
-    };
+    words += volatility_clause(routine.volatility);
     words += match routine.parallel.as_str() {
         "s" => " PARALLEL SAFE",
         "r" => " PARALLEL RESTRICTED",
@@ -138,10 +175,7 @@ fn definition(cx: &EvalCx<'_>, routine: &RoutineInfo) -> SqlResult<String> {
         RoutineBody::Aggregate(_)
         | RoutineBody::Operator(_)
         | RoutineBody::Cast(_)
-        | RoutineBody::Rule(_) => {
-            let message = format!("\"{}\" is an aggregate function", routine.name);
-            return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
-        }
+        | RoutineBody::Rule(_) => return Err(is_aggregate_error(&routine.name)),
     }
     Ok(text)
 }
@@ -293,12 +327,7 @@ fn argument_list(cx: &EvalCx<'_>, a: &[Datum], defaults: bool) -> SqlResult<Datu
     let Some(builtin) = procedures::by_oid(oid(&a[0])) else {
         return of_routine(cx, a, |routine| arguments(cx, routine, defaults).map(Some));
     };
-    let types: Vec<String> = builtin
-        .arg_types()
-        .iter()
-        .filter_map(|ty| cx.name_resolver.object_name(SqlType::REGTYPE, ty.oid))
-        .collect();
-    Ok(Datum::text(types.join(", ")))
+    Ok(Datum::text(builtin_arguments(&cx.name_resolver, builtin)))
 }
 
 fn argument_default(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
@@ -311,9 +340,8 @@ fn argument_default(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
 
 pub(super) static ALL: &[SessionFunction] = &[
     definition_function!("pg_get_functiondef", [OID], |cx, a| {
-        if let Some(system) = crate::procedures::by_oid(oid(&a[0])) {
-            let message = format!("{} is a built-in function and has no SQL definition", system.name);
-            return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
+        if let Some(builtin) = procedures::by_oid(oid(&a[0])) {
+            return builtin_definition(cx, builtin).map(Datum::text);
         }
         of_routine(cx, a, |routine| definition(cx, routine).map(Some))
     }),

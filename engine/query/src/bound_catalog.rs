@@ -12,7 +12,7 @@ use sextant_catalog::{
 };
 use sextant_expr::immutable::{DETACHED_SESSION, WithTextSearch, may_use_user_text_search};
 use sextant_expr::{EvalCx, Expr, any_in_key};
-use sextant_functions::{DeparseScope, SystemTrigger, procedures};
+use sextant_functions::{DeparseScope, SYSTEM_TRIGGERS, SystemTrigger, procedures};
 use sextant_parser::ast::{self, ExprKind, Query};
 use sextant_parser::{Node, walk_expression};
 use sextant_redo::Lsn;
@@ -219,7 +219,8 @@ impl QueryLayer for BuiltinQueryLayer {
     }
 
     fn function_signature(&self, oid: u32) -> Option<String> {
-        procedures::by_oid(oid).map(|procedure| procedure.quoted_signature())
+        let trigger = SystemTrigger::name_by_oid(oid).map(|name| format!("{name}()"));
+        trigger.or_else(|| procedures::by_oid(oid).map(|procedure| procedure.quoted_signature()))
     }
 
     fn functions_of(&self, extension: &sextant_catalog::Extension) -> Vec<u32> {
@@ -227,7 +228,8 @@ impl QueryLayer for BuiltinQueryLayer {
     }
 
     fn functions_named(&self, name: &str) -> Vec<u32> {
-        procedures::named(name).iter().map(|procedure| procedure.oid).collect()
+        let triggers = SYSTEM_TRIGGERS.into_iter().filter(|(.., own)| *own == name).map(|(_, oid, _)| oid);
+        procedures::named(name).iter().map(|procedure| procedure.oid).chain(triggers).collect()
     }
 
     fn is_later_function(&self, oid: u32) -> bool {

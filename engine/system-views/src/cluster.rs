@@ -71,7 +71,7 @@ pub(super) const ALL: &[Definition] = &[
                     ("lanacl", seen.acl(ObjectAddress::Language(oid))),
                 ])
             };
-            Ok([(12, "internal"), (14, "sql"), (13_500, "plpgsql")].map(row).to_vec())
+            Ok(sextant_functions::LANGUAGES.map(row).to_vec())
         },
     ),
     (

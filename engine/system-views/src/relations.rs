@@ -319,7 +319,15 @@ fn classes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
             put(relation, row, "relacl", seen.acl(on));
         }
     }
-    rows.extend(seen.builtin_rows(builtin_classes));
+    for mut row in seen.builtin_rows(builtin_classes) {
+        if let Datum::Oid(oid) = row[0]
+            && seen.reads("relhasindex")
+            && let Some(stored) = seen.view.table(oid)
+        {
+            put(relation, &mut row, "relhasindex", Datum::Bool(!stored.indexes.is_empty()));
+        }
+        rows.push(row);
+    }
     let (frozen, kind) = (frozen_id(seen.cx)?, relation.position("relkind"));
     for row in &mut rows {
         let has_rows = kind.is_some_and(|kind| matches!(row[kind].as_str(), Some("r" | "m")));
@@ -334,6 +342,30 @@ pub(super) fn listed() -> impl Iterator<Item = &'static SystemRelation> {
     all().filter(|system| super::relation_of_function(None, system.name).is_none())
 }
 
+/// The catalogs whose rows belong to no single database.
+const SHARED_CATALOGS: &str = "pg_auth_members pg_authid pg_database pg_db_role_setting pg_parameter_acl \
+    pg_replication_origin pg_shdepend pg_shdescription pg_shseclabel pg_subscription pg_tablespace";
+
+/// The columns of catalogs that can be NULL. In PostgreSQL, `ev_action` and `ev_qual` cannot.
+const NULLABLE_COLUMNS: &str = "agginitval aggminitval attacl attfdwoptions attmissingval attoptions \
+    collcollate collctype colliculocale collversion conbin conexclop confdelsetcols conffeqop confkey conkey \
+    conpfeqop conppeqop datacl datcollversion daticulocale dictinitoption ev_action ev_qual evttags \
+    extcondition extconfig fdwacl fdwoptions ftoptions indexprs indpred lanacl lomacl nspacl paracl partexprs \
+    polqual polwithcheck prattrs proacl proallargtypes proargdefaults proargmodes proargnames probin proconfig \
+    prosqlbody protrftypes prqual relacl reloptions relpartbound rolpassword rolvaliduntil setconfig spcacl \
+    spcoptions srsublsn srvacl srvoptions srvtype srvversion stanumbers1 stanumbers2 stanumbers3 stanumbers4 \
+    stanumbers5 stavalues1 stavalues2 stavalues3 stavalues4 stavalues5 stxddependencies stxdexpr stxdmcv \
+    stxdndistinct stxexprs subslotname tgnewtable tgoldtable tgqual typacl typdefault typdefaultbin umoptions";
+
+fn is_listed(list: &str, name: &str) -> bool {
+    list.split(' ').any(|one| one == name)
+}
+
+/// Whether a system relation is shown as a view instead of a table.
+fn is_view(system: &SystemRelation) -> bool {
+    system.oid >= 12_000
+}
+
 fn builtin_classes(relation: &SystemRelation) -> Vec<Vec<Datum>> {
     let row = |system: &SystemRelation| {
         relation.row(&[
@@ -342,10 +374,11 @@ fn builtin_classes(relation: &SystemRelation) -> Vec<Vec<Datum>> {
             ("relnamespace", Datum::Oid(PG_CATALOG)),
             ("relowner", Datum::Oid(rows::BOOTSTRAP_OWNER)),
             ("reltype", Datum::Oid(system.oid + ROW_TYPE_OID_OFFSET)),
-            ("relam", Datum::Oid(2)),
+            ("relam", Datum::Oid(if is_view(system) { 0 } else { 2 })),
+            ("relisshared", Datum::Bool(is_listed(SHARED_CATALOGS, system.name))),
             ("reltuples", Datum::Float4(-1.0)),
             ("relpersistence", char("p")),
-            ("relkind", char(if system.oid >= 12_000 { "v" } else { "r" })),
+            ("relkind", char(if is_view(system) { "v" } else { "r" })),
             ("relnatts", Datum::Int2(system.columns.len() as i16)),
             ("relispopulated", Datum::Bool(true)),
             ("relreplident", char("n")),
@@ -442,6 +475,7 @@ fn builtin_attributes(relation: &SystemRelation) -> Vec<Vec<Datum>> {
             relation.row(&[
                 ("attrelid", Datum::Oid(system.oid)),
                 ("attname", Datum::text(*name)),
+                ("attnotnull", Datum::Bool(!is_view(system) && !is_listed(NULLABLE_COLUMNS, name))),
                 ("atttypid", Datum::Oid(ty.oid)),
                 ("atttypmod", Datum::Int4(-1)),
                 ("attlen", Datum::Int2(ty.len())),
