@@ -39,13 +39,15 @@ pub struct NameResolver<'a> {
     role: Option<u32>,
     /// The name of the session's temporary schema, if it is known.
     temporary_schema: Option<&'a str>,
+    /// The name of the session's database, or an empty string without a session.
+    database: &'a str,
 }
 
 impl<'a> NameResolver<'a> {
     /// Creates a resolver. Without a snapshot, it finds no objects.
     #[must_use]
     pub fn new(view: Option<&'a CatalogSnapshot>, path: &'a [String]) -> NameResolver<'a> {
-        NameResolver { view, path, role: None, temporary_schema: None }
+        NameResolver { view, path, role: None, temporary_schema: None, database: "" }
     }
 
     /// Returns a resolver that finds names only in the schemas on which `role` has USAGE.
@@ -63,6 +65,25 @@ impl<'a> NameResolver<'a> {
     #[must_use]
     pub fn with_temporary_schema(self, name: &'a str) -> NameResolver<'a> {
         NameResolver { temporary_schema: Some(name), ..self }
+    }
+
+    /// Returns a resolver for a session in the database with this name.
+    #[must_use]
+    pub fn in_database(self, name: &'a str) -> NameResolver<'a> {
+        NameResolver { database: name, ..self }
+    }
+
+    /// Fails with 0A000 if a name has the parts `database.schema.object`, and the database is not the session's.
+    pub fn check_database(&self, parts: &[String]) -> SqlResult<()> {
+        match parts {
+            [database, _, _] if !self.database.is_empty() && database != self.database => {
+                let name = parts.join(".");
+                let message = format!("cross-database references are not implemented: \"{name}\"");
+                Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
+                    .hint("Connect to that database, or read its tables with postgres_fdw."))
+            }
+            _ => Ok(()),
+        }
     }
 
     /// Returns the name of the session's temporary schema. A session's search path always lists it.
@@ -127,9 +148,10 @@ impl<'a> NameResolver<'a> {
         }
     }
 
-    /// Fails with 42501 if the name of an object is qualified with a schema that the role may not use.
-    fn check_schema_of(&self, name: &str) -> SqlResult<()> {
+    /// Fails if the name of an object is qualified with another database, or with a schema that the role may not use.
+    fn check_qualifiers_of(&self, name: &str) -> SqlResult<()> {
         let parts = name_parts(split_signature(name).0).unwrap_or_default();
+        self.check_database(&parts)?;
         parts.iter().rev().nth(1).map_or(Ok(()), |schema| self.find_schema(schema).map(drop))
     }
 
@@ -412,7 +434,7 @@ impl<'a> NameResolver<'a> {
         if signed {
             let types = self.types_named(view, args)?;
             let types: Vec<&str> = types.iter().map(|oid| SqlType::from_oid_unchecked(*oid).name()).collect();
-            let wanted = format!("{bare}({})", types.join(","));
+            let wanted = format!("{}({})", quote_if_needed(bare), types.join(","));
             found.retain(|oid| builtins.function_signature(*oid).is_some_and(|own| own == wanted));
             found.truncate(1);
         } else if !found.iter().all(|oid| builtins.is_later_function(*oid)) {
@@ -508,7 +530,6 @@ impl<'a> NameResolver<'a> {
         let parts = name_parts(text)?;
         let (schema, name) = match &parts[..] {
             [name] => (None, name),
-            // The database part of a three-part name is ignored.
             [schema, name] | [_, schema, name] => (Some(schema.as_str()), name),
             _ => return Err(invalid_name()),
         };
@@ -692,7 +713,7 @@ impl TypeCatalog for NameResolver<'_> {
 
     fn object_named(&self, ty: SqlType, name: &str) -> SqlResult<u32> {
         let Some(view) = self.view else { return sextant_values::NoCatalog.object_named(ty, name) };
-        self.check_schema_of(name)?;
+        self.check_qualifiers_of(name)?;
         match ty.oid {
             oids::REGCLASS => self.relation_named(view, name),
             oids::REGNAMESPACE => {

@@ -59,8 +59,7 @@ impl<'a> EvalCx<'a> {
 
     /// Returns this context with names resolved in the catalog snapshot `view`.
     pub fn with_view(self, view: &'a CatalogSnapshot) -> EvalCx<'a> {
-        let names = NameResolver::new(Some(view), &self.ctx.session().search_path);
-        EvalCx { name_resolver: names.for_role(self.ctx.role()), ..self }
+        EvalCx { name_resolver: self.ctx.names_in(Some(view)), ..self }
     }
 
     /// Returns the settings for converting values to and from text.

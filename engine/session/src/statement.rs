@@ -441,8 +441,19 @@ pub struct CopySpec {
     pub skips_errors: Option<CopyErrorSkipping>,
     /// The table to copy, or `None` when copying the result of a query.
     pub table: Option<QualifiedName>,
+    /// The database with which the table's name is qualified.
+    pub database: Option<String>,
     pub columns: Vec<String>,
     pub filter: Option<CopyFilter>,
+}
+
+impl CopySpec {
+    /// Returns the parts of the table's name as it was written. A query has none.
+    #[must_use]
+    pub fn table_name_parts(&self) -> Vec<String> {
+        let Some((schema, name)) = &self.table else { return Vec::new() };
+        self.database.iter().chain(schema).chain([name]).cloned().collect()
+    }
 }
 
 /// The options that go with `ON_ERROR ignore`.

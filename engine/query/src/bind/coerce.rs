@@ -288,6 +288,7 @@ impl Binder<'_> {
     fn regtype(&self, text: &str) -> SqlResult<u32> {
         let oid = match text.parse::<u32>() {
             Ok(oid) => oid,
+            Err(_) if text == "-" => 0,
             Err(_) => {
                 refuse_reserved_names(text, false)?;
                 let invalid = || SqlError::syntax(format!("invalid type name \"{text}\""));
@@ -307,14 +308,16 @@ impl Binder<'_> {
     fn regclass(&self, text: &str) -> SqlResult<u32> {
         let oid = match text.parse::<u32>() {
             Ok(oid) => oid,
+            Err(_) if text == "-" => 0,
             Err(_) => {
                 refuse_reserved_names(text, false)?;
                 // Resolve the name like a table name in a query, so that a view depends on the relation and still finds it after a
                 // rename.
                 let parts = identifiers::split_qualified_name(text).unwrap_or_default();
+                self.check_database(&parts)?;
                 let found = match &parts[..] {
                     [name] => self.find_relation_in_schema(None, name)?,
-                    [schema, name] => self.find_relation_in_schema(Some(schema), name)?,
+                    [schema, name] | [_, schema, name] => self.find_relation_in_schema(Some(schema), name)?,
                     _ => None,
                 };
                 match found {

@@ -631,6 +631,7 @@ impl<'a> Binder<'a> {
 
     /// Looks up a relation in the named schema, or else in pg_catalog and then along the search path.
     pub fn find_relation(&self, name: &ast::ObjectName) -> SqlResult<Option<Relation>> {
+        self.check_database(&name.parts).map_err(|error| self.with_position(error, name.at))?;
         let found = self.find_relation_in_schema(name.schema(), name.name())?;
         if let Some(found) = &found {
             self.note_in(|notes| {
@@ -638,6 +639,15 @@ impl<'a> Binder<'a> {
             });
         }
         Ok(found)
+    }
+
+    /// Fails with 0A000 if a statement qualifies a name with another database. A stored definition may have the
+    /// name that its database had before it was renamed or copied.
+    fn check_database(&self, parts: &[String]) -> SqlResult<()> {
+        if parts.len() < 3 || !self.within.is_empty() || self.has_rule_text || self.is_in_stored_text() {
+            return Ok(());
+        }
+        self.ctx.names_in(None).check_database(parts)
     }
 
     /// Like [`Binder::find_relation`], with the schema and the name passed separately.

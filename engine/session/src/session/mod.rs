@@ -311,6 +311,7 @@ impl SessionContext {
         NameResolver::new(view, &self.session.search_path)
             .for_role(self.role())
             .with_temporary_schema(self.temporary_schema())
+            .in_database(&self.session.database)
     }
 
     /// Validates a value of `default_text_search_config`, and adds the schema so that it does not depend on the search path.

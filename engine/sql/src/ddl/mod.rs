@@ -361,6 +361,7 @@ impl Ddl<'_> {
     }
 
     fn find(&mut self, name: &ObjectName) -> SqlResult<Option<Relation>> {
+        self.ctx.names_in(None).check_database(&name.parts)?;
         find_relation(&self.view(), self.ctx, name.schema(), name.name())
     }
 
@@ -380,6 +381,7 @@ impl Ddl<'_> {
     /// Resolves the schema in which to create an object and checks the CREATE privilege. Returns the schema's OID and the
     /// unqualified name.
     fn creation_namespace(&mut self, name: &ObjectName) -> SqlResult<(u32, String)> {
+        self.ctx.names_in(None).check_database(&name.parts)?;
         let view = self.view();
         let (schema, name) = (name.schema(), name.name());
         let namespace = match schema {

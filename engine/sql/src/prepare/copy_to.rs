@@ -14,9 +14,10 @@ pub(super) fn table_query(
     statement: &ParsedStatement,
 ) -> SqlResult<Option<ast::Statement>> {
     let StatementKind::CopyTo(spec) = &statement.kind else { return Ok(None) };
-    let Some((schema, name)) = &spec.table else { return Ok(None) };
-    let parts = schema.iter().chain([name]).cloned().collect();
-    let name = ast::ObjectName { parts, at: ast::SourcePosition(0) };
+    if spec.table.is_none() {
+        return Ok(None);
+    }
+    let name = ast::ObjectName { parts: spec.table_name_parts(), at: ast::SourcePosition(0) };
     let Some(Relation::Table(table)) = binder.find_relation(&name)? else { return Ok(None) };
     let generated =
         |wanted: &&String| table.column_position(wanted).is_some_and(|n| table.columns[n].generated);
