@@ -40,7 +40,7 @@ fn by_name(waits: &BTreeMap<Wait, f64>) -> BTreeMap<String, f64> {
 }
 
 fn statement(statement: Option<&SampledStatement>) -> Value {
-    statement.map_or(Value::Null, |SampledStatement { database, user, application, query }| {
+    statement.map_or(Value::Null, |SampledStatement { database, user, application, query, .. }| {
         json!({ "database": database, "user": user, "application": application, "query": query })
     })
 }

@@ -21,6 +21,7 @@ const CHAIN_MAX: usize = 32;
 /// A session, for reading it without the registry's lock.
 pub(super) struct SampledSession {
     pub(super) pid: i32,
+    pub(super) role: u32,
     pub(super) client: Client,
     pub(super) activity: Arc<Activity>,
 }
@@ -107,6 +108,7 @@ fn statement_of(session: &SampledSession) -> SampledStatement {
     let query = sextant_sql::without_constants(&text[..text.floor_char_boundary(QUERY_BYTES_READ)]);
     SampledStatement {
         database: session.client.database.clone(),
+        role: session.role,
         user: session.client.user.clone(),
         application: session.activity.application(&session.client),
         query: query[..query.floor_char_boundary(QUERY_BYTES_KEPT)].to_owned(),

@@ -24,6 +24,8 @@ use crate::session::{Interrupt, SettingsLoader, TerminationReason, codes};
 
 struct Entry {
     secret: i32,
+    /// The OID of the role that logged in.
+    role: u32,
     interrupt: Arc<Interrupt>,
     activity: Arc<Activity>,
     client: Client,
@@ -31,7 +33,12 @@ struct Entry {
 
 impl Entry {
     fn sampled(&self, pid: i32) -> SampledSession {
-        SampledSession { pid, client: self.client.clone(), activity: Arc::clone(&self.activity) }
+        SampledSession {
+            pid,
+            role: self.role,
+            client: self.client.clone(),
+            activity: Arc::clone(&self.activity),
+        }
     }
 }
 
@@ -215,8 +222,13 @@ impl Registry {
             interrupt.terminate(end);
         }
         let (activity, address) = (Arc::<Activity>::default(), client.addr);
-        let entry =
-            Entry { secret, interrupt: Arc::clone(&interrupt), activity: Arc::clone(&activity), client };
+        let entry = Entry {
+            secret,
+            role: login.role,
+            interrupt: Arc::clone(&interrupt),
+            activity: Arc::clone(&activity),
+            client,
+        };
         inner.sessions.insert(process, entry);
         metrics::CONNECTIONS.set(inner.sessions.len() as i64);
         Ok(Ticket { registry: Arc::clone(self), process, secret, interrupt, activity, address })

@@ -39,8 +39,7 @@ fn rows(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Ve
 /// Returns the columns that follow `samples`.
 fn describe(seen: &SystemScanContext<'_>, activity: &SampledActivity) -> Vec<(&'static str, Datum)> {
     let may_see = |statement: Option<&SampledStatement>| {
-        let role = statement.and_then(|one| seen.cx.ctx.role_oid_by_name(&seen.view, &one.user).ok());
-        seen.may_see_activity_of(role.unwrap_or(BOOTSTRAP_OWNER))
+        seen.may_see_activity_of(statement.map_or(BOOTSTRAP_OWNER, |one| one.role))
     };
     let text = |text: Option<&str>| text.map_or(Datum::Null, Datum::text);
     let query = |statement: Option<&SampledStatement>| match may_see(statement) {

@@ -36,6 +36,9 @@ async fn a_pile_up_leads_to_the_idle_transaction_at_its_head() {
     let hidden = "select bool_and(query = '<insufficient privilege>' and usename = 'tester'
         and num_nonnulls(wait_event, blocking_pid, blocking_query) = 0) from sextant_load_history";
     assert!(watcher.query_one(hidden, &[]).await.unwrap().get::<_, bool>(0));
+    // A later role with the name of the sampled user is another role.
+    watcher.batch_execute("reset role; alter role intern rename to tester; set role tester").await.unwrap();
+    assert!(watcher.query_one(hidden, &[]).await.unwrap().get::<_, bool>(0));
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -33,6 +33,8 @@ pub struct SampledActivity {
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct SampledStatement {
     pub database: String,
+    /// The OID of the role, whose name another role may have later.
+    pub role: u32,
     pub user: String,
     pub application: String,
     /// The text, with parameters in the place of constants.
@@ -185,7 +187,7 @@ mod tests {
         let [database, user, application, query] = ["shop", "ann", "", query].map(str::to_owned);
         SampledActivity {
             wait,
-            statement: Some(SampledStatement { database, user, application, query }),
+            statement: Some(SampledStatement { database, role: 10, user, application, query }),
             blocker: None,
         }
     }
