@@ -1,5 +1,7 @@
 //! System relations for databases, sessions, settings and access methods.
 
+use std::collections::HashMap;
+
 use sextant_catalog::rows::BOOTSTRAP_OWNER;
 use sextant_catalog::{AccessMethod, DatabaseInfo, ObjectAddress, ROLE_PG_READ_ALL_SETTINGS};
 use sextant_functions::{FIRST_MULTIXACT_ID, frozen_id};
@@ -115,6 +117,8 @@ pub(super) const ALL: &[Definition] = &[
                     ("prepare_time", Datum::TimestampTz(of.created)),
                     ("parameter_types", Datum::array(Array::from_items(SqlType::REGTYPE, types))),
                     ("from_sql", Datum::Bool(of.from_sql)),
+                    ("generic_plans", Datum::Null),
+                    ("custom_plans", Datum::Null),
                 ])
             };
             Ok(seen.cx.ctx.prepared_statements().all().into_iter().map(row).collect())
@@ -188,6 +192,8 @@ fn databases(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResu
 fn sessions(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let txns = &seen.cx.db()?.txns;
     let (awaited, writing) = (txns.awaited_objects(), txns.writing_sessions());
+    // A replica assigns no transaction IDs.
+    let xmins = if seen.cx.db()?.is_replica() { HashMap::new() } else { txns.xmin_of_sessions() };
     let row = |(session, times): (SessionState, SessionTimes)| {
         let role = seen.cx.ctx.role_oid_by_name(&seen.view, &session.user).unwrap_or(BOOTSTRAP_OWNER);
         let (address, port) = match session.client {
@@ -198,7 +204,9 @@ fn sessions(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResul
             None => (Datum::Null, -1),
         };
         let transaction = session.owner.and_then(|owner| writing.get(&owner));
+        let xmin = session.owner.and_then(|owner| xmins.get(&owner));
         let mut known = vec![
+            ("backend_xmin", xmin.map_or(Datum::Null, |id| Datum::Oid(id.0 as u32))),
             ("backend_xid", transaction.map_or(Datum::Null, |id| Datum::Oid(id.0 as u32))),
             (
                 "datid",

@@ -30,3 +30,32 @@ async fn an_idle_session_keeps_the_times_of_its_last_statement() {
         shows(condition).await;
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn backend_xmin_leads_to_the_session_with_an_old_snapshot() {
+    let front = Front::start().await;
+    let (watcher, holder) = (front.connect().await, front.connect().await);
+    let age = async || {
+        let query = "select age(backend_xmin) from pg_stat_activity where pid <> pg_backend_pid()";
+        watcher.query_one(query, &[]).await.unwrap().get::<_, Option<i32>>(0)
+    };
+    watcher.batch_execute("create table t (n int)").await.unwrap();
+    assert_eq!(age().await, None);
+    holder.batch_execute("begin isolation level repeatable read; select from t").await.unwrap();
+    let before = age().await.expect("a snapshot is held");
+    for _ in 0..5 {
+        watcher.batch_execute("insert into t values (1)").await.unwrap();
+    }
+    assert!(age().await >= Some(before + 5));
+    holder.batch_execute("commit").await.unwrap();
+    assert_eq!(age().await, None);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_plans_of_a_prepared_statement_are_not_counted() {
+    let front = Front::start().await;
+    let client = front.connect().await;
+    client.batch_execute("prepare p as select 1; execute p").await.unwrap();
+    let query = "select num_nulls(generic_plans, custom_plans) from pg_prepared_statements where name = 'p'";
+    assert_eq!(client.query_one(query, &[]).await.unwrap().get::<_, i32>(0), 2);
+}

@@ -3,11 +3,11 @@
 //! A snapshot is an LSN. Ids are assigned in order but commit in any order, so each id's outcome is looked up, starting from the
 //! oldest that may still be in progress. The background pass periodically records that starting point.
 
-use std::collections::VecDeque;
+use std::collections::{HashMap, VecDeque};
 
 use sextant_redo::Lsn;
 
-use super::{Outcome, Readers, Snapshot, TransactionSystem, TxId, TxnError};
+use super::{LockOwner, Outcome, Readers, Snapshot, TransactionSystem, TxId, TxnError};
 use crate::yielding;
 
 /// The number of ids examined between checks of the time slice.
@@ -33,6 +33,12 @@ impl XminHistory {
     /// Creates the initial state, in which all transactions below the id `first` have ended.
     pub(super) fn before(first: u64) -> XminHistory {
         XminHistory(VecDeque::from([(Lsn::ZERO, first)]))
+    }
+
+    /// Returns an id below which all transactions had ended for a snapshot that is in use.
+    fn ended_below(&self, snapshot: Lsn) -> Option<u64> {
+        let later = self.0.partition_point(|(at, _)| *at <= snapshot);
+        self.0.get(later.saturating_sub(1)).map(|(_, first)| *first)
     }
 }
 
@@ -72,11 +78,7 @@ impl TransactionSystem {
     /// Returns the transactions that a snapshot sees as in progress. Not for use on replicas, which assign no ids.
     pub async fn running_transactions(&self, snapshot: &Snapshot) -> Result<RunningTransactions, TxnError> {
         let begun = self.commits.next_id_synchronized();
-        let first = {
-            let ended = self.ended.lock();
-            let known = ended.0.iter().rev().find(|(at, _)| *at <= snapshot.lsn);
-            known.or(ended.0.front()).map_or(begun, |(_, first)| *first)
-        };
+        let first = self.ended.lock().ended_below(snapshot.lsn).unwrap_or(begun);
         let (mut xmax, mut own, mut others) = (first, None, Vec::new());
         for id in first..begun {
             if id % AT_ONCE == 0 {
@@ -101,6 +103,25 @@ impl TransactionSystem {
         let xmin = others.first().copied().into_iter().chain(own).min().unwrap_or(xmax);
         others.retain(|id| *id < xmax);
         Ok(RunningTransactions { xmin: xmin.min(xmax), xmax, others })
+    }
+
+    /// Returns the `xmin` of the oldest snapshot of each session that holds one. Not for use on replicas.
+    #[must_use]
+    pub fn xmin_of_sessions(&self) -> HashMap<LockOwner, TxId> {
+        let (mut xmin, mut sessions) = (0, HashMap::new());
+        let begun = self.commits.next_id_synchronized();
+        // A later snapshot has no lower `xmin`, so each search continues the previous one.
+        for (lsn, session) in self.snapshots.of_sessions() {
+            let has_ended = |id: u64| match self.cached_outcome(TxId(id)) {
+                Some(Outcome::Committed(at)) => at <= lsn,
+                Some(Outcome::Aborted) => true,
+                Some(Outcome::InProgress) | None => false,
+            };
+            let first = self.ended.lock().ended_below(lsn).unwrap_or(begun).max(xmin);
+            xmin = (first..begun).find(|id| !has_ended(*id)).unwrap_or(begun);
+            sessions.entry(session).or_insert(TxId(xmin));
+        }
+        sessions
     }
 
     /// Returns the outcome of a transaction id, or `None` if it is no longer cached or was never assigned.

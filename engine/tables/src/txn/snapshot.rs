@@ -167,6 +167,17 @@ impl Snapshots {
         self.least(|one| Some(one.lsn)).map(|oldest| oldest.min(vdl))
     }
 
+    /// Returns the LSN and the session of each snapshot that a session holds, oldest first.
+    pub(super) fn of_sessions(&self) -> Vec<(Lsn, LockOwner)> {
+        let mut held = Vec::new();
+        for stripe in &self.stripes {
+            let registered = stripe.registered.lock();
+            held.extend(registered.in_use.values().filter_map(|one| Some((one.lsn, one.holder.awaited_as?))));
+        }
+        held.sort_unstable_by_key(|(lsn, _)| *lsn);
+        held
+    }
+
     /// Begins a new period. Returns the period of the oldest snapshot in use, and the new one.
     pub(crate) fn begin_period(&self) -> (Option<u64>, u64) {
         let next = self.period.fetch_add(1, Ordering::Relaxed) + 1;
