@@ -15,7 +15,7 @@ use sextant_tables::txn::{LockWait, RowLock};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use crate::rel::{Rel, RowLocking};
-use crate::{ColumnMapping, Expr, FunctionScanItem, RowsSource, SortKey};
+use crate::{ColumnMapping, DomainConstraints, Expr, FunctionScanItem, RowsSource, SortKey};
 
 /// A foreign table as one statement uses it.
 #[derive(Debug)]
@@ -25,6 +25,8 @@ pub struct ForeignRelation {
     pub server: ForeignObject,
     /// The role whose user mapping applies: the current one, or the owner of a view.
     pub role: u32,
+    /// The zero-based columns whose values from the server must satisfy domain constraints.
+    pub domains: Vec<(usize, Arc<DomainConstraints>)>,
 }
 
 /// Reads the value of a Boolean option.
@@ -43,11 +45,12 @@ fn quoted(name: &str) -> String {
 }
 
 impl ForeignRelation {
-    pub fn new(view: &CatalogSnapshot, table: Arc<TableInfo>, role: u32) -> SqlResult<Arc<ForeignRelation>> {
+    /// Looks up the table's server. The binder adds the domains.
+    pub fn new(view: &CatalogSnapshot, table: Arc<TableInfo>, role: u32) -> SqlResult<ForeignRelation> {
         let missing = || SqlError::corrupt(format!("foreign table \"{}\" has no server", table.name));
         let definition = view.foreign_table(table.oid).ok_or_else(missing)?;
         let server = view.foreign_object(ForeignKind::Server, definition.server).ok_or_else(missing)?;
-        Ok(Arc::new(ForeignRelation { table, definition, server, role }))
+        Ok(ForeignRelation { table, definition, server, role, domains: Vec::new() })
     }
 
     /// Returns an option of the table, or else of its server.

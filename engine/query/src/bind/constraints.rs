@@ -68,7 +68,10 @@ impl Binder<'_> {
     }
 
     /// Returns the columns whose values must satisfy domain constraints, each with these constraints.
-    fn column_domains(&mut self, table: &TableInfo) -> SqlResult<Vec<(usize, Arc<DomainConstraints>)>> {
+    pub(super) fn column_domains(
+        &mut self,
+        table: &TableInfo,
+    ) -> SqlResult<Vec<(usize, Arc<DomainConstraints>)>> {
         let mut domains = Vec::new();
         for (n, column) in table.live_columns() {
             domains.extend(

@@ -19,7 +19,7 @@ pub(super) fn unsupported_for(what: &str, table: &TableInfo) -> SqlError {
 
 impl Binder<'_> {
     /// Resolves a foreign table for the role whose privileges apply to the part that is being bound.
-    pub fn foreign_relation(&self, table: &Arc<TableInfo>) -> SqlResult<Arc<ForeignRelation>> {
+    pub fn foreign_relation(&mut self, table: &Arc<TableInfo>) -> SqlResult<Arc<ForeignRelation>> {
         let view = &self.catalog_snapshot;
         let is_restricted = |kinds: String| kinds.to_ascii_lowercase().contains("foreign-table");
         if self.notes.is_none()
@@ -31,12 +31,14 @@ impl Binder<'_> {
         // The binder does not keep the role of a superuser, who has all privileges.
         let owner =
             || view.view_privilege_role(self.within.last()?).filter(|owner| view.is_superuser(*owner));
-        ForeignRelation::new(view, table.clone(), self.whose.or_else(owner).unwrap_or(self.ctx.role()))
+        let role = self.whose.or_else(owner).unwrap_or(self.ctx.role());
+        let relation = ForeignRelation::new(view, table.clone(), role)?;
+        Ok(Arc::new(ForeignRelation { domains: self.column_domains(table)?, ..relation }))
     }
 
     /// Binds a scan of a foreign table. The server takes the row locks.
     pub(super) fn foreign_rows(
-        &self,
+        &mut self,
         table: &Arc<TableInfo>,
         alias: &str,
         locks: &Locks<'_>,

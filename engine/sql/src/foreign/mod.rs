@@ -18,7 +18,7 @@ use std::sync::Arc;
 
 pub use links::{commit_foreign_transactions, has_foreign_transactions};
 pub(crate) use links::{connections, disconnect};
-use sextant_catalog::{CatalogSnapshot, ForeignObject, RowBatch};
+use sextant_catalog::{CatalogSnapshot, ForeignObject, RowBatch, TableInfo};
 use sextant_client::{Row, StatementResult};
 use sextant_executor::routines::{ChangedForeignRows, OpenSet, PartialSet};
 use sextant_executor::{ExecCx, ReturnedRows};
@@ -60,7 +60,36 @@ pub(crate) async fn change_rows(
         let rows = result.rows.iter().map(|row| decode(relation, columns, row, ctx));
         Ok((result.count, rows.collect::<SqlResult<_>>()?))
     };
-    sextant_resources::interruptible(|| results.iter().map(decoded).collect())?
+    let changed: Vec<ChangedForeignRows> =
+        sextant_resources::interruptible(|| results.iter().map(decoded).collect::<SqlResult<_>>())??;
+    for (_, rows) in &changed {
+        check_domains(relation, columns, rows, cx).await?;
+    }
+    Ok(changed)
+}
+
+/// Adds the column of a value from the server to its error.
+fn in_column(error: SqlError, table: &TableInfo, n: usize) -> SqlError {
+    let (column, table) = (&table.columns[n].name, &table.name);
+    error.with_context_line(format!("column \"{column}\" of foreign table \"{table}\""))
+}
+
+/// Checks the fetched `columns` of decoded rows against their domains.
+async fn check_domains(
+    relation: &ForeignRelation,
+    columns: &[usize],
+    rows: &[Vec<Datum>],
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<()> {
+    for (n, rules) in &relation.domains {
+        if columns.contains(n) {
+            for row in rows {
+                let checked = cx.check_domain(rules, &row[*n]).await;
+                checked.map_err(|error| in_column(error, &relation.table, *n))?;
+            }
+        }
+    }
+    Ok(())
 }
 
 /// Converts a row with the values of `columns` to one with all columns of the foreign table.
@@ -75,10 +104,7 @@ fn decode(
         let mut values = vec![Datum::Null; table.columns.len()];
         for (position, n) in columns.iter().enumerate() {
             let (Some(text), column) = (row.get(position), &table.columns[*n]) else { continue };
-            values[*n] = decode_text(text, column.ty, format).map_err(|error| {
-                let place = format!("column \"{}\" of foreign table \"{}\"", column.name, table.name);
-                error.with_context_line(place)
-            })?;
+            values[*n] = decode_text(text, column.ty, format).map_err(|error| in_column(error, table, *n))?;
         }
         Ok(values)
     })
@@ -113,7 +139,9 @@ pub(crate) async fn scan(scan: &ForeignScan, args: Vec<Datum>, cx: &mut ExecCx<'
         ),
         _ => error,
     })?;
-    Box::new(cursor).with_rows(results, cx.ctx)
+    // The check of a domain may use the same connection.
+    drop(ready);
+    Box::new(cursor).with_rows(results, cx).await
 }
 
 impl Cursor {
@@ -122,20 +150,24 @@ impl Cursor {
     }
 
     /// Decodes the result of a FETCH, which is the last of `results`.
-    fn with_rows(
+    async fn with_rows(
         self: Box<Self>,
         mut results: Vec<StatementResult>,
-        ctx: &SessionContext,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<PartialSet> {
         let fetched = results.pop().unwrap_or_default().rows;
         let mut batch = RowBatch::new(self.relation.table.columns.len() + usize::from(self.with_id));
-        sextant_resources::interruptible(|| {
-            fetched.iter().try_for_each(|row| {
-                let values = decode(&self.relation, &self.columns, row, ctx)?;
-                batch.push(values.into_iter().chain(self.with_id.then(|| self.location(row))));
-                SqlResult::Ok(())
-            })
+        let ctx = cx.ctx;
+        let decoded: Vec<Vec<Datum>> = sextant_resources::interruptible(|| {
+            fetched
+                .iter()
+                .map(|row| decode(&self.relation, &self.columns, row, ctx))
+                .collect::<SqlResult<_>>()
         })??;
+        check_domains(&self.relation, &self.columns, &decoded, cx).await?;
+        for (values, row) in decoded.into_iter().zip(&fetched) {
+            batch.push(values.into_iter().chain(self.with_id.then(|| self.location(row))));
+        }
         let rows =
             if batch.is_empty() { ReturnedRows::empty() } else { ReturnedRows::from_batches(vec![batch]) };
         Ok(PartialSet { rows, rest: (fetched.len() >= self.fetch_size).then_some(self as Box<dyn OpenSet>) })
@@ -164,7 +196,8 @@ impl OpenSet for Cursor {
             }
             let mut ready = link.ready(&local).await?;
             let results = ready.execute(&self.fetch()).await?;
-            self.with_rows(results, cx.ctx)
+            drop(ready);
+            self.with_rows(results, cx).await
         })
     }
 }

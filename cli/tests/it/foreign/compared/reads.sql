@@ -105,3 +105,16 @@ insert into clocks values (2, '2020-02-01 12:00');
 select * from clocks order by id;
 \connect :far
 select * from clocks order by id;
+
+-- The values that are fetched must satisfy the domains of their columns.
+create table amounts (id int, amount int);
+insert into amounts values (1, 5), (2, -5), (3, null);
+\connect :near
+create domain positive as int not null check (value > 0);
+create foreign table amounts (id int, amount positive) server far;
+select id from amounts order by id;
+select amount from amounts where id = 1;
+select amount from amounts where id = 2;
+select amount from amounts where id = 3;
+delete from amounts where id = 2 returning amount;
+select count(*) from amounts;

@@ -183,7 +183,7 @@ impl Ddl<'_> {
         truncate: &Truncate,
     ) -> SqlResult<()> {
         let (view, role) = (self.view(), self.ctx.role());
-        let mut by_server: BTreeMap<u32, Vec<Arc<ForeignRelation>>> = BTreeMap::new();
+        let mut by_server: BTreeMap<u32, Vec<ForeignRelation>> = BTreeMap::new();
         for table in tables {
             let relation = ForeignRelation::new(&view, table, role)?;
             relation.check_allowed("truncatable", "truncates")?;
