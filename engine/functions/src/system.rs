@@ -100,8 +100,8 @@ fn latest(ctx: &SessionContext) -> SqlResult<Cow<'_, SessionContext>> {
 
 fn current_schema(cx: &EvalCx<'_>) -> SqlResult<Datum> {
     let (view, ctx) = (view(cx)?, latest(cx.ctx)?);
-    let mut path = ctx.effective_search_path(&view).filter_map(|oid| view.namespace_name(oid));
-    Ok(path.find(|name| *name != cx.ctx.temporary_schema()).map_or(Datum::Null, Datum::text))
+    let path = ctx.named_search_path(&view);
+    Ok(path.first().copied().map_or(Datum::Null, Datum::text))
 }
 
 fn found(found: Option<bool>) -> Datum {
@@ -225,11 +225,12 @@ fn to_oid(cx: &EvalCx<'_>, ty: SqlType, name: &Datum) -> SqlResult<Datum> {
 /// Returns the schemas in the search path that exist and that the current role may use.
 fn current_schemas(cx: &EvalCx<'_>, implicit: bool) -> SqlResult<Datum> {
     let (view, ctx) = (view(cx)?, latest(cx.ctx)?);
-    let path: Vec<&str> = ctx.listed_search_path(&view).filter_map(|oid| view.namespace_name(oid)).collect();
+    let (path, own) = (ctx.named_search_path(&view), ctx.temporary_schema());
+    let temporary = (implicit && !path.contains(&own) && view.namespace(own).is_some()).then_some(own);
     let system = (implicit && !path.contains(&"pg_catalog")).then_some("pg_catalog");
     Ok(Datum::array(Array::from_items(
         SqlType::NAME,
-        system.into_iter().chain(path).map(Datum::text).collect(),
+        temporary.into_iter().chain(system).chain(path).map(Datum::text).collect(),
     )))
 }
 

@@ -1,5 +1,6 @@
 //! Checks a session's privileges on schemas and databases.
 
+use sextant_catalog::identifiers::split_identifier_list;
 use sextant_catalog::{CatalogSnapshot, ObjectAddress, PG_CATALOG, PrivilegeSet, ROLE_PG_CHECKPOINT};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
@@ -73,6 +74,32 @@ impl SessionContext {
         path.filter(move |schema| {
             is_free || self.schema_privileges(view, *schema).contains(PrivilegeSet::USAGE)
         })
+    }
+
+    /// Returns the names of the usable schemas that `search_path` lists, as `current_schemas(false)` does. The
+    /// temporary schema need not exist yet if it is the first, because new objects then create it.
+    pub fn named_search_path<'a>(&'a self, view: &'a CatalogSnapshot) -> Vec<&'a str> {
+        let (path, own) = (&self.session().search_path, self.temporary_schema());
+        // `path` omits a leading `pg_catalog`, and begins with the temporary schema if the setting omits that.
+        let setting = routine_search_path(self, "search_path").map(str::to_owned);
+        let written =
+            split_identifier_list(&setting.or_else(|| self.setting("search_path")).unwrap_or_default());
+        let first_other = written.iter().find(|name| *name != "pg_catalog");
+        let lists_own = path.first().is_some_and(|first| first != own)
+            || first_other.is_some_and(|name| self.resolve_schema_alias(name) == own);
+        let usable = self.listed_search_path(view).filter_map(|oid| view.namespace_name(oid));
+        let mut names: Vec<&str> = usable.filter(|name| lists_own || *name != own).collect();
+        let mut before_own = path.iter().map(String::as_str).take_while(|name| *name != own);
+        let first = if written.first().is_some_and(|name| name == "pg_catalog") {
+            "pg_catalog"
+        } else if lists_own && !before_own.any(|name| names.contains(&name)) {
+            own
+        } else {
+            return names;
+        };
+        names.retain(|name| *name != first);
+        names.insert(0, first);
+        names
     }
 
     /// Returns the search path for objects other than relations and types. It leaves out the temporary schema, in which any role

@@ -33,12 +33,10 @@ impl Ddl<'_> {
         persistence: Persistence,
         name: &ObjectName,
     ) -> SqlResult<(u32, String)> {
-        let own = self.ctx.temporary_schema();
+        let (own, view) = (self.ctx.temporary_schema(), self.view());
         let in_own = match name.schema() {
             Some(schema) => self.ctx.resolve_schema_alias(schema) == own,
-            None => self.ctx.setting("search_path").is_some_and(|path| {
-                path.split(',').next().unwrap_or_default().trim_matches([' ', '"']) == "pg_temp"
-            }),
+            None => self.ctx.named_search_path(&view).first() == Some(&own),
         };
         if persistence != Persistence::Temporary && !in_own {
             return self.creation_namespace(name);
