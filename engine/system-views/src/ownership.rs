@@ -1,6 +1,8 @@
 //! The catalogs of ownership and privileges: `pg_shdepend`, `pg_default_acl` and `pg_init_privs`.
 
-use sextant_catalog::{AclObjectKind, BOOTSTRAP_SUPERUSER_OID, ObjectAddress, ObjectId};
+use sextant_catalog::{
+    Acl, AclObjectKind, BOOTSTRAP_SUPERUSER_OID, FIRST_USER_OID, ObjectAddress, ObjectId, Relation,
+};
 use sextant_functions::shown_acl;
 use sextant_values::{Datum, SqlResult};
 
@@ -45,6 +47,19 @@ impl SystemScanContext<'_> {
         let acl = self.view.explicit_acl(on.object_key());
         acl.map_or(Datum::Null, |acl| shown_acl(self.cx, &self.view, &acl))
     }
+
+    /// Returns the ACL of a system catalog or view, if the query reads `relacl`.
+    pub(super) fn system_acl(&self, oid: u32) -> Datum {
+        if !self.reads("relacl") {
+            return Datum::Null;
+        }
+        shown_acl(self.cx, &self.view, &Acl::of_system_relation(oid))
+    }
+}
+
+/// Whether a relation is one of the system views that are defined in SQL.
+pub(super) fn is_system_view(relation: &Relation) -> bool {
+    matches!(relation, Relation::View(view) if view.oid < FIRST_USER_OID)
 }
 
 /// Computes `pg_shdepend`: each object depends on its owner and on every role in its ACL, and a policy on
@@ -99,8 +114,12 @@ fn default_acls(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlR
 
 /// Computes `pg_init_privs`: the privileges of a new database and those that extensions set, which dumps omit.
 fn initial(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
-    let initial = seen.view.initial_acls();
-    let row = |on: ObjectAddress, acl: &sextant_catalog::Acl, origin: &str| {
+    let mut initial = seen.view.initial_acls();
+    let views = seen.view.relations().filter(|one| is_system_view(one)).map(Relation::oid);
+    for oid in super::relations::listed().map(|system| system.oid).chain(views) {
+        initial.push((ObjectAddress::Relation(oid, 0), Acl::of_system_relation(oid)));
+    }
+    let row = |on: ObjectAddress, acl: &Acl, origin: &str| {
         let (class, oid, part) = on.object_key();
         relation.row(&[
             ("objoid", Datum::Oid(oid)),

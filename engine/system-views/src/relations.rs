@@ -316,12 +316,14 @@ fn classes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
             properties::complete_class(relation, row, &seen.view, oid);
             let on = ObjectAddress::Relation(oid, 0);
             put(relation, row, "relowner", Datum::Oid(seen.view.owner_of(on)));
-            put(relation, row, "relacl", seen.acl(on));
+            let is_system = seen.view.relation(oid).is_some_and(super::ownership::is_system_view);
+            put(relation, row, "relacl", if is_system { seen.system_acl(oid) } else { seen.acl(on) });
         }
     }
     for mut row in seen.builtin_rows(builtin_classes) {
-        if let Datum::Oid(oid) = row[0]
-            && seen.reads("relhasindex")
+        let Datum::Oid(oid) = row[0] else { continue };
+        put(relation, &mut row, "relacl", seen.system_acl(oid));
+        if seen.reads("relhasindex")
             && let Some(stored) = seen.view.table(oid)
         {
             put(relation, &mut row, "relhasindex", Datum::Bool(!stored.indexes.is_empty()));

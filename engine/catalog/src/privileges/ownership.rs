@@ -25,8 +25,13 @@ const READ_ALL_DATA: u32 = 6181;
 /// The OID of pg_write_all_data, which has INSERT, UPDATE and DELETE on every relation and USAGE on every schema.
 const WRITE_ALL_DATA: u32 = 6182;
 
-/// The system relations with sensitive data, which only superusers and pg_read_all_data may read.
-const SECRET: [u32; 11] = [
+/// The OID of pg_read_all_stats.
+const READ_ALL_STATS: u32 = 3375;
+const PG_SETTINGS: u32 = 12_104;
+const PG_SHMEM_ALLOCATIONS: u32 = 12_134;
+
+/// The system relations with sensitive data, which PUBLIC may not read.
+const SECRET: [u32; 13] = [
     2619, // pg_statistic
     1260,
     1418,
@@ -35,12 +40,34 @@ const SECRET: [u32; 11] = [
     PG_SUBSCRIPTION,
     12_005,
     12_110,
+    12_114,
     12_118,
+    PG_SHMEM_ALLOCATIONS,
     12_332,
     object_tables::TABLE_STATISTICS.oid,
 ];
 /// The number of the column `subconninfo`. Every role may read the other columns of `pg_subscription`.
 const SUBCONNINFO: i32 = 11;
+
+/// Returns the grant on a system relation to a role other than its owner, if it has one.
+fn system_grant(relation: u32) -> Option<AclItem> {
+    let (grantee, privileges) = match relation {
+        PG_SETTINGS => (PUBLIC_GRANTEE, PrivilegeSet::SELECT | PrivilegeSet::UPDATE),
+        PG_SHMEM_ALLOCATIONS => (READ_ALL_STATS, PrivilegeSet::SELECT),
+        _ if SECRET.contains(&relation) => return None,
+        _ => (PUBLIC_GRANTEE, PrivilegeSet::SELECT),
+    };
+    Some(AclItem { grantee, grantor: BOOTSTRAP_SUPERUSER_OID, privileges, grant_options: PrivilegeSet::NONE })
+}
+
+impl Acl {
+    /// Returns the ACL of a system catalog or view, which cannot be changed.
+    pub fn of_system_relation(oid: u32) -> Acl {
+        let mut acl = Acl::default_for(AclObjectKind::Table, BOOTSTRAP_SUPERUSER_OID);
+        acl.0.extend(system_grant(oid));
+        acl
+    }
+}
 
 /// The key of a default privileges entry: the creating role, the schema (0 for any) and the object kind.
 pub type DefaultAclKey = (u32, u32, AclObjectKind);
@@ -252,10 +279,15 @@ impl CatalogSnapshot {
             .filter(|_| !self.has_moved_out_of_reach(role, on))
             .map_or(PrivilegeSet::NONE, granted);
         match on {
-            // System relations are read-only, and all roles may read those without sensitive data.
+            // Even the members of their owner cannot change system relations.
             ObjectAddress::Relation(oid, 0) if oid < FIRST_USER_OID => {
-                let may_read = !SECRET.contains(&oid) || self.has_privs_of(role, READ_ALL_DATA);
-                held = if may_read { PrivilegeSet::SELECT } else { PrivilegeSet::NONE };
+                held = match system_grant(oid) {
+                    Some(one) if one.grantee == PUBLIC_GRANTEE || inherits(role, one.grantee) => {
+                        one.privileges
+                    }
+                    _ if self.has_privs_of(role, READ_ALL_DATA) => PrivilegeSet::SELECT,
+                    _ => PrivilegeSet::NONE,
+                };
             }
             ObjectAddress::Relation(PG_SUBSCRIPTION, column) if column > 0 && column != SUBCONNINFO => {
                 held = PrivilegeSet::SELECT;

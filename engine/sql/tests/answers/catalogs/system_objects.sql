@@ -7,10 +7,10 @@ select attrelid::regclass::text, string_agg(attname, ' ' order by attnum) filter
 --> pg_index|indexprs indpred
 --> pg_type|typdefaultbin typdefault typacl
 
-select relname, relkind, relam, relisshared, relhasindex from pg_class
+select relname, relkind, relam, relisshared, relhasindex and not relisshared from pg_class
   where relnamespace = 11 and relname in ('pg_class', 'pg_database', 'pg_settings') order by relname;
 --> pg_class|r|2|f|t
---> pg_database|r|2|t|t
+--> pg_database|r|2|t|f
 --> pg_settings|v|0|f|f
 
 select count(*) from pg_class c where relnamespace = 11 and relhasindex <> exists (select from pg_index where indrelid = c.oid);
@@ -40,3 +40,21 @@ select translate(substring(pg_get_functiondef('lower(text)'::regprocedure) from 
 
 select pg_get_functiondef('sum(int)'::regprocedure);
 --! 42809 "sum" is an aggregate function
+
+-- The ACLs of system relations say who may read them, and dumps omit them.
+select relname, has_table_privilege('public', oid, 'select'), has_table_privilege('public', oid, 'update'),
+    has_table_privilege('pg_read_all_stats', oid, 'select'),
+    array(select grantee || ' ' || privilege_type from aclexplode(relacl) where grantee <> relowner order by 1)
+  from pg_class where relnamespace = 11
+    and relname in ('pg_class', 'pg_hba_file_rules', 'pg_settings', 'pg_shadow', 'pg_shmem_allocations', 'pg_tables')
+  order by relname;
+--> pg_class|t|f|t|{"0 SELECT"}
+--> pg_hba_file_rules|f|f|f|{}
+--> pg_settings|t|t|t|{"0 SELECT","0 UPDATE"}
+--> pg_shadow|f|f|f|{}
+--> pg_shmem_allocations|f|f|t|{"3375 SELECT"}
+--> pg_tables|t|f|t|{"0 SELECT"}
+
+select count(*) from pg_class c left join pg_init_privs p on (p.objoid, p.classoid, p.objsubid) = (c.oid, 1259, 0)
+  where relnamespace = 11 and relkind in ('r', 'v') and (relacl::text = initprivs::text) is not true;
+--> 0
