@@ -49,6 +49,9 @@ impl Session {
             Some(name) => Some(self.settings.lock().check_system(name, value)?),
             None => None,
         };
+        if let (Some("default_text_search_config"), Some(value)) = (name.as_deref(), value) {
+            self.context.qualified_search_configuration(&view, value)?;
+        }
         let work = pin!(self.db.alter_system(&self.context, name.as_deref(), value));
         self.guard.run_to_commit(wire, work).await?;
         Ok("ALTER SYSTEM".into())

@@ -108,6 +108,7 @@ async fn what_cannot_take_effect_is_refused() {
         ("alter system set max_connections = 7", "0A000"),
         ("alter system set log_destination = 'csvlog'", "0A000"),
         ("alter system set array_nulls = off", "0A000"),
+        ("alter system set default_text_search_config = missing", "22023"),
         ("select 1; alter system reset all", "25001"),
         ("do $$ begin alter system reset all; end $$", "25001"),
         ("begin", ""),
