@@ -33,6 +33,11 @@ pub enum ArchiveKeyError {
 }
 
 impl ArchiveKeys {
+    /// Fails if two keys are named.
+    pub fn check(&self) -> Result<(), ArchiveKeyError> {
+        self.source().map(drop)
+    }
+
     fn source(&self) -> Result<Option<KeySource>, ArchiveKeyError> {
         match (&self.archive_key_file, &self.archive_key_command) {
             (Some(_), Some(_)) => Err(ArchiveKeyError::Both),

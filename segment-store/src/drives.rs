@@ -42,6 +42,12 @@ pub struct Drives {
 }
 
 impl Drives {
+    /// Validates the settings of a node with these drives.
+    pub fn check(&self, all: &SegmentConfig) -> Result<(), NodeError> {
+        all.check()?;
+        if self.folders.is_empty() { Ok(()) } else { self.configs(all).map(drop) }
+    }
+
     /// Returns the settings of every drive. The drives share the configured memory equally.
     fn configs(&self, all: &SegmentConfig) -> Result<Vec<SegmentConfig>, NodeError> {
         let folders: Vec<&PathBuf> = std::iter::once(&all.data).chain(&self.folders).collect();

@@ -103,6 +103,7 @@ fn make(Plan { file, dir, dry_run, .. }: &Plan) -> Result<Report, DeployError> {
     let mut folder = PlanFolder::open(dir)?;
     let before = folder.last_layout()?;
     let mut layout = layout::assign(&spec.hosts, before.as_ref()).map_err(refused)?;
+    render::check_settings(&spec, &layout).map_err(refused)?;
     layout.archive = Some(spec.archive.clone());
     let changes = if *dry_run { None } else { Some(folder.write(&spec, &layout, before.as_ref())?) };
     Ok(Report::new(dir, &spec, (before.as_ref(), &layout), changes.as_deref()))

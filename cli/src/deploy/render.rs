@@ -12,7 +12,7 @@ use sextant_node::cluster_transport::{CA_FILE, CERTIFICATE_FILE, PRIVATE_KEY_FIL
 use super::layout::{Host, Layout};
 use super::names;
 use super::spec::{FOLDER_KEYS, Spec};
-use crate::roles::Role;
+use crate::roles::{self, Role};
 
 /// Where a host's configuration is installed.
 pub(crate) const CONFIG_DIR: &str = "/etc/sextant";
@@ -73,9 +73,7 @@ impl Cluster<'_> {
             files.insert(format!("systemd/sextant-{role}.service"), unit);
         }
         if host.runs(Role::Controller) {
-            let mut keys = self.keys(Role::Engine, host);
-            keys.extend([("cache_bytes", json!(1 << 30)), ("cache_bytes_min", json!(64 << 20))]);
-            files.insert(format!("etc/{ENDPOINT}.toml"), self.config(ENDPOINT, keys));
+            files.insert(format!("etc/{ENDPOINT}.toml"), self.config(ENDPOINT, self.endpoint_keys(host)));
             let template = include_str!("../../../deploy/systemd/sextant-endpoint@.service");
             files.insert(format!("systemd/sextant-{ENDPOINT}@.service"), self.unit(ENDPOINT, template, host));
         }
@@ -142,6 +140,12 @@ impl Cluster<'_> {
         keys
     }
 
+    fn endpoint_keys(&self, host: &Host) -> Keys {
+        let mut keys = self.keys(Role::Engine, host);
+        keys.extend([("cache_bytes", json!(1 << 30)), ("cache_bytes_min", json!(64 << 20))]);
+        keys
+    }
+
     /// Formats a configuration file, in which the operator's settings override the planned ones.
     fn config(&self, section: &str, planned: Keys) -> String {
         let mut keys: BTreeMap<&str, &Value> = planned.iter().map(|(key, value)| (*key, value)).collect();
@@ -202,6 +206,35 @@ impl Cluster<'_> {
         }
         text
     }
+}
+
+/// Checks that each planned process would start with the operator's settings.
+pub(super) fn check_settings(spec: &Spec, layout: &Layout) -> Result<(), String> {
+    let shared = Shared { http_token: "not-yet-generated".to_owned(), ..Shared::default() };
+    let cluster = Cluster { spec, layout, shared: &shared };
+    for host in &layout.hosts {
+        let check = |section: &str, role: Role, mut keys: Keys| {
+            // The units pass these as flags. A role ignores those of other roles.
+            let at = |port: u16| json!(SocketAddr::new(host.ip, port).to_string());
+            keys.extend(["listen", "listen_reader"].into_iter().zip(role.ports().iter().copied().map(at)));
+            keys.extend([
+                ("http", at(role.http_port())),
+                ("az", json!(host.az)),
+                ("instance", json!(host.name)),
+            ]);
+            keys.extend(host.member.map(|id| ("id", json!(id))));
+            roles::check_values(role, &cluster.config(section, keys)).map_err(|error| {
+                format!("with [{section}], the {role} on {} would not start: {error}", host.name)
+            })
+        };
+        for &role in &host.roles {
+            check(role.name(), role, cluster.keys(role, host))?;
+        }
+        if host.runs(Role::Controller) {
+            check(ENDPOINT, Role::Engine, cluster.endpoint_keys(host))?;
+        }
+    }
+    Ok(())
 }
 
 /// Returns the URL at which clients reach the routers.

@@ -5,7 +5,7 @@ use std::io;
 use std::net::IpAddr;
 
 use super::layout::{self, Layout};
-use super::render::{Cluster, Shared};
+use super::render::{Cluster, Shared, check_settings};
 use super::spec::Spec;
 use super::steps;
 use super::survival::{self, Service};
@@ -103,6 +103,30 @@ fn a_mistake_is_named() {
     for (right, wrong, cause) in mistakes {
         let refusal = plan(&THREE.replace(right, &wrong), None).expect_err(&wrong);
         assert!(refusal.contains(cause) && !refusal.contains("secret"), "{wrong}: {refusal}");
+    }
+}
+
+#[test]
+fn settings_with_which_a_process_would_not_start_are_refused() {
+    let all_roles = "\"c\", roles = [\"meta\", \"segment\", \"engine\", \"router\", \"controller\"]";
+    let check = |settings: &str| {
+        let spec = Spec::parse((THREE.replace("\"c\"", all_roles) + settings).as_bytes(), &look_up)?;
+        check_settings(&spec, &layout::assign(&spec.hosts, None)?)
+    };
+    // The folders and the memory are those of other hosts.
+    assert_eq!(check("[engine]\ntemp_dir = '/mnt/absent'\ncache_bytes_min = 1099511627776"), Ok(()));
+    for (settings, cause) in [
+        ("[engine]\ncache_bytes = 16", "`cache_bytes` is 16"),
+        ("[engine]\nconnections_max = 0", "must be above 0"),
+        ("[engine]\narchive_key_file = '/a'\narchive_key_command = 'b'", "two keys"),
+        ("[endpoint]\ncache_bytes = 8388608", "`cache_bytes_min` must be"),
+        ("[segment]\nmemory_bytes = 4194304", "with 2 drives"),
+        ("[meta]\nlease_ms = 1", "`lease_ms` is 1"),
+        ("[router]\npool_wait_ms = 1", "pool_size must be set"),
+        ("[controller]\nrunner = 'processes'", "engine_config is not set"),
+    ] {
+        let refusal = check(settings).expect_err(settings);
+        assert!(refusal.contains(cause), "{settings}: {refusal}");
     }
 }
 

@@ -11,7 +11,7 @@ use sextant_control::archive_key::ArchiveKeys;
 use sextant_node::config::{self, ConfigError};
 
 use super::tls::Tls;
-use super::{Role, controller, engine, meta, router, segment};
+use super::{Role, RoleError, controller, engine, meta, router, segment};
 use crate::logs::Logs;
 
 /// Configuration keys that every role has in addition to its own options.
@@ -43,6 +43,22 @@ pub(crate) fn check_file(role: Role, path: &Path) -> Result<(), ConfigError> {
         Role::Engine => from_file::<engine::Options>(path).map(drop),
         Role::Router => from_file::<router::Options>(path).map(drop),
         Role::Controller => from_file::<controller::Options>(path).map(drop),
+    }
+}
+
+/// Checks that a role would start with a configuration that has all its required keys, on a host that has the
+/// files which they name.
+pub(crate) fn check_values(role: Role, text: &str) -> Result<(), RoleError> {
+    fn read<T: DeserializeOwned>(text: &str) -> Result<T, RoleError> {
+        toml::from_str(text).map_err(|error| RoleError::Wrong(error.to_string()))
+    }
+    read::<ArchiveKeys>(text)?.check()?;
+    match role {
+        Role::Meta => read::<meta::Options>(text)?.check_values(),
+        Role::Segment => read::<segment::Options>(text)?.check_values(),
+        Role::Engine => read::<engine::Options>(text)?.check_values(),
+        Role::Router => read::<router::Options>(text)?.check_values(),
+        Role::Controller => read::<controller::Options>(text)?.check_values(),
     }
 }
 

@@ -85,6 +85,16 @@ pub(crate) struct Options {
 }
 
 impl Options {
+    /// Makes the checks of a start that open no file and no archive.
+    pub(super) fn check_values(self) -> Result<(), RoleError> {
+        check_router_url(&required(self.url, "url")?).map_err(RoleError::Wrong)?;
+        match required(self.runner, "runner")? {
+            RunnerKind::Processes => required(self.engine_config, "engine_config").map(drop),
+            RunnerKind::Systemd => Ok(()),
+            RunnerKind::Kubernetes => required(self.pod_template, "pod_template").map(drop),
+        }
+    }
+
     pub(super) fn resolve(&self, file: &Options) -> Result<Controller, RoleError> {
         let url = required(self.url.clone().or(file.url.clone()), "url")?;
         check_router_url(&url).map_err(RoleError::Wrong)?;

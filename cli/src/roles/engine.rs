@@ -190,6 +190,15 @@ impl Options {
         Ok(if self.must_exist || file.must_exist { IfMissing::Fail } else { IfMissing::Create })
     }
 
+    /// Makes the checks of a start, except for those that depend on the host's files and resources.
+    pub(super) fn check_values(mut self) -> Result<(), RoleError> {
+        (self.superuser_password_file, self.local_cache_dir) = (None, None);
+        self.temp_dir = Some(PathBuf::from("/"));
+        self.cache_bytes = self.cache_bytes.or(Some(self.cache_bytes_min.unwrap_or(0).max(1 << 30)));
+        self.connections_max = Some(self.connections_max.unwrap_or(1).min(1));
+        self.resolve()?.check().map_err(RoleError::Wrong)
+    }
+
     pub(super) fn resolve(self) -> Result<EngineConfig, RoleError> {
         let file: Options = from_file(self.config.path())?;
         let cache_default =

@@ -109,6 +109,11 @@ impl Options {
         })
     }
 
+    /// Makes the checks of a start.
+    pub(super) fn check_values(self) -> Result<(), RoleError> {
+        check(&self.resolve()?)
+    }
+
     pub(super) fn resolve(self) -> Result<MetaConfig, RoleError> {
         let file: Options = from_file(self.config.path())?;
         let peers = list(self.peer, file.peer);
@@ -141,15 +146,19 @@ fn members(peers: &[Peer], own: u64) -> Result<BTreeMap<u64, SocketAddr>, RoleEr
     Ok(members)
 }
 
+fn check(config: &MetaConfig) -> Result<(), RoleError> {
+    config.check().map_err(|error| match error {
+        MetaError::Refused { reason } => RoleError::Wrong(reason),
+        other => other.into(),
+    })
+}
+
 /// Serves until SIGINT or SIGTERM.
 pub(crate) async fn run(options: Options) -> Result<(), RoleError> {
     let file = options.config.clone();
     let rebalancing = options.rebalancing()?;
     let config = options.prepare()?;
-    config.check().map_err(|error| match error {
-        MetaError::Refused { reason } => RoleError::Wrong(reason),
-        other => other.into(),
-    })?;
+    check(&config)?;
     let used = [
         ("lease_ms", config.lease_ms.into()),
         ("replace_after_s", config.replace_after_s.into()),

@@ -15,7 +15,7 @@ use sextant_node::pem::TlsError;
 use sextant_node::{build_info, exit, logging, open_files, shutdown};
 use sextant_segment_store::NodeError;
 
-pub(crate) use self::config_file::{check_file, check_sections};
+pub(crate) use self::config_file::{check_file, check_sections, check_values};
 pub(crate) use self::role::Role;
 use crate::address::{Address, LookupError};
 

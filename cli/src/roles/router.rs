@@ -149,6 +149,11 @@ impl Options {
         }
     }
 
+    /// Makes the checks of a start, without a warning about this host's limit on open files.
+    pub(super) fn check_values(self) -> Result<(), RoleError> {
+        Options { connections_max: Some(1), ..self }.resolve().map(drop)
+    }
+
     pub(super) fn resolve(self) -> Result<(RouterConfig, RouterOptions), RoleError> {
         let file: Options = from_file(self.config.path())?;
         let features = self.features(&file)?;

@@ -120,6 +120,15 @@ impl Options {
         })
     }
 
+    /// Makes the checks of a start, with ample values for the defaults that depend on the host.
+    pub(super) fn check_values(mut self) -> Result<(), RoleError> {
+        let drives = self.drives()?;
+        for bytes in [&mut self.log_budget_bytes, &mut self.memory_bytes, &mut self.page_cache_bytes] {
+            bytes.get_or_insert(u64::MAX);
+        }
+        Ok(drives.check(&self.resolve()?)?)
+    }
+
     pub(super) fn resolve(self) -> Result<SegmentConfig, RoleError> {
         let file: Options = from_file(self.config.path())?;
         let advertise = self.advertise.or(file.advertise);
