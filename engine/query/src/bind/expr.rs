@@ -344,7 +344,7 @@ impl Binder<'_> {
         for (condition, result) in conditions {
             let when = self.expr(condition, scope)?;
             match &operand {
-                Some(operand) if self.implied_operator("=", [operand.ty, when.ty]).is_some() => {
+                Some(operand) if self.implied_operator("=", [operand, &when]).is_some() => {
                     whens.push(self.implied_comparison("=", operand.clone(), when)?.expr);
                 }
                 Some(operand)

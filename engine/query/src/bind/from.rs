@@ -322,7 +322,7 @@ impl Binder<'_> {
             let a = side_column(scope, 0..left, &name, "left")?;
             let b = side_column(scope, left..scope.columns.len() - merged.len(), &name, "right")?;
             let (left_column, right_column) = (scope.column_ref(a), scope.column_ref(b));
-            if self.has_rule_text && self.implied_operator("=", [left_column.ty, right_column.ty]).is_some() {
+            if self.has_rule_text && self.implied_operator("=", [&left_column, &right_column]).is_some() {
                 return Err(SqlError::unsupported(
                     "JOIN ... USING with a user-defined operator in a statement that fires a rule",
                 )

@@ -32,15 +32,17 @@ impl Binder<'_> {
         operators::find_exact(&found.name, &given).is_none().then(|| found.clone())
     }
 
-    /// Returns the user-defined operator that a construct implies for these operand types.
-    pub(super) fn implied_operator(&self, symbol: &str, given: [SqlType; 2]) -> Option<Arc<RoutineInfo>> {
+    /// Returns the user-defined operator that a construct implies for these operands.
+    pub(super) fn implied_operator(&self, symbol: &str, sides: [&TypedExpr; 2]) -> Option<Arc<RoutineInfo>> {
         if self.catalog_snapshot.routines_named(symbol).is_empty()
             || self.is_stored_node
             || self.is_in_stored_text()
         {
             return None;
         }
-        self.exact_operator(&self.routines_by_name(&name_of(symbol)), given)
+        let operators = self.routines_by_name(&name_of(symbol));
+        self.operator_for_domains(&operators, &sides.map(TypedExpr::clone))
+            .or_else(|| self.exact_operator(&operators, sides.map(|side| side.ty)))
     }
 
     /// Whether a user-defined operator could make `<> ALL` differ from NOT IN.
@@ -56,7 +58,7 @@ impl Binder<'_> {
         left: &TypedExpr,
         right: &TypedExpr,
     ) -> SqlResult<Option<Expr>> {
-        let Some(operator) = self.implied_operator(symbol, [left.ty, right.ty]) else { return Ok(None) };
+        let Some(operator) = self.implied_operator(symbol, [left, right]) else { return Ok(None) };
         // Constructs such as BETWEEN may evaluate an operand more than once, which is wrong if it is
         // volatile.
         let is_volatile = left.expr.is_volatile() || right.expr.is_volatile();

@@ -124,7 +124,7 @@ impl Binder<'_> {
             .iter()
             .map(|side| self.declared_oid(if side.ty.oid == oids::UNKNOWN { typed } else { side }))
             .collect();
-        operators.iter().find(|one| one.input_oids() == types).cloned()
+        operators.iter().find(|one| one.operator().is_some() && one.input_oids() == types).cloned()
     }
 
     /// Whether a call resolves to a built-in function instead of one of `candidates`. As in PostgreSQL, all of them compete, and of

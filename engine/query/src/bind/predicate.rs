@@ -6,6 +6,7 @@ use sextant_expr::{
 use sextant_functions::common_type;
 use sextant_parser::ast;
 use sextant_parser::ast::{ExprKind, PatternOperator, QuantifiedComparison, QuantifiedOperand};
+use sextant_session::ValueDomain;
 use sextant_values::cast::Context;
 use sextant_values::{Comparison, SqlError, SqlResult, SqlType, TypeCategory, oids, sqlstate};
 
@@ -156,12 +157,18 @@ impl Binder<'_> {
     ) -> SqlResult<TypedExpr> {
         // An untyped left operand takes the type of the list.
         if needle.ty.oid == oids::UNKNOWN
-            && let Some(known) = items.iter().find(|i| i.ty.oid != oids::UNKNOWN).map(|i| i.ty)
+            && let Some(known) = items.iter().find(|i| i.ty.oid != oids::UNKNOWN)
         {
-            needle = self.coerce(needle, known, Context::Implicit)?;
+            needle = self.coerce(needle, known.ty, Context::Implicit)?.with_domain(known.domain);
         }
         let symbol = if not { "<>" } else { "=" };
-        if items.iter().any(|item| self.implied_operator(symbol, [needle.ty, item.ty]).is_some()) {
+        let has_user_operator = |binder: &Self, items: &[TypedExpr]| {
+            items.iter().any(|item| binder.implied_operator(symbol, [&needle, item]).is_some())
+        };
+        if needle.domain.oid().is_some() && has_user_operator(self, &items) {
+            self.unify_constants(&needle, &mut items)?;
+        }
+        if has_user_operator(self, &items) {
             let test = |item| self.implied_comparison(symbol, needle.clone(), item).map(|typed| typed.expr);
             let parts = items.into_iter().map(test).collect::<SqlResult<_>>()?;
             return Ok(condition(if not { Expr::And(parts) } else { Expr::Or(parts) }));
@@ -222,6 +229,22 @@ impl Binder<'_> {
         Ok(condition(Expr::In(Box::new(needle), bound.into(), ty, not)))
     }
 
+    /// Gives several constants of an IN list their common type with the left operand, as PostgreSQL does. That is the
+    /// operand's domain only if all of them have it.
+    fn unify_constants(&mut self, needle: &TypedExpr, items: &mut [TypedExpr]) -> SqlResult<()> {
+        let constants: Vec<_> = items.iter_mut().filter(|item| item.expr.is_runtime_constant()).collect();
+        if constants.len() < 2 || constants.iter().all(|item| item.domain == needle.domain) {
+            return Ok(());
+        }
+        let types: Vec<SqlType> =
+            std::iter::once(needle.ty).chain(constants.iter().map(|item| item.ty)).collect();
+        let Some(ty) = common_type(&types).map(SqlType::without_modifier) else { return Ok(()) };
+        for item in constants {
+            *item = self.coerce(item.clone(), ty, Context::Implicit)?.with_domain(ValueDomain::Base);
+        }
+        Ok(())
+    }
+
     /// Binds `left op ANY (...)` and `left op ALL (...)`. `= ANY` and `<> ALL` become IN and NOT IN, and an array constructor is
     /// expanded into its elements.
     fn quantified(&mut self, comparison: &QuantifiedComparison, scope: &Scope) -> SqlResult<TypedExpr> {
@@ -258,9 +281,10 @@ impl Binder<'_> {
                     let array = self.expr(array, scope)?;
                     return self.quantified_array(symbol, *all, left, array);
                 };
+                let domain = TypedExpr::common_domain(&items);
                 // Every element is computed, even after a match. The deparser needs the single comparisons.
                 if self.notes.is_none() && items[1..].iter().any(|item| item.expr.has_side_effects()) {
-                    let array = self.array_of(items, None)?;
+                    let array = self.array_of(items, None)?.with_domain(domain);
                     return self.quantified_array(symbol, *all, left, array);
                 }
                 // Unlike the items of an IN list, the elements take their type from each other and not from the left operand.
@@ -291,6 +315,7 @@ impl Binder<'_> {
                     let collated = |item| Ok(self.unknown_to_text(item)?.collated(collation));
                     items = items.into_iter().map(collated).collect::<SqlResult<_>>()?;
                 }
+                items.iter_mut().for_each(|item| item.domain = domain);
                 if let Some(not) = is_in.filter(|_| !element.is_some_and(|element| is_own_type(&element))) {
                     return self.in_list(left, items, not);
                 }
@@ -316,17 +341,22 @@ impl Binder<'_> {
             let element =
                 if left.ty.oid == oids::UNKNOWN { SqlType::TEXT } else { left.ty.without_modifier() };
             array = self.coerce(array, element.array().unwrap_or(SqlType::ANYARRAY), Context::Implicit)?;
+            array.domain = left.domain;
         }
         let Some(element) = array.ty.element() else {
             let message = "op ANY/ALL (array) requires array on right side";
             return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
         };
+        let domain = self.element_domain(array.domain);
         let left = match left.ty.oid {
-            oids::UNKNOWN => self.coerce(left, element.without_modifier(), Context::Implicit)?,
+            oids::UNKNOWN => {
+                self.coerce(left, element.without_modifier(), Context::Implicit)?.with_domain(domain)
+            }
             _ => left,
         };
         let one = TypedExpr { expr: Expr::Column(0), ..left.clone() };
-        let other = TypedExpr { expr: Expr::Column(1), ty: element.without_modifier(), ..array.clone() };
+        let other =
+            TypedExpr { expr: Expr::Column(1), ty: element.without_modifier(), domain, ..array.clone() };
         let test = self.implied_comparison(symbol, one, other)?;
         let test = self.condition(test, "ANY/ALL")?;
         let of = QuantifiedExpr {
@@ -375,7 +405,8 @@ impl Binder<'_> {
                 }
                 let cast = |item| {
                     let typed = self.coerce(item, of.ty, Context::Explicit)?;
-                    self.coerce_to_domain(typed, of.user_type.as_deref())
+                    let declared = of.user_type.as_deref();
+                    Ok(self.coerce_to_domain(typed, declared)?.with_domain(ValueDomain::declared(declared)))
                 };
                 items.into_iter().map(cast).collect::<SqlResult<_>>().map(Some)
             }

@@ -109,8 +109,8 @@ impl Binder<'_> {
         let [column] = &bound.columns[..] else {
             return Err(SqlError::syntax("subquery has too many columns"));
         };
-        let element = TypedExpr::new(Expr::Column(0), column.ty);
-        if self.implied_operator("=", [needle.ty, element.ty]).is_some() {
+        let element = TypedExpr::new(Expr::Column(0), column.ty).with_domain(bound.domain(0));
+        if self.implied_operator("=", [&needle, &element]).is_some() {
             let any = self.quantified_rows(("=", false), needle, (bound, args))?;
             return Ok(if not { condition(Expr::Not(Box::new(any.expr))) } else { any });
         }
@@ -209,15 +209,15 @@ impl Binder<'_> {
         let [column] = &bound.columns[..] else {
             return Err(SqlError::syntax("subquery has too many columns"));
         };
-        let ty = column.ty;
+        let (ty, domain) = (column.ty, bound.domain(0));
         let left = match left.ty.oid {
-            oids::UNKNOWN => self.coerce(left, ty.without_modifier(), Context::Implicit)?,
+            oids::UNKNOWN => self.coerce(left, ty.without_modifier(), Context::Implicit)?.with_domain(domain),
             _ => left,
         };
         let test = self.implied_comparison(
             symbol,
-            TypedExpr::new(Expr::Column(0), left.ty),
-            TypedExpr::new(Expr::Column(1), ty),
+            TypedExpr::new(Expr::Column(0), left.ty).with_domain(left.domain),
+            TypedExpr::new(Expr::Column(1), ty).with_domain(domain),
         )?;
         let test = self.condition(test, "ANY/ALL")?;
         let elements = Subquery { rel: bound.rel, kind: SubqueryKind::Elements, ty };

@@ -75,3 +75,43 @@ create view mixed as select f + f as own_plus, n + n as plus, abs(f) as own_abs,
 select * from mixed order by plus;
 --> 4 ft|6|own|3
 --> 10 ft|12|own|6
+
+-- The constructs that imply a comparison use the domain's operator too. Several constants in an IN list have the base
+-- type, unless all of them have the domain.
+create domain digit as int;
+--> CREATE DOMAIN
+
+create function same(digit, digit) returns bool language sql as 'select $1::int % 10 = $2::int % 10';
+--> CREATE FUNCTION
+
+create function at_least(digit, digit) returns bool language sql as 'select $1::int % 10 >= $2::int % 10';
+--> CREATE FUNCTION
+
+create operator = (leftarg = digit, rightarg = digit, function = same);
+--> CREATE OPERATOR
+
+create operator >= (leftarg = digit, rightarg = digit, function = at_least);
+--> CREATE OPERATOR
+
+create table digits (a digit, b digit, c digit);
+--> CREATE TABLE
+
+insert into digits values (1, 11, 12);
+--> INSERT 0 1
+
+select a in (b), a in (b, c), a in ('11'), a in ('11', '12'), a in (11, 12), a in (11::digit, 12::digit), a in (select b from digits)
+  from digits;
+--> t|t|t|f|f|t|t
+
+select a = any (array[b, c]), a = any ('{11}'), a = any (array[11]), a = any (array[b, 11]), a = any (array[11]::digit[]),
+    a >= all (select b from digits)
+  from digits;
+--> t|t|f|f|t|t
+
+select case a when b then 1 else 0 end, case a when '11' then 1 else 0 end, case a when 11 then 1 else 0 end,
+    a between b and c, a between 11 and 12, nullif(a, b) is null, a is distinct from b
+  from digits;
+--> 1|1|0|t|f|t|f
+
+select count(*) from digits join (select 11::digit as a) as other using (a);
+--> 1
