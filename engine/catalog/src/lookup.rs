@@ -86,6 +86,11 @@ impl<'a> NameResolver<'a> {
         }
     }
 
+    /// Like [`NameResolver::check_database`], for a name or a signature that is given as text.
+    pub fn check_database_in_text(&self, name: &str) -> SqlResult<()> {
+        self.check_database(&name_parts(split_signature(name).0).unwrap_or_default())
+    }
+
     /// Returns the name of the session's temporary schema. A session's search path always lists it.
     fn temporary_schema(&self) -> Option<&'a str> {
         let listed =

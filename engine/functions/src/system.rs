@@ -208,6 +208,7 @@ fn is_operator_visible(cx: &EvalCx<'_>, oid: u32) -> SqlResult<Datum> {
 
 /// Looks up an object's OID by name. Returns NULL if the object does not exist.
 fn to_oid(cx: &EvalCx<'_>, ty: SqlType, name: &Datum) -> SqlResult<Datum> {
+    cx.ctx.names_in(None).check_database_in_text(text(name))?;
     match cx.format_context().catalog.object_named(ty, text(name)) {
         Ok(oid) => Ok(Datum::Oid(oid)),
         Err(error)

@@ -5,8 +5,9 @@ use std::sync::Arc;
 use sextant_catalog::TriggerEventSet;
 use sextant_catalog::identifiers::QualifiedName;
 use sextant_parser::ast;
-use sextant_values::{SqlError, SqlType};
+use sextant_values::{SqlError, SqlResult, SqlType};
 
+use crate::SessionContext;
 use crate::encoding::CopyEncoding;
 use crate::transaction_modes::TransactionModes;
 use crate::variables::Variables;
@@ -63,6 +64,23 @@ impl ParsedStatement {
             [sextant_parser::parse(&self.source), sextant_parser::parse_with_backslashes(&self.source)];
         let own = readings.into_iter().flatten().flatten().find(|one| one.statement == *tree);
         own.map_or(&*self.source, |one| &self.source[one.text])
+    }
+
+    /// Fails with 0A000 if a utility statement qualifies a name with another database. `kind` has only the schema.
+    pub fn check_database(&self, ctx: &SessionContext) -> SqlResult<()> {
+        let check = |name: &ast::ObjectName| ctx.names_in(None).check_database(&name.parts);
+        match self.tree.as_deref() {
+            Some(ast::Statement::Copy(copy)) => match &copy.source {
+                ast::CopySource::Table(name, _) => check(name),
+                ast::CopySource::Statement(..) => Ok(()),
+            },
+            Some(ast::Statement::Vacuum(given) | ast::Statement::Analyze(given)) => {
+                given.tables.iter().try_for_each(|(name, _)| check(name))
+            }
+            Some(ast::Statement::Reindex(given)) => given.name.iter().try_for_each(check),
+            Some(ast::Statement::SetConstraints(given)) => given.names.iter().try_for_each(check),
+            _ => Ok(()),
+        }
     }
 
     /// Returns the statement's first keyword in upper case, for error messages.
@@ -441,19 +459,8 @@ pub struct CopySpec {
     pub skips_errors: Option<CopyErrorSkipping>,
     /// The table to copy, or `None` when copying the result of a query.
     pub table: Option<QualifiedName>,
-    /// The database with which the table's name is qualified.
-    pub database: Option<String>,
     pub columns: Vec<String>,
     pub filter: Option<CopyFilter>,
-}
-
-impl CopySpec {
-    /// Returns the parts of the table's name as it was written. A query has none.
-    #[must_use]
-    pub fn table_name_parts(&self) -> Vec<String> {
-        let Some((schema, name)) = &self.table else { return Vec::new() };
-        self.database.iter().chain(schema).chain([name]).cloned().collect()
-    }
 }
 
 /// The options that go with `ON_ERROR ignore`.

@@ -123,7 +123,6 @@ impl CopyIn {
         let Some((schema, name)) = &spec.table else {
             return Err(SqlError::internal("COPY FROM has no target table"));
         };
-        ctx.names_in(None).check_database(&spec.table_name_parts())?;
         loop {
             let (table, version) = find(db, ctx, txn, schema.as_deref(), name)?;
             if !table.schema.starts_with(TEMP_SCHEMA_PREFIX) {

@@ -294,6 +294,7 @@ impl Binder<'_> {
                 let invalid = || SqlError::syntax(format!("invalid type name \"{text}\""));
                 let named = sextant_parser::parse_types(text).map_err(|_| invalid())?;
                 let [ty] = &named[..] else { return Err(invalid()) };
+                self.check_database(&ty.name.parts)?;
                 let declared = self.declared_type(ty)?;
                 match declared.user_type {
                     Some(user) if !user.is_element_of(declared.ty) => user.oid,

@@ -113,6 +113,7 @@ impl Binder<'_> {
 
     /// Resolves a collation name. Inside a view, the name resolves as it did when the view was created.
     pub(super) fn collation_named(&self, name: &ast::ObjectName) -> SqlResult<Collation> {
+        self.check_database_of(name)?;
         if let Some(meant) = self.recorded_collation(name) {
             return self.catalog_snapshot.collation(meant);
         }

@@ -113,6 +113,7 @@ impl Binder<'_> {
         if !ty.is_collatable() {
             return Err(self.not_collatable_error(ty));
         }
+        self.check_database_of(collation)?;
         Ok(ty.with_collation(super::collation::find_collation(&self.catalog_snapshot, self.ctx, collation)?))
     }
 }

@@ -400,6 +400,7 @@ impl Binder<'_> {
             locks.refuse(shown, "a named tuplestore")?;
             return aliased(given, alias);
         }
+        self.check_database_of(name)?;
         if self.recorded_relation(name.schema(), name.name()).is_none()
             && let Some(relation) = sextant_system_views::find(name.schema(), name.name())
         {

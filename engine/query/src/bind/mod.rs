@@ -631,7 +631,7 @@ impl<'a> Binder<'a> {
 
     /// Looks up a relation in the named schema, or else in pg_catalog and then along the search path.
     pub fn find_relation(&self, name: &ast::ObjectName) -> SqlResult<Option<Relation>> {
-        self.check_database(&name.parts).map_err(|error| self.with_position(error, name.at))?;
+        self.check_database_of(name)?;
         let found = self.find_relation_in_schema(name.schema(), name.name())?;
         if let Some(found) = &found {
             self.note_in(|notes| {
@@ -648,6 +648,15 @@ impl<'a> Binder<'a> {
             return Ok(());
         }
         self.ctx.names_in(None).check_database(parts)
+    }
+
+    /// Like [`Binder::check_database`], for a name that may come from stored text.
+    fn check_database_of(&self, name: &ast::ObjectName) -> SqlResult<()> {
+        use sextant_catalog::stored_expr::{is_derived_collation, is_from_stored_text};
+        if is_from_stored_text(name.at) || is_derived_collation(name) {
+            return Ok(());
+        }
+        self.check_database(&name.parts).map_err(|error| self.with_position(error, name.at))
     }
 
     /// Like [`Binder::find_relation`], with the schema and the name passed separately.

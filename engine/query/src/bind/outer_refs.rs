@@ -170,12 +170,15 @@ impl Binder<'_> {
         Some(level)
     }
 
-    /// Fails if the schema in a qualifier `schema.table` is not the schema of the table in scope. Stored text
-    /// is exempt, because the schema may have been renamed.
+    /// Fails if the schema in a qualifier `schema.table` is not the schema of the table in scope, or follows
+    /// another database. Stored text is exempt, because either may have been renamed.
     pub(super) fn check_qualifier(&self, qualifier: &[String], scope: &Scope) -> SqlResult<()> {
         let [.., schema, table] = qualifier else { return Ok(()) };
         if self.has_rule_text || self.is_in_stored_text() {
             return Ok(());
+        }
+        if !self.is_stored_node {
+            self.check_database(qualifier)?;
         }
         let scopes = std::iter::once(scope).chain(self.around.iter().map(|level| &level.scope));
         let mut found = scopes

@@ -55,6 +55,7 @@ impl Binder<'_> {
 
     /// Resolves a type name in the statement. Errors carry the name's position.
     pub fn resolve_type_name(&self, name: &TypeName) -> SqlResult<ResolvedType> {
+        self.check_database_of(&name.name)?;
         let resolved = self.declared_type(name).map_err(|error| self.with_position(error, name.name.at))?;
         self.use_row_types(resolved.ty);
         Ok(resolved)

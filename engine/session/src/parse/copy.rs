@@ -71,17 +71,15 @@ pub(super) fn classify_copy(source: &str, copy: Copy) -> SqlResult<(StatementKin
         set(&mut options, option, copy.from).map_err(placed)?;
     }
     let mut spec = finish(options, copy.from)?;
-    if let CopySource::Table(name, _) = &copy.source {
-        spec.table = Some(to_qualified_name(name));
-        spec.database = name.parts.iter().rev().nth(2).cloned();
-    }
     match copy.source {
-        CopySource::Table(_, columns) if copy.from => {
+        CopySource::Table(name, columns) if copy.from => {
+            spec.table = Some(to_qualified_name(&name));
             spec.columns = columns;
             spec.filter = copy.filter.map(|filter| CopyFilter(Arc::new(filter)));
             Ok((StatementKind::CopyFrom(spec), None))
         }
         CopySource::Table(name, columns) => {
+            spec.table = Some(to_qualified_name(&name));
             spec.columns.clone_from(&columns);
             Ok((
                 StatementKind::CopyTo(spec),
@@ -307,7 +305,6 @@ fn finish(options: Options, from: bool) -> SqlResult<CopySpec> {
         force_null_all,
         skips_errors,
         table: None,
-        database: None,
         columns: Vec::new(),
         filter: None,
     })

@@ -47,8 +47,14 @@ pub(super) fn of(source: &Arc<str>, tree: Statement) -> SqlResult<ClassifiedStat
             let query = Arc::new(ParsedStatement { returns_row_ids: true, ..ParsedStatement::clone(&query) });
             Kind::Declare { name, options, query }
         }
+        Statement::Copy(copy) if copy.from => {
+            return Ok((copy::classify_copy(source, (*copy).clone())?.0, Some(Statement::Copy(copy))));
+        }
         Statement::Copy(copy) => return copy::classify_copy(source, *copy),
-        tree @ (Statement::Vacuum(_) | Statement::Analyze(_)) => {
+        tree @ (Statement::Vacuum(_)
+        | Statement::Analyze(_)
+        | Statement::Reindex(_)
+        | Statement::SetConstraints(_)) => {
             return Ok((utility_kind(&tree)?, Some(tree)));
         }
         tree => utility_kind(&tree)?,

@@ -2,7 +2,7 @@
 
 use sextant_catalog::{ObjectAddress, Relation, TypeKind};
 use sextant_parser::ast::{Comment, ObjectKind, ObjectName, ObjectReference};
-use sextant_query::bind::{find_collation, find_type, undefined_table, undefined_type};
+use sextant_query::bind::{find_collation, undefined_table, undefined_type};
 use sextant_session::Notice;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
@@ -101,6 +101,7 @@ impl Ddl<'_> {
             }
             ObjectKind::Database => self.database_named(name.name()).map(ObjectAddress::Database),
             ObjectKind::Collation => {
+                self.check_database(name)?;
                 let found = find_collation(&self.view(), self.ctx, name)?;
                 Ok(ObjectAddress::Collation(found.oid))
             }
@@ -160,7 +161,7 @@ impl Ddl<'_> {
 
     /// Returns the OID of a composite type whose attribute gets a comment.
     fn composite_commented(&mut self, name: &ObjectName) -> SqlResult<u32> {
-        let info = find_type(&self.view(), self.ctx, name.schema(), name.name())?;
+        let info = self.find_type(name)?;
         let info = info.filter(|info| matches!(info.kind, TypeKind::Composite(_)));
         let info = info.ok_or_else(|| undefined_table(name))?;
         // An older writer renumbers attributes, and would move the comment to another one.
@@ -199,7 +200,7 @@ impl Ddl<'_> {
     }
 
     fn domain_constraint_commented(&mut self, name: &str, domain: &ObjectName) -> SqlResult<ObjectAddress> {
-        let info = find_type(&self.view(), self.ctx, domain.schema(), domain.name())?;
+        let info = self.find_type(domain)?;
         let info = info.ok_or_else(|| undefined_type(domain.schema(), domain.name()))?;
         let checks = info.domain().map_or(&[][..], |domain| &domain.checks);
         let check = checks.iter().find(|check| check.name == name);
@@ -210,7 +211,7 @@ impl Ddl<'_> {
     }
 
     fn type_commented(&mut self, name: &ObjectName) -> SqlResult<ObjectAddress> {
-        let info = find_type(&self.view(), self.ctx, name.schema(), name.name())?;
+        let info = self.find_type(name)?;
         let info = info.ok_or_else(|| undefined_type(name.schema(), name.name()))?;
         Ok(ObjectAddress::Type(info.oid))
     }

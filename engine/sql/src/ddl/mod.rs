@@ -85,7 +85,7 @@ use sextant_catalog::stored_expr::BinderResolutions;
 use sextant_catalog::{CatalogSnapshot, ObjectAddress, Relation, TableInfo, identifiers};
 use sextant_pages::buffer::using_reserve;
 use sextant_parser::ast::{ObjectKind, ObjectName, Statement};
-use sextant_query::bind::{Binder, find_relation, undefined_table};
+use sextant_query::bind::{Binder, find_relation, find_type, undefined_table};
 use sextant_session::session::audit;
 use sextant_session::{Notice, OpenDatabase, SessionContext, VariableUse, Variables};
 use sextant_tables::txn::{TableLock, Transaction};
@@ -360,9 +360,19 @@ impl Ddl<'_> {
         self.db.catalog.view(Some(self.txn))
     }
 
+    /// Fails with 0A000 if a name is qualified with another database.
+    fn check_database(&self, name: &ObjectName) -> SqlResult<()> {
+        self.ctx.names_in(None).check_database(&name.parts)
+    }
+
     fn find(&mut self, name: &ObjectName) -> SqlResult<Option<Relation>> {
-        self.ctx.names_in(None).check_database(&name.parts)?;
+        self.check_database(name)?;
         find_relation(&self.view(), self.ctx, name.schema(), name.name())
+    }
+
+    fn find_type(&mut self, name: &ObjectName) -> SqlResult<Option<Arc<sextant_catalog::TypeInfo>>> {
+        self.check_database(name)?;
+        find_type(&self.view(), self.ctx, name.schema(), name.name())
     }
 
     /// Returns a binder for the expressions in a definition.
@@ -381,7 +391,7 @@ impl Ddl<'_> {
     /// Resolves the schema in which to create an object and checks the CREATE privilege. Returns the schema's OID and the
     /// unqualified name.
     fn creation_namespace(&mut self, name: &ObjectName) -> SqlResult<(u32, String)> {
-        self.ctx.names_in(None).check_database(&name.parts)?;
+        self.check_database(name)?;
         let view = self.view();
         let (schema, name) = (name.schema(), name.name());
         let namespace = match schema {

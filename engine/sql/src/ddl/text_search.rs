@@ -78,6 +78,7 @@ impl Ddl<'_> {
         kind: TextSearchKind,
         name: &ObjectName,
     ) -> SqlResult<Option<TextSearchObject>> {
+        self.check_database(name)?;
         let view = self.view();
         let oid = match name.schema() {
             Some(schema) => {

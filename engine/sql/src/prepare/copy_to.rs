@@ -1,7 +1,7 @@
 //! Preparation of the query that supplies the rows of COPY TO.
 
 use sextant_catalog::Relation;
-use sextant_parser::ast;
+use sextant_parser::{Node, ast, walk_statement};
 use sextant_query::bind::Binder;
 use sextant_session::parse::select_from_table;
 use sextant_session::{ParsedStatement, StatementKind};
@@ -14,10 +14,15 @@ pub(super) fn table_query(
     statement: &ParsedStatement,
 ) -> SqlResult<Option<ast::Statement>> {
     let StatementKind::CopyTo(spec) = &statement.kind else { return Ok(None) };
-    if spec.table.is_none() {
-        return Ok(None);
-    }
-    let name = ast::ObjectName { parts: spec.table_name_parts(), at: ast::SourcePosition(0) };
+    let Some(tree) = statement.tree.as_deref().filter(|_| spec.table.is_some()) else { return Ok(None) };
+    // Unlike the options, the original query has the name with its database.
+    let mut parts = Vec::new();
+    walk_statement(&mut tree.clone(), &mut |node| {
+        if let Node::Relation(name) = node {
+            parts = std::mem::take(&mut name.parts);
+        }
+    });
+    let name = ast::ObjectName { parts, at: ast::SourcePosition(0) };
     let Some(Relation::Table(table)) = binder.find_relation(&name)? else { return Ok(None) };
     let generated =
         |wanted: &&String| table.column_position(wanted).is_some_and(|n| table.columns[n].generated);

@@ -54,6 +54,7 @@ pub(super) fn disallowed_statement_error(kind: &StatementKind, of_transactions: 
 impl Runner<'_> {
     /// Runs a utility statement such as SET or NOTIFY, if it is allowed in a function.
     pub(super) async fn run_utility(&mut self, statement: &ParsedStatement) -> SqlResult<()> {
+        statement.check_database(&self.ctx)?;
         let is_unused = self.unused_transaction_at.take() == Some(self.address());
         if is_unused
             && matches!(statement.kind, StatementKind::SetTransaction { .. } | StatementKind::Set { .. })

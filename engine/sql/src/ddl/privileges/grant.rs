@@ -6,7 +6,7 @@ use sextant_catalog::{
 };
 use sextant_functions::procedures;
 use sextant_parser::ast::{Grant, GrantTarget, ObjectKind, ObjectName, ObjectReference, Privilege, RoleName};
-use sextant_query::bind::{find_type, undefined_table, undefined_type};
+use sextant_query::bind::{undefined_table, undefined_type};
 use sextant_session::Notice;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
@@ -245,7 +245,7 @@ impl Ddl<'_> {
                 ObjectAddress::Language(language.oid())
             }
             (ObjectReference::Name(name), ObjectKind::Type | ObjectKind::Domain) => {
-                let info = find_type(&view, self.ctx, name.schema(), name.name())?;
+                let info = self.find_type(name)?;
                 if info.is_none() && kind == ObjectKind::Type && self.find(name)?.is_some() {
                     return Err(SqlError::unsupported("GRANT or REVOKE on the row type of a relation"));
                 }

@@ -2,7 +2,7 @@
 
 use sextant_catalog::{ObjectAddress, PrivilegeSet, Relation, undefined_collation};
 use sextant_parser::ast::{ObjectKind, ObjectName, ObjectReference, RoleName, SetOwner};
-use sextant_query::bind::{find_type, undefined_table, undefined_type};
+use sextant_query::bind::{undefined_table, undefined_type};
 use sextant_session::Notice;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
@@ -49,7 +49,7 @@ impl Ddl<'_> {
                 self.set_object_owner(ObjectAddress::Schema(schema), &set.owner, None).await?;
             }
             ObjectKind::Type | ObjectKind::Domain => {
-                let info = find_type(&self.view(), self.ctx, name.schema(), name.name())?;
+                let info = self.find_type(name)?;
                 let info = info.ok_or_else(|| undefined_type(name.schema(), name.name()))?;
                 self.set_object_owner(ObjectAddress::Type(info.oid), &set.owner, Some(info.namespace))
                     .await?;

@@ -33,6 +33,7 @@ impl Ddl<'_> {
         persistence: Persistence,
         name: &ObjectName,
     ) -> SqlResult<(u32, String)> {
+        self.check_database(name)?;
         let (own, view) = (self.ctx.temporary_schema(), self.view());
         let in_own = match name.schema() {
             Some(schema) => self.ctx.resolve_schema_alias(schema) == own,

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use sextant_catalog::{ObjectAddress, PG_CATALOG, TypeInfo, TypeKind};
 use sextant_parser::ast::{AlterEnum, CreateType, EnumChange, ObjectName, TypeDefinition};
-use sextant_query::bind::{find_type, undefined_type};
+use sextant_query::bind::undefined_type;
 use sextant_session::Notice;
 use sextant_tables::txn::TableLock;
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
@@ -59,15 +59,14 @@ impl Ddl<'_> {
         lock: TableLock,
         ask: impl Fn(&mut Self, &TypeInfo) -> SqlResult<()>,
     ) -> SqlResult<Option<Arc<TypeInfo>>> {
-        let (schema, name) = (name.schema(), name.name());
         loop {
-            let Some(found) = find_type(&self.view(), self.ctx, schema, name)? else {
+            let Some(found) = self.find_type(name)? else {
                 return Ok(None);
             };
             ask(self, &found)?;
             self.lock_oid(found.oid, lock).await?;
             // Look the name up again: after the lock wait, it may refer to another type or to none.
-            let again = find_type(&self.view(), self.ctx, schema, name)?;
+            let again = self.find_type(name)?;
             if let Some(again) = again.filter(|again| again.oid == found.oid) {
                 ask(self, &again)?;
                 return Ok(Some(again));

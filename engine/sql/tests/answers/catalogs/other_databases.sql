@@ -2,6 +2,9 @@
 create table orders (id serial, doubled int generated always as (id * 2) stored);
 --> CREATE TABLE
 
+create type mood as enum ('fine');
+--> CREATE TYPE
+
 create function answer() returns int language sql as 'select 42';
 --> CREATE FUNCTION
 
@@ -27,7 +30,19 @@ select n, outcome(statement, 'elsewhere'), outcome(statement, current_database()
     'create table %I.answers.notes (id int)',
     'alter table %I.answers.notes add words text',
     'drop table if exists %I.answers.notes',
-    'drop function %I.answers.answer()'
+    'drop function %I.answers.answer()',
+    'select 1::%I.pg_catalog.int4',
+    'select ''a'' collate %I.pg_catalog."C"',
+    'select %I.answers.orders.id from orders',
+    'select %I.answers.orders.* from orders',
+    'select from %I.pg_catalog.pg_class',
+    'select to_regclass(''%I.answers.orders'')',
+    'select ''%I.answers.mood''::regtype',
+    'analyze %I.answers.orders',
+    'reindex table %I.answers.orders',
+    'create table moods (m %I.answers.mood)',
+    'comment on type %I.answers.mood is ''how''',
+    'drop type %I.answers.mood cascade'
 ]) with ordinality as tried (statement, n) order by n;
 --> 1|0A000|done
 --> 2|0A000|done
@@ -42,10 +57,18 @@ select n, outcome(statement, 'elsewhere'), outcome(statement, current_database()
 --> 11|0A000|done
 --> 12|0A000|done
 --> 13|0A000|done
-
-copy elsewhere.answers.orders from stdin;
---! 0A000 cross-database references are not implemented: "elsewhere.answers.orders"
---+ HINT: Connect to that database, or read its tables with postgres_fdw.
+--> 14|0A000|done
+--> 15|0A000|done
+--> 16|0A000|done
+--> 17|0A000|done
+--> 18|0A000|done
+--> 19|0A000|done
+--> 20|0A000|done
+--> 21|0A000|done
+--> 22|0A000|done
+--> 23|0A000|done
+--> 24|0A000|done
+--> 25|0A000|done
 
 copy elsewhere.answers.orders to stdout;
 --! 0A000 cross-database references are not implemented: "elsewhere.answers.orders"
