@@ -4,6 +4,7 @@ use sextant_catalog::identifiers::split_identifier_list;
 use sextant_catalog::{CatalogSnapshot, ObjectAddress, PG_CATALOG, PrivilegeSet, ROLE_PG_CHECKPOINT};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
+use super::changed_settings::{PATH, routine_search_path};
 use crate::{OpenDatabase, SessionContext};
 
 /// Checks that a role has the CONNECT privilege on the database. PUBLIC has it unless it was revoked.
@@ -81,9 +82,8 @@ impl SessionContext {
     pub fn named_search_path<'a>(&'a self, view: &'a CatalogSnapshot) -> Vec<&'a str> {
         let (path, own) = (&self.session().search_path, self.temporary_schema());
         // `path` omits a leading `pg_catalog`, and begins with the temporary schema if the setting omits that.
-        let setting = routine_search_path(self, "search_path").map(str::to_owned);
-        let written =
-            split_identifier_list(&setting.or_else(|| self.setting("search_path")).unwrap_or_default());
+        let setting = routine_search_path(self, PATH).map(str::to_owned);
+        let written = split_identifier_list(&setting.or_else(|| self.setting(PATH)).unwrap_or_default());
         let first_other = written.iter().find(|name| *name != "pg_catalog");
         let lists_own = path.first().is_some_and(|first| first != own)
             || first_other.is_some_and(|name| self.resolve_schema_alias(name) == own);

@@ -34,10 +34,10 @@ impl Ddl<'_> {
         name: &ObjectName,
     ) -> SqlResult<(u32, String)> {
         self.check_database(name)?;
-        let (own, view) = (self.ctx.temporary_schema(), self.view());
+        let own = self.ctx.temporary_schema();
         let in_own = match name.schema() {
             Some(schema) => self.ctx.resolve_schema_alias(schema) == own,
-            None => self.ctx.named_search_path(&view).first() == Some(&own),
+            None => self.ctx.named_search_path(&self.view()).first() == Some(&own),
         };
         if persistence != Persistence::Temporary && !in_own {
             return self.creation_namespace(name);

@@ -1,5 +1,5 @@
 -- A name that is qualified with another database never means an object of this one.
-create table orders (id serial, doubled int generated always as (id * 2) stored);
+create table orders (id serial primary key, doubled int generated always as (id * 2) stored);
 --> CREATE TABLE
 
 create type mood as enum ('fine');
@@ -42,7 +42,8 @@ select n, outcome(statement, 'elsewhere'), outcome(statement, current_database()
     'reindex table %I.answers.orders',
     'create table moods (m %I.answers.mood)',
     'comment on type %I.answers.mood is ''how''',
-    'drop type %I.answers.mood cascade'
+    'drop table %I.answers.moods',
+    'drop type %I.answers.mood'
 ]) with ordinality as tried (statement, n) order by n;
 --> 1|0A000|done
 --> 2|0A000|done
@@ -69,6 +70,7 @@ select n, outcome(statement, 'elsewhere'), outcome(statement, current_database()
 --> 23|0A000|done
 --> 24|0A000|done
 --> 25|0A000|done
+--> 26|0A000|done
 
 copy elsewhere.answers.orders to stdout;
 --! 0A000 cross-database references are not implemented: "elsewhere.answers.orders"
