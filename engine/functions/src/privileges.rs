@@ -325,7 +325,7 @@ pub fn check_may_signal_session(
     if view.is_superuser(own) {
         return Ok(());
     }
-    let other = view.role_named(&session.user).map_or(BOOTSTRAP_SUPERUSER_OID, |role| role.oid);
+    let other = ctx.role_of_session(view, session);
     let (what, done) = if verb == "cancel" { ("query", "canceled") } else { ("process", "terminated") };
     let message = match () {
         () if view.is_superuser(other) => format!("must be a superuser to {verb} superuser {what}"),

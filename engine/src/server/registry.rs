@@ -112,6 +112,10 @@ impl Sessions for Registry {
         self.inner.lock().sessions.get(&pid)?.activity.query()
     }
 
+    fn login_role(&self, pid: i32) -> Option<u32> {
+        self.inner.lock().sessions.get(&pid).map(|entry| entry.role)
+    }
+
     fn wait_event(&self, pid: i32) -> Wait {
         self.inner.lock().sessions.get(&pid)?.activity.waits.current().map(WaitEvent::names)
     }

@@ -87,6 +87,7 @@ impl Session {
         {
             sextant_resources::check_memory(0).map_err(SqlError::from)?;
         }
+        portal.statement.parsed.iter().try_for_each(|parsed| parsed.check_database(&self.context))?;
         self.use_receipt_for(kind, wire).await?;
         match kind {
             K::PrepareTransaction(gid) => Ok(self.prepare_transaction(gid, wire).await?.into()),

@@ -195,7 +195,7 @@ fn sessions(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResul
     // A replica assigns no transaction IDs.
     let xmins = if seen.cx.db()?.is_replica() { HashMap::new() } else { txns.xmin_of_sessions() };
     let row = |(session, times): (SessionState, SessionTimes)| {
-        let role = seen.cx.ctx.role_oid_by_name(&seen.view, &session.user).unwrap_or(BOOTSTRAP_OWNER);
+        let role = seen.cx.ctx.role_of_session(&seen.view, &session);
         let (address, port) = match session.client {
             Some(addr) => {
                 let ip = addr.ip().to_canonical().to_string();

@@ -1,6 +1,5 @@
 //! The `pg_stat_ssl` and `pg_stat_gssapi` views, which show how connections are encrypted.
 
-use sextant_catalog::rows::BOOTSTRAP_OWNER;
 use sextant_session::SessionState;
 use sextant_values::Datum;
 
@@ -32,11 +31,8 @@ fn of_sessions(
     said: fn(&SessionState) -> Vec<Datum>,
 ) -> Vec<Vec<Datum>> {
     let sessions = seen.cx.ctx.sessions().map(|sessions| sessions.all()).unwrap_or_default();
-    let is_shown = |session: &&SessionState| {
-        seen.may_see_activity_of(
-            seen.cx.ctx.role_oid_by_name(&seen.view, &session.user).unwrap_or(BOOTSTRAP_OWNER),
-        )
-    };
+    let is_shown =
+        |session: &&SessionState| seen.may_see_activity_of(seen.cx.ctx.role_of_session(&seen.view, session));
     let row = |session: &SessionState| {
         null_padded_row(relation, [vec![Datum::Int4(session.pid)], said(session)].concat())
     };

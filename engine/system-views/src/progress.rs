@@ -1,6 +1,5 @@
 //! The `pg_stat_progress_*` views of COPY, CREATE INDEX, VACUUM and table rewrites.
 
-use sextant_catalog::rows::BOOTSTRAP_OWNER;
 use sextant_tables::stats::progress::{Command, Progress};
 use sextant_values::{Datum, SqlResult};
 
@@ -108,9 +107,7 @@ fn rows(
             ("datid", Datum::Oid(progress.database)),
             ("datname", Datum::text(session.database.as_str())),
         ];
-        if !seen.may_see_activity_of(
-            seen.cx.ctx.role_oid_by_name(&seen.view, &session.user).unwrap_or(BOOTSTRAP_OWNER),
-        ) {
+        if !seen.may_see_activity_of(seen.cx.ctx.role_of_session(&seen.view, session)) {
             return Some(null_padded_row(relation, public.map(|(_, value)| value).into()));
         }
         set.extend(public);

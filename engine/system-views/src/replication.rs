@@ -95,7 +95,7 @@ fn senders(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
         else {
             continue;
         };
-        let role = seen.cx.ctx.role_oid_by_name(&seen.view, &session.user).unwrap_or(BOOTSTRAP_OWNER);
+        let role = seen.cx.ctx.role_of_session(&seen.view, session);
         let address = session.client.map(|client| {
             decode_text(&client.ip().to_canonical().to_string(), SqlType::INET, &FormatContext::default())
         });

@@ -38,6 +38,8 @@ async fn a_pile_up_leads_to_the_idle_transaction_at_its_head() {
     assert!(watcher.query_one(hidden, &[]).await.unwrap().get::<_, bool>(0));
     // A later role with the name of the sampled user is another role.
     watcher.batch_execute("reset role; alter role intern rename to tester; set role tester").await.unwrap();
+    let others = "select bool_and(query = '<insufficient privilege>') from pg_stat_activity";
+    assert!(watcher.query_one(others, &[]).await.unwrap().get::<_, bool>(0));
     assert!(watcher.query_one(hidden, &[]).await.unwrap().get::<_, bool>(0));
 }
 

@@ -127,6 +127,11 @@ pub trait Sessions: std::fmt::Debug + Send + Sync {
         self.all().into_iter().find(|session| session.pid == pid)?.query.map(Arc::from)
     }
 
+    /// Returns the OID of the role with which a session logged in.
+    fn login_role(&self, _pid: i32) -> Option<u32> {
+        None
+    }
+
     /// Returns what a session is waiting for, unless that is a lock.
     fn wait_event(&self, _pid: i32) -> Wait {
         None

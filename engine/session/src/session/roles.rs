@@ -442,6 +442,12 @@ impl SessionContext {
         }
     }
 
+    /// Returns the OID of a session's role. Its name may have passed to another role since the login.
+    pub fn role_of_session(&self, view: &CatalogSnapshot, session: &crate::SessionState) -> u32 {
+        let known = self.sessions().and_then(|sessions| sessions.login_role(session.pid));
+        known.or_else(|| Some(view.role_named(&session.user)?.oid)).unwrap_or(BOOTSTRAP_SUPERUSER_OID)
+    }
+
     /// Resolves a role specification such as CURRENT_USER to an OID. PUBLIC is an error.
     pub fn resolve_role(&self, view: &CatalogSnapshot, role: &RoleName) -> SqlResult<u32> {
         match role {

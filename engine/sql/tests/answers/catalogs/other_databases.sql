@@ -75,3 +75,15 @@ select n, outcome(statement, 'elsewhere'), outcome(statement, current_database()
 copy elsewhere.answers.orders to stdout;
 --! 0A000 cross-database references are not implemented: "elsewhere.answers.orders"
 --+ HINT: Connect to that database, or read its tables with postgres_fdw.
+
+copy elsewhere.answers.orders from stdin;
+--! 0A000 cross-database references are not implemented: "elsewhere.answers.orders"
+--+ HINT: Connect to that database, or read its tables with postgres_fdw.
+
+vacuum elsewhere.answers.orders;
+--! 0A000 cross-database references are not implemented: "elsewhere.answers.orders"
+--+ HINT: Connect to that database, or read its tables with postgres_fdw.
+
+reindex table elsewhere.answers.orders;
+--! 0A000 cross-database references are not implemented: "elsewhere.answers.orders"
+--+ HINT: Connect to that database, or read its tables with postgres_fdw.
