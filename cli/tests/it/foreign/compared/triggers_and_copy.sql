@@ -70,7 +70,7 @@ create trigger t before truncate on items execute function note();
 create constraint trigger t after insert on items for each row execute function note();
 create trigger t after insert on items referencing new table as added execute function note();
 alter foreign table items options (updatable 'false');
-\copy items (id) from program 'echo 50'
+\copy items (id) from '/dev/null'
 drop foreign table items;
 drop function note;
 
