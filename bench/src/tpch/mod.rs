@@ -16,7 +16,7 @@ use crate::peer::{Postgres, Replication, SextantCluster, SystemUnderTest};
 use crate::rounds::{Series, paired_ratio};
 use crate::sql::{self, failed};
 use crate::table::ResultTable;
-use crate::{BenchArgs, BenchError};
+use crate::{BenchArgs, BenchError, cpu};
 
 const SCHEMA: &str = include_str!("schema.sql");
 const INDEXES: &str = include_str!("indexes.sql");
@@ -50,6 +50,11 @@ const QUERIES: [&str; 22] = [
 /// The statement timeout for each query.
 const TIMEOUT: Duration = Duration::from_secs(120);
 
+/// Storage nodes begin to compress the loaded pages once their log has been quiet for 15 seconds.
+const COMPRESSION_DELAY: Duration = Duration::from_secs(18);
+/// The longest wait for that compression to end.
+const COMPRESSION_LIMIT: Duration = Duration::from_secs(120);
+
 /// A query's result rows as text.
 type Answer = Vec<Vec<Option<String>>>;
 
@@ -76,6 +81,7 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, Bench
         table.configuration.push(format!("{}: {}", side.name(), side.configuration()));
         eprintln!("{}: loading ...", side.name());
     }
+    let processes = ours.processes()?;
     sql::block_on(async {
         let [ours, theirs] = [ours.target(), theirs.target()];
         let connected = |error| failed("cannot connect")(error);
@@ -84,6 +90,8 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, Bench
         for client in [&ours, &theirs] {
             load(client, scale).await?;
         }
+        tokio::time::sleep(COMPRESSION_DELAY).await;
+        cpu::wait_until_quiet(&processes, COMPRESSION_LIMIT);
         compare(&ours, &theirs, scale, rounds, &mut table).await
     })?;
     Ok(table)
