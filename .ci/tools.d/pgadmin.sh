@@ -7,10 +7,11 @@ install_packages curl jq
 install_python pgadmin4==9.18
 start_postgres "$reference_port"
 PGPORT=$reference_port create_ferries ferries
-# PostgreSQL 15.20 stores an internal version in the options of every column, which pgAdmin would show.
+# PostgreSQL 15.20 stores an internal version in the options of every column, which pgAdmin would show. A composite
+# type keeps it, because its stored values carry it too.
 sql -p "$reference_port" -d ferries -c "UPDATE pg_attribute SET attoptions = nullif(
     ARRAY(SELECT o FROM unnest(attoptions) o WHERE split_part(o, '=', 1) <> 'pg_attver'), '{}')
-    WHERE attoptions IS NOT NULL"
+    WHERE attoptions IS NOT NULL AND attrelid NOT IN (SELECT oid FROM pg_class WHERE relkind = 'c')"
 create_ferries ferries
 cat > settings.py << SETTINGS
 DATA_DIR = "$PWD/data"
