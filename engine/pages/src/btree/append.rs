@@ -75,7 +75,8 @@ struct LeafInsertPlan {
     full_at: Option<usize>,
 }
 
-/// Returns an upper bound on the log bytes that one call of [`Tree::insert_sorted`] writes for these entries.
+/// Returns an upper bound on the log bytes that one call of [`Tree::insert_sorted`] writes for these entries. It leaves out
+/// the old entries that a long series moves to a new leaf, so such a step may be repeated with a larger reservation.
 #[must_use]
 pub fn max_run_log_bytes(run: &[RunEntry<'_>]) -> u64 {
     let most = LEAVES_AT_ONCE * CAPACITY;
