@@ -1,5 +1,5 @@
 //! Writes the seeds of every fuzz target for cargo-fuzz, one file per seed: `cargo run -p sextant-fuzz-targets --bin seeds --
-//! fuzz/corpus`.
+//! testing/fuzz/corpus`.
 
 use std::path::PathBuf;
 

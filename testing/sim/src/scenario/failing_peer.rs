@@ -1,5 +1,5 @@
 //! A copy was down and cannot reach its peers, so the writer must copy log to it. The first peer that the writer tries cannot read
-//! its disk, so it must try another. This is a regression test for seeds 246 and 310 (`volume/src/driver/join.rs` retried the same
+//! its disk, so it must try another. This is a regression test for seeds 246 and 310 (`libs/volume/src/driver/join.rs` retried the same
 //! damaged peer forever), and detects the mutant `ask-the-same-peer`.
 
 use super::{Scenario, Step};

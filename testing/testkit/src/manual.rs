@@ -8,7 +8,7 @@ use std::process::Command;
 use crate::cluster::{ClusterHandle, StandaloneProcess};
 use crate::{output, tool_command};
 
-const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/operations/disasters.md");
+const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/operations/disasters.md");
 
 /// Returns each command block of the page, with the second-level heading that it is under.
 pub fn command_blocks() -> Vec<(String, String)> {

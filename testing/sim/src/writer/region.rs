@@ -2,7 +2,7 @@
 //! archive, until it is promoted. It uses the driver's code to read and order log, and the engine's `append.rs` to append it. The
 //! steps mirror `engine/src/region/replicate.rs`, which cannot be used here because it needs sockets.
 
-#[path = "../../../engine/src/region/append.rs"]
+#[path = "../../../../engine/src/region/append.rs"]
 mod append;
 
 use std::cell::{Cell, RefCell};

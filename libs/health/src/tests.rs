@@ -276,7 +276,7 @@ fn the_restorable_times_are_shown_and_a_missing_archive_is_a_notice() {
 
 #[test]
 fn every_kind_has_a_runbook() {
-    let page = include_str!("../../docs/operations.md");
+    let page = include_str!("../../../docs/operations.md");
     let address = |heading: &str| format!("docs/operations.md#{}", heading.to_lowercase().replace(' ', "-"));
     let sections: Vec<String> =
         page.lines().filter_map(|line| line.strip_prefix("### ")).map(address).collect();

@@ -94,7 +94,7 @@ macro_rules! short {
             assert_eq!(here[..], all[..]);
             let manifest = include_str!("../../Cargo.toml");
             for name in all {
-                assert!(manifest.contains(&format!("name = \"{name}\"")), "fuzz/Cargo.toml lacks {name}");
+                assert!(manifest.contains(&format!("name = \"{name}\"")), "testing/fuzz/Cargo.toml lacks {name}");
             }
         }
     };

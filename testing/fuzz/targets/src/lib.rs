@@ -11,7 +11,7 @@
 //! | [`input`] | reading numbers and choices from the input bytes |
 //!
 //! For any input, a target panics if an invariant is violated and returns otherwise. The same functions run under cargo-fuzz
-//! (`fuzz/fuzz_targets/`) and, for a few seconds each, in this package's tests.
+//! (`testing/fuzz/fuzz_targets/`) and, for a few seconds each, in this package's tests.
 
 pub mod input;
 pub mod log;

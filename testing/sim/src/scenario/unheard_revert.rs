@@ -1,6 +1,6 @@
 //! An operator reverts a replacement just after the writer has reported the new copy as up to date, while the client is idle. The
 //! writer's request to finish the replacement is rejected, so it must refresh the membership. This is a regression test for seed
-//! 127 (`volume/src/driver/members.rs` retried the rejected step forever), and detects the mutant `repeat-a-refused-step`.
+//! 127 (`libs/volume/src/driver/members.rs` retried the rejected step forever), and detects the mutant `repeat-a-refused-step`.
 
 use sextant_redo::MembershipEpoch;
 
