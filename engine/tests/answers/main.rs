@@ -20,6 +20,7 @@
 //! | [`partitioned`] | turns a CREATE TABLE into one of a partitioned table |
 //! | [`record`] | records the answers of PostgreSQL |
 //! | [`session`] | a client for both servers |
+//! | [`tenants`] | generates policies and views, and checks that a role learns nothing about hidden rows |
 
 mod dump;
 mod file;
@@ -30,6 +31,7 @@ mod partitioned;
 mod prepared;
 mod record;
 mod session;
+mod tenants;
 
 use std::fmt::Write as _;
 use std::net::{SocketAddr, TcpStream};
@@ -69,7 +71,10 @@ fn main() {
         }
         record::all(files.iter().filter(|path| format!("{}::", name(path)).contains(wanted)));
     }
-    let mut trials = vec![Trial::test("generated_routines", generator::compare_with_postgres)];
+    let mut trials = vec![
+        Trial::test("generated_routines", generator::compare_with_postgres),
+        Trial::test("generated_tenants", tenants::check_non_interference),
+    ];
     for path in &files {
         let cases = file::read(path);
         for mode in Mode::ALL

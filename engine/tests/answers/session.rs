@@ -16,11 +16,16 @@ impl<S: Read + Write> Session<S> {
         let body = PROTOCOL_3.to_be_bytes().into_iter().chain(texts.flat_map(|text| text.bytes().chain([0])));
         let mut session = Session(BufReader::new(stream));
         session.send(&[], &body.collect::<Vec<u8>>());
-        assert_eq!(session.answer().error, None, "the session starts");
+        assert_eq!(session.answer().0.error, None, "the session starts");
         session
     }
 
     pub(crate) fn run(&mut self, sql: &str) -> Answer {
+        self.run_with_copy_data(sql).0
+    }
+
+    /// Also returns the lines of COPY TO STDOUT, which answer files do not record.
+    pub(crate) fn run_with_copy_data(&mut self, sql: &str) -> (Answer, Vec<String>) {
         self.send(b"Q", &[sql.as_bytes(), &[0]].concat());
         self.answer()
     }
@@ -35,8 +40,8 @@ impl<S: Read + Write> Session<S> {
     }
 
     /// Reads up to ReadyForQuery.
-    fn answer(&mut self) -> Answer {
-        let (mut answer, mut has_result) = (Answer::default(), false);
+    fn answer(&mut self) -> (Answer, Vec<String>) {
+        let (mut answer, mut copied, mut has_result) = (Answer::default(), Vec::<u8>::new(), false);
         loop {
             let mut header = [0; 5];
             self.0
@@ -48,6 +53,7 @@ impl<S: Read + Write> Session<S> {
             match tag {
                 b'T' => has_result = true,
                 b'D' => answer.rows.extend(row(&body).split('\n').map(str::to_owned)),
+                b'd' => copied.extend(&body),
                 b'C' if !std::mem::take(&mut has_result) => answer.rows.push(text(&body[..body.len() - 1])),
                 b'E' => {
                     let message = field(&body, b'M').unwrap_or_default();
@@ -65,7 +71,7 @@ impl<S: Read + Write> Session<S> {
         while answer.rows.last().is_some_and(String::is_empty) {
             answer.rows.pop();
         }
-        answer
+        (answer, text(&copied).lines().map(str::to_owned).collect())
     }
 }
 

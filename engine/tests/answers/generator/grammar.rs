@@ -18,7 +18,8 @@
 //! | `{qualified TAG}` | `LABEL.NAME` for a name with the tag, which may be hidden |
 //! | `{if TAG}`, `{unless TAG}` | requires that some, or no, visible name has the tag |
 //!
-//! If a directive cannot be met, another alternative is tried. `{{` is a brace.
+//! If a directive cannot be met, another alternative is tried. `{{` is a brace, and an `@` that no letter follows
+//! stands for itself.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -30,10 +31,10 @@ pub(super) const OPTIONAL_END: char = '\u{2}';
 const NESTING_MAX: usize = 3;
 
 /// The weights and templates of each rule.
-pub(super) struct Grammar(BTreeMap<String, Vec<(usize, String)>>);
+pub(crate) struct Grammar(BTreeMap<String, Vec<(usize, String)>>);
 
 impl Grammar {
-    pub(super) fn parse(text: &str) -> Grammar {
+    pub(crate) fn parse(text: &str) -> Grammar {
         let mut rules: Vec<(String, Vec<(usize, String)>)> = Vec::new();
         for line in text.lines().filter(|line| !line.is_empty() && !line.starts_with('#')) {
             if line.starts_with(char::is_alphabetic) {
@@ -53,7 +54,7 @@ impl Grammar {
         Grammar(rules.into_iter().collect())
     }
 
-    pub(super) fn expand(&self, rule: &str, seed: u64) -> String {
+    pub(crate) fn expand(&self, rule: &str, seed: u64) -> String {
         let mut expansion = Expansion {
             grammar: self,
             // Neighbouring seeds must give unrelated sequences, and xorshift must not start at zero.
@@ -166,6 +167,10 @@ impl Expansion<'_> {
         let mut pieces = text.split('@');
         let mut out = Cow::Borrowed(pieces.next().unwrap_or_default());
         for piece in pieces {
+            if !piece.starts_with(char::is_alphabetic) {
+                out.to_mut().extend(["@", piece]);
+                continue;
+            }
             let (name, value) =
                 self.bindings.iter().rfind(|(name, _)| piece.starts_with(name.as_str())).expect(text);
             out.to_mut().extend([value.as_str(), &piece[name.len()..]]);

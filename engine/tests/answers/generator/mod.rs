@@ -5,16 +5,18 @@
 //! | --- | --- |
 //! | `fixture.sql` | the types, tables and functions that all seeds use |
 //! | `routines.grammar`, `statements.grammar`, `expressions.grammar` | what is generated |
+//! | [`environment`] | the seeds and the server that environment variables select |
 //! | [`grammar`] | the notation of those files, and their expansion |
 //! | [`script`] | splits the result into statements, and reduces it |
 //!
 //! `docs/internals/testing.md` describes the environment variables.
 
-mod grammar;
-mod script;
+pub(crate) mod environment;
+pub(crate) mod grammar;
+pub(crate) mod script;
 
 use std::env;
-use std::net::{SocketAddr, TcpStream, ToSocketAddrs};
+use std::net::{SocketAddr, TcpStream};
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
@@ -23,8 +25,8 @@ use libtest_mimic::Failed;
 use sextant_redo::FeatureLevel;
 use sextant_testkit::by_tier;
 use sextant_testkit::postgres::PostgresServer;
-use tokio_postgres::config::{Config, Host};
 
+use self::environment::{connect, running_server, selected_seeds};
 use self::grammar::Grammar;
 use self::script::Script;
 use crate::file::{self, Answer, Case};
@@ -65,41 +67,16 @@ pub(crate) fn write_statements(path: &Path) {
     file::write(path, &cases);
 }
 
-fn seeds() -> Vec<u64> {
-    let Ok(given) = env::var("SEXTANT_ROUTINE_SEEDS") else {
-        return (RECORDED_SEEDS.end..).take(by_tier(5, 100, 5000)).collect();
-    };
-    let number = |text: &str| text.parse::<u64>().expect("SEXTANT_ROUTINE_SEEDS is a list such as 7,10..20");
-    let range = |item: &str| match item.split_once("..") {
-        Some((from, to)) => number(from)..number(to),
-        None => number(item)..number(item) + 1,
-    };
-    given.split(',').flat_map(range).collect()
-}
-
-fn connect(address: SocketAddr, database: &str) -> Result<Session<TcpStream>, Failed> {
-    let stream = TcpStream::connect(address)?;
-    stream.set_nodelay(true)?;
-    Ok(Session::start(stream, database, &[]))
-}
-
 /// Runs the seeds on a temporary PostgreSQL, and on an engine in this process or at `SEXTANT_ROUTINE_URL`.
 pub(crate) fn compare_with_postgres() -> Result<(), Failed> {
     let settings = ["timezone=UTC", "jit=off", "log_min_messages=fatal", "autovacuum=off"];
     let Some(server) = PostgresServer::start_if_installed("postgres", &settings) else { return Ok(()) };
     let postgres = SocketAddr::from(([127, 0, 0, 1], server.port()));
-    let Ok(url) = env::var("SEXTANT_ROUTINE_URL") else {
+    let Some((address, database)) = running_server("SEXTANT_ROUTINE_URL")? else {
         let (_runtime, _, address) = crate::serve(crate::prepared::prepared_store(), FeatureLevel::CURRENT)?;
         return compare_seeds(|| Servers::new(postgres, (address, "postgres")));
     };
-    let config: Config = url.parse()?;
-    let ([Host::Tcp(host)], [port], None | Some("postgres"), None) =
-        (config.get_hosts(), config.get_ports(), config.get_user(), config.get_password())
-    else {
-        return Err("SEXTANT_ROUTINE_URL must have the form postgresql://postgres@HOST:PORT/DATABASE".into());
-    };
-    let address = (host.as_str(), *port).to_socket_addrs()?.next().ok_or("the host has no address")?;
-    let mut admin = connect(address, config.get_dbname().unwrap_or("postgres"))?;
+    let mut admin = connect(address, &database, &[])?;
     let database = format!("generated_routines_{}", std::process::id());
     admin.run_or_panic(&format!("create database {database}"));
     let outcome = compare_seeds(|| Servers::new(postgres, (address, &database)));
@@ -143,7 +120,8 @@ impl Step {
 
 impl Servers {
     fn new(postgres: SocketAddr, (sextant, database): (SocketAddr, &str)) -> Result<Servers, Failed> {
-        let (mut postgres, mut sextant) = (connect(postgres, "postgres")?, connect(sextant, database)?);
+        let (mut postgres, mut sextant) =
+            (connect(postgres, "postgres", &[])?, connect(sextant, database, &[])?);
         postgres.run_or_panic("vacuum pg_proc, pg_depend, pg_namespace");
         for session in [&mut postgres, &mut sextant] {
             session.run_or_panic("drop schema if exists generated, answers cascade");
@@ -187,7 +165,8 @@ impl Servers {
 
 /// Runs every seed, whatever the earlier ones have shown.
 fn compare_seeds(start_sessions: impl Fn() -> Result<Servers, Failed>) -> Result<(), Failed> {
-    let (grammar, seeds) = (read_grammar(), seeds());
+    let grammar = read_grammar();
+    let seeds = selected_seeds("SEXTANT_ROUTINE_SEEDS", (RECORDED_SEEDS.end..).take(by_tier(5, 100, 5000)));
     let reduced_max = env::var("SEXTANT_ROUTINE_REDUCE").map_or(Ok(REDUCED_MAX), |count| count.parse())?;
     let (mut failed, mut calls, mut completed, mut notices) = (Vec::new(), 0, 0, 0);
     for batch in seeds.chunks(SEEDS_PER_SESSION) {
