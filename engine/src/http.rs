@@ -4,14 +4,13 @@
 
 use std::net::SocketAddr;
 
-use axum::Router;
-use axum::extract::{ConnectInfo, Path, State};
-use axum::http::{HeaderMap, StatusCode, header};
+use axum::extract::{Path, State};
+use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use axum::routing::get;
 use serde_json::{Value, json};
-use sextant_node::access::{AccessPolicy, Refusal};
-use sextant_node::http::{self, Caller};
+use sextant_node::access::{AccessPolicy, Audience, Refusal};
+use sextant_node::http;
+use sextant_node::routes::Routes;
 use sextant_pages::waits;
 
 use crate::front::EngineStatus;
@@ -25,31 +24,21 @@ pub(crate) async fn serve(
     probe: &EngineStatus,
     token: Option<String>,
 ) -> std::io::Result<()> {
-    let access = AccessPolicy::new(token);
-    let routes = Router::new().route("/activity", get(activity)).route("/statements", get(statements));
-    let routes = routes.route("/load/{from}/{to}", get(load)).with_state((probe.clone(), access.clone()));
-    let routes = routes.merge(crate::replica::route(probe.clone(), access));
-    let routes = routes.merge(crate::replica::newest_route(probe.clone()));
+    let routes = Routes::new(AccessPolicy::new(token), probe.clone())
+        .get("/activity", Audience::Readers, activity)
+        .get("/statements", Audience::Readers, statements)
+        .get("/load/{from}/{to}", Audience::Readers, load)
+        .get("/follow", Audience::Peers, crate::replica::serve_follower)
+        .get("/newest", Audience::Everyone, crate::replica::serve_newest);
     let health = probe.clone();
-    http::serve_with_routes(listen, move || health.health(), routes).await
+    http::serve_routes(listen, move || health.health(), routes).await
 }
 
-async fn activity(
-    State((probe, access)): State<(EngineStatus, AccessPolicy)>,
-    ConnectInfo(caller): ConnectInfo<Caller>,
-    headers: HeaderMap,
-) -> Response {
-    respond(access.check(caller, &headers).map(|()| json!({ "sessions": probe.activity() })))
+async fn activity(State(probe): State<EngineStatus>) -> Response {
+    respond(Ok(json!({ "sessions": probe.activity() })))
 }
 
-async fn statements(
-    State((probe, access)): State<(EngineStatus, AccessPolicy)>,
-    ConnectInfo(caller): ConnectInfo<Caller>,
-    headers: HeaderMap,
-) -> Response {
-    if let Err(refusal) = access.check(caller, &headers) {
-        return respond(Err(refusal));
-    }
+async fn statements(State(probe): State<EngineStatus>) -> Response {
     let mut all = Vec::new();
     if let Some(server) = probe.open_server() {
         for database in server.database().open_databases().await {
@@ -74,17 +63,10 @@ async fn statements(
     respond(Ok(json!({ "statements": top.collect::<Vec<_>>(), "waits_s": waits })))
 }
 
-async fn load(
-    State((probe, access)): State<(EngineStatus, AccessPolicy)>,
-    ConnectInfo(caller): ConnectInfo<Caller>,
-    Path(span): Path<(i64, i64)>,
-    headers: HeaderMap,
-) -> Response {
-    respond(access.check(caller, &headers).and_then(|()| {
-        let periods: Vec<_> = probe.load_history().lock().periods().cloned().collect();
-        let now = crate::server::unix_time().as_secs().cast_signed();
-        crate::load_report::report(&periods, now, span).map_err(|why| (StatusCode::BAD_REQUEST, why))
-    }))
+async fn load(State(probe): State<EngineStatus>, Path(span): Path<(i64, i64)>) -> Response {
+    let periods: Vec<_> = probe.load_history().lock().periods().cloned().collect();
+    let now = crate::server::unix_time().as_secs().cast_signed();
+    respond(crate::load_report::report(&periods, now, span).map_err(|why| (StatusCode::BAD_REQUEST, why)))
 }
 
 fn respond(answer: Result<Value, Refusal>) -> Response {

@@ -73,7 +73,7 @@ pub mod witness;
 
 pub use client::MetaClient;
 pub use config::MetaConfig;
-pub use console::{routes as console_routes, set_runbooks};
+pub use console::{route_table as console_route_table, routes as console_routes, set_runbooks};
 pub use error::{MetaError, Result};
 pub use facts::{FAILOVER_ALERT_THRESHOLD, FAILOVER_WINDOW, name_swaps_of, recent_failover_counts};
 pub use server::{run, run_with_rebalancing};

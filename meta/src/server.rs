@@ -111,8 +111,8 @@ async fn serve(
     *member.rebalancing() = rebalancing;
     // Use a weak reference, so that the HTTP task does not keep the file open after this member has stopped.
     let health = Arc::downgrade(&member);
-    let console = console::routes(member.client.clone(), member.config.http_token.clone());
-    let served = http::serve_with_routes(member.config.http, move || health_of(&health), console).await;
+    let console = console::route_table(member.client.clone(), member.config.http_token.clone());
+    let served = http::serve_routes(member.config.http, move || health_of(&health), console).await;
     served.map_err(MetaError::fatal)?;
     offer_settings(&member);
     tracing::info!(id = member.config.id, listen = %member.config.listen, "metadata member is starting");

@@ -61,8 +61,8 @@ pub(crate) enum Verb {
 pub(crate) struct Ask {
     #[command(flatten)]
     ask: target::Ask,
-    /// The process's http_token, required from other hosts unless a cluster certificate is used. Default: the environment variable
-    /// SEXTANT_HTTP_TOKEN
+    /// The process's http_token, required for a change or from another host, unless a cluster certificate is used. Default: the
+    /// environment variable SEXTANT_HTTP_TOKEN
     #[arg(long, value_name = "TOKEN")]
     http_token: Option<String>,
 }

@@ -47,6 +47,7 @@
 //! | [`copied_folders`] | starting a process on a copy of a live process's data folder |
 //! | [`bad_input`] | garbage on ports, unknown keys, other processes' folders, ports in use |
 //! | [`tenants`], [`large_calls`] | privileges in the past, memory limits, and the cancellation of every function |
+//! | [`routes`] | the credentials that each HTTP route of each process needs |
 //! | [`cluster_tls`] | TLS within the cluster: untrusted peers, half-open connections, certificate rotation |
 //! | [`bench`] | every cluster benchmark runs to completion |
 //! | [`logical`] | logical replication with PostgreSQL, change data capture and `sextant migrate` |
@@ -114,6 +115,7 @@ mod regions;
 mod replacing;
 mod replicas;
 mod router_tls;
+mod routes;
 mod routing;
 mod salvage;
 mod scaling;

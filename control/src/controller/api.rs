@@ -10,8 +10,6 @@ use axum::extract::{ConnectInfo, FromRequestParts, Path, State};
 use axum::http::request::Parts;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use axum::routing::{get, post};
-use axum::{Router, http};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::{Map, Value, json};
@@ -19,12 +17,15 @@ use sextant_history::archive::LocalFuture;
 use sextant_meta::MetaError;
 use sextant_meta::limits::{LimitChange, VolumeLimits};
 use sextant_meta::managed::{EndpointSettings, VolumeChange};
+use sextant_node::access::AccessPolicy;
+use sextant_node::access::Audience::{Everyone, TokenHolders};
 use sextant_node::http::Caller;
 use sextant_node::http_get;
+use sextant_node::routes::Routes;
 use sextant_volume::past::PointError;
 use tokio::sync::{Semaphore, mpsc, oneshot};
 
-use super::access::{self, Access};
+use super::access;
 use super::recovery_requests::{Restore, Rewind};
 use crate::branch::BranchError;
 use crate::managed::{DEFAULT_ENDPOINT, ManageError, Manager, NewBranch, Source};
@@ -41,13 +42,13 @@ type Job = Box<dyn FnOnce() -> LocalFuture<'static, ()> + Send>;
 
 struct Api {
     manager: Manager,
-    access: Access,
+    access: AccessPolicy,
     jobs: mpsc::UnboundedSender<Job>,
     operations: Arc<Semaphore>,
 }
 
 /// Returns the routes, and a future that runs their operations. It must be polled in a `LocalSet`.
-pub(super) fn routes(manager: Manager, token: Option<String>) -> (Router, impl Future<Output = ()>) {
+pub(super) fn routes(manager: Manager, token: Option<String>) -> (Routes<()>, impl Future<Output = ()>) {
     let file = |kind: &'static str, text: &'static str| {
         let headers = [
             (header::CONTENT_TYPE, kind),
@@ -56,34 +57,33 @@ pub(super) fn routes(manager: Manager, token: Option<String>) -> (Router, impl F
             (header::REFERRER_POLICY, "same-origin"),
             (header::CACHE_CONTROL, "no-cache"),
         ];
-        get(move || async move { (headers, text) })
+        move || async move { (headers, text) }
     };
     let (jobs, mut queue) = mpsc::unbounded_channel::<Job>();
-    let cluster_page = sextant_meta::console_routes(manager.client.clone(), token.clone());
-    let api = Api {
-        manager,
-        access: Access::new(token),
-        jobs,
-        operations: Arc::new(Semaphore::new(OPERATIONS_MAX)),
-    };
-    let routes = Router::new()
-        .route("/", file("text/html; charset=utf-8", include_str!("branches.html")))
-        .route("/branches.js", file("text/javascript; charset=utf-8", include_str!("branches.js")))
-        .route("/branches.css", file("text/css; charset=utf-8", include_str!("branches.css")))
-        .route("/api/v1/openapi.json", file("application/json", include_str!("openapi.json")))
-        .route("/api/v1/branches", get(list).post(create))
-        .route("/api/v1/branches/{name}", get(describe).patch(update).delete(delete))
-        .route("/api/v1/branches/{name}/limits", get(limits).patch(change_limits))
-        .route("/api/v1/branches/{name}/reset", post(reset))
-        .route("/api/v1/branches/{name}/restore", post(restore))
-        .route("/api/v1/branches/{name}/rewind", post(rewind))
-        .route("/api/v1/branches/{name}/stop", post(stop))
-        .route("/api/v1/branches/{name}/statements", get(statements))
-        .method_not_allowed_fallback(async || {
-            failure(StatusCode::METHOD_NOT_ALLOWED, "this path has no such method")
-        })
-        .with_state(Arc::new(api))
-        .nest("/cluster/", cluster_page);
+    let (client, access) = (manager.client.clone(), AccessPolicy::new(token.clone()));
+    let api =
+        Api { manager, access: access.clone(), jobs, operations: Arc::new(Semaphore::new(OPERATIONS_MAX)) };
+    let api = Routes::new(access.clone(), Arc::new(api))
+        .get("/openapi.json", Everyone, file("application/json", include_str!("openapi.json")))
+        .get("/branches", TokenHolders, list)
+        .post("/branches", create)
+        .get("/branches/{name}", TokenHolders, describe)
+        .patch("/branches/{name}", update)
+        .delete("/branches/{name}", delete)
+        .get("/branches/{name}/limits", TokenHolders, limits)
+        .patch("/branches/{name}/limits", change_limits)
+        .post("/branches/{name}/reset", reset)
+        .post("/branches/{name}/restore", restore)
+        .post("/branches/{name}/rewind", rewind)
+        .post("/branches/{name}/stop", stop)
+        .get("/branches/{name}/statements", TokenHolders, statements);
+    let routes = Routes::new(access, ())
+        .get("/", Everyone, file("text/html; charset=utf-8", include_str!("branches.html")))
+        .get("/branches.js", Everyone, file("text/javascript; charset=utf-8", include_str!("branches.js")))
+        .get("/branches.css", Everyone, file("text/css; charset=utf-8", include_str!("branches.css")))
+        .nest("/api/v1", api)
+        .nest("/cluster", sextant_meta::console_route_table(client.clone(), token))
+        .on_refusal(move |refused| Box::pin(access::record_refusal(client.clone(), refused)));
     (routes, async move {
         while let Some(job) = queue.recv().await {
             tokio::task::spawn_local(job());
@@ -127,7 +127,7 @@ fn status_of(error: &ManageError) -> StatusCode {
     }
 }
 
-/// A client that has been admitted.
+/// A client that the table of routes has admitted.
 struct Admitted {
     api: Arc<Api>,
     caller: Caller,
@@ -142,16 +142,8 @@ impl FromRequestParts<Arc<Api>> for Admitted {
         let ConnectInfo(caller) = ConnectInfo::<Caller>::from_request_parts(parts, api)
             .await
             .map_err(IntoResponse::into_response)?;
-        let request = format!("{} {}", parts.method, parts.uri.path());
-        let Err((status, why)) = api.access.check(caller, &parts.method, &parts.headers) else {
-            let change = access::is_change(&parts.method).then_some(request);
-            return Ok(Admitted { api: Arc::clone(api), caller, change });
-        };
-        // The console asks once without a token to find out whether it needs one.
-        if parts.method != http::Method::GET || parts.headers.contains_key(header::AUTHORIZATION) {
-            api.access.record_refusal(&api.manager.client, caller, request, why).await;
-        }
-        Err(failure(status, why))
+        let change = (!parts.method.is_safe()).then(|| format!("{} {}", parts.method, parts.uri.path()));
+        Ok(Admitted { api: Arc::clone(api), caller, change })
     }
 }
 

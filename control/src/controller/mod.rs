@@ -113,7 +113,7 @@ fn start_with<'a>(
         let shown = Arc::clone(&is_connected);
         let health =
             move || Health { ok: shown.load(Relaxed), detail: serde_json::json!({ "role": "controller" }) };
-        http::serve_with_routes(listen, health, routes).await?;
+        http::serve_routes(listen, health, routes).await?;
         let name = format!("controller {host} at {listen}");
         let work = async {
             tokio::select! {

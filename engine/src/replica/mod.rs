@@ -21,8 +21,8 @@ mod writer;
 pub(crate) use follow::Replica;
 pub(crate) use link::Link;
 pub(crate) use replay::Replay;
-pub(crate) use serve::{ReplicationSource, route};
-pub(crate) use writer::route as newest_route;
+pub(crate) use serve::{ReplicationSource, serve_follower};
+pub(crate) use writer::serve_newest;
 
 /// The protocol name in the HTTP `Upgrade` header.
 const PROTOCOL: &str = "sextant-follow";

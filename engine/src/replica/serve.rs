@@ -9,16 +9,13 @@ use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
-use axum::Router;
 use axum::extract::{ConnectInfo, Request, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use axum::routing::get;
 use bytes::BytesMut;
 use hyper_util::rt::TokioIo;
 use serde::Serialize;
 use sextant_meta::MetaClient;
-use sextant_node::access::AccessPolicy;
 use sextant_node::http::Caller;
 use sextant_redo::{Feature, FeatureLevel, Lsn, frame};
 use sextant_resources::sync::Mutex;
@@ -277,19 +274,12 @@ impl Replication for ReplicationSource {
     }
 }
 
-/// Returns the `/follow` route.
-pub(crate) fn route(probe: EngineStatus, access: AccessPolicy) -> Router {
-    Router::new().route("/follow", get(upgrade)).with_state((probe, access))
-}
-
-async fn upgrade(
-    State((probe, access)): State<(EngineStatus, AccessPolicy)>,
+/// Handles `/follow`.
+pub(crate) async fn serve_follower(
+    State(probe): State<EngineStatus>,
     ConnectInfo(caller): ConnectInfo<Caller>,
     mut request: Request,
 ) -> Response {
-    if let Err((status, why)) = access.check_cluster_peer(caller, request.headers()) {
-        return (status, why).into_response();
-    }
     let peer = caller.addr;
     let asked = request.headers().get(header::UPGRADE).is_some_and(|wanted| wanted == PROTOCOL);
     if !asked {

@@ -4,11 +4,9 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use axum::Router;
 use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use axum::routing::get;
 use sextant_node::http_get;
 use sextant_redo::Lsn;
 use sextant_resources::sync::Mutex;
@@ -120,12 +118,8 @@ impl Replication for Writer {
     }
 }
 
-/// Returns the `/newest` route, which the writer serves.
-pub(crate) fn route(probe: EngineStatus) -> Router {
-    Router::new().route("/newest", get(newest)).with_state(probe)
-}
-
-async fn newest(State(probe): State<EngineStatus>) -> Response {
+/// Handles `/newest`, which the writer serves.
+pub(crate) async fn serve_newest(State(probe): State<EngineStatus>) -> Response {
     let told = match probe.source() {
         Some(source) => source.newest().await.map_err(|error| error.to_string()),
         None => Err("the engine is not the volume's writer".to_owned()),

@@ -1,15 +1,34 @@
-//! Access control for HTTP endpoints that expose user data. It admits local clients, clients with the token, and clients with a
-//! cluster certificate.
+//! Access control for HTTP routes. Depending on its [`Audience`], a route admits local clients, clients with the token, and clients
+//! with a cluster certificate.
 //!
 //! A local connection alone is not enough. To prevent DNS rebinding from a browser, the Host header must also name this host.
 //! Requests forwarded by a proxy do not count as local.
 
 use std::net::IpAddr;
 
-use axum::http::{HeaderMap, StatusCode, header};
+use axum::http::{HeaderMap, Method, StatusCode, header};
+use serde::Serialize;
 
 use crate::cluster_transport;
 use crate::http::Caller;
+
+/// Who may use a route. A client with a cluster certificate belongs to every audience.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum Audience {
+    /// Every client that reaches the port.
+    Everyone,
+    /// Local clients, and clients with the token.
+    Readers,
+    /// Clients with the token, or local clients if the process has no token.
+    TokenHolders,
+    /// Like `Readers`, but only clients with a certificate if the cluster requires certificates.
+    Peers,
+    /// Clients with the token. Local clients count only if the process has no token and the cluster requires no certificates.
+    /// A request that a browser sends from another site is refused.
+    Operators,
+}
 
 /// A process's HTTP access policy.
 #[derive(Debug, Clone, Default)]
@@ -33,6 +52,29 @@ impl AccessPolicy {
         self.token.as_deref()
     }
 
+    /// Authorizes a request to a route for `audience`.
+    pub(crate) fn authorize(
+        &self,
+        audience: Audience,
+        caller: Caller,
+        method: &Method,
+        headers: &HeaderMap,
+    ) -> Result<(), Refusal> {
+        match audience {
+            Audience::Everyone => Ok(()),
+            Audience::TokenHolders if self.token.is_some() => self.check_credentials(caller, headers),
+            Audience::Readers | Audience::TokenHolders => self.check(caller, headers),
+            Audience::Peers => self.check_cluster_peer(caller, headers),
+            Audience::Operators => {
+                match self.token {
+                    Some(_) => self.check_credentials(caller, headers),
+                    None => self.check_cluster_peer(caller, headers),
+                }?;
+                check_origin(method, headers)
+            }
+        }
+    }
+
     /// Authorizes a request to an endpoint meant only for cluster processes.
     ///
     /// # Errors
@@ -52,19 +94,20 @@ impl AccessPolicy {
     /// # Errors
     /// 401 if a token would grant access, 403 if this process has no token.
     pub fn check(&self, caller: Caller, headers: &HeaderMap) -> Result<(), Refusal> {
-        if caller.is_member {
-            return Ok(());
-        }
-        let text = |name| headers.get(name).and_then(|value: &header::HeaderValue| value.to_str().ok());
-        let given = text(header::AUTHORIZATION).and_then(|value| value.strip_prefix("Bearer "));
-        if let (Some(token), Some(given)) = (&self.token, given)
-            && is_same(token.as_bytes(), given.trim().as_bytes())
-        {
-            return Ok(());
-        }
         let is_passed_on = headers.contains_key(header::FORWARDED) || headers.contains_key("x-forwarded-for");
-        let is_for_this_host = text(header::HOST).is_some_and(names_this_host);
+        let is_for_this_host = text(headers, "host").is_some_and(names_this_host);
         if caller.addr.ip().to_canonical().is_loopback() && is_for_this_host && !is_passed_on {
+            return Ok(());
+        }
+        self.check_credentials(caller, headers)
+    }
+
+    /// Admits only a client with a cluster certificate or the token.
+    fn check_credentials(&self, caller: Caller, headers: &HeaderMap) -> Result<(), Refusal> {
+        let given = text(headers, "authorization").and_then(|value| value.strip_prefix("Bearer "));
+        let has_token = (self.token.as_ref().zip(given))
+            .is_some_and(|(token, given)| is_same(token.as_bytes(), given.trim().as_bytes()));
+        if caller.is_member || has_token {
             return Ok(());
         }
         Err(match self.token {
@@ -78,6 +121,30 @@ impl AccessPolicy {
             ),
         })
     }
+}
+
+/// Returns a header's value, which is empty if it is not text.
+fn text<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
+    headers.get(name).map(|value| value.to_str().unwrap_or_default())
+}
+
+/// Refuses a change that another site has made a browser send, because a browser on this host is a local client.
+fn check_origin(method: &Method, headers: &HeaderMap) -> Result<(), Refusal> {
+    let is_own = match text(headers, "sec-fetch-site") {
+        Some(site) => site == "same-origin",
+        None => text(headers, "origin")
+            .is_none_or(|origin| origin.split_once("://").map(|(_, host)| host) == text(headers, "host")),
+    };
+    if !is_own {
+        return Err((StatusCode::FORBIDDEN, "the request comes from another site"));
+    }
+    // A form cannot send this type, and a script of another site cannot without asking first.
+    let is_json = text(headers, "content-type").is_some_and(|kind| kind.starts_with("application/json"));
+    if method == Method::POST && !is_json {
+        let why = "the request needs the header Content-Type: application/json";
+        return Err((StatusCode::UNSUPPORTED_MEDIA_TYPE, why));
+    }
+    Ok(())
 }
 
 /// Whether a Host header names this host in a way that DNS rebinding cannot spoof, such as `localhost:5461`
@@ -136,6 +203,33 @@ mod tests {
         let (access, headers) = (AccessPolicy::new(Some("s3cret".to_owned())), HeaderMap::new());
         assert_eq!(access.check(caller(true), &headers), Ok(()));
         assert!(access.check(caller(false), &headers).is_err());
+    }
+
+    #[test]
+    fn other_sites_change_nothing_and_a_token_binds_local_clients_too() {
+        let status = |token: Option<&str>, method: Method, given: &[(&'static str, &str)]| {
+            let mut headers = HeaderMap::new();
+            for (name, value) in
+                [("host", "localhost:1"), ("content-type", "application/json")].iter().chain(given)
+            {
+                headers.insert(*name, value.parse().expect("a value"));
+            }
+            let caller = Caller { addr: "127.0.0.1:9".parse().expect("an address"), is_member: false };
+            let audience = if method == Method::GET { Audience::TokenHolders } else { Audience::Operators };
+            AccessPolicy::new(token.map(str::to_owned))
+                .authorize(audience, caller, &method, &headers)
+                .map_or_else(|(status, _)| status.as_u16(), |()| 200)
+        };
+        assert_eq!(status(None, Method::POST, &[]), 200);
+        assert_eq!(status(None, Method::POST, &[("origin", "http://localhost:1")]), 200);
+        assert_eq!(status(None, Method::DELETE, &[("origin", "http://localhost:2")]), 403);
+        assert_eq!(status(None, Method::DELETE, &[("origin", "null")]), 403);
+        assert_eq!(status(None, Method::POST, &[("sec-fetch-site", "same-site")]), 403);
+        assert_eq!(status(None, Method::POST, &[("content-type", "text/plain")]), 415);
+        assert_eq!(status(None, Method::GET, &[("host", "rebound.example")]), 403);
+        assert_eq!(status(Some("s3cret"), Method::GET, &[]), 401);
+        assert_eq!(status(Some("s3cret"), Method::POST, &[]), 401);
+        assert_eq!(status(Some("s3cret"), Method::DELETE, &[("authorization", "Bearer s3cret")]), 200);
     }
 
     #[test]

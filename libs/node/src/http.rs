@@ -2,21 +2,22 @@
 //!
 //! `/metrics` serves the default registry of the `prometheus` crate in text format. `/health` returns 200 if the process can do
 //! its work and 503 otherwise, with the same JSON in both cases. [`crate::settings`] implements `/config`. A role may add its own
-//! routes.
+//! [`Routes`], and `/routes` lists them all.
 
 use std::net::SocketAddr;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use axum::Router;
 use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use axum::routing::get;
 use prometheus::TextEncoder;
-use tokio::net::TcpListener;
+use serde_json::Value;
 
+use crate::access::Audience;
 pub use crate::http_port::Caller;
 use crate::http_port::HttpPort;
+use crate::routes::Routes;
 use crate::{cluster_transport, drive_scope, net, settings};
 
 /// The response of `/health`.
@@ -36,32 +37,56 @@ pub async fn serve(
     listen: SocketAddr,
     health: impl Fn() -> Health + Send + Sync + 'static,
 ) -> std::io::Result<()> {
-    serve_with_routes(listen, health, Router::new()).await
+    start(listen, Arc::new(health), Router::new(), Vec::new()).await
 }
 
 /// Like [`serve`], but with additional routes. Their handlers can identify the client through the
 /// [`ConnectInfo`](axum::extract::ConnectInfo) of a [`Caller`].
+pub async fn serve_routes<S: Clone + Send + Sync + 'static>(
+    listen: SocketAddr,
+    health: impl Fn() -> Health + Send + Sync + 'static,
+    routes: Routes<S>,
+) -> std::io::Result<()> {
+    let listed = routes.describe().collect();
+    start(listen, Arc::new(health), routes.into_router(), listed).await
+}
+
+/// Like [`serve_routes`], but the handlers must authorize their requests themselves, and `/routes` omits them.
+#[deprecated(since = "0.4.0", note = "use `serve_routes`, which authorizes every request")]
 pub async fn serve_with_routes(
     listen: SocketAddr,
     health: impl Fn() -> Health + Send + Sync + 'static,
     routes: Router,
 ) -> std::io::Result<()> {
-    let listener = net::bind(listen, "HTTP (/metrics, /health)").await.map_err(std::io::Error::from)?;
-    start(listen, listener, Arc::new(health), routes);
-    Ok(())
+    start(listen, Arc::new(health), routes, Vec::new()).await
 }
 
-fn start(listen: SocketAddr, listener: TcpListener, probe: Probe, routes: Router) {
+async fn start(listen: SocketAddr, probe: Probe, routes: Router, listed: Vec<Value>) -> std::io::Result<()> {
+    let listener = net::bind(listen, "HTTP (/metrics, /health)").await.map_err(std::io::Error::from)?;
     cluster_transport::register_metric();
-    let router = Router::new().route("/metrics", get(metrics)).route("/health", get(report));
-    let router =
-        router.with_state(probe).route("/config", get(settings::answer).post(settings::set)).merge(routes);
+    let list = Arc::new(OnceLock::<String>::new());
+    let shown = Arc::clone(&list);
+    let show_list = move || {
+        std::future::ready((
+            [(header::CONTENT_TYPE, "application/json")],
+            shown.get().cloned().unwrap_or_default(),
+        ))
+    };
+    let common = Routes::with_published_policy(probe)
+        .get("/metrics", Audience::Everyone, metrics)
+        .get("/health", Audience::Everyone, report)
+        .get("/routes", Audience::Readers, show_list)
+        .get("/config", Audience::Readers, settings::answer)
+        .post("/config", settings::set);
+    list.get_or_init(|| common.describe().chain(listed).collect::<Value>().to_string());
+    let router = common.into_router().merge(routes);
     tokio::spawn(async move {
         let service = router.into_make_service_with_connect_info::<Caller>();
         if let Err(error) = axum::serve(HttpPort::open(listener, listen), service).await {
             tracing::error!(%listen, %error, "the HTTP server stopped: /metrics and /health are unavailable");
         }
     });
+    Ok(())
 }
 
 /// Gathers the metrics on a blocking thread, so that a storage node's single thread keeps serving and a hung file system stalls
@@ -87,6 +112,7 @@ async fn report(State(probe): State<Probe>) -> Response {
 
 // Names that release 0.2.0 exported.
 #[deprecated(since = "0.3.0", note = "renamed to `serve_with_routes`")]
+#[allow(deprecated)]
 pub use self::serve_with_routes as serve_with;
 
 #[cfg(test)]

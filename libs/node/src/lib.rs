@@ -4,6 +4,7 @@
 //!
 //! [`proxy`] implements the PROXY protocol. [`sql_port`] probes for an SQL server. [`router_key`], [`router_protocol`], [`sql_startup`] and
 //! [`client_switch`] have what routers and engines share. [`settings`] reports a process's settings, and [`live`] changes them at run time.
+//! [`routes`] is the table of HTTP routes, and [`small_file`] reads the files that SQL can name.
 //!
 //! This crate is independent of process roles. Invariants: a data folder is used by at most one process at a time, and only by the
 //! role and cluster that first wrote to it ([`identity`]). Unknown configuration keys are rejected ([`config`]). Invalid data from
@@ -40,8 +41,10 @@ pub mod printable;
 pub mod proxy;
 pub mod router_key;
 pub mod router_protocol;
+pub mod routes;
 pub mod settings;
 pub mod shutdown;
+pub mod small_file;
 pub mod sql_certificates;
 pub mod sql_port;
 pub mod sql_startup;

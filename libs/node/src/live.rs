@@ -1,8 +1,5 @@
-//! Settings that can change at run time. A client that [`AccessPolicy`](crate::access::AccessPolicy) admits posts `{"key": ...,
-//! "value": ...}` to `/config`. A change lasts until the process exits, after which the configuration file applies again.
-//!
-//! Invariant: a web page cannot change settings, because a cross-origin JSON request needs a CORS preflight, which this server
-//! never approves.
+//! Settings that can change at run time. An [operator](crate::access::Audience::Operators) posts `{"key": ..., "value": ...}` to
+//! `/config`. A change lasts until the process exits, after which the configuration file applies again.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};

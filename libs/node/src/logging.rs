@@ -1,4 +1,6 @@
 //! Process logging to stderr, filtered by level and module, as text or JSON.
+//!
+//! Invariant: a filter that is set at run time never hides audit lines, so the change itself is always logged.
 
 mod output;
 mod queue;
@@ -9,9 +11,13 @@ use std::time::Duration;
 pub use output::{print_error_line, print_line, write_in_background};
 use serde::Deserialize;
 use tracing_subscriber::field::RecordFields;
+use tracing_subscriber::filter::combinator::Or;
+use tracing_subscriber::filter::{FilterExt, LevelFilter, Targets};
 use tracing_subscriber::fmt::FormatFields;
 use tracing_subscriber::fmt::format::{DefaultFields, Writer};
-use tracing_subscriber::{EnvFilter, reload};
+use tracing_subscriber::layer::SubscriberExt;
+use tracing_subscriber::util::SubscriberInitExt;
+use tracing_subscriber::{EnvFilter, Layer, Registry, reload};
 
 use crate::live;
 use crate::printable::Escaping;
@@ -24,6 +30,12 @@ const DEFAULT_FILTER: &str = "info";
 /// The Raft library's log target, which shows only errors unless the filter names it. The library logs every protocol step and
 /// warns twenty times a second while a member is down. The metadata group logs the important events itself.
 const RAFT: &str = "openraft";
+
+/// The log target of audit lines.
+const AUDIT: &str = "audit";
+
+/// The configured filter, and the targets that are logged whatever it says.
+type LogFilter = Or<EnvFilter, Targets, Registry>;
 
 /// The format of log lines.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
@@ -85,24 +97,19 @@ pub fn init_with_format(filter: Option<&str>, format: Format) {
         Ok(parsed) => (parsed, None),
         Err(error) => (EnvFilter::new(without_raft(DEFAULT_FILTER)), Some(error)),
     };
-    let lines = tracing_subscriber::fmt()
-        .with_env_filter(parsed)
-        .with_writer(output::LogOutput(queue::Class::Ordinary));
-    let started = match format {
-        Format::Text => {
-            let lines = lines.fmt_fields(EscapedFields).with_filter_reloading();
-            let handle = lines.reload_handle();
-            lines.try_init().map(|()| offer(move |filter| handle.reload(filter)))
-        }
-        Format::Json => {
-            let lines = lines.json().flatten_event(true).with_filter_reloading();
-            let handle = lines.reload_handle();
-            lines.try_init().map(|()| offer(move |filter| handle.reload(filter)))
-        }
+    let lines = tracing_subscriber::fmt::layer().with_writer(output::LogOutput(queue::Class::Ordinary));
+    let lines = match format {
+        Format::Text => lines.fmt_fields(EscapedFields).boxed(),
+        Format::Json => lines.json().flatten_event(true).boxed(),
     };
-    if started.is_err() {
+    let (filter, handle) = reload::Layer::<LogFilter, Registry>::new(parsed.or(Targets::new()));
+    if tracing_subscriber::registry().with(lines.with_filter(filter)).try_init().is_err() {
         return;
     }
+    live::register_setting("log", move |text| {
+        handle.reload(run_time_filter(text)?).map_err(|error| error.to_string())?;
+        Ok(text.into())
+    });
     if let Some(error) = complaint {
         tracing::warn!(filter = %wanted, %error, "the log filter is not valid; using \"{DEFAULT_FILTER}\"");
     }
@@ -117,14 +124,18 @@ impl<'w> FormatFields<'w> for EscapedFields {
     }
 }
 
-/// Makes the log filter changeable at run time.
-fn offer(reload: impl Fn(EnvFilter) -> Result<(), reload::Error> + Send + Sync + 'static) {
-    live::register_setting("log", move |text| {
-        let filter = EnvFilter::try_new(without_raft(text))
-            .map_err(|error| format!("\"{text}\" is not a valid log filter: {error}"))?;
-        reload(filter).map_err(|error| error.to_string())?;
-        Ok(text.into())
-    });
+/// Parses a filter that is set at run time, and adds the audit lines to what it shows.
+fn run_time_filter(text: &str) -> Result<LogFilter, String> {
+    let filter = EnvFilter::try_new(without_raft(text))
+        .map_err(|error| format!("\"{text}\" is not a valid log filter: {error}"))?;
+    let hides_audit = |(target, level): (&str, &str)| {
+        target.trim() == AUDIT
+            && level.trim().parse::<LevelFilter>().is_ok_and(|level| level < LevelFilter::INFO)
+    };
+    if text.split(',').filter_map(|directive| directive.split_once('=')).any(hides_audit) {
+        return Err("audit lines cannot be turned off at run time: set log in the configuration file and start the process again".to_owned());
+    }
+    Ok(filter.or(Targets::new().with_target(AUDIT, LevelFilter::INFO)))
 }
 
 /// Limits the Raft library to errors, unless the filter names it.
@@ -152,6 +163,22 @@ mod tests {
         });
         let text = std::io::read_to_string(file.as_file_mut()).expect("read");
         assert!(text.ends_with("first\\n2026 ERROR second user=a\\nb\n"), "{text}");
+    }
+
+    #[test]
+    fn no_run_time_filter_hides_audit_lines() {
+        for text in ["off", "warn", "aud=off", "audit[{class}]=off"] {
+            let mut file = tempfile::NamedTempFile::new().expect("a file");
+            let lines = tracing_subscriber::fmt::layer().with_writer(file.reopen().expect("opened"));
+            let lines = lines.with_filter(run_time_filter(text).expect("valid"));
+            tracing::subscriber::with_default(tracing_subscriber::registry().with(lines), || {
+                tracing::info!(target: "audit", class = "role", "kept");
+                tracing::info!("hidden");
+            });
+            let logged = std::io::read_to_string(file.as_file_mut()).expect("read");
+            assert!(logged.contains("kept") && !logged.contains("hidden"), "{text}: {logged}");
+        }
+        assert!(run_time_filter("info,audit=off").is_err_and(|why| why.contains("cannot be turned off")));
     }
 
     #[test]

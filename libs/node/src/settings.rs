@@ -7,7 +7,7 @@ use std::sync::OnceLock;
 
 use axum::body::Bytes;
 use axum::extract::ConnectInfo;
-use axum::http::{HeaderMap, StatusCode, header};
+use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
@@ -86,6 +86,11 @@ pub fn publish(settings: Settings) {
     let _ = SETTINGS.set(settings);
 }
 
+/// Returns the process's access policy. Until the settings are published, it has no token.
+pub(crate) fn published_policy() -> AccessPolicy {
+    SETTINGS.get().map(|settings| settings.access.clone()).unwrap_or_default()
+}
+
 impl Settings {
     /// Returns the settings to display, compared with the file's current contents `now`.
     fn shown(&self, now: Option<&Map<String, Value>>) -> Vec<Setting> {
@@ -155,47 +160,33 @@ fn json(status: StatusCode, body: &Value) -> Response {
     (status, [(header::CONTENT_TYPE, "application/json")], body.to_string()).into_response()
 }
 
-/// Handles a POST to `/config`, which changes a setting at run time.
-pub(crate) async fn set(
-    ConnectInfo(caller): ConnectInfo<Caller>,
-    headers: HeaderMap,
-    body: Bytes,
-) -> Response {
-    let access = SETTINGS.get().map(|settings| settings.access.clone()).unwrap_or_default();
-    if let Err((status, why)) = access.check(caller, &headers) {
-        return json(status, &json!({ "error": why }));
-    }
-    // Require JSON, because a web page cannot send that content type cross-origin without a preflight.
-    let is_json =
-        headers.get(header::CONTENT_TYPE).is_some_and(|kind| kind.as_bytes() == b"application/json");
+/// Handles an operator's POST to `/config`, which changes a setting at run time.
+pub(crate) async fn set(ConnectInfo(caller): ConnectInfo<Caller>, body: Bytes) -> Response {
     let request: SettingChange = match serde_json::from_slice(&body) {
-        Ok(request) if is_json => request,
-        Ok(_) => {
-            return json(
-                StatusCode::UNSUPPORTED_MEDIA_TYPE,
-                &json!({ "error": "this endpoint requires Content-Type application/json" }),
-            );
-        }
+        Ok(request) => request,
         Err(error) => return json(StatusCode::BAD_REQUEST, &json!({ "error": error.to_string() })),
     };
+    let address = caller.addr.ip().to_canonical();
     match live::apply_change(&request) {
         Ok(value) => {
-            tracing::info!(target: "audit", class = "config", address = %caller.addr.ip().to_canonical(), key = request.key, %value,
+            tracing::info!(target: "audit", class = "config", %address, key = request.key, %value,
                 "a setting was changed at run time");
             json(StatusCode::OK, &json!({ "key": request.key, "value": value }))
         }
-        Err((status, why)) => json(status, &json!({ "error": why })),
+        Err((status, why)) => {
+            // The value is left out, because the key may be that of a secret.
+            tracing::info!(target: "audit", class = "config", %address, key = request.key,
+                "a change of a setting was rejected");
+            json(status, &json!({ "error": why }))
+        }
     }
 }
 
 /// Handles a GET of `/config`.
-pub(crate) async fn answer(ConnectInfo(caller): ConnectInfo<Caller>, headers: HeaderMap) -> Response {
+pub(crate) async fn answer() -> Response {
     let Some(settings) = SETTINGS.get() else {
         return json(StatusCode::NOT_FOUND, &json!({ "error": "this process does not report its settings" }));
     };
-    if let Err((status, why)) = settings.access.check(caller, &headers) {
-        return json(status, &json!({ "error": why }));
-    }
     // Read on a blocking thread, so that a storage node's single thread keeps serving.
     let read = || settings.file.as_deref().map(config::load::<Map<String, Value>>).transpose();
     let (now, problem) = match tokio::task::spawn_blocking(read).await {

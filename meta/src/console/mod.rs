@@ -19,13 +19,13 @@ use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use axum::Router;
-use axum::extract::{ConnectInfo, Path, State};
-use axum::http::{HeaderMap, StatusCode, header};
+use axum::extract::{Path, State};
+use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use axum::routing::get;
 use serde_json::Value;
 use sextant_node::access::AccessPolicy;
-use sextant_node::http::Caller;
+use sextant_node::access::Audience::{Everyone, Readers};
+use sextant_node::routes::Routes;
 use tokio::sync::Mutex;
 
 use crate::{ClusterView, MetaClient, MetaError};
@@ -50,11 +50,17 @@ struct Console {
     last: Mutex<Option<(Instant, Arc<str>)>>,
 }
 
-/// Returns the console's HTTP routes. `client` connects to the metadata group.
+/// Returns a router for [`route_table`].
 pub fn routes(client: MetaClient, token: Option<String>) -> Router {
-    let console = Console { client, access: AccessPolicy::new(token), last: Mutex::default() };
+    route_table(client, token).into_router()
+}
+
+/// Returns the console's HTTP routes. `client` connects to the metadata group.
+pub fn route_table(client: MetaClient, token: Option<String>) -> Routes<()> {
+    let access = AccessPolicy::new(token);
+    let console = Console { client, access: access.clone(), last: Mutex::default() };
     let file = |kind: &'static str, text: &'static str| {
-        get(move || async move {
+        move || async move {
             let headers = [
                 (header::CONTENT_TYPE, kind),
                 (header::CONTENT_SECURITY_POLICY, POLICY),
@@ -63,20 +69,21 @@ pub fn routes(client: MetaClient, token: Option<String>) -> Router {
                 (header::CACHE_CONTROL, "no-cache"),
             ];
             (headers, text)
-        })
+        }
     };
-    Router::new()
-        .route("/", file("text/html; charset=utf-8", include_str!("console.html")))
-        .route("/console.js", file("text/javascript; charset=utf-8", include_str!("console.js")))
-        .route("/console.css", file("text/css; charset=utf-8", include_str!("console.css")))
-        .route("/site.js", file("text/javascript; charset=utf-8", include_str!("site.js")))
-        .route("/load", file("text/html; charset=utf-8", include_str!("load.html")))
-        .route("/load.js", file("text/javascript; charset=utf-8", include_str!("load.js")))
-        .route("/console/engines", get(engines))
-        .route("/console/load/{volume}/{instance}/{from}/{to}", get(engine_load))
-        .route("/console/state", get(state))
-        .route("/console/runbooks/{section}", get(runbook))
-        .with_state(Arc::new(console))
+    let data = Routes::new(access.clone(), Arc::new(console))
+        .get("/engines", Readers, engines)
+        .get("/load/{volume}/{instance}/{from}/{to}", Readers, engine_load)
+        .get("/state", Readers, state)
+        .get("/runbooks/{section}", Everyone, runbook);
+    Routes::new(access, ())
+        .get("/", Everyone, file("text/html; charset=utf-8", include_str!("console.html")))
+        .get("/console.js", Everyone, file("text/javascript; charset=utf-8", include_str!("console.js")))
+        .get("/console.css", Everyone, file("text/css; charset=utf-8", include_str!("console.css")))
+        .get("/site.js", Everyone, file("text/javascript; charset=utf-8", include_str!("site.js")))
+        .get("/load", Everyone, file("text/html; charset=utf-8", include_str!("load.html")))
+        .get("/load.js", Everyone, file("text/javascript; charset=utf-8", include_str!("load.js")))
+        .nest("/console", data)
 }
 
 async fn runbook(Path(wanted): Path<String>) -> Result<&'static str, StatusCode> {
@@ -105,17 +112,11 @@ fn group_is_silent(error: MetaError) -> Failure {
 }
 
 impl Console {
-    fn admit(&self, caller: Caller, headers: &HeaderMap) -> Result<(), Failure> {
-        self.access.check(caller, headers).map_err(|(status, why)| (status, why.to_owned()))
-    }
-
-    async fn view_for(&self, caller: Caller, headers: &HeaderMap) -> Result<ClusterView, Failure> {
-        self.admit(caller, headers)?;
+    async fn view(&self) -> Result<ClusterView, Failure> {
         self.client.with_call_timeout(gather::GROUP_TIMEOUT).cluster().await.map_err(group_is_silent)
     }
 
-    async fn state_for(&self, caller: Caller, headers: &HeaderMap) -> Result<Arc<str>, Failure> {
-        self.admit(caller, headers)?;
+    async fn state(&self) -> Result<Arc<str>, Failure> {
         let mut last = self.last.lock().await;
         if let Some((_, text)) = last.as_ref().filter(|(at, _)| at.elapsed() < FRESH) {
             return Ok(Arc::clone(text));
@@ -128,29 +129,19 @@ impl Console {
     }
 }
 
-async fn state(
-    State(console): State<Arc<Console>>,
-    ConnectInfo(caller): ConnectInfo<Caller>,
-    headers: HeaderMap,
-) -> Response {
-    respond(console.state_for(caller, &headers).await)
+async fn state(State(console): State<Arc<Console>>) -> Response {
+    respond(console.state().await)
 }
 
-async fn engines(
-    State(console): State<Arc<Console>>,
-    ConnectInfo(caller): ConnectInfo<Caller>,
-    headers: HeaderMap,
-) -> Response {
-    respond(console.view_for(caller, &headers).await.map(|view| load::list_engines(&view)))
+async fn engines(State(console): State<Arc<Console>>) -> Response {
+    respond(console.view().await.map(|view| load::list_engines(&view)))
 }
 
 async fn engine_load(
     State(console): State<Arc<Console>>,
-    ConnectInfo(caller): ConnectInfo<Caller>,
     Path(asked): Path<(u64, String, i64, i64)>,
-    headers: HeaderMap,
 ) -> Response {
-    respond(match console.view_for(caller, &headers).await {
+    respond(match console.view().await {
         Ok(view) => load::ask_engine(&view, asked, console.access.token()).await,
         Err(failure) => Err(failure),
     })

@@ -76,7 +76,7 @@ impl MakeWriter<'_> for LogOutput {
     }
 
     fn make_writer_for(&self, event: &tracing::Metadata<'_>) -> LogOutput {
-        LogOutput(if event.target() == "audit" { Class::Audit } else { self.0 })
+        LogOutput(if event.target() == super::AUDIT { Class::Audit } else { self.0 })
     }
 }
 
