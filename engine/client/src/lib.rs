@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | `options` | connection strings and URLs, as libpq reads them |
 //! | `connect`, `tls`, `login` | chooses a host, encrypts the connection and authenticates |
+//! | `files` | the certificate, key and password files, within a size limit |
 //! | `connection` | queries and COPY TO |
 //! | `statements` | statements that can be cancelled |
 //! | `publisher` | the tables and slots of a publisher |
@@ -16,6 +17,7 @@ mod connect;
 mod connection;
 mod cursor;
 mod error;
+mod files;
 mod login;
 mod options;
 pub mod pgoutput;

@@ -37,7 +37,9 @@ impl Connection {
         parameters.extend((mode == ConnectionMode::Replication).then_some(("replication", "database")));
         frontend::startup_message(parameters, &mut self.output)?;
         let password = || {
-            options.password(host).ok_or_else(|| refused("the server asks for a password, but none is given"))
+            options
+                .password(host)?
+                .ok_or_else(|| refused("the server asks for a password, but none is given"))
         };
         let (method, data) = self.authentication_message().await?;
         let offers_binding =

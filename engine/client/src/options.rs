@@ -95,7 +95,8 @@ impl ConnectionOptions {
             self.set_default("passfile", &format!("{home}/.pgpass"));
         }
         self.validate()?;
-        let password = self.hosts()?.iter().find_map(|host| self.password(host));
+        // As in libpq, a password file that is missing or is not a regular file counts as empty.
+        let password = self.hosts()?.iter().find_map(|host| self.password(host).ok()?);
         self.set("passfile", "");
         self.set("password", &password.unwrap_or_default());
         Ok(self)
@@ -169,17 +170,22 @@ impl ConnectionOptions {
     }
 
     /// Returns the given password, or else the first one for `host` in the password file.
-    pub(crate) fn password(&self, host: &Host<'_>) -> Option<String> {
+    pub(crate) fn password(&self, host: &Host<'_>) -> ClientResult<Option<String>> {
         if let Some(given) = self.get("password") {
-            return Some(given.to_owned());
+            return Ok(Some(given.to_owned()));
         }
         let name = if host.name.starts_with('/') { "localhost" } else { host.name };
         let wanted = [name, &host.port.to_string(), self.database(), self.user()].map(str::to_owned);
-        let file = std::fs::read_to_string(self.get("passfile")?).ok()?;
+        let Some(path) = self.get("passfile") else { return Ok(None) };
+        let file = String::from_utf8_lossy(&crate::files::read(path)?).into_owned();
         let matches = |fields: &Vec<String>| {
             fields.iter().zip(&wanted).all(|(field, wanted)| field == "*" || field == wanted)
         };
-        file.lines().map(password_file_fields).filter(matches).find_map(|fields| fields.into_iter().nth(4))
+        Ok(file
+            .lines()
+            .map(password_file_fields)
+            .filter(matches)
+            .find_map(|fields| fields.into_iter().nth(4)))
     }
 }
 
@@ -306,6 +312,6 @@ mod tests {
         std::fs::write(&file, "other:*:*:me:no\r\nh:5432:*:me:a\\:b\r\n*:*:*:*:late\n").unwrap();
         let options =
             ConnectionOptions::parse(&format!("host=h user=me passfile={}", file.path().display())).unwrap();
-        assert_eq!(options.password(&options.hosts().unwrap()[0]).unwrap(), "a:b");
+        assert_eq!(options.password(&options.hosts().unwrap()[0]).unwrap().unwrap(), "a:b");
     }
 }

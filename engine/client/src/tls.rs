@@ -14,6 +14,7 @@ use tokio_rustls::client::TlsStream;
 use x509_cert::Certificate;
 use x509_cert::der::Decode;
 
+use crate::files::{self, unusable};
 use crate::{ClientError, ClientResult, ConnectionOptions};
 
 /// Returns the `sslmode` that applies.
@@ -30,18 +31,18 @@ pub(crate) async fn handshake(
 ) -> ClientResult<TlsStream<TcpStream>> {
     let name = ServerName::try_from(host.to_owned())
         .map_err(|_| ClientError::Options(format!("\"{host}\" is not a host name")))?;
-    Ok(TlsConnector::from(Arc::new(configuration(options)?)).connect(name, stream).await?)
-}
-
-fn unreadable(path: &str, error: impl std::fmt::Display) -> ClientError {
-    ClientError::Connect(format!("cannot use the file \"{path}\": {error}"))
+    // A slow file system must not stall the other sessions of this thread.
+    let options = options.clone();
+    let configuration = tokio::task::spawn_blocking(move || configuration(&options));
+    let configuration = configuration.await.map_err(std::io::Error::other)??;
+    Ok(TlsConnector::from(Arc::new(configuration)).connect(name, stream).await?)
 }
 
 fn read_certificates(path: &str) -> ClientResult<Vec<CertificateDer<'static>>> {
-    match CertificateDer::pem_file_iter(path).and_then(Iterator::collect::<Result<Vec<_>, _>>) {
-        Ok(found) if found.is_empty() => Err(unreadable(path, "it has no certificate in PEM format")),
-        found => found.map_err(|error| unreadable(path, error)),
-    }
+    // The parser's errors quote the file, which the role that named it may not read.
+    let found = CertificateDer::pem_slice_iter(&files::read(path)?).collect::<Result<Vec<_>, _>>();
+    let found = found.ok().filter(|found| !found.is_empty());
+    found.ok_or_else(|| unusable(path, "it has no certificate in PEM format"))
 }
 
 fn configuration(options: &ConnectionOptions) -> ClientResult<ClientConfig> {
@@ -64,9 +65,9 @@ fn configuration(options: &ConnectionOptions) -> ClientResult<ClientConfig> {
     let builder = builder.dangerous().with_custom_certificate_verifier(server_verifier(verifier));
     let Some(certificate) = options.get("sslcert") else { return Ok(builder.with_no_client_auth()) };
     let path = options.get("sslkey").unwrap_or(certificate);
-    let key = PrivateKeyDer::from_pem_file(path).map_err(|error| unreadable(path, error))?;
-    let own =
-        identity(read_certificates(certificate)?, key).map_err(|error| unreadable(certificate, error))?;
+    let key = PrivateKeyDer::from_pem_slice(&files::read(path)?)
+        .map_err(|_| unusable(path, "it has no private key in PEM format that needs no passphrase"))?;
+    let own = identity(read_certificates(certificate)?, key).map_err(|error| unusable(certificate, error))?;
     Ok(builder.with_client_cert_resolver(own))
 }
 
