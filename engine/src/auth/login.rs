@@ -15,7 +15,8 @@ use sextant_values::{SqlError, SqlResult, now_micros};
 use subtle::ConstantTimeEq;
 
 use super::grant::{Grantor, has_other_access_mode};
-use super::rules::{ClientCertificate, ConnectionAttempt, MatchContext, Method, Network};
+use super::proof::{Exchange, Proof};
+use super::rules::{ClientCertificate, ConnectionAttempt, MatchContext, Network};
 use super::scram::Mechanism;
 use super::{Authenticator, metrics, needs_passwords, scram, tls};
 use crate::session::{Failure, codes};
@@ -197,21 +198,19 @@ impl Authenticator {
         let rules = self.rules.read().clone();
         // Without configured authentication, any client may connect under any user name.
         let is_open = rules.is_none() && !needs_passwords(database);
-        let (method, certificate) = match rules {
-            None if is_open => (Method::Trust, ClientCertificate::Any),
-            None => (Method::Md5, ClientCertificate::Any),
+        let Proof { password, certificate } = match rules {
+            None if is_open => Proof { password: None, certificate: ClientCertificate::Any },
+            None => Proof { password: Some(Exchange::Md5OrScram), certificate: ClientCertificate::Any },
             Some(rules) => {
                 let view = database.catalog.view(None);
                 let world = HbaContext { view: &view, role: login.is_role.then_some(login.role) };
                 let LoginRequest { user, database, .. } = claim;
                 let encrypted = wire.is_encrypted() || claim.encrypted;
                 let caller = ConnectionAttempt { user, database, address, encrypted };
-                match rules.find(&caller, &world) {
-                    Some(rule) if rule.method != Method::Reject => (rule.method, rule.certificate),
-                    found => {
-                        return Err(Stop::Refused(LoginFailure::Rules, rejected(&caller, found.is_some())));
-                    }
-                }
+                let unmatched = || Stop::Refused(LoginFailure::Rules, rejected(&caller, false));
+                let rule = rules.find(&caller, &world).ok_or_else(unmatched)?;
+                let rejecting = || Stop::Refused(LoginFailure::Rules, rejected(&caller, true));
+                Proof::required_by(rule.method, rule.certificate).ok_or_else(rejecting)?
             }
         };
         if certificate != ClientCertificate::Any && wire.client_certificate().is_none() {
@@ -229,12 +228,13 @@ impl Authenticator {
             None => None,
         };
         let is_resumed = granted_settings.is_some();
-        let client_key = match method {
-            Method::Scram | Method::Md5 | Method::Password if !is_resumed => {
+        let client_key = match password {
+            None => None,
+            Some(_) if is_resumed => None,
+            Some(exchange) => {
                 let secret = secret(database).unwrap_or(self.secret);
-                self.check_password(wire, method, &login, address, secret).await?
+                self.check_password(wire, exchange, &login, address, secret).await?
             }
-            _ => None,
         };
         let named =
             || wire.client_certificate().and_then(tls::common_name).is_some_and(|name| name == claim.user);
@@ -273,7 +273,7 @@ impl Authenticator {
     async fn check_password(
         &self,
         wire: &mut Wire,
-        method: Method,
+        exchange: Exchange,
         login: &LoginInfo,
         address: IpAddr,
         secret: Key,
@@ -289,23 +289,25 @@ impl Authenticator {
                 error.hint("Wait a minute, and try again."),
             ));
         };
-        let known = verifier(login, method);
+        let known = verifier(login, exchange);
         let stand_in = scram::mock_verifier(&secret, &login.name);
         // A password check returns `Some` if the password is correct. The inner option is the client key, which only SCRAM
         // provides.
         let keyless = |fits: bool| fits.then_some(None);
         let (fits, why) = match known {
-            Ok(Verifier::Md5(digits)) if method == Method::Md5 => {
+            Ok(Verifier::Md5(digits)) if exchange == Exchange::Md5OrScram => {
                 (keyless(md5(wire, &digits).await?), LoginFailure::WrongPassword)
             }
             known => {
                 let why = known.as_ref().err().copied().unwrap_or(LoginFailure::WrongPassword);
-                let fits = match (method, known) {
-                    (Method::Password, known) => {
+                let fits = match (exchange, known) {
+                    (Exchange::Cleartext, known) => {
                         keyless(in_clear(wire, &login.name, known.ok(), stand_in).await?)
                     }
-                    (_, Ok(Verifier::Scram(scram))) => sasl(wire, scram).await?.map(Some),
-                    _ => sasl(wire, stand_in).await?.map(Some),
+                    (Exchange::Scram | Exchange::Md5OrScram, Ok(Verifier::Scram(scram))) => {
+                        sasl(wire, scram).await?.map(Some)
+                    }
+                    (Exchange::Scram | Exchange::Md5OrScram, _) => sasl(wire, stand_in).await?.map(Some),
                 };
                 (fits, why)
             }
@@ -323,7 +325,7 @@ impl Authenticator {
 }
 
 /// Returns the role's password verifier, or the reason why it has no usable one.
-fn verifier(login: &LoginInfo, method: Method) -> Result<Verifier, LoginFailure> {
+fn verifier(login: &LoginInfo, exchange: Exchange) -> Result<Verifier, LoginFailure> {
     if !login.is_role {
         return Err(LoginFailure::NoRole);
     }
@@ -332,7 +334,7 @@ fn verifier(login: &LoginInfo, method: Method) -> Result<Verifier, LoginFailure>
         return Err(LoginFailure::Expired);
     }
     match kept {
-        Verifier::Md5(_) if method == Method::Scram => Err(LoginFailure::OtherMethod),
+        Verifier::Md5(_) if exchange == Exchange::Scram => Err(LoginFailure::OtherMethod),
         kept => Ok(kept),
     }
 }

@@ -5,6 +5,7 @@
 //! | this one | holds and reloads the current rules and certificates |
 //! | [`rules`] | pg_hba.conf rules |
 //! | `login` | the authentication exchange |
+//! | `proof` | what each authentication method asks of a client |
 //! | `grant` | lets a router continue a session without its password |
 //! | `key_handoff` | encrypts a grant's key or a SCRAM client key for a router |
 //! | [`scram`] | the server side of SCRAM-SHA-256 |
@@ -19,6 +20,7 @@ pub(crate) mod grant;
 pub(crate) mod key_handoff;
 mod login;
 mod metrics;
+mod proof;
 pub mod rules;
 pub mod scram;
 mod throttle;
