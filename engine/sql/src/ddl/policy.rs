@@ -163,10 +163,29 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Removes a role from all policies, and drops any policy that is left with no role.
+    /// Removes a role from the policies of the tables that the current role owns, and drops any that is left with no role. The
+    /// others stay as they are, because a role could otherwise free itself from a restrictive policy.
     pub(super) async fn remove_role_from_policies(&mut self, role: u32) -> SqlResult<()> {
-        let view = self.view();
-        for policy in view.policies().filter(|policy| policy.roles.contains(&role)) {
+        let listed = self.view();
+        for found in listed.policies().filter(|policy| policy.roles.contains(&role)) {
+            let table = ObjectAddress::Relation(found.table, 0);
+            if self.must_own(table).is_ok() {
+                self.lock_oid(found.table, TableLock::AccessExclusive).await?;
+            }
+            // The policy and the table's owner may have changed during the wait.
+            let view = self.view();
+            let is_it = |policy: &&Arc<PolicyInfo>| policy.oid == found.oid && policy.roles.contains(&role);
+            let Some(policy) = view.policies_on(found.table).iter().find(is_it) else { continue };
+            if self.must_own(table).is_err() {
+                let message = format!(
+                    "role \"{}\" could not be removed from policy \"{}\" for table \"{}\"",
+                    self.ctx.role_display_name(&view, role),
+                    policy.name,
+                    view.kind_and_name(table).1
+                );
+                self.warn("01006", message);
+                continue;
+            }
             let mut new = PolicyInfo::clone(policy);
             new.roles.retain(|other| *other != role);
             match new.roles.is_empty() {

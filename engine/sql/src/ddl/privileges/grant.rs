@@ -403,6 +403,9 @@ impl Ddl<'_> {
         if may.is_empty() && (held & of.all_privileges()).is_empty() {
             return Err(match on {
                 ObjectAddress::Database(oid) => self.ctx.database_permission_error(&view, oid),
+                ObjectAddress::Relation(_, 1..) => {
+                    super::role::denied(format!("permission denied for {shown}"))
+                }
                 on => view.permission_denied(on),
             });
         }
@@ -458,7 +461,7 @@ impl Ddl<'_> {
         }
     }
 
-    pub(super) fn warn(&mut self, code: &'static str, message: String) {
+    pub(in crate::ddl) fn warn(&mut self, code: &'static str, message: String) {
         self.notices.push(Notice { severity: "WARNING", fields: SqlError::new(code, message) });
     }
 }

@@ -287,6 +287,10 @@ impl Ddl<'_> {
                 let object = name.map_or_else(|| "an object".to_owned(), |name| format!("\"{name}\""));
                 self.warn("01006", format!("no privileges could be revoked for {object}"));
             }
+            // A role that can change nothing must not block others.
+            if kept == **acl {
+                continue;
+            }
             let acl = Some(kept).filter(|acl| place.2 == 0 || *acl != Acl::default());
             self.db.catalog.set_acl(self.txn, on, acl).await?;
         }
@@ -313,7 +317,8 @@ impl Ddl<'_> {
                 self.db.catalog.set_default_acl(self.txn, *place, None).await?;
             } else if acl.mentions_role(role) {
                 let acl = acl.without_role(role, place.0, &inherits)?;
-                let acl = Some(acl).filter(|acl| place.1 == 0 || *acl != Acl::default());
+                let usual = if place.1 == 0 { Acl::default_for(place.2, place.0) } else { Acl::default() };
+                let acl = Some(acl).filter(|acl| acl.clone().sorted() != usual.sorted());
                 self.db.catalog.set_default_acl(self.txn, *place, acl).await?;
             }
         }
