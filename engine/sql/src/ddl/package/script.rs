@@ -16,21 +16,42 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 use crate::ddl::Ddl;
 use crate::prepare::{execute, prepare};
 
+/// Fails unless `name` stays text wherever a placeholder stands. Quoting does not protect it in a string or a comment, nor from a
+/// later replacement. `what` describes the name.
+fn check_name(name: &str, what: &str) -> SqlResult<()> {
+    let has_any = |parts: &[&str]| parts.iter().any(|part| name.contains(part));
+    let (kind, refused) = if name.contains(['"', '$', '\'', '\\']) {
+        ("character", r#"any of ""$'\""#)
+    } else if has_any(&["\n", "\r", "--", "/*", "*/"]) {
+        ("string", r#"newline, carriage return, "--", "/*", or "*/""#)
+    } else if has_any(&["@extowner@", "@extschema", "MODULE_PATHNAME"]) {
+        ("string", r#""@extowner@", "@extschema", or "MODULE_PATHNAME""#)
+    } else {
+        return Ok(());
+    };
+    Err(SqlError::new(
+        sqlstate::INVALID_TEXT,
+        format!("invalid {kind} in {what}: must not contain {refused}"),
+    ))
+}
+
 /// Returns a script with its placeholders replaced, and without the lines that stop psql from running it.
-fn expanded(text: &str, control: &ExtensionControl, [schema, owner]: [&str; 2]) -> SqlResult<String> {
+fn expanded(
+    text: &str,
+    control: &ExtensionControl,
+    [extension, schema, owner]: [&str; 3],
+) -> SqlResult<String> {
     // Some editors begin a file with a byte order mark.
     let text = text.trim_start_matches('\u{feff}');
     let lines = text.split_inclusive('\n').map(|line| if line.starts_with("\\echo") { "\n" } else { line });
     let mut text: String = lines.collect();
-    let schema = (!control.is_relocatable).then_some(("@extschema@", "schema", schema));
-    for (placeholder, what, name) in [("@extowner@", "owner", owner)].into_iter().chain(schema) {
-        // The placeholder may stand inside a string, which no quoting of these characters would protect.
-        if text.contains(placeholder) && name.contains(['"', '$', '\'', '\\']) {
-            let message =
-                format!("invalid character in extension {what}: must not contain any of \"\"$'\\\"");
-            return Err(SqlError::new(sqlstate::INVALID_TEXT, message));
+    let owner = ("@extowner@", "extension owner".to_owned(), owner);
+    let schema = ("@extschema@", format!("extension \"{extension}\" schema"), schema);
+    for (placeholder, what, name) in [owner].into_iter().chain((!control.is_relocatable).then_some(schema)) {
+        if text.contains(placeholder) {
+            check_name(name, &what)?;
+            text = text.replace(placeholder, &quote_if_needed(name));
         }
-        text = text.replace(placeholder, &quote_if_needed(name));
     }
     Ok(control.module_pathname.iter().fold(text, |text, path| text.replace("MODULE_PATHNAME", path)))
 }
@@ -70,7 +91,7 @@ pub(crate) async fn check_default_scripts(
         let text = db.catalog.extension_script(txn, &package, &versions).await?;
         statements(
             &format!("{name}--{versions}.sql"),
-            &expanded(&text, &package.control_of(path[n])?, ["public", "postgres"])?,
+            &expanded(&text, &package.control_of(path[n])?, [name, "public", "postgres"])?,
         )?;
     }
     Ok(())
@@ -133,7 +154,8 @@ impl Ddl<'_> {
         let before = self.view();
         let names: Vec<&str> = schemas.iter().filter_map(|schema| before.namespace_name(*schema)).collect();
         let owner = self.ctx.role_display_name(&before, self.ctx.role()).into_owned();
-        let script = expanded(text, control, [names.first().copied().unwrap_or_default(), &owner])?;
+        let script =
+            expanded(text, control, [&extension.name, names.first().copied().unwrap_or_default(), &owner])?;
         let path: String = names.iter().map(|name| quote_if_needed(name) + ", ").collect();
         let settings = SettingsSavepoint::new(self.ctx);
         let result = self.run_statements(extension, (file, &script), &(path + "pg_temp")).await;
