@@ -5,7 +5,7 @@
 //! A call depends on the overloads that exist, and is stored with the OID of the chosen routine. A constant of regclass or a
 //! similar type is stored as an OID.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
 use sextant_parser::ast::{Expr, ExprKind, Literal, ObjectName, Query, QueryBody, SourcePosition, Statement};
@@ -43,6 +43,8 @@ struct ByPosition {
     cte_references: HashMap<u32, String>,
     /// The `=` operators that `transform_null_equals` turned into IS NULL.
     null_tests: Vec<u32>,
+    /// The user-defined types that were written by name.
+    named_types: BTreeSet<u32>,
 }
 
 /// Whether values of this type name objects that a user can create and rename in a database.
@@ -80,6 +82,16 @@ impl BinderResolutions {
     /// Records which user-defined routine a call resolved to.
     pub fn record_call(&self, name: &ObjectName, routine: u32) {
         self.0.lock().calls.insert((name.at.0, name.name().to_owned()), routine);
+    }
+
+    /// Records that a name resolved to a user-defined type, or to its array type.
+    pub fn record_named_type(&self, oid: u32) {
+        self.0.lock().named_types.insert(oid);
+    }
+
+    /// Returns the types of [`BinderResolutions::record_named_type`].
+    pub fn named_types(&self) -> Vec<u32> {
+        self.0.lock().named_types.iter().copied().collect()
     }
 
     /// Records that a name in FROM refers to a CTE.

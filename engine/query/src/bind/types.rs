@@ -58,6 +58,11 @@ impl Binder<'_> {
         self.check_database_of(&name.name)?;
         let resolved = self.declared_type(name).map_err(|error| self.with_position(error, name.name.at))?;
         self.use_row_types(resolved.ty);
+        if let (Some(resolutions), Some(user)) = (&self.resolutions, &resolved.user_type)
+            && type_oid_in_name(&name.name).is_none()
+        {
+            resolutions.record_named_type(user.oid);
+        }
         Ok(resolved)
     }
 

@@ -191,6 +191,7 @@ impl Ddl<'_> {
         committed: &CatalogSnapshot,
         before: &CatalogSnapshot,
     ) -> SqlResult<()> {
+        self.check_usage_of_named_types(before)?;
         self.pin_owners(committed).await?;
         let concerned = self.db.catalog.ddl_dependencies(self.txn, attempt.changes, before);
         let held = self.txn.lock_mark();

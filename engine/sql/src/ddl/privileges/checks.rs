@@ -4,10 +4,11 @@
 use std::sync::Arc;
 
 use sextant_catalog::{
-    CatalogSnapshot, DeclaredType, IndexColumn, IndexExpr, KeySource, NameResolver, ObjectAddress,
+    CatalogSnapshot, DeclaredType, IndexColumn, IndexExpr, KeySource, NameResolver, ObjectAddress, ObjectId,
     PrivilegeSet, Relation, RoutineInfo, TableInfo, TypeInfo, identifiers,
 };
 use sextant_parser::ast::{ObjectName, RoleName};
+use sextant_values::types::ARRAY_TYPE_OID_OFFSET;
 use sextant_values::{SqlResult, SqlType, TypeCatalog};
 
 use super::role::denied;
@@ -157,6 +158,25 @@ impl Ddl<'_> {
             Some(info) => self.require_privilege(ObjectAddress::Type(info.oid), PrivilegeSet::USAGE),
             None => Ok(()),
         }
+    }
+
+    /// Fails with 42501 without the USAGE privilege on a type that the statement names and has given a new dependent since `before`.
+    /// This covers every stored expression. A definition that the statement only copies or rewrites needs no privilege.
+    pub(crate) fn check_usage_of_named_types(&mut self, before: &CatalogSnapshot) -> SqlResult<()> {
+        let Some(view) = self.view_unless_superuser() else { return Ok(()) };
+        for oid in self.spellings.named_types() {
+            if view.privileges_on(self.ctx.role(), ObjectAddress::Type(oid)).contains(PrivilegeSet::USAGE) {
+                continue;
+            }
+            let has_new_dependent = |ty: u32| {
+                let old = before.dependents(ObjectId::Type(ty));
+                view.dependents(ObjectId::Type(ty)).iter().any(|edge| !old.contains(edge))
+            };
+            if has_new_dependent(oid) || has_new_dependent(oid | ARRAY_TYPE_OID_OFFSET) {
+                self.require_privilege(ObjectAddress::Type(oid), PrivilegeSet::USAGE)?;
+            }
+        }
+        Ok(())
     }
 
     /// Applies [`Ddl::check_type_usage`] to a type in the signature of a new routine.
