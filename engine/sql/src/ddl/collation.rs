@@ -188,6 +188,7 @@ impl Ddl<'_> {
             None => old.namespace_oid,
         };
         self.require_create(namespace)?;
+        self.refuse_temporary_move(old.namespace_oid, namespace)?;
         let new = CollationInfo {
             namespace_oid: namespace,
             name: to.unwrap_or(&old.name).to_owned(),

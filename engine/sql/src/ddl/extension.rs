@@ -133,6 +133,7 @@ impl Ddl<'_> {
         if !has_own_schema {
             self.require_create(namespace)?;
         }
+        self.refuse_temporary_extension(namespace)?;
         self.create_required_extensions(extension, create).await?;
         self.refuse_foreign_users(extension)?;
         // Earlier builds know `btree_gist`, only without its distance operators.
@@ -269,6 +270,7 @@ impl Ddl<'_> {
         let to = view.namespace(schema).ok_or_else(|| undefined_schema(schema))?;
         self.must_own_extension(extension, from, true)?;
         self.require_create(to)?;
+        self.refuse_temporary_move(from, to)?;
         if from == to {
             return Ok(());
         }

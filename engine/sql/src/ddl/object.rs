@@ -201,6 +201,7 @@ impl Ddl<'_> {
             let namespace = self.ctx.schema_oid_by_name(&view, &set.schema)?;
             let namespace = namespace.ok_or_else(|| undefined_schema(&set.schema))?;
             self.require_create(namespace)?;
+            self.refuse_temporary_move(routine.namespace, namespace)?;
             self.move_routine(&routine, namespace, &routine.name).await?;
             return Ok(tag);
         }

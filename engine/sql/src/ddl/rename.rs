@@ -7,8 +7,8 @@ use std::sync::Arc;
 
 use sextant_catalog::stored_expr::{Renaming, rename};
 use sextant_catalog::{
-    IndexExpr, IndexInfo, KeySource, ObjectAddress, PG_CATALOG, Relation, SequenceInfo, TEMP_SCHEMA_PREFIX,
-    TableInfo, ViewInfo, is_temporary, stored_expr,
+    IndexExpr, IndexInfo, KeySource, ObjectAddress, PG_CATALOG, Relation, SequenceInfo, TableInfo, ViewInfo,
+    stored_expr,
 };
 use sextant_expr::immutable::index_expr_tree;
 use sextant_parser::ast::ObjectName;
@@ -140,12 +140,7 @@ impl Ddl<'_> {
         if to == relation.name().0 {
             return Ok(());
         }
-        if is_temporary(&view, relation.oid())
-            || view.namespace_name(to).is_some_and(|name| name.starts_with(TEMP_SCHEMA_PREFIX))
-        {
-            let message = "cannot move objects into or out of temporary schemas";
-            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
-        }
+        self.refuse_temporary_move(relation.name().0, to)?;
         if to == PG_CATALOG {
             let message = "cannot move objects into or out of the system schema";
             return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));

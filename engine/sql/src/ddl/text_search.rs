@@ -2,8 +2,8 @@
 
 use sextant_catalog::identifiers::display_name;
 use sextant_catalog::{
-    FIRST_USER_OID, NameResolver, ObjectAddress, ObjectId, PG_CATALOG, PrivilegeSet, TEMP_SCHEMA_PREFIX,
-    TextSearchDefinition, TextSearchKind, TextSearchObject, TokenMappings,
+    FIRST_USER_OID, NameResolver, ObjectAddress, ObjectId, PG_CATALOG, PrivilegeSet, TextSearchDefinition,
+    TextSearchKind, TextSearchObject, TokenMappings,
 };
 use sextant_parser::ast::{
     AlterTextSearchDictionary, AlterTextSearchMapping, CreateTextSearch, DefinitionOption, MappingChange,
@@ -311,12 +311,7 @@ impl Ddl<'_> {
             if namespace == object.namespace {
                 return Ok(());
             }
-            let is_temporary =
-                |oid| view.namespace_name(oid).is_some_and(|name| name.starts_with(TEMP_SCHEMA_PREFIX));
-            if is_temporary(namespace) || is_temporary(object.namespace) {
-                let message = "cannot move objects into or out of temporary schemas";
-                return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
-            }
+            self.refuse_temporary_move(object.namespace, namespace)?;
             object.namespace = namespace;
         }
         self.require_create(object.namespace)?;

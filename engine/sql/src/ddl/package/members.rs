@@ -61,6 +61,7 @@ impl Ddl<'_> {
         let (mut extension, view) = (self.lock_installed_extension(oid).await?, self.view());
         let to = view.namespace(schema).ok_or_else(|| undefined_schema(schema))?;
         self.require_create(to)?;
+        self.refuse_temporary_move(extension.namespace, to)?;
         if view.extension_member(to).is_some_and(|member| member.extension == oid) {
             let message = format!(
                 "cannot move extension \"{}\" into schema \"{schema}\" because the extension contains the schema",

@@ -89,6 +89,7 @@ impl Ddl<'_> {
         })?;
         let control = package.control_of(path[0])?;
         let namespace = self.schema_of_new_extension(create, &control).await?;
+        self.refuse_temporary_extension(namespace)?;
         let mut extension = InstalledExtension {
             oid: 0,
             name: name.clone(),

@@ -77,6 +77,25 @@ impl Ddl<'_> {
         self.view().namespace_name(schema).is_some_and(|name| name.starts_with(TEMP_SCHEMA_PREFIX))
     }
 
+    /// Fails with 42939 if an extension would be installed in a temporary schema, where the session could replace its objects.
+    pub(crate) fn refuse_temporary_extension(&mut self, schema: u32) -> SqlResult<()> {
+        if !self.is_temporary_schema(schema) {
+            return Ok(());
+        }
+        let name = self.view().namespace_name(schema).unwrap_or_default().to_owned();
+        Err(SqlError::new("42939", format!("unacceptable extension schema name \"{name}\"")))
+    }
+
+    /// Fails with 0A000 if an object would change its schema and either one is temporary. In a temporary schema it could hide a
+    /// permanent object, and permanent definitions that use it would be lost with the session.
+    pub(crate) fn refuse_temporary_move(&mut self, from: u32, to: u32) -> SqlResult<()> {
+        if from == to || !self.is_temporary_schema(from) && !self.is_temporary_schema(to) {
+            return Ok(());
+        }
+        let message = "cannot move objects into or out of temporary schemas";
+        Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message))
+    }
+
     /// Rejects a temporary parent for a table in a permanent schema, which would be dropped with the session.
     pub(crate) fn refuse_temporary_parent(&mut self, schema: u32, parent: &TableInfo) -> SqlResult<()> {
         if self.is_temporary_schema(parent.namespace) && !self.is_temporary_schema(schema) {

@@ -133,6 +133,7 @@ impl Ddl<'_> {
             return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
         }
         self.require_create(namespace)?;
+        self.refuse_temporary_move(info.namespace, namespace)?;
         if self.view().find_type(namespace, &info.name).is_some() {
             let message = format!("type \"{}\" already exists in schema \"{schema}\"", info.name);
             return Err(SqlError::new(sqlstate::DUPLICATE_OBJECT, message));
