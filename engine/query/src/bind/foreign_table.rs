@@ -21,12 +21,8 @@ impl Binder<'_> {
     /// Resolves a foreign table for the role whose privileges apply to the part that is being bound.
     pub fn foreign_relation(&mut self, table: &Arc<TableInfo>) -> SqlResult<Arc<ForeignRelation>> {
         let view = &self.catalog_snapshot;
-        let is_restricted = |kinds: String| kinds.to_ascii_lowercase().contains("foreign-table");
-        if self.notes.is_none()
-            && self.ctx.setting("restrict_nonsystem_relation_kind").is_some_and(is_restricted)
-        {
-            let message = "access to non-system foreign table is restricted";
-            return Err(SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message));
+        if self.notes.is_none() {
+            self.ctx.check_foreign_tables_allowed()?;
         }
         // The binder does not keep the role of a superuser, who has all privileges.
         let owner =

@@ -59,6 +59,15 @@ impl SessionContext {
         Ok(RestrictedOperation { caller: self, owner, savepoint: SettingsSavepoint::new(self) })
     }
 
+    /// Fails with 55000 if the setting `restrict_nonsystem_relation_kind` forbids access to foreign tables.
+    pub fn check_foreign_tables_allowed(&self) -> SqlResult<()> {
+        let kinds = self.setting("restrict_nonsystem_relation_kind").unwrap_or_default();
+        if !kinds.to_ascii_lowercase().contains("foreign-table") {
+            return Ok(());
+        }
+        Err(SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, "access to non-system foreign table is restricted"))
+    }
+
     /// Fails with 42501 in a restricted operation. `action` completes the message "cannot ...".
     pub fn refuse_if_restricted(&self, action: &str) -> SqlResult<()> {
         if !self.is_restricted {

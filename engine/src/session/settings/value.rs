@@ -148,6 +148,15 @@ fn text(setting: &Setting, value: &str, now: &str) -> SqlResult<String> {
             let names = Rewrite::ALL.map(|(_, name)| name).join(", ");
             Err(invalid(name, value).hint(format!("Available values: {names}.")))
         }
+        // A misspelled kind would leave the session unprotected.
+        "restrict_nonsystem_relation_kind" if !value.trim().is_empty() => {
+            let is_known =
+                |kind: &&str| ["view", "foreign-table"].iter().any(|known| kind.eq_ignore_ascii_case(known));
+            match value.split(',').map(|kind| kind.trim().trim_matches('"')).find(|kind| !is_known(kind)) {
+                Some(kind) => Err(invalid(name, value).detail(format!("Unrecognized key word: \"{kind}\"."))),
+                None => Ok(value.to_owned()),
+            }
+        }
         "default_tablespace" if !matches!(value, "" | "pg_default") => {
             Err(invalid(name, value).detail(format!("Tablespace \"{value}\" does not exist.")))
         }

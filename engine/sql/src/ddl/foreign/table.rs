@@ -182,6 +182,7 @@ impl Ddl<'_> {
         tables: Vec<Arc<TableInfo>>,
         truncate: &Truncate,
     ) -> SqlResult<()> {
+        self.ctx.check_foreign_tables_allowed()?;
         let (view, role) = (self.view(), self.ctx.role());
         let mut by_server: BTreeMap<u32, Vec<ForeignRelation>> = BTreeMap::new();
         for table in tables {
