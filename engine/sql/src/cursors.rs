@@ -425,6 +425,20 @@ pub(crate) fn close(txn: &mut Transaction, name: Option<&str>) -> SqlResult<()> 
     take_entry(txn, name).map(drop).ok_or_else(|| undefined_cursor(name))
 }
 
+/// Returns the number of cursors that routines have opened in the transaction so far.
+pub(crate) fn opened_count(txn: &Transaction) -> usize {
+    txn.attached::<OpenCursors>().map_or(0, |open| open.opened)
+}
+
+/// Closes the cursors that can read transition tables, among those after the `first` of [`opened_count`]. They end with the call of
+/// their trigger function.
+pub(crate) fn close_over_transition_tables(txn: &mut Transaction, first: usize) {
+    take_all(txn, |cursor| {
+        let variables = cursor.prepared.statement().variables.as_ref();
+        cursor.serial >= first && variables.is_some_and(|all| !all.transition_tables.is_empty())
+    });
+}
+
 /// Closes all cursors that routines have opened.
 pub fn close_cursors(txn: &mut Transaction) {
     if let Some(open) = txn.attached_mut::<OpenCursors>() {

@@ -8,7 +8,7 @@ use sextant_parser::ast::{AlterStatistics, CreateStatistics, ExprKind, FromItem,
 use sextant_query::bind::{Scope, undefined_column};
 use sextant_session::Notice;
 use sextant_tables::txn::TableLock;
-use sextant_values::{SqlError, SqlResult, sqlstate};
+use sextant_values::{SqlError, SqlResult, oids, sqlstate};
 
 use super::Ddl;
 use super::table::options::without_options;
@@ -41,7 +41,15 @@ impl Ddl<'_> {
         let (mut columns, mut expressions) = (Vec::new(), Vec::new());
         for one in &create.columns {
             let ExprKind::Column(names) = &one.kind else {
-                self.binder()?.bind_row_expression(one, &Scope::for_table(&table, &table.name))?;
+                let (_, ty) =
+                    self.binder()?.bind_row_expression(one, &Scope::for_table(&table, &table.name))?;
+                if matches!(ty.element().unwrap_or(ty).oid, oids::RECORD | oids::VOID)
+                    || ty.is_for_type_functions()
+                {
+                    let message =
+                        format!("expression has pseudo-type {}", self.binder()?.type_display_name(ty));
+                    return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
+                }
                 expressions.push(self.binder()?.stored_expr_text(one)?);
                 continue;
             };

@@ -44,6 +44,17 @@ fn is_same_value(a: &Datum, b: &Datum) -> bool {
     }
 }
 
+/// Whether values of `types` contain a row with a field that has another type in `now` than in `before`.
+fn has_retyped_field(
+    types: impl Iterator<Item = SqlType>,
+    before: &CatalogSnapshot,
+    now: &CatalogSnapshot,
+) -> bool {
+    let is_retyped =
+        |row: u32| before.field_types(row).zip(now.field_types(row)).any(|(old, new)| old.oid != new.oid);
+    before.version != now.version && before.row_types_in(types).into_iter().any(is_retyped)
+}
+
 /// Fails with 42804 if the caller, which is `bound` earlier, might store the fields of a call's result in the wrong slots.
 pub(super) fn refuse_unknown_slots(
     types: &CallTypes,
@@ -158,8 +169,10 @@ impl RowCatalogs {
     pub(super) fn adopt(&mut self, now: &Arc<CatalogSnapshot>, code: &Code, frame: &mut Frame) -> bool {
         let Some(before) = self.current.replace(now.clone()) else { return false };
         let mut converter = RowConverter::new(&before, now);
-        // A query that is still open may return rows with a dropped field, even if no variable holds one yet.
-        let mut is_changed = !before.has_same_dropped_fields(now);
+        // A query that is still open may return rows with a dropped or retyped field, even if no variable holds one yet.
+        let looped = frame.row_loops.iter().flat_map(|state| &state.shape).flat_map(|shape| &shape.fields);
+        let mut is_changed = !before.has_same_dropped_fields(now)
+            || has_retyped_field(looped.map(|field| field.ty), &before, now);
         for (variable, value) in code.variables.iter().zip(&mut frame.slots) {
             if let VariableKind::Row(declared) = &variable.kind
                 && let Some(shape) = NameResolver::new(Some(&before), &[]).row_shape(declared.ty.oid)
@@ -202,18 +215,18 @@ impl RowCatalogs {
         None
     }
 
-    /// Converts a row of a cursor, which may have been opened before the call and before a field was dropped.
+    /// Converts a row of a cursor, which may have been opened before the call and before a field was dropped or retyped.
     pub(super) fn convert_fetched(&self, values: &mut [Datum], query: &PreparedPlan) -> SqlResult<()> {
         if !values.iter().any(|value| matches!(value, Datum::Record(_) | Datum::Array(_))) {
             return Ok(());
         }
         let opened = query.catalog_snapshot();
-        let Some(now) = self.current.as_ref().filter(|now| !now.has_same_dropped_fields(&opened)) else {
+        let Some(now) = self.current.as_ref() else { return Ok(()) };
+        let types = || query.columns.iter().map(|column| column.ty);
+        if now.has_same_dropped_fields(&opened) && !has_retyped_field(types(), &opened, now) {
             return Ok(());
-        };
-        RowConverter::new(&opened, now)
-            .convert_all(values, query.columns.iter().map(|column| column.ty))
-            .map(drop)
+        }
+        RowConverter::new(&opened, now).convert_all(values, types()).map(drop)
     }
 
     /// Converts the values of a USING clause, which were computed before their statement waited for its locks.

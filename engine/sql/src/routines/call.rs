@@ -22,7 +22,7 @@ use super::check::{DoBlock, compilation_error, in_statement, recompilation_error
 use super::open_set::OpenQuery;
 use super::plans::StatementPlans;
 use super::runner::Runner;
-use crate::{check, replication_functions};
+use crate::{check, cursors, replication_functions};
 
 /// The result of a routine call.
 #[derive(Default)]
@@ -182,6 +182,7 @@ pub(super) async fn run(
         },
     };
     let (suspended, code) = (cx.txn.suspend(), call.program.code.clone());
+    let first_cursor = (!transition_tables.is_empty()).then(|| cursors::opened_count(cx.txn));
     let mut runner = Runner::new((cx.db, ctx, cx.txn), instance, &code, &mut call);
     let only_reads = routine.volatility != Volatility::Volatile
         || super::implementation(routine) == Some(super::xml_mapping::IMPLEMENTATION);
@@ -195,6 +196,9 @@ pub(super) async fn run(
     runner.set_transition_tables(transition_tables);
     let outcome = runner.run(wants_rows).await;
     let ctx = runner.into_context();
+    if let Some(first) = first_cursor {
+        cursors::close_over_transition_tables(cx.txn, first);
+    }
     instance.keep_if_current(call, cx.db, &ctx, cx.txn);
     cx.txn.resume(suspended);
     saved.restore(cx.ctx);

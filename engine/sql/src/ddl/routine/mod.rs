@@ -417,6 +417,16 @@ impl Ddl<'_> {
             let message = format!("SQL functions cannot return type {}", result.ty.name());
             return Err(invalid(&message));
         }
+        let mut outputs = parameters.iter().filter(|one| one.way.is_output()).map(|one| one.of.oid);
+        if result.oid == oids::ANY || outputs.any(|oid| oid == oids::ANY) {
+            return Err(match language {
+                Language::Sql => invalid("SQL functions cannot return type \"any\""),
+                _ => SqlError::new(
+                    sqlstate::FEATURE_NOT_SUPPORTED,
+                    "PL/pgSQL functions cannot return type \"any\"",
+                ),
+            });
+        }
         if said.rows.is_some() && !gives_rows {
             let message = "ROWS is not applicable when function does not return a set";
             return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));

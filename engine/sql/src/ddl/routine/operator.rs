@@ -98,6 +98,22 @@ impl Ddl<'_> {
         };
         check(&of, parameters.len() == 2, found.declared.oid == oids::BOOL)?;
         check_estimators(options)?;
+        let operands: Vec<u32> = types.iter().map(|side| side.oid).collect();
+        let swapped: Vec<u32> = operands.iter().rev().copied().collect();
+        for (link, operands) in [("commutator", swapped), ("negator", operands)] {
+            let Some(OptionValue::Operator(other)) = value(options, link) else { continue };
+            let is_mismatch = |one: &Arc<RoutineInfo>| {
+                one.operator().is_some()
+                    && one.input_oids() == operands
+                    && one.result.oid != found.declared.oid
+            };
+            if self.binder()?.routines_by_name(&named(other)).iter().any(is_mismatch) {
+                let other = &other.symbol;
+                return Err(invalid(format!(
+                    "{link} operator {other} does not return the same data type as operator {name}"
+                )));
+            }
+        }
         self.check_declared_type_usage(found.declared)?;
         let new = RoutineInfo {
             oid: 0,
