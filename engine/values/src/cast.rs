@@ -182,7 +182,9 @@ pub fn cast(
             let stacked = Array::from_subarrays(to.element().unwrap_or(to), &array.items)?;
             return elements(&stacked, array.element, to, explicit, f);
         }
-        (Datum::Array(array), oids::OIDVECTOR) if explicit => return to_oidvector(array, from, f),
+        (Datum::Array(array), oids::OIDVECTOR | oids::INT2VECTOR) if explicit => {
+            return to_vector(array, from, to, f);
+        }
         (Datum::Array(array), _) if !to.is_string() => return elements(array, from, to, explicit, f),
         (Datum::Int2(_) | Datum::Int4(_) | Datum::Int8(_) | Datum::Oid(_), _) if !to.is_string() => {
             let n = value.as_i64().unwrap_or_default();
@@ -253,14 +255,17 @@ fn elements(
     Ok(Datum::array(Array { element: to.without_modifier(), dims: array.dims.clone(), items }))
 }
 
-/// Casts an array to `oidvector`. The result starts at subscript 0 like every other, so that equal lists are equal values.
-fn to_oidvector(array: &Array, from: SqlType, f: &FormatContext<'_>) -> SqlResult<Datum> {
+/// Casts an array to `oidvector` or `int2vector`. The result starts at subscript 0 like every other, so that equal lists are equal values.
+fn to_vector(array: &Array, from: SqlType, to: SqlType, f: &FormatContext<'_>) -> SqlResult<Datum> {
     if array.dims.len() > 1 || array.items.iter().any(Datum::is_null) {
-        return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, "array is not a valid oidvector"));
+        return Err(SqlError::new(
+            sqlstate::DATATYPE_MISMATCH,
+            format!("array is not a valid {}", to.name()),
+        ));
     }
     let mut vector = Array { element: array.element, dims: array.dims.clone(), items: array.items.clone() };
     vector.dims.iter_mut().for_each(|dim| dim.lower = 0);
-    elements(&vector, from, SqlType::OIDVECTOR, true, f)
+    elements(&vector, from, to, true, f)
 }
 
 fn string_to_string(s: &Text, from: SqlType, to: SqlType) -> Datum {

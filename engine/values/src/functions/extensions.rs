@@ -86,7 +86,7 @@ const fn space(n: u8) -> Datum {
 }
 
 /// Computes the Levenshtein distance, with optional costs for insertion, deletion and substitution.
-fn levenshtein(a: &[Datum]) -> SqlResult<i64> {
+fn levenshtein(a: &[Datum]) -> SqlResult<i32> {
     let cost = |n: usize| a.get(n).map_or(1, int);
     let (insert, delete, replace) = (cost(2), cost(3), cost(4));
     let (from, to): (Vec<char>, Vec<char>) = (text(&a[0]).chars().collect(), text(&a[1]).chars().collect());
@@ -103,7 +103,8 @@ fn levenshtein(a: &[Datum]) -> SqlResult<i64> {
         }
         above = row;
     }
-    Ok(above.last().copied().unwrap_or_default())
+    i32::try_from(above.last().copied().unwrap_or_default())
+        .map_err(|_| SqlError::out_of_range("levenshtein distance"))
 }
 
 /// Returns the Soundex code of a word: its first letter and three digits.
@@ -170,10 +171,12 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
         crate::textsearch::Dictionary::Unaccent => Ok(Datum::text(unaccented(text(&a[1])))),
         _ => Err(SqlError::unsupported("unaccent() with a dictionary whose template is not \"unaccent\"")),
     }),
-    function!("levenshtein", [TEXT, TEXT] -> INT4, |_, a| Ok(Datum::Int4(levenshtein(a)? as i32))),
-    function!("levenshtein", [TEXT, TEXT, INT4, INT4, INT4] -> INT4, |_, a| Ok(Datum::Int4(levenshtein(a)? as i32))),
+    function!("levenshtein", [TEXT, TEXT] -> INT4, |_, a| Ok(Datum::Int4(levenshtein(a)?))),
+    function!("levenshtein", [TEXT, TEXT, INT4, INT4, INT4] -> INT4, |_, a| Ok(Datum::Int4(levenshtein(a)?))),
     function!("levenshtein_less_equal", [TEXT, TEXT, INT4] -> INT4, |_, a| {
-        Ok(Datum::Int4(levenshtein(&a[..2])?.min(int(&a[2]) + 1) as i32))
+        // A negative bound means that there is none.
+        let above_bound = i32::try_from(int(&a[2]) + 1).ok().filter(|above| *above > 0);
+        Ok(Datum::Int4(levenshtein(&a[..2])?.min(above_bound.unwrap_or(i32::MAX))))
     }),
     function!("soundex", [TEXT] -> TEXT, |_, a| Ok(Datum::text(soundex(text(&a[0]))))),
     function!("text_soundex", [TEXT] -> TEXT, |_, a| Ok(Datum::text(soundex(text(&a[0]))))),

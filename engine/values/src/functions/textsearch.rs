@@ -232,19 +232,14 @@ fn weight(letter: &Datum) -> SqlResult<u8> {
     }
 }
 
-/// Returns the strings of a lexeme array, and rejects NULL elements.
-fn texts(array: &Array) -> SqlResult<Vec<&str>> {
-    let text = |item: &'_ Datum| match item.is_null() {
-        true => Err(SqlError::new("22004", "lexeme array may not contain nulls")),
-        false => Ok(()),
-    };
-    array.items.iter().try_for_each(text)?;
-    Ok(array.items.iter().filter_map(Datum::as_str).collect())
+/// Returns the strings of a lexeme array, without its NULL elements.
+fn texts(array: &Array) -> Vec<&str> {
+    array.items.iter().filter_map(Datum::as_str).collect()
 }
 
 fn set_weight(a: &[Datum]) -> SqlResult<Datum> {
     let weight = weight(&a[1])?;
-    let only = a.get(2).map(|only| array(only).and_then(texts)).transpose()?;
+    let only = a.get(2).map(|only| array(only).map(texts)).transpose()?;
     let change = |lexeme: &WordEntry| match &only {
         Some(only) if !only.contains(&&*lexeme.word) => Positions::from_slice(&lexeme.places),
         _ => lexeme.places.iter().map(|place| LexemePosition::new(place.position().into(), weight)).collect(),
@@ -254,7 +249,7 @@ fn set_weight(a: &[Datum]) -> SqlResult<Datum> {
 
 fn delete(a: &[Datum]) -> SqlResult<Datum> {
     let mut gone = match &a[1] {
-        Datum::Array(array) => texts(array)?,
+        Datum::Array(array) => texts(array),
         one => return of_vector(vector(&a[0])?.filter_entries(|lexeme| lexeme.word.as_str() != text(one))),
     };
     gone.sort_unstable();
@@ -270,7 +265,10 @@ fn filter(a: &[Datum]) -> SqlResult<Datum> {
 }
 
 fn from_array(words: &Array) -> SqlResult<Datum> {
-    let words = texts(words)?;
+    if words.items.iter().any(Datum::is_null) {
+        return Err(SqlError::new("22004", "lexeme array may not contain nulls"));
+    }
+    let words = texts(words);
     if words.contains(&"") {
         return Err(SqlError::new("2200F", "lexeme array may not contain empty strings"));
     }

@@ -76,14 +76,18 @@ impl Options {
             Ok(n) => usize::try_from(n).map_err(|_| wrong(format!("{name} should be {below}"))),
             Err(_) => Err(SqlError::invalid_text("integer", value)),
         };
+        let marker = |shown: &str| match i16::try_from(value.len()) {
+            Ok(_) => Ok(value.to_owned()),
+            Err(_) => Err(wrong(format!("value for \"{shown}\" is too long"))),
+        };
         match &name.to_ascii_lowercase()[..] {
             "maxwords" => self.words_max = number("positive")?,
             "minwords" => self.words_min = number("positive")?,
             "shortword" => self.short = number(">= 0")?,
             "maxfragments" => self.pieces_max = number(">= 0")?,
-            "startsel" => self.start = value.to_owned(),
-            "stopsel" => self.stop = value.to_owned(),
-            "fragmentdelimiter" => self.between = value.to_owned(),
+            "startsel" => self.start = marker("StartSel")?,
+            "stopsel" => self.stop = marker("StopSel")?,
+            "fragmentdelimiter" => self.between = marker("FragmentDelimiter")?,
             "highlightall" => {
                 self.whole =
                     matches!(&value.to_ascii_lowercase()[..], "1" | "on" | "true" | "t" | "y" | "yes");

@@ -213,15 +213,21 @@ impl QueryOperand {
 }
 
 impl TsQuery {
-    /// Creates a query, checking the depth limit.
+    /// Creates a query, checking its limits.
     ///
     /// # Errors
-    /// 54001 if the tree is nested too deeply.
+    /// 54001 if the tree is nested too deeply, and 54000 if its lexemes are too large together.
     pub fn new(root: Option<Node>) -> SqlResult<TsQuery> {
-        match &root {
-            Some(node) if node.depth() > DEPTH_MAX => Err(too_deep()),
-            _ => Ok(TsQuery { root }),
+        let Some(node) = &root else { return Ok(TsQuery { root }) };
+        if node.depth() > DEPTH_MAX {
+            return Err(too_deep());
         }
+        let mut bytes = 0;
+        node.for_each_operand(&mut |operand| bytes += operand.text.len() + 1);
+        if bytes > super::vector::WORDS_MAX {
+            return Err(SqlError::new(crate::sqlstate::PROGRAM_LIMIT, "tsquery is too large"));
+        }
+        Ok(TsQuery { root })
     }
 
     /// Parses a tsquery literal without normalizing its lexemes.

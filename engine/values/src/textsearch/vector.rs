@@ -16,8 +16,8 @@ pub(super) const POSITION_MAX: u16 = (1 << 14) - 1;
 const POSITIONS_PER_LEXEME_MAX: usize = 256;
 /// The maximum size of a lexeme, in bytes.
 pub(super) const WORD_MAX: usize = 2046;
-/// The maximum total size of a tsvector's lexemes, in bytes.
-const WORDS_MAX: usize = (1 << 20) - 1;
+/// The maximum total size of the lexemes of a tsvector or a tsquery, in bytes.
+pub(super) const WORDS_MAX: usize = (1 << 20) - 1;
 
 /// A lexeme position and its weight, from 0 (`D`) to 3 (`A`), packed like PostgreSQL's `WordEntryPos`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
