@@ -119,6 +119,18 @@ begin
   end loop;
 end$$;;
 
+-- Returns a statement's plan with its costs and estimated rows. The average width of a column is no secret.
+create function estimates(statement text) returns setof text language plpgsql as $$
+declare
+  line text;
+  place int := 100;
+begin
+  for line in execute 'explain ' || statement loop
+    place := place + 1;
+    return next place || ' ' || regexp_replace(line, ' width=\d+', '');
+  end loop;
+end$$;;
+
 -- Each script lists its tables in answers.digests.
 create function hidden_digest(relation text) returns text language plpgsql as $$
 declare

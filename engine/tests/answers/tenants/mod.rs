@@ -28,7 +28,8 @@ use crate::generator::grammar::Grammar;
 use crate::generator::script::Script;
 use crate::mode::Mode;
 
-/// The seeds take these modes in turn. The grammar has a start rule with the name of each.
+/// The seeds take these modes in turn. The grammar has a start rule with the name of each, and one for
+/// PostgreSQL, which ignores them.
 const MODES: [Mode; 4] = [Mode::Plain, Mode::Vectorized, Mode::Forced, Mode::Literal];
 /// By default only this many failures are reduced, because a reduction runs its script many times.
 const REDUCED_MAX: usize = 2;
@@ -42,25 +43,25 @@ fn read(name: &str) -> String {
 /// Runs the seeds on an engine in this process, or on the server that the environment selects.
 pub(crate) fn check_non_interference() -> Result<(), Failed> {
     if let Some((address, database)) = running_server("SEXTANT_TENANT_URL")? {
-        return check_server(address, &database);
+        return check_server(address, &database, false);
     }
     if env::var_os("SEXTANT_TENANT_POSTGRES").is_some() {
         let settings = ["jit=off", "log_min_messages=fatal", "autovacuum=off"];
         let Some(server) = PostgresServer::start_if_installed("postgres", &settings) else { return Ok(()) };
-        return check_server(SocketAddr::from(([127, 0, 0, 1], server.port())), "postgres");
+        return check_server(SocketAddr::from(([127, 0, 0, 1], server.port())), "postgres", true);
     }
     let (_runtime, _, address) = crate::serve(crate::prepared::prepared_store(), FeatureLevel::CURRENT)?;
-    check_server(address, "postgres")
+    check_server(address, "postgres", false)
 }
 
-fn check_server(address: SocketAddr, database: &str) -> Result<(), Failed> {
+fn check_server(address: SocketAddr, database: &str, is_postgres: bool) -> Result<(), Failed> {
     let twins = Twins::create(address, database, &Script(read("fixture.sql")))?;
-    let outcome = check_seeds(&twins);
+    let outcome = check_seeds(&twins, is_postgres);
     outcome.and(twins.remove())
 }
 
 /// Runs every seed, whatever the earlier ones have shown.
-fn check_seeds(twins: &Twins) -> Result<(), Failed> {
+fn check_seeds(twins: &Twins, is_postgres: bool) -> Result<(), Failed> {
     let files = ["schema.grammar", "statements.grammar", "conditions.grammar"];
     let grammar = Grammar::parse(&files.map(read).concat());
     let reduced_max = env::var("SEXTANT_TENANT_REDUCE").map_or(Ok(REDUCED_MAX), |count| count.parse())?;
@@ -68,7 +69,8 @@ fn check_seeds(twins: &Twins) -> Result<(), Failed> {
     let (mut failed, mut totals) = (Vec::new(), Totals::default());
     for seed in selected_seeds("SEXTANT_TENANT_SEEDS", 0..by_tier(4, 32, 400)) {
         let mode = MODES[seed as usize % MODES.len()];
-        let script = Script(grammar.expand(&mode.name(), seed));
+        let start_rule = if is_postgres { "postgres".to_owned() } else { mode.name() };
+        let script = Script(grammar.expand(&start_rule, seed));
         let steps = twins.play(&script, mode)?;
         for step in &steps {
             totals.add(step);
