@@ -24,6 +24,7 @@ mod outcomes;
 mod protocol;
 mod raw;
 mod routed;
+mod security_fixes;
 mod session;
 mod sql;
 mod stops;

@@ -204,6 +204,36 @@ fn a_backlog_gives_the_same_rows_although_its_changes_are_combined() {
 }
 
 #[test]
+fn names_stay_text_in_the_commands_of_a_subscriber() {
+    if !installed("psql") {
+        return;
+    }
+    let mut volume = Volume::started();
+    let publisher = Database::of(&volume);
+    let subscriber = publisher.create("mirror");
+    let (schema, publication) = (r#""a'); --\""""#, r#""p', x ""q""#);
+    let (first, second) = (format!("{schema}.{schema}"), format!("{schema}.{publication}"));
+    let tables =
+        format!("create schema {schema}; create table {first} ({schema} int); create table {second} (n int)");
+    publisher.sql(&format!("{tables}; insert into {first} values (1); insert into {second} values (2)"));
+    publisher.sql(&format!("create publication {publication} for table {first}"));
+    subscriber.sql(&format!(
+        "{tables}; create subscription s connection '{}' publication {publication}",
+        publisher.0
+    ));
+    publisher
+        .sql(&format!("insert into {first} values (3); alter publication {publication} add table {second}"));
+    subscriber.sql("alter subscription s refresh publication");
+    subscriber
+        .wait_for(&format!("(select count(*) from {first}) = 2 and (select count(*) from {second}) = 1"));
+    // The worker counts as a session of a superuser.
+    subscriber.sql("create role warden login in role pg_signal_backend, pg_monitor");
+    let terminate = "select pg_terminate_backend(pid) from pg_stat_subscription where pid is not null";
+    subscriber.with("user=warden").refuses(terminate, "must be a superuser");
+    volume.stop();
+}
+
+#[test]
 fn a_database_is_not_dropped_under_a_consumer() {
     if !installed("psql") {
         return;
