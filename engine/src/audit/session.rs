@@ -17,7 +17,7 @@ pub(crate) struct SessionAudit {
     pub(crate) database: String,
     /// The address of the client that logged in.
     pub(crate) address: IpAddr,
-    /// Has the current client's address, if the session is pooled.
+    /// Has the present names of the user and the database, and the current client's address if the session is pooled.
     pub(crate) activity: Arc<Activity>,
 }
 
@@ -31,10 +31,11 @@ impl AuditTrail for SessionAudit {
             ChangeClass::Role => AuditClass::Role,
             ChangeClass::Ddl => AuditClass::Ddl,
         };
+        let (user, database) = self.activity.present_names(&self.user, &self.database);
         self.trail.note(AuditRecord {
-            user: Some(self.user.clone()),
+            user: Some(user),
             role: change.role,
-            database: Some(self.database.clone()),
+            database: Some(database),
             address: Some(
                 self.activity.pooled_client().map_or(self.address, |client| client.ip().to_canonical()),
             ),

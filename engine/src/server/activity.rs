@@ -2,13 +2,13 @@
 //! pg_stat_activity.
 
 use std::net::SocketAddr;
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::{Duration, Instant};
 
 use serde::Serialize;
 use sextant_pages::wait_events::WaitSlot;
 use sextant_resources::sync::Mutex;
-use sextant_sql::{SessionTimes, TlsInfo};
+use sextant_sql::{Database, LoginInfo, SessionTimes, TlsInfo};
 use sextant_tables::stats::progress::ProgressSlot;
 use sextant_tables::stats::{DatabaseCounter, DatabaseStats};
 use sextant_tables::txn::LockOwner;
@@ -26,6 +26,8 @@ pub struct Activity {
     owner: Mutex<Option<LockOwner>>,
     /// The statistics of the session's database, which count the time in each state.
     stats: OnceLock<Arc<DatabaseStats>>,
+    /// The session's database, and the OID of its login role unless the client's user name is no role.
+    login: OnceLock<(Weak<Database>, Option<u32>)>,
     pub(crate) progress: ProgressSlot,
     pub(super) waits: WaitSlot,
 }
@@ -106,7 +108,7 @@ pub struct SessionActivity {
     pub query: Option<String>,
 }
 
-/// The client details of a session.
+/// The client details of a session, as of its login.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Client {
     pub(super) user: String,
@@ -135,6 +137,7 @@ impl Default for Activity {
             now: Mutex::new(now),
             owner: Mutex::default(),
             stats: OnceLock::new(),
+            login: OnceLock::new(),
             progress: ProgressSlot::default(),
             waits: WaitSlot::default(),
         }
@@ -146,12 +149,18 @@ impl Now {
         self.block_since.or((self.state == State::Active).then_some(self.since))
     }
 
-    fn show(&self, pid: i32, client: &Client, at: Instant) -> SessionActivity {
+    fn show(
+        &self,
+        pid: i32,
+        client: &Client,
+        (user, database): (String, String),
+        at: Instant,
+    ) -> SessionActivity {
         let age = |since: Instant| at.saturating_duration_since(since).as_secs_f64();
         SessionActivity {
             pid,
-            user: client.user.clone(),
-            database: client.database.clone(),
+            user,
+            database,
             application: self.application.as_ref().unwrap_or(&client.application).clone(),
             client: self.pooled_client.or(client.addr),
             connected_s: age(self.began),
@@ -174,6 +183,20 @@ impl Activity {
     pub(crate) fn count_in(&self, stats: Arc<DatabaseStats>) {
         stats.add(DatabaseCounter::Sessions, 1);
         let _ = self.stats.set(stats);
+    }
+
+    /// Records the session's database and role, whose names may change.
+    pub(super) fn identify(&self, database: &Arc<Database>, login: &LoginInfo) {
+        self.login.get_or_init(|| (Arc::downgrade(database), login.is_role.then_some(login.role)));
+    }
+
+    /// Returns the present names of the session's login role and database, or else the given ones, which it logged in with.
+    pub(crate) fn present_names(&self, user: &str, database: &str) -> (String, String) {
+        let known = self.login.get().and_then(|(open, role)| Some((open.upgrade()?, *role)));
+        let Some((open, role)) = known else { return (user.to_owned(), database.to_owned()) };
+        let view = open.catalog.view(None);
+        let user = role.and_then(|role| view.role(role)).map_or(user, |role| &role.name);
+        (user.to_owned(), open.name().as_deref().unwrap_or(database).to_owned())
     }
 
     fn change_state(&self, now: &mut Now, state: State) {
@@ -270,7 +293,8 @@ impl Activity {
 
     /// Returns a snapshot of the session, with ages measured at `at`.
     pub(super) fn show(&self, pid: i32, client: &Client, at: Instant) -> SessionActivity {
-        self.now.lock().show(pid, client, at)
+        let names = self.present_names(&client.user, &client.database);
+        self.now.lock().show(pid, client, names, at)
     }
 
     /// Like [`Activity::show`], with the state and the times of `pg_stat_activity`.
@@ -281,6 +305,7 @@ impl Activity {
         at: Instant,
         clock: WallClock,
     ) -> (SessionActivity, &'static str, SessionTimes) {
+        let names = self.present_names(&client.user, &client.database);
         let now = self.now.lock();
         let query_start = if now.state == State::Active { Some(now.since) } else { now.last_query_start };
         let times = SessionTimes {
@@ -293,7 +318,7 @@ impl Activity {
             State::IdleInTransaction if now.is_aborted => "idle in transaction (aborted)",
             state => state.name(),
         };
-        (now.show(pid, client, at), state, times)
+        (now.show(pid, client, names, at), state, times)
     }
 
     /// Returns how long the session has been idle in a transaction that holds locks, and the age of its transaction.

@@ -296,6 +296,7 @@ pub(super) fn open(
         Arc::clone(&ticket.interrupt),
         Arc::clone(&server.hub),
     );
+    ticket.activity.identify(database, login);
     session.set_activity(Arc::clone(&ticket.activity));
     session.set_client_address(ticket.address);
     session.set_server_address(server.address.get().copied());

@@ -106,10 +106,11 @@ fn head_of_chain(
 fn statement_of(session: &SampledSession) -> SampledStatement {
     let text = session.activity.query().unwrap_or_default();
     let query = sextant_sql::without_constants(&text[..text.floor_char_boundary(QUERY_BYTES_READ)]);
+    let (user, database) = session.activity.present_names(&session.client.user, &session.client.database);
     SampledStatement {
-        database: session.client.database.clone(),
+        database,
         role: session.role,
-        user: session.client.user.clone(),
+        user,
         application: session.activity.application(&session.client),
         query: query[..query.floor_char_boundary(QUERY_BYTES_KEPT)].to_owned(),
     }

@@ -213,7 +213,7 @@ impl Registry {
                         .to_owned(),
                 );
             }
-            let those = || inner.sessions.values().filter(|entry| entry.client.user == client.user).count();
+            let those = || inner.sessions.values().filter(|entry| entry.role == login.role).count();
             if login.connection_limit.is_some_and(|limit| those() >= limit as usize) {
                 return refused(format!("too many connections for role \"{}\"", login.name));
             }
@@ -361,7 +361,7 @@ mod tests {
 
     fn login(name: &str, superuser: bool, connection_limit: Option<u32>) -> LoginInfo {
         LoginInfo {
-            role: 1,
+            role: name.bytes().map(u32::from).sum(),
             name: name.to_owned(),
             is_role: true,
             superuser,

@@ -21,6 +21,7 @@
 //! | `replica_start` | starts queries on a replica |
 //! | `replication` | the commands of the replication protocol |
 //! | `background` | statements without a client, for the workers of subscriptions |
+//! | `renames` | follows the renames of the session's roles and database |
 //! | `travel` | time travel (`sextant.as_of`) |
 //! | `routed` | reports session state to a router, so that it can move the session |
 //! | `outcomes` | tells a router what has committed, so that it can answer an interrupted request |
@@ -54,6 +55,7 @@ mod outcomes;
 mod plans;
 mod pooled;
 mod portal;
+mod renames;
 mod replica_start;
 mod replication;
 pub mod report;
@@ -126,6 +128,8 @@ pub struct Session {
     settings: Arc<SharedSettings>,
     /// The value of `Settings::generation` when the settings were last copied into `context`.
     settings_in_context: u64,
+    /// The catalog's version and the database's rename count when the session last looked up its own names.
+    names_version: Option<(u64, u64)>,
     guard: Guard,
     block: Block,
     derived: DerivedSettings,
@@ -198,6 +202,7 @@ impl Session {
             db,
             settings,
             settings_in_context: u64::MAX,
+            names_version: None,
             block: Block::default(),
             derived,
             portals: Portals::default(),
@@ -519,6 +524,7 @@ impl Session {
     fn begin_request(&mut self) {
         self.guard.forget_cancel();
         self.settle_memory();
+        self.follow_renames();
         self.refresh();
         self.restart_statement_timeout();
     }

@@ -77,6 +77,7 @@ impl Session {
         if let Some((settings, routed)) = pooled.initial.as_ref().filter(|_| switch.resets_settings) {
             self.settings.lock().return_to(settings);
             self.routed = Some(Box::new(routed.clone()));
+            self.names_version = None;
             self.refresh();
             self.configure_connection(wire);
         }

@@ -137,6 +137,7 @@ impl Session {
             statements: _,
             // These are derived from the settings, or last only for a transaction or a message.
             settings_in_context: _,
+            names_version: _,
             derived: _,
             plans: _,
             guard: _,

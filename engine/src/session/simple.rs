@@ -56,6 +56,7 @@ impl Session {
         for (n, one) in parsed.into_iter().enumerate() {
             if n > 0 {
                 // Apply any settings that the previous statement changed.
+                self.follow_renames();
                 self.refresh();
                 self.restart_statement_timeout();
             }

@@ -144,6 +144,7 @@ impl Session {
         self.context.update_session_info(|session| session.in_recovery = follows);
         self.settings.lock().set_server_setting("in_hot_standby", if follows { "on" } else { "off" });
         self.plans.clear();
+        self.names_version = None;
         self.local_db = LocalArc::of(&database);
         self.db = database;
     }

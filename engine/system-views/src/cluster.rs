@@ -219,7 +219,7 @@ fn sessions(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResul
             ("pid", Datum::Int4(session.pid)),
             ("leader_pid", Datum::Null),
             ("usesysid", Datum::Oid(role)),
-            ("usename", Datum::text(session.user)),
+            ("usename", seen.login_name(role, &session.user)),
             ("application_name", Datum::text(session.application)),
         ];
         if !seen.may_see_activity_of(role) {

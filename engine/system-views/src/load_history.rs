@@ -46,19 +46,25 @@ fn describe(seen: &SystemScanContext<'_>, activity: &SampledActivity) -> Vec<(&'
         true => text(statement.map(|one| &*one.query)),
         false => Datum::text(INSUFFICIENT_PRIVILEGE_TEXT),
     };
+    // The history outlives a dropped role, and then keeps the name that it had.
+    let user = |statement: Option<&SampledStatement>| {
+        let present =
+            statement.map(|one| seen.login_name(one.role, &one.user)).filter(|name| !name.is_null());
+        present.unwrap_or_else(|| text(statement.map(|one| &*one.user)))
+    };
     let statement = activity.statement.as_ref();
     let wait = activity.wait.filter(|_| may_see(statement));
     let blocker = activity.blocker.as_ref().filter(|_| may_see(statement));
     let blocking = blocker.and_then(|one| one.statement.as_ref());
     vec![
         ("datname", text(statement.map(|one| &*one.database))),
-        ("usename", text(statement.map(|one| &*one.user))),
+        ("usename", user(statement)),
         ("application_name", text(statement.map(|one| &*one.application))),
         ("wait_event_type", text(wait.map(|(kind, _)| kind))),
         ("wait_event", text(wait.map(|(_, name)| name))),
         ("query", query(statement)),
         ("blocking_pid", blocker.map_or(Datum::Null, |one| Datum::Int4(one.pid))),
-        ("blocking_usename", text(blocking.map(|one| &*one.user))),
+        ("blocking_usename", user(blocking)),
         ("blocking_state", text(blocker.filter(|_| may_see(blocking)).and_then(|one| one.state))),
         ("blocking_query", blocking.map_or(Datum::Null, |one| query(Some(one)))),
     ]

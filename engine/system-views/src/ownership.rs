@@ -42,6 +42,16 @@ impl SystemScanContext<'_> {
         self.view.inherits_privileges(own, role) || self.view.inherits_privileges(own, READ_ALL_STATS)
     }
 
+    /// Returns the present name of a session's login role, or NULL if the role has been dropped. `known` is the name that the
+    /// engine has recorded for the session.
+    pub(super) fn login_name(&self, role: u32, known: &str) -> Datum {
+        match role {
+            // A client whose user name is no role acts as this one, under its own name.
+            BOOTSTRAP_SUPERUSER_OID => Datum::text(known),
+            _ => self.view.role(role).map_or(Datum::Null, |role| Datum::text(role.name.as_str())),
+        }
+    }
+
     /// Returns an object's ACL, or NULL if it has only the default privileges.
     pub(super) fn acl(&self, on: ObjectAddress) -> Datum {
         let acl = self.view.explicit_acl(on.object_key());

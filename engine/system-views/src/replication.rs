@@ -104,7 +104,7 @@ fn senders(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
         let mut row = relation.row(&[
             ("pid", Datum::Int4(session.pid)),
             ("usesysid", Datum::Oid(role)),
-            ("usename", Datum::text(session.user.as_str())),
+            ("usename", seen.login_name(role, &session.user)),
             ("application_name", Datum::text(session.application.as_str())),
             ("client_addr", address.transpose()?.unwrap_or_default()),
             ("client_port", session.client.map_or(Datum::Null, |client| Datum::Int4(client.port().into()))),

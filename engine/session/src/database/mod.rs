@@ -8,6 +8,7 @@ pub mod statement_stats;
 mod system_settings;
 
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use sextant_catalog::query_layer::QueryLayer;
@@ -46,6 +47,8 @@ pub struct OpenDatabase {
     pub started: i64,
     /// The name stored in the volume's properties, which is used while the volume has only one database.
     name: RwLock<Option<Arc<str>>>,
+    /// The number of times that `name` has changed.
+    renames: AtomicU64,
     /// The interface to the other engines of the volume.
     replication: OnceLock<Arc<dyn Replication>>,
     pub siblings: DatabaseSiblings,
@@ -83,6 +86,7 @@ impl OpenDatabase {
             statements: StatementStatsTable::default(),
             started: now_micros(),
             name: RwLock::new(name),
+            renames: AtomicU64::new(0),
             replication: OnceLock::new(),
             siblings: DatabaseSiblings::First(Databases::default()),
             users: Connections::default(),
@@ -119,6 +123,7 @@ impl OpenDatabase {
             statements: StatementStatsTable::default(),
             started: now_micros(),
             name: RwLock::new(None),
+            renames: AtomicU64::new(0),
             replication: OnceLock::new(),
             siblings: DatabaseSiblings::First(Databases::default()),
             users: Connections::default(),
@@ -150,6 +155,7 @@ impl OpenDatabase {
             statements: StatementStatsTable::default(),
             started: first.started,
             name: RwLock::new(None),
+            renames: AtomicU64::new(0),
             replication,
             siblings: DatabaseSiblings::Secondary(Arc::downgrade(first)),
             users: Connections::default(),
@@ -255,6 +261,7 @@ impl OpenDatabase {
                 statements,
                 started,
                 name,
+                renames: AtomicU64::new(0),
                 replication,
                 siblings: around,
                 users,
@@ -277,7 +284,7 @@ impl OpenDatabase {
             let catalogs: Vec<&Catalog> =
                 others.iter().flat_map(|all| all.values()).map(|other| &other.catalog).collect();
             self.catalog.reload_at(&catalogs, at, show).await?;
-            *self.name.write() = name;
+            self.set_name(name);
             let view = self.catalog.view(None);
             let is_gone = |oid: u32| view.has_database_list() && view.database(oid).is_none();
             self.users.set_gone(is_gone(view.current_database_oid()));
@@ -339,11 +346,23 @@ impl OpenDatabase {
         }
     }
 
+    /// Returns a counter that increases when the only database of a volume is renamed, which leaves the catalog unchanged.
+    #[must_use]
+    pub fn rename_count(&self) -> u64 {
+        self.renames.load(Ordering::Acquire)
+    }
+
+    fn set_name(&self, name: Option<Arc<str>>) {
+        if std::mem::replace(&mut *self.name.write(), name.clone()) != name {
+            self.renames.fetch_add(1, Ordering::Release);
+        }
+    }
+
     /// Durably renames the only database of a volume.
     pub fn rename<'a>(&'a self, name: &'a str) -> BoxFuture<'a, SqlResult<()>> {
         Box::pin(async move {
             name::write(self.txns.pool(), name).await?;
-            *self.name.write() = Some(name.into());
+            self.set_name(Some(name.into()));
             Ok(())
         })
     }

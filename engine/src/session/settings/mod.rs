@@ -6,6 +6,7 @@
 //! | `value`, `number` | validate values and format them as PostgreSQL does |
 //! | `shared` | access to the settings from SQL functions |
 //! | `system`, `reload` | the values of ALTER SYSTEM, and how they reach the sessions |
+//! | `role_names` | keeps the identity settings on the same roles when those are renamed |
 //! | `routed` | reports changed settings to a router |
 //!
 //! Invariants: SET is undone when its transaction rolls back, and SET LOCAL when its transaction ends. Values are validated before
@@ -13,6 +14,7 @@
 
 mod number;
 mod reload;
+mod role_names;
 mod routed;
 mod shared;
 mod system;
@@ -191,11 +193,6 @@ impl Settings {
         }
         let message = format!("role \"{value}\" does not exist");
         Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message))
-    }
-
-    /// Registers the identity that applies when `role` or `session_authorization` is set to `name`.
-    pub fn register_role(&mut self, name: &str, identity: Identity) {
-        self.roles.insert(name.to_owned(), identity);
     }
 
     /// Returns the identities of the session user and the current user.
