@@ -105,8 +105,9 @@ end$$;;
 create function spy_on_rows() returns trigger language plpgsql as
   $$begin perform observe(max(pin)) from changed; return null; end$$;;
 
--- Returns the nodes of a statement's plan with their rows and loops, and the numbers of removed rows.
-create function counts(statement text) returns setof text language plpgsql as $$
+-- Returns the nodes of a statement's plan with their rows and loops, and the numbers of removed rows. With parallel
+-- workers these vary from run to run.
+create function counts(statement text) returns setof text language plpgsql set sextant.debug_parallel = off as $$
 declare
   line text;
   place int := 100;
