@@ -1,8 +1,7 @@
 //! Lets a cheap condition guard a costlier one that is written before it, as in `s::int > 1 AND s ~ '^\d+$'`.
 //!
-//! PostgreSQL sorts conditions by cost. Doing so here would break queries whose costly guard comes first,
-//! and could run a condition before a row security policy. So the order stays, and an error is dropped if
-//! PostgreSQL would have removed the row before it.
+//! PostgreSQL sorts conditions by cost. Doing so here would break queries whose costly guard comes first.
+//! So the order stays, and an error is dropped if PostgreSQL would have removed the row before it.
 
 use sextant_values::{Comparison, Datum, SqlType, oids};
 

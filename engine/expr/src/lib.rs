@@ -8,6 +8,8 @@
 //! | `arguments`, `function`, `overloads`, `patterns`, `pure_call`, `set_returning` | calls of built-in functions |
 //! | `eval`, `context`, `operators` | the evaluator, what it can read, and operators and casts |
 //! | `guards` | conditions that protect an earlier one from an error |
+//! | `leakproof` | the operations that may see rows which a policy hides |
+//! | `failure` | expressions that only raise an error |
 //! | `suspend` | waiting in the middle of an evaluation |
 //! | `routine`, `sequence`, `large_object`, `subquery_result` | calls that may wait |
 //! | `partial_read` | calls that read only a part of a stored value |
@@ -28,6 +30,7 @@ mod context;
 mod deprecated;
 mod domain;
 mod eval;
+mod failure;
 pub mod foreign;
 mod function;
 mod guards;
@@ -36,6 +39,7 @@ mod implies;
 mod in_list;
 mod index_meaning;
 mod large_object;
+mod leakproof;
 mod operators;
 mod overloads;
 mod partial_read;
@@ -70,6 +74,7 @@ pub use index_meaning::{
     means_the_same, needs_interpreter,
 };
 pub use large_object::LargeObjectOp;
+pub use leakproof::{has_leakproof_comparisons, is_leakproof_cast, is_leakproof_function};
 pub use overloads::{has_extension_type, of_extensions, of_values, resolve_overload};
 pub use partial_read::ColumnUse;
 pub use patterns::{ILIKE, LIKE, MATCH, MATCH_ANY_CASE};

@@ -49,6 +49,7 @@ pub struct BuiltinProc {
     pub cost: f32,
     /// Whether a call can wait or run statements, which a parallel worker cannot.
     needs_statement: bool,
+    is_leakproof: bool,
     /// The extension, if the name and the parameters do not tell it.
     declared_extension: Option<&'static Extension>,
 }
@@ -94,6 +95,7 @@ fn plain(name: impl Into<String>, args: &[SqlType], result: SqlType) -> BuiltinP
     BuiltinProc {
         oid: 0,
         cost: sextant_expr::builtin_cost(&name),
+        is_leakproof: sextant_expr::is_leakproof_function(&name, args),
         name,
         is_variadic: false,
         needs_statement: false,
@@ -199,12 +201,15 @@ fn of_operators_and_casts() -> impl Iterator<Item = BuiltinProc> {
         .filter(move |of| !crate::exists(of.function_name) && named.insert(of.function_name));
     let of_operators = of_operators.map(|of| BuiltinProc {
         volatility: operator_volatility(of),
+        is_leakproof: sextant_expr::is_leakproof_function(of.symbol, &of.operand_types),
         ..plain(of.function_name, &of.operand_types, of.result_type)
     });
     of_operators.chain(casts::all().iter().filter_map(|cast| {
         let (name, args, result) = cast.function()?;
         let (volatility, declared_extension) = (cast.volatility(), cast.extension());
-        Some(BuiltinProc { volatility, declared_extension, ..plain(name, &args, result) })
+        let is_leakproof =
+            matches!(args[..], [from] if from.oid != result.oid && sextant_expr::is_leakproof_cast(from, result));
+        Some(BuiltinProc { volatility, is_leakproof, declared_extension, ..plain(name, &args, result) })
     }))
 }
 
@@ -232,6 +237,11 @@ static KNOWN: Lazy<Vec<BuiltinProc>> = Lazy::new(|| {
 });
 
 impl BuiltinProc {
+    /// Whether the function may see rows that a policy hides.
+    pub fn is_leakproof(&self) -> bool {
+        self.is_leakproof
+    }
+
     pub fn arg_types(&self) -> &[SqlType] {
         &self.args
     }

@@ -18,7 +18,7 @@ use super::rewrites::with_cheaper_semi_join_order;
 use super::system_scan::tested_column;
 use super::{
     Join, Plan, PlannerContext, Request, apply, build_remapped, build_restricted, filtered, lookup, order,
-    system_join,
+    security, system_join,
 };
 
 /// The join inputs that an expression refers to.
@@ -138,6 +138,8 @@ pub(super) fn build(
         needed.mark(width, condition);
     }
     let needed = needed.needed.unwrap_or_default();
+    // The conditions of a barrier view may be semi joins too, and must stay first.
+    let is_secured = kind.outputs_left_only() && security::has_view_barrier(&left);
     let of_left = Request { order, ..Request::new(to_left, &needed[..left_width]) };
     let left = build_input(cx, left, of_left).narrowed(&needed[..left_width]);
     let left = if kind == JoinKind::Full { left.materialized() } else { left };
@@ -147,7 +149,7 @@ pub(super) fn build(
     let mut conditions: Vec<Expr> = here.iter().chain(&to_right).cloned().collect();
     conditions.iter_mut().for_each(|condition| condition.substitute_columns(&columns));
     let may_run_earlier =
-        kind.outputs_left_only() && !conditions.iter().any(may_fail) && !rel_may_fail(&right);
+        kind.outputs_left_only() && !is_secured && !conditions.iter().any(may_fail) && !rel_may_fail(&right);
     for condition in &mut to_right {
         condition.shift_columns(&|n| n - left_width);
     }

@@ -3,7 +3,7 @@
 //! Planning has two stages. The logical `passes` rewrite the tree without regard to costs. Then `physical` walks it from the root
 //! and chooses operators. A table's conditions determine its access path (`access`), a sort is omitted if the plan below it provides
 //! the order (`ordering`), and joins are ordered by the statistics of ANALYZE (`order`, `estimate`, `selectivity`). The session's
-//! settings reach both stages in a `PlannerContext`.
+//! settings reach both stages in a `PlannerContext`, and `security` limits where both may put a condition.
 //!
 //! Subqueries and CTEs are planned on first use (`subquery`, `cte`), and `explain` prints plans. The logical
 //! tree is defined in [`sextant_expr::rel`], so this crate does not depend on the binder.
@@ -44,6 +44,7 @@ mod remapped;
 mod replanning;
 mod rewrites;
 mod row_marks;
+mod security;
 mod selectivity;
 mod semi_join_recheck;
 mod shape;

@@ -23,7 +23,9 @@ use super::join::{Side, hash_key, side};
 use super::order::table_of;
 use super::replanning::can_plan_join_input_again;
 use super::selectivity::{TableColumn, combined_selectivity};
-use super::{Apply, Plan, Request, access, build_restricted, filtered, partitions, remapped, system_join};
+use super::{
+    Apply, Plan, Request, access, build_restricted, filtered, partitions, remapped, security, system_join,
+};
 use crate::PlannerContext;
 
 /// The most nodes in a condition that is traced through a projection.
@@ -261,6 +263,7 @@ pub(super) fn indexed_share(cx: &PlannerContext, rel: &Rel, conditions: &[Expr])
         }
         Rel::Filter(input, condition) | Rel::SecurityBarrier(input, condition) => {
             let mut conditions = conditions.to_vec();
+            security::retain_for_access(rel, &mut conditions);
             condition.clone().collect_conjuncts(&mut conditions);
             indexed_share(cx, input, &conditions)
         }

@@ -10,7 +10,7 @@ use super::apply::parameterize_condition;
 use super::join::{Side, side};
 use super::physical::build_replacement;
 use super::remapped::RemappedPlan;
-use super::{Request, index_method, order};
+use super::{Request, index_method, order, security};
 use crate::PlannerContext;
 
 /// Whether an index of the table `inner` answers one of the join's conditions, in which the columns of `inner` come last.
@@ -19,6 +19,7 @@ fn has_index(inner: &Rel, conditions: &[Expr], outer_width: usize) -> bool {
     conditions
         .iter_mut()
         .for_each(|condition| parameterize_condition(condition, outer_width, &mut Vec::new()));
+    security::retain_for_access(inner, &mut conditions);
     let access = order::table_of(inner).and_then(|table| index_method::choose(table, &conditions));
     access.is_some_and(|access| !access.has_only_comparisons())
 }

@@ -10,11 +10,12 @@ use sextant_expr::rel::Rel;
 
 use crate::apply::{self, Lateral};
 use crate::ordering::WantedOrder;
-use crate::passes::tree::{conjuncts, is_column_or_null, is_leaf, is_view_barrier, with_filter};
+use crate::passes::tree::{conjuncts, is_column_or_null, is_leaf, with_filter};
 use crate::remapped::RemappedPlan;
+use crate::security::is_view_barrier;
 use crate::{
-    Plan, PlannerContext, guards, join, operators, partitions, passes, placement, rewrites, system_scan,
-    table_scan,
+    Plan, PlannerContext, guards, join, operators, partitions, passes, placement, rewrites, security,
+    system_scan, table_scan,
 };
 
 /// What a parent node requires of the plan below it.
@@ -64,8 +65,12 @@ impl Request {
 
 /// Runs all passes on a query, and plans it. The request must have no conditions.
 pub(crate) fn build_query(cx: &PlannerContext, rel: Rel, request: Request) -> Plan {
-    let rel = passes::run(cx, rel, request.needed.as_deref());
-    build(cx, rel, request)
+    let (rel, levels) = passes::run(cx, rel, request.needed.as_deref());
+    let plan = build(cx, rel, request);
+    match levels {
+        Some(levels) => levels.enforce(plan),
+        None => plan,
+    }
 }
 
 /// Plans a relation with conditions that the passes have not seen, such as those that a join derives for its input.
@@ -106,12 +111,12 @@ pub(crate) fn build(cx: &PlannerContext, rel: Rel, mut request: Request) -> Plan
         Rel::Functions(items, _) if sextant_expr::foreign::ForeignScan::of(&items).is_some() => {
             crate::foreign_scan::build(items, request)
         }
-        Rel::Partitions { of, inputs, .. } => partitions::build(cx, &of, inputs, request),
+        Rel::Partitions { of, inputs, .. } => partitions::build(cx, &of, inputs, request, Vec::new()),
         Rel::Apply { kind, left, right, args, on } => {
             apply::build(cx, Lateral { kind, left: *left, right: *right, args, on }, request)
         }
-        Rel::SecurityBarrier(input, policy) if !is_view_barrier(&input, &policy) => {
-            secured(cx, *input, policy, request)
+        Rel::SecurityBarrier(ref input, ref policy) if !is_view_barrier(input, policy) => {
+            security::build_scan(cx, rel, request)
         }
         Rel::Join { .. } | Rel::Filter(..) | Rel::SecurityBarrier(..) => {
             build_remapped(cx, rel, request).restored()
@@ -125,7 +130,7 @@ pub(crate) fn build(cx: &PlannerContext, rel: Rel, mut request: Request) -> Plan
 }
 
 /// Like [`build`], but the plan may reorder or drop columns.
-pub(crate) fn build_remapped(cx: &PlannerContext, rel: Rel, mut request: Request) -> RemappedPlan {
+pub(crate) fn build_remapped(cx: &PlannerContext, rel: Rel, request: Request) -> RemappedPlan {
     if let Some(driven) = rewrites::as_driven_join(cx, &rel, &request) {
         return build_rewritten(cx, driven, request);
     }
@@ -136,10 +141,7 @@ pub(crate) fn build_remapped(cx: &PlannerContext, rel: Rel, mut request: Request
             build_replacement(cx, *input, columns, request)
         }
         Rel::SecurityBarrier(input, condition) if is_view_barrier(&input, &condition) => {
-            let mut above = request.keep_filters(input.width());
-            let planned = build_remapped(cx, *input, request);
-            above.iter_mut().for_each(|filter| planned.remap(filter));
-            RemappedPlan { plan: filtered(planned.plan, above), ..planned }
+            security::build_view(cx, *input, request)
         }
         other => {
             let width = other.width();
@@ -198,23 +200,6 @@ fn filter(cx: &PlannerContext, input: Rel, condition: Expr, mut request: Request
     conditions.append(&mut request.filters);
     let planned = build_remapped(cx, input, Request { filters: conditions, ..request });
     RemappedPlan { plan: filtered(planned.plan, guard.into_iter().collect()), ..planned }
-}
-
-/// Plans a row security policy. It is evaluated first, because any other condition could leak the row's contents.
-fn secured(cx: &PlannerContext, input: Rel, policy: Expr, mut request: Request) -> Plan {
-    let width = input.width();
-    let asked = std::mem::take(&mut request.filters);
-    asked.iter().chain([&policy]).for_each(|filter| request.mark(width, filter));
-    let is_table = matches!(input, Rel::Table { .. } | Rel::Partitions { .. });
-    policy.collect_conjuncts(&mut request.filters);
-    // A policy that is costly or has side effects follows the other conditions of the scan, so only leakproof
-    // ones may join those.
-    let is_late = request.filters.iter().any(|one| one.is_costly() || one.has_side_effects());
-    let (below, above): (Vec<Expr>, Vec<Expr>) = asked
-        .into_iter()
-        .partition(|filter| placement::is_leakproof(filter) || !is_late && (is_table || !filter.is_costly()));
-    request.filters.extend(below);
-    filtered(build_restricted(cx, input, request).restored(), above)
 }
 
 pub(crate) fn filtered(plan: Plan, mut filters: Vec<Expr>) -> Plan {

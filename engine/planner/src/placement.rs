@@ -13,7 +13,7 @@ pub(super) fn runs_last(condition: &Expr) -> bool {
 /// Moves the plain comparisons of a conjunction before its costly conditions, which then see fewer rows.
 pub(super) fn order_by_cost(conditions: &mut [Expr]) {
     if conditions.iter().any(Expr::is_costly) {
-        conditions.sort_by_cached_key(|condition| !is_leakproof(condition) || condition.can_wait());
+        conditions.sort_by_cached_key(|condition| !is_plain_comparison(condition) || condition.can_wait());
     }
 }
 
@@ -45,8 +45,8 @@ fn runs_as_join_or_call(condition: &Expr) -> bool {
     condition.is_costly() || condition.any_subexpr(&mut |part| matches!(part, Expr::InSubquery(..)))
 }
 
-/// Whether a condition reveals nothing about a row, by an error or otherwise, except through its result.
-pub(super) fn is_leakproof(condition: &Expr) -> bool {
+/// Whether a condition only compares columns and fixed values, and so cannot fail.
+fn is_plain_comparison(condition: &Expr) -> bool {
     let is_plain = |part: &Expr| matches!(part, Expr::Column(_)) || is_fixed(part);
     match condition {
         Expr::Compare(_, _, pair) => is_plain(&pair.0) && is_plain(&pair.1),
@@ -59,7 +59,7 @@ pub(super) fn is_leakproof(condition: &Expr) -> bool {
     }
 }
 
-/// Whether a value is the same for all rows. A routine does not qualify, because it could report each call.
+/// Whether a value is the same for all rows and cheap to compute.
 fn is_fixed(value: &Expr) -> bool {
     value.is_runtime_constant() && !value.is_costly()
 }

@@ -14,7 +14,7 @@ use sextant_values::Datum;
 
 use super::ordering::WantedOrder;
 use super::semi_join_recheck::has_semi_join;
-use super::{Plan, SemiJoinRecheck, unoptimized};
+use super::{Plan, SemiJoinRecheck, security, unoptimized};
 
 /// What a lock node needs to lock and recheck a row.
 #[derive(Debug)]
@@ -54,13 +54,13 @@ pub fn can_lock_in_scan(rel: &Rel, tested: &[usize]) -> bool {
     match rel {
         Rel::Table { table, .. } => !tested.contains(&table.columns.len()),
         Rel::Partitions { inputs, .. } => inputs.iter().all(|input| can_lock_in_scan(input, tested)),
-        Rel::SecurityBarrier(input, _) if !matches!(**input, Rel::Table { .. } | Rel::Partitions { .. }) => {
-            false
-        }
+        Rel::SecurityBarrier(input, condition) if security::is_view_barrier(input, condition) => false,
         Rel::Filter(input, condition) | Rel::SecurityBarrier(input, condition) => {
             let mut tested = tested.to_vec();
             condition.collect_columns(&mut tested);
-            is_plain(condition) && can_lock_in_scan(input, &tested)
+            is_plain(condition)
+                && security::reaches_scan(input, condition)
+                && can_lock_in_scan(input, &tested)
         }
         Rel::Project(input, exprs) => {
             let mut below = Vec::new();

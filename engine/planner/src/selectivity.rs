@@ -3,7 +3,7 @@
 use std::cmp::Ordering;
 
 use sextant_catalog::{ColumnStatistics, TableInfo};
-use sextant_expr::{Expr, immutable};
+use sextant_expr::{Expr, has_leakproof_comparisons, immutable};
 use sextant_values::{Comparison, Datum, SqlType, compare};
 
 use super::access::Bound;
@@ -61,16 +61,6 @@ impl<'a> TableColumn<'a> {
             _ => VALUES.min(rows),
         }
     }
-}
-
-fn has_leakproof_comparisons(ty: SqlType) -> bool {
-    use sextant_values::oids::{
-        BOOL, DATE, FLOAT4, FLOAT8, INT2, INT4, INT8, TEXT, TIMESTAMP, TIMESTAMPTZ, UUID, VARCHAR,
-    };
-    matches!(
-        ty.oid,
-        BOOL | DATE | FLOAT4 | FLOAT8 | INT2 | INT4 | INT8 | TEXT | TIMESTAMP | TIMESTAMPTZ | UUID | VARCHAR
-    )
 }
 
 /// Estimates the combined selectivity of `filters`.

@@ -176,6 +176,7 @@ fn builtin_procedures(relation: &SystemRelation) -> Vec<Vec<Datum>> {
             ("provariadic", Datum::Oid(repeated.map_or(0, |ty| ty.oid))),
             ("prorows", Datum::Float4(if procedure.gives_rows { 1000.0 } else { 0.0 })),
             ("prokind", char(procedure.prokind)),
+            ("proleakproof", Datum::Bool(procedure.is_leakproof())),
             ("proisstrict", Datum::Bool(procedure.is_strict)),
             ("proretset", Datum::Bool(procedure.gives_rows)),
             ("provolatile", char(volatile)),

@@ -111,7 +111,7 @@ pub struct ForeignScan {
     pub columns: Vec<usize>,
     /// The WHERE, ORDER BY and LIMIT clauses.
     pub clauses: RemoteSql,
-    has_conditions: bool,
+    conditions: Vec<Expr>,
     has_limit: bool,
 }
 
@@ -127,7 +127,7 @@ impl ForeignScan {
             locking,
             columns,
             clauses,
-            has_conditions: false,
+            conditions: Vec::new(),
             has_limit: false,
         }
     }
@@ -170,10 +170,15 @@ impl ForeignScan {
 
     /// Leaves a condition to the server, if that gives it the same meaning. Returns whether it does.
     pub fn push_condition(&mut self, condition: &Expr) -> bool {
-        let lead = if self.has_conditions { " AND " } else { " WHERE " };
+        let lead = if self.conditions.is_empty() { " WHERE " } else { " AND " };
         let is_pushed = !self.has_limit && self.clauses.push_condition(lead, condition, &self.relation);
-        self.has_conditions |= is_pushed;
+        self.conditions.extend(is_pushed.then(|| condition.clone()));
         is_pushed
+    }
+
+    /// Returns the conditions that the server evaluates.
+    pub fn conditions(&self) -> &[Expr] {
+        &self.conditions
     }
 
     /// Asks the server for only the first rows in the order of `keys`, if it sorts alike. The caller still sorts

@@ -119,7 +119,8 @@ pub enum Rel {
     /// A system catalog or system view, with its size when the query was bound.
     System(&'static dyn SystemSource, SystemRelationSize),
     Filter(Box<Rel>, Expr),
-    /// A security barrier: filters rows by the condition before any other expression may see them.
+    /// The end of a security level: only leakproof operations from above may see a row before this condition and those in the input
+    /// have passed it. The barrier of a view has the condition TRUE.
     SecurityBarrier(Box<Rel>, Expr),
     Project(Box<Rel>, Vec<Expr>),
     Join {

@@ -19,8 +19,8 @@ mod search;
 
 use std::sync::Arc;
 
-use sextant_expr::Expr;
 use sextant_expr::rel::{JoinKind, Rel};
+use sextant_expr::{Expr, has_leakproof_comparisons};
 use sextant_values::{Comparison, Datum};
 
 use self::equivalence::{Column, EquivalenceClasses};
@@ -295,12 +295,14 @@ fn keys_and_lookups(
         let (mut key, mut shares) = (Vec::new(), 1.0);
         // The sets of relations that can supply the key values, with one relation for each column.
         let mut from: Vec<Set> = vec![0];
-        let mut is_whole = true;
+        let (mut is_whole, mut is_usable) = (true, true);
         for part in &index.columns {
             let Some(column) = part.column() else {
                 is_whole = false;
                 break;
             };
+            is_usable &=
+                !matches!(planned.rel, Rel::SecurityBarrier(..)) || has_leakproof_comparisons(part.ty);
             if is_fixed(column) {
                 continue;
             }
@@ -313,7 +315,8 @@ fn keys_and_lookups(
             let others: Vec<Set> = others.map(|other| 1 << other.leaf).collect();
             from = from.iter().flat_map(|set| others.iter().map(move |other| set | other)).take(16).collect();
             shares /= distinct(&Column { leaf, place: planned.first + column }).max(1.0);
-            lookups.extend(from.iter().map(|from| Lookup { from: *from, share: shares }));
+            lookups
+                .extend(from.iter().filter(|_| is_usable).map(|from| Lookup { from: *from, share: shares }));
         }
         if is_whole && !key.is_empty() && index.is_always_unique() {
             unique.push(key);

@@ -44,14 +44,9 @@ struct PartitionedScan {
     root: Arc<TableInfo>,
     template: Rel,
     request: Request,
+    /// The conditions to prune by.
+    filters: Vec<Expr>,
     cx: PlannerContext,
-}
-
-impl PartitionedScan {
-    /// Returns the conditions to prune by.
-    fn filters(&self) -> &[Expr] {
-        if self.cx.allows(Method::PartitionPruning) { &self.request.filters } else { &[] }
-    }
 }
 
 /// One level of a scan of a partitioned table.
@@ -72,20 +67,25 @@ pub struct PartitionPruning {
     pub(crate) uses: OnceLock<Uses>,
 }
 
-/// Plans [`Rel::Partitions`].
+/// Plans [`Rel::Partitions`]. The `later` conditions are evaluated above the scan, and only prune it.
 pub(crate) fn build(
     cx: &PlannerContext,
     of: &Arc<Partitions>,
     mut inputs: Vec<Rel>,
     mut request: Request,
+    later: Vec<Expr>,
 ) -> Plan {
     if !is_template(&inputs) {
         return build_restricted(cx, Rel::Append(inputs), request).restored();
     }
     request.order = ordering::below_append(&request.order);
     let (root, template) = (of.parent_table.clone(), inputs.remove(0));
-    let scan = Arc::new(PartitionedScan { root, template, request, cx: *cx });
-    PartitionPruning::new(&scan, of, scan.filters()).plan_level()
+    let filters = match cx.allows(Method::PartitionPruning) {
+        true => request.filters.iter().cloned().chain(later).collect(),
+        false => Vec::new(),
+    };
+    let scan = Arc::new(PartitionedScan { root, template, request, filters, cx: *cx });
+    PartitionPruning::new(&scan, of, &scan.filters).plan_level()
 }
 
 impl PartitionPruning {
@@ -112,7 +112,7 @@ impl PartitionPruning {
         let (places, width) =
             (self.scan.root.column_map_to(&below.parent_table), below.parent_table.columns.len());
         let place = |column: usize| places.get(column).copied().flatten().unwrap_or(width + column);
-        let mut filters = self.scan.filters().to_vec();
+        let mut filters = self.scan.filters.clone();
         filters.iter_mut().for_each(|filter| filter.shift_columns(&place));
         PartitionPruning::new(&self.scan, below, &filters)
     }

@@ -23,6 +23,7 @@ use sextant_session::session::planner_switches::Rewrite;
 
 use self::validate::{Facts, Relations};
 use crate::PlannerContext;
+use crate::security::{SecurityLevels, is_view_barrier};
 
 /// The passes that run once for a query, in order.
 const PREPARING: [Pass; 4] = [
@@ -81,12 +82,15 @@ struct PassContext<'a> {
     used: Option<&'a [bool]>,
 }
 
-/// Runs all passes on a query.
-pub(crate) fn run(cx: &PlannerContext, rel: Rel, used: Option<&[bool]>) -> Rel {
+/// Runs all passes on a query. Also returns its security levels, if it has any.
+pub(crate) fn run(cx: &PlannerContext, rel: Rel, used: Option<&[bool]>) -> (Rel, Option<SecurityLevels>) {
     if is_simple(&rel) {
-        return rel;
+        let levels = SecurityLevels::of(&rel);
+        return (rel, levels);
     }
-    run_each(PREPARING.iter().chain(&RESTRICTING), rel, &PassContext { planner: cx, used })
+    let rel = run_each(PREPARING.iter(), rel, &PassContext { planner: cx, used });
+    let levels = SecurityLevels::of(&rel);
+    (run_again(cx, rel, used), levels)
 }
 
 /// Runs the passes that depend on conditions, on a relation that physical planning has built from parts of a rewritten query.
@@ -112,12 +116,18 @@ fn invalid(step: &str, fault: &str) -> ! {
 
 /// Whether no pass can change a query, because it only filters and projects one scan.
 fn is_simple(rel: &Rel) -> bool {
+    fn is_scan(rel: &Rel) -> bool {
+        match rel {
+            Rel::SecurityBarrier(input, policy) => !is_view_barrier(input, policy) && is_scan(input),
+            other => tree::is_leaf(other),
+        }
+    }
     let rows = match rel {
         Rel::Project(input, _) => &**input,
         other => other,
     };
     match rows {
-        Rel::Filter(input, condition) => tree::is_leaf(input) && !condition.has_subquery(),
-        other => tree::is_leaf(other),
+        Rel::Filter(input, condition) => is_scan(input) && !condition.has_subquery(),
+        other => is_scan(other),
     }
 }

@@ -7,10 +7,11 @@ use sextant_expr::Expr;
 use sextant_expr::rel::Rel;
 
 use super::PassContext;
-use super::tree::{conjuncts, is_view_barrier, map_inputs, with_filter};
+use super::tree::{conjuncts, map_inputs, with_filter};
 use crate::operators::{has_only_columns, precompute_in_projection};
 use crate::pushdown::keeps_groups_whole;
-use crate::{guards, placement};
+use crate::security::is_view_barrier;
+use crate::{guards, security};
 
 pub(super) fn apply(rel: Rel, _: &PassContext<'_>) -> Rel {
     push(rel, Vec::new())
@@ -34,6 +35,10 @@ fn push(rel: Rel, mut filters: Vec<Expr>) -> Rel {
         Rel::Lock(input) => {
             let below = filters.extract_if(.., |one| !one.is_volatile() && !one.has_subquery()).collect();
             with_filter(Rel::Lock(Box::new(with_filter(*input, below))), filters)
+        }
+        Rel::SecurityBarrier(query, condition) if is_view_barrier(&query, &condition) => {
+            let below = security::take_for_view(&query, &mut filters);
+            with_filter(Rel::SecurityBarrier(Box::new(push(*query, below)), condition), filters)
         }
         rel => {
             let mut below: Vec<Expr> = filters.extract_if(.., |filter| passes(&rel, filter)).collect();
@@ -59,10 +64,6 @@ fn passes(rel: &Rel, filter: &Expr) -> bool {
         Rel::ProjectSet(input, _) => {
             let width = input.width();
             !filter.is_volatile() && reads_only(&|n| n < width)
-        }
-        // Any other condition could reveal the contents of a hidden row.
-        Rel::SecurityBarrier(input, condition) => {
-            is_view_barrier(input, condition) && placement::is_leakproof(filter)
         }
         // A volatile condition would be evaluated once for each duplicate.
         Rel::Distinct(..) => !filter.is_volatile(),

@@ -30,7 +30,7 @@ fn reduce_trees(rel: Rel) -> Rel {
     let rel = with_filter(reduce_below_tree(join), filters);
     match above.is_empty() {
         true => rel,
-        // Only conditions that cannot fail pass a barrier.
+        // Only leakproof conditions pass a barrier, and those cannot fail.
         false => with_filter(Rel::SecurityBarrier(Box::new(rel), Expr::Const(Datum::Bool(true))), above),
     }
 }

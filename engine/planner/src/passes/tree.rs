@@ -81,10 +81,3 @@ pub(super) fn fenced(rel: Rel) -> Rel {
 pub(crate) fn is_fence(rel: &Rel) -> bool {
     matches!(rel, Rel::Limit { limit: None, offset: None, .. })
 }
-
-/// Whether a security barrier stands for the conditions somewhere in its input, as that of a view does. Any other has a policy
-/// for the rows of a scan.
-pub(crate) fn is_view_barrier(input: &Rel, condition: &Expr) -> bool {
-    !matches!(input, Rel::Table { .. } | Rel::Partitions { .. })
-        && *condition == Expr::Const(Datum::Bool(true))
-}

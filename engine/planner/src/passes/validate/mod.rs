@@ -82,7 +82,7 @@ impl Facts {
     }
 }
 
-/// Adds the operations in `expr` that receive a column's value. Returns whether `expr` reads a column.
+/// Adds the operations in `expr` that receive a column's value and are not leakproof. Returns whether `expr` reads a column.
 fn note_operations(expr: &Expr, found: &mut BTreeSet<Operation>) -> bool {
     let mut reads_column = matches!(expr, Expr::Column(_));
     expr.for_each_child(&mut |part| reads_column |= note_operations(part, found));
@@ -95,7 +95,7 @@ fn note_operations(expr: &Expr, found: &mut BTreeSet<Operation>) -> bool {
         Expr::SubPlan(plan) => Some(("a subquery", std::sync::Arc::as_ptr(&plan.query).addr())),
         _ => None,
     };
-    found.extend(operation.filter(|_| reads_column));
+    found.extend(operation.filter(|_| reads_column && !expr.is_leakproof_operation()));
     reads_column
 }
 
