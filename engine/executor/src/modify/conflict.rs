@@ -14,9 +14,9 @@ use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 use super::bulk_change;
 use super::dml::{ModifyProgress, ModifyTable, OnConflictPlan, SetClause};
 use super::leaves::LeafTable;
-use super::policies::{PolicyRowKind, check_policies};
 use super::self_modified::has_run_others;
 use super::target::decode_newest_columns;
+use super::write_checks::{PolicyRowKind, check_policies};
 use crate::ExecCx;
 
 impl ModifyTable {
@@ -137,11 +137,7 @@ impl ModifyTable {
         cx: &mut ExecCx<'_>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
-        if let Some(filter) = filter
-            && !cx.is_true(filter, &there).await?
-        {
-            return Ok(());
-        }
+        // The statement's WHERE must not see a row that a policy or a view hides.
         check_policies(
             &self.table,
             &self.policy_checks.pre_update_checks,
@@ -149,6 +145,11 @@ impl ModifyTable {
             cx,
         )
         .await?;
+        if let Some(filter) = filter
+            && !cx.is_true(filter, &there).await?
+        {
+            return Ok(());
+        }
         let new = match self.before_row_triggers(other.0, TriggerEventSet::UPDATE).cloned() {
             Some(triggers) => Box::pin(self.run_update_triggers(&triggers, other, sets, &there, cx)).await?,
             None => {

@@ -141,32 +141,6 @@ pub async fn enforce_check_constraints(
     Ok(())
 }
 
-/// Enforces WITH CHECK OPTION. Fails with `44000` if a new row is not visible through the view by which it was written.
-pub(crate) async fn check_views(
-    table: &TableInfo,
-    checks: &[BoundCheck],
-    row: &[Datum],
-    cx: &mut ExecCx<'_>,
-) -> SqlResult<()> {
-    let violation = violated_check_option(checks, row, cx).await?;
-    violation.map_or(Ok(()), |error| Err(error.row_detail(table.oid, failing(table, row))))
-}
-
-/// Returns the error for the first WITH CHECK OPTION that a row violates.
-pub(super) async fn violated_check_option(
-    checks: &[BoundCheck],
-    row: &[Datum],
-    cx: &mut ExecCx<'_>,
-) -> SqlResult<Option<SqlError>> {
-    for BoundCheck { name, condition } in checks {
-        if !cx.is_true(condition, row).await? {
-            let message = format!("new row violates check option for view \"{name}\"");
-            return Ok(Some(SqlError::new(sqlstate::CHECK_OPTION_VIOLATION, message)));
-        }
-    }
-    Ok(None)
-}
-
 fn forbidden(table: &TableInfo, check: &str, row: &[Datum]) -> SqlError {
     SqlError::new(
         sqlstate::CHECK_VIOLATION,
@@ -215,7 +189,7 @@ fn shortened(text: String) -> String {
     }
 }
 
-fn failing(table: &TableInfo, row: &[Datum]) -> String {
+pub(super) fn failing(table: &TableInfo, row: &[Datum]) -> String {
     let values: Vec<String> = table
         .live_columns()
         .map(|(n, c)| match &row[n] {

@@ -18,7 +18,6 @@ use sextant_tables::txn::RowLock;
 use sextant_values::{Datum, SqlResult};
 use sextant_volume_interface::BoxFuture;
 
-use super::constraints::check_views;
 use super::foreign_keys::{AfterEventQueue, TriggeringStatement};
 use super::leaves::{LeafTable, TargetLeafTables};
 use super::merge::Merge;
@@ -27,6 +26,7 @@ use super::returned::{ReturnedRows, ReturnedRowsBuilder};
 use super::self_modified::check_unchanged;
 use super::target::{Target, TargetRows, TargetVersion, lock_for};
 use super::triggers::FireTriggers;
+use super::write_checks::check_views;
 use super::{bulk_change, bulk_insert, capture};
 use crate::projection::project;
 use crate::scan::lookup;

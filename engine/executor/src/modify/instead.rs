@@ -10,10 +10,10 @@ use sextant_session::session::debug_switches::RewriteMode;
 use sextant_tables::yielding;
 use sextant_values::SqlResult;
 
-use super::constraints::violated_check_option;
 use super::dml::ModifyResult;
 use super::returned::ReturnedRowsBuilder;
 use super::triggers::FireTriggers;
+use super::write_checks::violated_check_option;
 use crate::ExecCx;
 use crate::node::Node;
 use crate::projection::project;

@@ -13,7 +13,7 @@ use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 use super::constraints::{EnforceConstraints, check_bound, outside_bound};
 use super::hierarchy::Hierarchy;
 use super::moving::trigger_moved_row_error;
-use super::policies::{PolicyRowKind, check_policies};
+use super::write_checks::{PolicyRowKind, check_policies};
 use crate::ExecCx;
 
 /// A table that stores rows of a statement's target: the target itself, a leaf partition or a child table.

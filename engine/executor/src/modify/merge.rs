@@ -16,8 +16,8 @@ use sextant_tables::txn::RowLock;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::dml::{ModifyProgress, ModifyTable, SetClause};
-use super::policies::{PolicyRowKind, check_policies};
 use super::target::{Target, TargetRows, TargetVersion};
+use super::write_checks::{PolicyRowKind, check_policies};
 use super::{bulk_change, bulk_insert};
 use crate::ExecCx;
 

@@ -23,7 +23,6 @@ pub(crate) mod merge;
 pub mod moving;
 pub(crate) mod plain_insert;
 mod planning;
-pub(crate) mod policies;
 mod reachable;
 pub(crate) mod refresh;
 pub(crate) mod returned;
@@ -34,5 +33,6 @@ pub(crate) mod target;
 mod transition_tables;
 pub(crate) mod triggers;
 mod unused_values;
+mod write_checks;
 
 pub use foreign_table::copy_to_foreign_table;

@@ -9,9 +9,10 @@ use sextant_catalog::{
 use sextant_expr::Expr;
 use sextant_expr::rel::Rel;
 use sextant_parser::ast;
-use sextant_values::{Datum, SqlError, SqlResult};
+use sextant_values::{SqlError, SqlResult};
 
 use super::locking::Locks;
+use super::row_filter::RowFilter;
 use super::view::{DmlKind, single_relation_query};
 use super::view_stack::ViewStack;
 use super::{Binder, Scope, ScopeColumn, undefined_table};
@@ -103,11 +104,12 @@ impl Binder<'_> {
             self.with_privileges_of(stack.whose, |binder| binder.from(&[item], &Locks::none()))?;
         let mut rows =
             Rel::Project(Box::new(rows), (0..stack.base.columns().len()).map(Expr::Column).collect());
-        if let Some(filter) = &stack.filter {
-            rows = Rel::Filter(Box::new(rows), filter.clone());
+        let mut filter = RowFilter::default();
+        stack.add_conditions(&mut filter);
+        if filter.hides_rows() {
+            rows.mark_hidden_rows();
         }
-        let shown = Expr::Const(Datum::Bool(true));
-        Ok(if stack.is_barrier { Rel::SecurityBarrier(Box::new(rows), shown) } else { rows })
+        Ok(filter.above_query(rows))
     }
 
     /// Binds a view in FROM together with the columns of a relation below it, if the rewriter has asked for them with

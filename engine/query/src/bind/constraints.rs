@@ -52,7 +52,7 @@ pub struct PartitionConstraint(pub Vec<PartitionAncestor>);
 pub type PartitionAncestor = (Arc<Partitions>, u32, Vec<Option<usize>>);
 
 /// A CHECK constraint.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct BoundCheck {
     pub name: String,
     pub condition: Expr,

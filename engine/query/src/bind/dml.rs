@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{ColumnInfo, PolicyCommand as Command, TableInfo, TriggerEventSet};
+use sextant_catalog::{ColumnInfo, TableInfo, TriggerEventSet};
 use sextant_expr::Expr;
 use sextant_expr::foreign::{ForeignRelation, ForeignScan};
 use sextant_expr::rel::{JoinKind, Rel};
@@ -18,8 +18,10 @@ use super::from::joined;
 use super::locking::{Locks, id_column, table_column};
 use super::partition::LeafTables;
 use super::returning::Returning;
+use super::row_filter::RowFilter;
 use super::view::{DmlKind, DmlTarget};
 use super::volatile_conditions::factor_volatile_or;
+use super::write_guards::{Write, WriteGuards};
 use super::{Binder, BoundCheck, RowSecurityChecks, Scope, TypedExpr, undefined_column};
 
 /// How a data-modifying statement finds its target rows.
@@ -87,15 +89,15 @@ impl Binder<'_> {
             let alias = update.alias.as_ref().map(|alias| alias.name.as_str());
             let mut target = binder.target(&update.table.name, alias, DmlKind::Update)?;
             target.apply_only(update.table.only);
-            let view_checks = target.view_checks();
             binder.uses_system_columns |= target.uses_system_columns();
             let (dml_scope, others) = binder.bind_extra_relations(&target, &update.from)?;
             let sets = binder.assignments(&update.assignments, &target, &dml_scope)?;
             let wanted = binder.wanted(update.filter.as_ref(), &target, &dml_scope, &others)?;
             let returning =
                 binder.returning((&update.returning_names, &update.returning), &target, &dml_scope, false)?;
-            let policy_checks = binder.apply_target_policies(&mut target, Command::Update)?;
-            let found = binder.found(wanted, &target, others)?;
+            let WriteGuards { row_filter, policy_checks, view_checks } =
+                binder.guard_write(&target, Write::Update)?;
+            let found = binder.found(wanted, (&target, &row_filter), others)?;
             let leaves = binder.bind_target_tables(&target.table, target.parts.clone())?;
             let foreign_key_graph = binder.foreign_key_graph(&target.table, None)?;
             let (foreign, table) = (target.foreign_target(&returning)?, target.table);
@@ -124,8 +126,8 @@ impl Binder<'_> {
             let wanted = binder.wanted(delete.filter.as_ref(), &target, &dml_scope, &others)?;
             let returning =
                 binder.returning((&delete.returning_names, &delete.returning), &target, &dml_scope, false)?;
-            binder.apply_target_policies(&mut target, Command::Delete)?;
-            let found = binder.found(wanted, &target, others)?;
+            let row_filter = binder.guard_write(&target, Write::Delete)?.row_filter;
+            let found = binder.found(wanted, (&target, &row_filter), others)?;
             let leaves = binder.bind_target_tables(&target.table, target.parts.clone())?;
             let foreign_key_graph = binder.foreign_key_graph(&target.table, None)?;
             binder.reject_bypass(&delete.table.name, TriggerEventSet::DELETE)?;
@@ -197,7 +199,7 @@ impl Binder<'_> {
     fn found(
         &mut self,
         wanted: RowSelection,
-        target: &DmlTarget,
+        (target, row_filter): (&DmlTarget, &RowFilter),
         others: Option<Rel>,
     ) -> SqlResult<TargetRowSource> {
         let own = match wanted {
@@ -205,7 +207,8 @@ impl Binder<'_> {
                 return Err(super::foreign_table::unsupported_for("WHERE CURRENT OF", &target.table));
             }
             RowSelection::Current(cursor) => {
-                let (alias, mut filter) = (target.alias.clone(), target.conditions());
+                let (alias, mut filter) =
+                    (target.alias.clone(), row_filter.levels_and(row_filter.unprotected_and(None)));
                 if target.only && target.parts.is_some() {
                     filter = Some(Expr::Const(Datum::Bool(false)));
                 }
@@ -213,40 +216,41 @@ impl Binder<'_> {
             }
             RowSelection::Rows(own) => own,
         };
-        let filter = Expr::from_conjuncts(target.conditions().into_iter().chain(own.clone()).collect());
-        let of_views = target.view_filter().filter(|_| !target.is_behind_barrier());
-        let wanted = Expr::from_conjuncts(of_views.into_iter().chain(own).collect());
+        let wanted = row_filter.unprotected_and(own);
+        let (filter, has_hidden_rows) = (row_filter.levels_and(wanted.clone()), row_filter.hides_rows());
         let mut semi_joins = SemiJoinRecheck::default();
         let rechecked = semi_joins.add(wanted.clone(), &mut |column| column);
-        let is_plain = target.parts.is_none() && (target.foreign.is_none() || !target.is_behind_barrier());
+        let is_plain = target.parts.is_none()
+            && (target.foreign.is_none() || !has_hidden_rows)
+            && row_filter.fits_one_scan(wanted.as_ref());
         let rel = match others {
             None if is_plain
                 && !self.uses_system_columns
                 && !filter.as_ref().is_some_and(|filter| filter.is_costly() || filter.has_side_effects()) =>
             {
-                let (alias, has_hidden_rows) = (target.alias.clone(), target.barrier_condition().is_some());
+                let alias = target.alias.clone();
                 return Ok(TargetRowSource::SingleTable { alias, filter, semi_joins, has_hidden_rows });
             }
             None => match wanted {
-                Some(filter) => Rel::Filter(Box::new(self.rows_to_change(target)), filter),
-                None => self.rows_to_change(target),
+                Some(filter) => Rel::Filter(Box::new(self.rows_to_change(target, row_filter)), filter),
+                None => self.rows_to_change(target, row_filter),
             },
             Some(others) => {
-                let (left, right) = (Box::new(self.rows_to_change(target)), Box::new(others));
+                let (left, right) = (Box::new(self.rows_to_change(target, row_filter)), Box::new(others));
                 Rel::Join { kind: JoinKind::Inner, left, right, on: wanted }
             }
         };
-        let condition =
-            Expr::from_conjuncts(target.barrier_condition().into_iter().chain(rechecked).collect());
+        let condition = row_filter.levels_and(rechecked);
         Ok(TargetRowSource::Joined { rel, condition, semi_joins, divided: target.parts.is_some() })
     }
 
     /// Returns the target rows that the statement may modify, after row-level security and security barriers.
-    pub(super) fn rows_to_change(&mut self, target: &DmlTarget) -> Rel {
+    pub(super) fn rows_to_change(&mut self, target: &DmlTarget, row_filter: &RowFilter) -> Rel {
         let mut rows = self.with_ids(target);
-        let Some(seen) = target.barrier_condition() else { return rows };
-        rows.mark_hidden_rows();
-        Rel::SecurityBarrier(Box::new(rows), seen)
+        if row_filter.hides_rows() {
+            rows.mark_hidden_rows();
+        }
+        row_filter.above_scan(rows)
     }
 
     /// Returns a scan of the target that includes each row's ID and, for a partitioned table, its partition.
@@ -299,15 +303,6 @@ impl Binder<'_> {
 }
 
 impl DmlTarget {
-    /// Returns the condition of row-level security and security barriers, which precedes all others.
-    fn barrier_condition(&self) -> Option<Expr> {
-        if self.is_behind_barrier() {
-            self.conditions()
-        } else {
-            Expr::from_conjuncts(self.policy_filters.clone())
-        }
-    }
-
     /// Returns the scope of a statement whose run-time row holds the target's columns, the row's location, and then the columns of
     /// `others`.
     pub(super) fn joined_with(&self, others: Scope) -> SqlResult<DmlScope> {

@@ -90,6 +90,15 @@ impl Binder<'_> {
         Ok(bound)
     }
 
+    fn sample_below_policies(&mut self, rel: Rel, sample: &ast::TableSample) -> SqlResult<Rel> {
+        match rel {
+            Rel::SecurityBarrier(rows, policy) => {
+                Ok(Rel::SecurityBarrier(Box::new(self.sample_below_policies(*rows, sample)?), policy))
+            }
+            rows => self.sample(rows, sample),
+        }
+    }
+
     fn table_meant(&mut self, item: &FromItem, locks: &Locks<'_>) -> SqlResult<(Rel, Scope)> {
         match item {
             FromItem::Table { relation, alias, sample } => {
@@ -98,12 +107,7 @@ impl Binder<'_> {
                 }
                 let (rel, scope) = self.named((&relation.name, relation.only), alias.as_ref(), locks)?;
                 match sample {
-                    Some(sample) => match rel {
-                        Rel::SecurityBarrier(rows, seen) => {
-                            Ok((Rel::SecurityBarrier(Box::new(self.sample(*rows, sample)?), seen), scope))
-                        }
-                        rel => Ok((self.sample(rel, sample)?, scope)),
-                    },
+                    Some(sample) => Ok((self.sample_below_policies(rel, sample)?, scope)),
                     None => Ok((rel, scope)),
                 }
             }

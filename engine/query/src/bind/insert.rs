@@ -22,6 +22,7 @@ use super::set::{NO_SETS, is_bare, output_expr, output_position};
 use super::set_returning::SetReturningCalls;
 use super::view::DmlKind;
 use super::view_stack::ViewDefault;
+use super::write_guards::{Write, WriteGuards};
 use super::{Binder, BoundCheck, RowSecurityChecks, Scope, TypedExpr};
 
 /// The source rows of an INSERT. Each row has all of the table's columns, coerced to their types and with defaults filled in.
@@ -220,8 +221,7 @@ impl Binder<'_> {
     }
 
     fn insert_body(&mut self, insert: &ast::Insert) -> SqlResult<BoundInsert> {
-        let mut target = self.target(&insert.table, insert.alias.as_deref(), DmlKind::Insert)?;
-        let view_checks = target.view_checks();
+        let target = self.target(&insert.table, insert.alias.as_deref(), DmlKind::Insert)?;
         let source = self.inserted_rows(insert, &target)?;
         let conflict = insert.on_conflict.as_ref().map(|conflict| self.on_conflict(conflict, &target));
         let conflict = conflict.transpose()?;
@@ -236,9 +236,8 @@ impl Binder<'_> {
         let returning = returning?;
         let (table, foreign) = (target.table.clone(), target.foreign_target(&returning)?);
         let updates = conflict.as_ref().is_some_and(|conflict| conflict.do_update.is_some());
-        let policy_checks = self.with_privileges_of(target.whose, |binder| {
-            binder.insert_policy_checks(&table, &target.write_path, updates)
-        })?;
+        let WriteGuards { policy_checks, view_checks, .. } =
+            self.guard_write(&target, if updates { Write::Upsert } else { Write::Insert })?;
         let leaves = self.bind_target_tables(&table, target.parts.clone())?;
         let foreign_key_graph = self.foreign_key_graph(&table, None)?;
         self.reject_bypass(&insert.table, TriggerEventSet::INSERT)?;

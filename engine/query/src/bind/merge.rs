@@ -18,6 +18,7 @@ use super::locking::Locks;
 use super::partition::LeafTables;
 use super::returning::Returning;
 use super::view::{DmlKind, DmlTarget};
+use super::write_guards::{Write, WriteGuards};
 use super::{Binder, RowSecurityChecks};
 
 #[derive(Debug)]
@@ -136,10 +137,10 @@ impl Binder<'_> {
             both.scope.nullable_tables.extend(sources);
         }
         let returning = self.returning((&merge.returning_names, &merge.returning), &target, &both, true)?;
-        let (seen, policy_checks) = self.merge_policy_checks(&target, !merge.returning.is_empty())?;
-        target.policy_filters = seen;
+        let WriteGuards { row_filter, policy_checks, .. } =
+            self.guard_write(&target, Write::Merge { has_returning: !merge.returning.is_empty() })?;
         let is_outer = merge.whens.iter().any(|when| !when.matched && !when.by_source);
-        let rows = self.rows_to_change(&target);
+        let rows = self.rows_to_change(&target, &row_filter);
         let source_presence = merge
             .whens
             .iter()
@@ -156,7 +157,7 @@ impl Binder<'_> {
                 true => Some(part),
                 false => semi_joins.add(Some(part), &mut |column| column),
             });
-        let condition = target.filter(Expr::from_conjuncts(rechecked.collect()));
+        let condition = row_filter.levels_and(Expr::from_conjuncts(rechecked.collect()));
         let found = TargetRowSource::Joined {
             rel: if source_presence.is_some() {
                 all_target_rows(rows, source, on, is_outer)

@@ -114,6 +114,7 @@ mod routine;
 mod routine_code;
 mod routine_step;
 mod row_fields;
+mod row_filter;
 mod row_type_uses;
 mod rule;
 mod rule_names;
@@ -140,6 +141,7 @@ mod view_stack;
 mod volatile_conditions;
 mod window;
 mod with;
+mod write_guards;
 mod xml;
 
 use std::cell::{OnceCell, RefCell};

@@ -1,8 +1,6 @@
-//! Binds row-level security policies for the rows that a role reads, modifies and inserts.
+//! Binds the conditions of row-level security policies. `write_guards` chooses those that apply to a write.
 //!
-//! Policy conditions on existing rows are evaluated before all other conditions, so no other expression sees a hidden row. New
-//! rows are checked against policies before table constraints. A policy reads other tables with the privileges of the role that it
-//! applies to.
+//! A policy reads other tables with the privileges of the role that it applies to.
 
 use std::sync::Arc;
 
@@ -14,8 +12,7 @@ use sextant_expr::rel::Rel;
 use sextant_parser::ast;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 
-use super::privileges::WritePath;
-use super::view::DmlTarget;
+use super::row_filter::RowFilter;
 use super::{Binder, DeparseNotes, Scope};
 
 /// A policy condition that a row must satisfy, over the table's columns.
@@ -33,7 +30,7 @@ pub struct RowSecurityChecks {
     pub inserted_row_checks: Vec<PolicyCheck>,
     /// Checks on the new versions of updated rows.
     pub updated_row_checks: Vec<PolicyCheck>,
-    /// Checks on existing rows before ON CONFLICT or MERGE updates them.
+    /// Checks on existing rows before ON CONFLICT or MERGE updates them. For ON CONFLICT, the conditions of the views follow.
     pub pre_update_checks: Vec<PolicyCheck>,
     /// Checks on existing rows before MERGE deletes them.
     pub pre_delete_checks: Vec<PolicyCheck>,
@@ -107,29 +104,43 @@ impl Policies {
         Ok(if any.len() > 1 { Some(Expr::Or(any)) } else { any.pop() })
     }
 
-    /// Appends the USING conditions that filter the existing rows for a command.
+    /// Adds the USING conditions that filter the existing rows for a command: the restrictive ones, and then the permissive ones.
     pub(super) fn add_row_filters(
         &mut self,
         binder: &mut Binder<'_>,
         command: Command,
-        conditions: &mut Vec<Expr>,
+        filter: &mut RowFilter,
     ) -> SqlResult<()> {
         let (permissive, restrictive) = self.for_command(command);
         let Some(granted) = self.granted(binder, &permissive, false)? else {
-            conditions.push(Expr::Const(Datum::Bool(false)));
+            filter.add_policy(Expr::Const(Datum::Bool(false)));
             return Ok(());
         };
-        let mut all = Vec::new();
         for policy in &restrictive {
-            all.extend(self.condition(binder, policy, false)?);
+            self.condition(binder, policy, false)?.into_iter().for_each(|own| filter.add_policy(own));
         }
-        all.push(granted);
-        for condition in all {
-            if !conditions.contains(&condition) {
-                conditions.push(condition);
-            }
-        }
+        filter.add_policy(granted);
         Ok(())
+    }
+
+    /// Appends the checks of a command on a row that it has found.
+    pub(super) fn add_existing_row_checks(
+        &mut self,
+        binder: &mut Binder<'_>,
+        command: Command,
+        checks: &mut Vec<PolicyCheck>,
+    ) -> SqlResult<()> {
+        self.checks(binder, command, false, checks)
+    }
+
+    /// Appends the checks of a command on a row that is about to be written.
+    pub(super) fn add_new_row_checks(
+        &mut self,
+        binder: &mut Binder<'_>,
+        command: Command,
+        checks: &mut Vec<PolicyCheck>,
+    ) -> SqlResult<()> {
+        self.checks(binder, command, command != Command::Select, checks)
     }
 
     /// Appends the per-row checks for a command: WITH CHECK conditions if `new` is set, otherwise USING conditions.
@@ -206,118 +217,12 @@ impl Binder<'_> {
             rel.mark_hidden_rows();
         }
         let Some(mut policies) = policies else { return Ok(rel) };
-        let mut conditions = Vec::new();
+        let mut filter = RowFilter::default();
         if is_locked {
-            policies.add_row_filters(self, Command::Update, &mut conditions)?;
+            policies.add_row_filters(self, Command::Update, &mut filter)?;
         }
-        policies.add_row_filters(self, Command::Select, &mut conditions)?;
-        Ok(match Expr::from_conjuncts(conditions) {
-            Some(condition) => Rel::SecurityBarrier(Box::new(rel), condition),
-            None => rel,
-        })
-    }
-
-    /// Binds the policy checks of an INSERT. `updates` is set for ON CONFLICT DO UPDATE. If the statement reads the rows that it
-    /// writes, they must also pass the SELECT policies.
-    pub(super) fn insert_policy_checks(
-        &mut self,
-        table: &Arc<TableInfo>,
-        way: &WritePath,
-        updates: bool,
-    ) -> SqlResult<RowSecurityChecks> {
-        let mut guards = RowSecurityChecks::default();
-        let Some(mut policies) = self.policies(table)? else { return Ok(guards) };
-        let reads = self.reads_target(way);
-        policies.checks(self, Command::Insert, true, &mut guards.inserted_row_checks)?;
-        if reads {
-            policies.checks(self, Command::Select, false, &mut guards.inserted_row_checks)?;
-        }
-        if updates {
-            policies.checks(self, Command::Update, false, &mut guards.pre_update_checks)?;
-            if reads {
-                policies.checks(self, Command::Select, false, &mut guards.pre_update_checks)?;
-            }
-            self.guard_updated(&mut policies, reads, &mut guards)?;
-        }
-        Ok(guards)
-    }
-
-    fn guard_updated(
-        &mut self,
-        policies: &mut Policies,
-        reads: bool,
-        guards: &mut RowSecurityChecks,
-    ) -> SqlResult<()> {
-        policies.checks(self, Command::Update, true, &mut guards.updated_row_checks)?;
-        if reads {
-            policies.checks(self, Command::Select, false, &mut guards.updated_row_checks)?;
-        }
-        Ok(())
-    }
-
-    /// Binds the row filters of an UPDATE or DELETE, and the checks on updated rows.
-    fn guard_change(
-        &mut self,
-        table: &Arc<TableInfo>,
-        way: &WritePath,
-        command: Command,
-    ) -> SqlResult<(Vec<Expr>, RowSecurityChecks)> {
-        let (mut found, mut guards) = (Vec::new(), RowSecurityChecks::default());
-        let Some(mut policies) = self.policies(table)? else { return Ok((found, guards)) };
-        let reads = self.reads_target(way);
-        policies.add_row_filters(self, command, &mut found)?;
-        if reads {
-            policies.add_row_filters(self, Command::Select, &mut found)?;
-        }
-        if command == Command::Update {
-            self.guard_updated(&mut policies, reads, &mut guards)?;
-        }
-        Ok((found, guards))
-    }
-
-    /// Binds the policies of an UPDATE or DELETE. Stores the row filters in `target` and returns the checks.
-    pub(super) fn apply_target_policies(
-        &mut self,
-        target: &mut DmlTarget,
-        command: Command,
-    ) -> SqlResult<RowSecurityChecks> {
-        let (table, way) = (&target.table, &target.write_path);
-        let (seen, guards) =
-            self.with_privileges_of(target.whose, |binder| binder.guard_change(table, way, command))?;
-        target.policy_filters = seen;
-        Ok(guards)
-    }
-
-    /// Rejects COPY FROM into a table to which row-level security applies.
-    pub fn reject_copy_with_row_security(&self, table: &Arc<TableInfo>) -> SqlResult<()> {
-        if self.policies(table)?.is_none() {
-            return Ok(());
-        }
-        let message = "COPY FROM not supported with row-level security";
-        Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message).hint("Use INSERT statements instead."))
-    }
-
-    /// Binds the row filters and checks of a MERGE. The action is chosen only after a row is found, so a row that is visible but
-    /// may not be modified raises an error.
-    pub(super) fn merge_policy_checks(
-        &mut self,
-        target: &DmlTarget,
-        has_returning: bool,
-    ) -> SqlResult<(Vec<Expr>, RowSecurityChecks)> {
-        let (mut found, mut guards) = (Vec::new(), RowSecurityChecks::default());
-        let Some(mut policies) = self.policies(&target.table)? else { return Ok((found, guards)) };
-        let reads = self.reads_target(&target.write_path);
-        if reads {
-            policies.add_row_filters(self, Command::Select, &mut found)?;
-        }
-        policies.checks(self, Command::Update, false, &mut guards.pre_update_checks)?;
-        policies.checks(self, Command::Delete, false, &mut guards.pre_delete_checks)?;
-        policies.checks(self, Command::Insert, true, &mut guards.inserted_row_checks)?;
-        if reads && has_returning {
-            policies.checks(self, Command::Select, false, &mut guards.inserted_row_checks)?;
-        }
-        self.guard_updated(&mut policies, reads, &mut guards)?;
-        Ok((found, guards))
+        policies.add_row_filters(self, Command::Select, &mut filter)?;
+        Ok(filter.above_scan(rel))
     }
 
     /// Binds a stored policy condition over the table's row.

@@ -20,7 +20,7 @@ use super::assign::AssignmentTarget;
 use super::privileges::{PrivilegeRole, WritePath};
 use super::system_columns::may_mention_system_columns;
 use super::view_stack::ViewStack;
-use super::{Binder, BoundCheck, BoundQuery, Scope, ScopeColumn};
+use super::{Binder, BoundQuery, Scope, ScopeColumn};
 
 /// The objects and columns that a query references, recorded while a view is created from it.
 #[derive(Debug, Default)]
@@ -77,8 +77,6 @@ pub(super) struct DmlTarget {
     pub(super) write_path: WritePath,
     /// The role whose privileges apply to the table: the session's role, or the owner of the innermost view.
     pub(super) whose: PrivilegeRole,
-    /// The row-level security conditions on existing rows.
-    pub(super) policy_filters: Vec<Expr>,
     /// The partitions or child tables that store the rows, if there are any.
     pub(super) parts: Option<Arc<Partitions>>,
     /// Whether the table is named with ONLY. A partitioned table then has no rows to change, but still routes new ones.
@@ -107,31 +105,9 @@ impl DmlTarget {
         }
     }
 
-    /// Returns the conditions that precede the statement's own WHERE: first row-level security, then those of the views.
-    pub(super) fn conditions(&self) -> Option<Expr> {
-        Expr::from_conjuncts(self.policy_filters.iter().cloned().chain(self.view_filter()).collect())
-    }
-
-    /// Returns the combined WHERE conditions of the views.
-    pub(super) fn view_filter(&self) -> Option<Expr> {
-        self.through.as_ref()?.filter.clone()
-    }
-
-    /// Whether any of the views is a security barrier. The rows that such a view filters out must be hidden as strictly as with
-    /// row-level security.
-    pub(super) fn is_behind_barrier(&self) -> bool {
-        self.through.as_ref().is_some_and(|through| through.is_barrier)
-    }
-
-    /// Takes the WITH CHECK OPTION conditions that new rows must satisfy.
-    pub(super) fn view_checks(&mut self) -> Vec<BoundCheck> {
-        self.through.as_mut().map(|through| std::mem::take(&mut through.checks)).unwrap_or_default()
-    }
-
-    /// Returns the full condition on target rows: row-level security, the views' conditions and `own`.
-    pub(super) fn filter(&self, own: Option<Expr>) -> Option<Expr> {
-        let own = own.map(|expr| self.over_table(expr));
-        Expr::from_conjuncts(self.conditions().into_iter().chain(own).collect())
+    /// Returns the views between the statement and the table, if there are any.
+    pub(super) fn views(&self) -> Option<&ViewStack> {
+        self.through.as_ref()
     }
 
     /// Whether the views reference system columns, which requires the row ID after the table's columns.
@@ -417,7 +393,7 @@ impl Binder<'_> {
             };
             let scope = self.target_scope(&view, shown, &way);
             let (whose, through) = (through.whose, Some(through));
-            let (alias, name, seen) = (table.name.clone(), view.name.clone(), Vec::new());
+            let (alias, name) = (table.name.clone(), view.name.clone());
             let parts = self.parts_for(&table, verb);
             return Ok(DmlTarget {
                 foreign: self.last_foreign_target.take().filter(|_| table.is_foreign),
@@ -428,7 +404,6 @@ impl Binder<'_> {
                 through,
                 write_path: way,
                 whose,
-                policy_filters: seen,
                 parts,
                 only: false,
             });
@@ -439,7 +414,7 @@ impl Binder<'_> {
         let mut scope = Scope::for_table(&table, &alias);
         self.apply_recorded_column_names(table.oid, &mut scope);
         scope.mark_as_target(way.named_target());
-        let (name, whose, seen) = (table.name.clone(), self.whose, Vec::new());
+        let (name, whose) = (table.name.clone(), self.whose);
         let parts = self.parts_for(&table, verb);
         Ok(DmlTarget {
             foreign: self.last_foreign_target.take().filter(|_| table.is_foreign),
@@ -450,7 +425,6 @@ impl Binder<'_> {
             through: None,
             write_path: way,
             whose,
-            policy_filters: seen,
             parts,
             only: false,
         })

@@ -13,6 +13,7 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::locking::{id_column, table_column};
 use super::privileges::{PrivilegeRole, WritePath};
+use super::row_filter::RowFilter;
 use super::view::{DmlKind, single_relation_query};
 use super::{Binder, BoundCheck, Scope, undefined_table};
 
@@ -28,10 +29,8 @@ pub(crate) struct ViewStack {
     pub(super) exprs: Vec<Expr>,
     /// The columns of the outermost view, with the domains of the table columns that they show.
     pub(crate) columns: Vec<ColumnInfo>,
-    /// The combined WHERE conditions of the views.
-    pub(crate) filter: Option<Expr>,
-    /// Whether any of the views is a `security_barrier`.
-    pub(super) is_barrier: bool,
+    /// The views, innermost first.
+    views: Vec<StackedView>,
     /// Whether the innermost view names the table with ONLY.
     pub(super) only: bool,
     /// The WITH CHECK OPTION conditions, innermost view first.
@@ -42,6 +41,15 @@ pub(crate) struct ViewStack {
     pub(super) whose: PrivilegeRole,
     /// The column defaults of the views, which override those of the base relation.
     pub(crate) defaults: Vec<ViewDefault>,
+}
+
+/// What one view of a stack hides.
+#[derive(Debug)]
+struct StackedView {
+    name: String,
+    /// The WHERE condition, over the base relation's row.
+    condition: Option<Expr>,
+    is_barrier: bool,
 }
 
 /// The default that a view gives to a column of the base relation.
@@ -66,8 +74,7 @@ impl ViewStack {
             verb,
             exprs: (0..scope.columns.len()).map(Expr::Column).collect(),
             columns: Vec::new(),
-            filter: None,
-            is_barrier: false,
+            views: Vec::new(),
             only,
             checks: Vec::new(),
             way: WritePath::default(),
@@ -96,7 +103,18 @@ impl ViewStack {
 
     /// Whether the views reference system columns, which follow the table's own.
     pub(super) fn uses_system_columns(&self) -> bool {
-        self.exprs.iter().chain(&self.filter).any(|expr| self.reads_system_column(expr))
+        let conditions = self.conditions().map(|(_, condition)| condition);
+        self.exprs.iter().chain(conditions).any(|expr| self.reads_system_column(expr))
+    }
+
+    /// Returns the name and the condition of each view that has one, innermost first.
+    pub(crate) fn conditions(&self) -> impl Iterator<Item = (&str, &Expr)> {
+        self.views.iter().filter_map(|view| Some((view.name.as_str(), view.condition.as_ref()?)))
+    }
+
+    /// Adds the conditions of the views to a filter, in their security levels.
+    pub(super) fn add_conditions(&self, filter: &mut RowFilter) {
+        self.views.iter().for_each(|view| filter.add_view(view.condition.clone(), view.is_barrier));
     }
 
     fn reads_system_column(&self, expr: &Expr) -> bool {
@@ -261,8 +279,8 @@ impl Binder<'_> {
             }
             stack.checks.push(BoundCheck { name: view.name.clone(), condition });
         }
-        stack.filter = Expr::from_conjuncts(stack.filter.take().into_iter().chain(own).collect());
-        stack.is_barrier |= view.is_security_barrier();
+        let (name, is_barrier) = (view.name.clone(), view.is_security_barrier());
+        stack.views.push(StackedView { name, condition: own, is_barrier });
         stack.name.clone_from(&view.name);
         stack.columns.clone_from(&view.columns);
         for (column, expr) in stack.columns.iter_mut().zip(&stack.exprs) {

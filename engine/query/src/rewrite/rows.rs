@@ -345,7 +345,8 @@ impl<'a> RuleTargetStatement<'a> {
     fn unmarked_rows(&self, sides: &BTreeSet<OldNewColumn>, has_base: bool) -> SqlResult<Option<Query>> {
         let (from, filter, with) = self.read(has_base)?;
         let is_insert = matches!(self.statement, Statement::Insert(_));
-        let has_filter = filter.is_some() || self.through.is_some_and(|through| through.filter.is_some());
+        let has_filter =
+            filter.is_some() || self.through.is_some_and(|through| through.conditions().next().is_some());
         if sides.is_empty() && !is_insert && !has_filter && from.len() == 1 {
             return Ok(None);
         }

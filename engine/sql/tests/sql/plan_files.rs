@@ -97,3 +97,8 @@ async fn skipped_rewrites() {
 async fn inlined_functions() {
     check_file("inlined_functions").await;
 }
+
+#[tokio::test]
+async fn security_levels() {
+    check_file("security_levels").await;
+}

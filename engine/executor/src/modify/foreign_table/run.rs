@@ -16,10 +16,10 @@ use sextant_tables::yielding;
 use sextant_values::{Datum, SqlResult};
 
 use super::{Action, ForeignChange, Method};
-use crate::modify::constraints::check_views;
 use crate::modify::dml::{ModifyProgress, ModifyTable};
 use crate::modify::foreign_keys::AfterEventQueue;
 use crate::modify::triggers::FireTriggers;
+use crate::modify::write_checks::check_views;
 use crate::projection::project;
 use crate::{ExecCx, Node, ReturnedRows, ReturnedRowsBuilder};
 

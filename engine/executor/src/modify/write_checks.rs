@@ -1,9 +1,10 @@
-//! Checks individual rows against row-level security policies.
+//! Checks individual rows against the policies and the check options that the binder has chosen for a write.
 
 use sextant_catalog::TableInfo;
-use sextant_query::bind::PolicyCheck;
+use sextant_query::bind::{BoundCheck, PolicyCheck};
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
+use super::constraints::failing;
 use crate::ExecCx;
 
 /// The kind of row being checked, which determines the error message.
@@ -38,4 +39,30 @@ pub(crate) async fn check_policies(
         return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
     }
     Ok(())
+}
+
+/// Enforces WITH CHECK OPTION. Fails with `44000` if a new row is not visible through the view by which it was written.
+pub(crate) async fn check_views(
+    table: &TableInfo,
+    checks: &[BoundCheck],
+    row: &[Datum],
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<()> {
+    let violation = violated_check_option(checks, row, cx).await?;
+    violation.map_or(Ok(()), |error| Err(error.row_detail(table.oid, failing(table, row))))
+}
+
+/// Returns the error for the first WITH CHECK OPTION that a row violates.
+pub(super) async fn violated_check_option(
+    checks: &[BoundCheck],
+    row: &[Datum],
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<Option<SqlError>> {
+    for BoundCheck { name, condition } in checks {
+        if !cx.is_true(condition, row).await? {
+            let message = format!("new row violates check option for view \"{name}\"");
+            return Ok(Some(SqlError::new(sqlstate::CHECK_OPTION_VIOLATION, message)));
+        }
+    }
+    Ok(None)
 }
