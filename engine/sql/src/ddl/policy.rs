@@ -166,8 +166,10 @@ impl Ddl<'_> {
     /// Removes a role from the policies of the tables that the current role owns, and drops any that is left with no role. The
     /// others stay as they are, because a role could otherwise free itself from a restrictive policy.
     pub(super) async fn remove_role_from_policies(&mut self, role: u32) -> SqlResult<()> {
-        let listed = self.view();
-        for found in listed.policies().filter(|policy| policy.roles.contains(&role)) {
+        let mut listed: Vec<_> =
+            self.view().policies().filter(|one| one.roles.contains(&role)).cloned().collect();
+        listed.sort_by_key(|policy| policy.oid);
+        for found in listed {
             let table = ObjectAddress::Relation(found.table, 0);
             if self.must_own(table).is_ok() {
                 self.lock_oid(found.table, TableLock::AccessExclusive).await?;

@@ -296,6 +296,10 @@ impl Ddl<'_> {
         }
         let newest = self.txn.unbounded_snapshot();
         for found in large_objects::find_objects_depending_on_role(&view, newest, role).await? {
+            let acl = found.effective_acl();
+            if acl.without_grants_to(role, &is_revocable, found.owner_oid, &inherits)? == acl {
+                continue;
+            }
             let object = large_objects::lock_metadata(&view, self.txn, found.oid).await?;
             if object.owner_oid != role {
                 let kept = object.effective_acl().without_grants_to(
