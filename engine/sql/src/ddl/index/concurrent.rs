@@ -48,6 +48,7 @@ pub(crate) async fn create_concurrently(
     let index =
         db.catalog.register_concurrent_index_with_clauses(ddl.txn, &table, (new, clauses.clone())).await?;
     ddl.complete_index(&table, &name, clauses).await?;
+    ddl.check_usage_of_named_types(&before)?;
     ddl.adopt_level_of_changes(0, &before).await?;
     events.commit(txn).await?;
     let txn = complete_concurrent_build(db, ctx, &mut guard, table.oid, index).await?;
