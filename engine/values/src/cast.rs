@@ -255,7 +255,8 @@ fn elements(
     Ok(Datum::array(Array { element: to.without_modifier(), dims: array.dims.clone(), items }))
 }
 
-/// Casts an array to `oidvector` or `int2vector`. The result starts at subscript 0 like every other, so that equal lists are equal values.
+/// Casts an array to `oidvector` or `int2vector`. An `oidvector` starts at subscript 0 like every other, so that equal lists are equal
+/// values. An `int2vector` keeps its bounds, as in PostgreSQL.
 fn to_vector(array: &Array, from: SqlType, to: SqlType, f: &FormatContext<'_>) -> SqlResult<Datum> {
     if array.dims.len() > 1 || array.items.iter().any(Datum::is_null) {
         return Err(SqlError::new(
@@ -264,7 +265,9 @@ fn to_vector(array: &Array, from: SqlType, to: SqlType, f: &FormatContext<'_>) -
         ));
     }
     let mut vector = Array { element: array.element, dims: array.dims.clone(), items: array.items.clone() };
-    vector.dims.iter_mut().for_each(|dim| dim.lower = 0);
+    if to.oid == oids::OIDVECTOR {
+        vector.dims.iter_mut().for_each(|dim| dim.lower = 0);
+    }
     elements(&vector, from, to, true, f)
 }
 

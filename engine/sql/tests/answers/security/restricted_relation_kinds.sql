@@ -1,3 +1,4 @@
+-- Not run in mode migrated: the format of release 0.2.0 has no foreign tables.
 -- With this setting, which pg_dump uses, a statement runs no view's query and reaches no foreign server.
 -- Also run with partitions.
 create table plain (n int);
