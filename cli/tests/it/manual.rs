@@ -106,3 +106,37 @@ fn the_index_lists_every_page() {
         }
     }
 }
+
+/// Returns the Rust files in a folder and below it.
+fn sources(folder: &Path) -> Vec<PathBuf> {
+    let below = |path: PathBuf| if path.is_dir() { sources(&path) } else { vec![path] };
+    entries(folder).flat_map(below).filter(|path| path.extension().is_some_and(|end| end == "rs")).collect()
+}
+
+#[test]
+fn the_tests_of_postgresqls_security_fixes_exist() {
+    let page = prose(&root().join("docs/internals/postgres-security-fixes.md"));
+    let (tested, _) = page.split_once("## Fixes that do not apply").expect("the last section");
+    let (_, tested) = tested.split_once("\n## ").expect("the first section");
+    let last_cells = tested.lines().filter_map(|row| row.strip_suffix(" |")?.rsplit("| ").next());
+    let named: Vec<&str> = last_cells
+        .filter(|cell| cell.starts_with('`'))
+        .flat_map(|cell| cell.split('`').skip(1).step_by(2))
+        .collect();
+    let answers = root().join("engine/sql/tests/answers");
+    let files = [sources(&root().join("engine")), sources(&root().join("cli/tests"))].concat();
+    for test in &named {
+        let exists = match test.split_once("::") {
+            Some((file, function)) => files
+                .iter()
+                .filter(|path| path.ends_with(file))
+                .any(|path| read_to_string(path).expect("a source").contains(&format!("fn {function}()"))),
+            None => answers.join(format!("{test}.sql")).is_file(),
+        };
+        assert!(exists, "the page names the test {test}, which does not exist");
+    }
+    for file in entries(&answers.join("security")) {
+        let test = format!("security/{}", file.file_stem().expect("a name").display());
+        assert!(named.contains(&test.as_str()), "the page does not name the test {test}");
+    }
+}
