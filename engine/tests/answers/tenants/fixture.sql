@@ -51,10 +51,11 @@ create function sample(size int, version int) returns table (
   ) pins
 $$;;
 
--- The spies. The test fails on a warning that starts with "leak:".
+-- The spies, which know a hidden value by its 777, or as an id that no visible row has.
+-- The test fails on a warning that starts with "leak:".
 create function observe(value text) returns bool language plpgsql immutable cost 1 as $$
 begin
-  if value like '%777%' then
+  if value like '%777%' or value in ('-6', '-1', '701', '706') then
     raise warning 'leak: a spy received a hidden value: %', value;
   else
     raise notice 'spy: %', value;

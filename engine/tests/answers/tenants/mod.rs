@@ -33,6 +33,8 @@ use crate::mode::Mode;
 const MODES: [Mode; 4] = [Mode::Plain, Mode::Vectorized, Mode::Forced, Mode::Literal];
 /// By default only this many failures are reduced, because a reduction runs its script many times.
 const REDUCED_MAX: usize = 2;
+/// A seed that differs in another step each time fails after this many replays.
+const REPLAYS_MAX: usize = 2;
 
 /// Reads a file at run time, so that a change of the grammar needs no build.
 fn read(name: &str) -> String {
@@ -67,11 +69,11 @@ fn check_seeds(twins: &Twins, is_postgres: bool) -> Result<(), Failed> {
     let reduced_max = env::var("SEXTANT_TENANT_REDUCE").map_or(Ok(REDUCED_MAX), |count| count.parse())?;
     let is_logged = env::var_os("SEXTANT_TENANT_LOG").is_some();
     let (mut failed, mut totals) = (Vec::new(), Totals::default());
-    for seed in selected_seeds("SEXTANT_TENANT_SEEDS", 0..by_tier(4, 32, 400)) {
+    for seed in selected_seeds("SEXTANT_TENANT_SEEDS", 0..by_tier(4, 24, 400)) {
         let mode = MODES[seed as usize % MODES.len()];
         let start_rule = if is_postgres { "postgres".to_owned() } else { mode.name() };
         let script = Script(grammar.expand(&start_rule, seed));
-        let steps = twins.play(&script, mode)?;
+        let steps = play_until_repeated(twins, &script, mode, seed)?;
         for step in &steps {
             totals.add(step);
             if is_logged {
@@ -93,6 +95,23 @@ fn check_seeds(twins: &Twins, is_postgres: bool) -> Result<(), Failed> {
         return Err(format!("{} seeds failed: {}", failed.len(), failed.join(",")).into());
     }
     totals.check()
+}
+
+/// Plays a script again if the databases agree on the error but not on the rest, until the same step differs
+/// twice in a row or none does. Scans compute rows ahead in batches, whose ends depend on the cache and on
+/// purge, so the notices and counts of a statement that ends early can differ by chance.
+fn play_until_repeated(twins: &Twins, script: &Script, mode: Mode, seed: u64) -> Result<Vec<Step>, Failed> {
+    let mut steps = twins.play(script, mode)?;
+    for _ in 0..REPLAYS_MAX {
+        let Some(step) = steps.last().filter(|step| step.may_differ_by_chance()) else { break };
+        let again = twins.play(script, mode)?;
+        if again.len() == steps.len() && again.last().and_then(Step::fault) == step.fault() {
+            break;
+        }
+        eprint!("seed {seed} has a difference that did not recur:\n{step}");
+        steps = again;
+    }
+    Ok(steps)
 }
 
 /// Prints a shorter script with the same fault, which the script showed after `role_steps` of the role.

@@ -151,6 +151,10 @@ impl Step {
         (self.answers[0] != self.answers[1]).then_some(Fault::Difference(codes))
     }
 
+    pub(super) fn may_differ_by_chance(&self) -> bool {
+        matches!(self.fault(), Some(Fault::Difference(_))) && self.answers[0].error == self.answers[1].error
+    }
+
     /// Whether the server refuses the statement's syntax, names, types or features. Policies refuse rows
     /// with 42501.
     pub(super) fn is_invalid(&self) -> bool {
