@@ -283,3 +283,22 @@ async fn the_queue_is_bounded_and_the_unnamed_statement_is_kept() {
     assert!(forged.contains("08P01"), "{forged:?}");
     volume.stop();
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn pooled_clients_keep_a_role_that_is_renamed() {
+    let mut cluster = Cluster::new();
+    cluster.start(&["--replicas", "1", "--pool-size", "1"]);
+    let (admin, port) = (cluster.connect().await, cluster.port() + 10);
+    run(&admin, "create role app login").await;
+    let earlier = [connect_from(2, port).await, connect_from(3, port).await];
+    for client in &earlier {
+        assert_eq!(text(client, "select session_user::text").await, "app");
+    }
+    run(&admin, "alter role app rename to former; create role app login").await;
+    let later = connect_from(4, port).await;
+    for client in earlier.iter().chain(&earlier) {
+        assert_eq!(text(client, "select session_user::text").await, "former");
+        assert_eq!(text(&later, "select session_user::text").await, "app");
+    }
+    cluster.stop();
+}

@@ -1,5 +1,5 @@
-//! Follows the renames of a session's roles and database. The session refers to them by OID, but `"$user"` in the search path,
-//! the settings and `current_database()` need their present names.
+//! Follows the renames of a session's roles and database. The session refers to them by OID, but `"$user"` in the search path
+//! and `current_database()` need their present names.
 
 use super::Session;
 
@@ -17,10 +17,9 @@ impl Session {
         let view = self.catalog_snapshot();
         // A replica of a writer that stores no roles lists none.
         if view.roles().next().is_some() {
-            self.settings.lock().rename_roles(|name, role| {
+            self.settings.lock().note_renamed_roles(|name, role| {
                 let is_right = self.context.role_oid_by_name(&view, name).is_ok_and(|named| named == role);
-                let present = (!is_right).then(|| self.context.role_display_name(&view, role).into_owned());
-                present.filter(|present| present != name)
+                (!is_right).then(|| self.context.role_display_name(&view, role).into_owned())
             });
         }
         if let Some(name) = self.db.name().filter(|name| **name != *self.context.session().database) {

@@ -36,6 +36,10 @@ async fn a_new_role_takes_over_nothing_with_the_name_of_a_renamed_one() {
     users.sort();
     assert_eq!(users, ["bea", "tester"]);
     assert_eq!(value(&session, IDENTITY).await, "bea bea public", "\"$user\" follows the name");
+    assert_eq!(value(&session, "show session_authorization").await, "ann", "a router restores this value");
+    let in_routine =
+        "do $$begin set local search_path = \"$user\", public; assert current_schema = 'public'; end$$";
+    session.batch_execute(in_routine).await.unwrap();
 
     session.batch_execute("set role ann").await.unwrap();
     assert_eq!(value(&session, IDENTITY).await, "bea ann public");
@@ -59,9 +63,10 @@ async fn a_rollback_returns_to_a_role_that_was_renamed_meanwhile() {
     admin.batch_execute(exchange).await.unwrap();
     session.batch_execute("set local role one; rollback").await.unwrap();
     assert_eq!(value(&session, IDENTITY).await, "tester two public");
+    admin.batch_execute("alter role two rename to three; create role two").await.unwrap();
     // The end of a block with EXCEPTION restores the role within the statement.
     let block = "do $$begin begin set local role one; raise 'undone'; exception when others then end; \
-        assert current_user = 'two'; end$$";
+        assert current_user = 'three'; end$$";
     session.batch_execute(block).await.unwrap();
 }
 

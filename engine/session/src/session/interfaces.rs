@@ -40,6 +40,10 @@ pub trait SessionSettings: std::fmt::Debug + Send + Sync {
 
     /// Registers the identity that the session takes when `role` or `session_authorization` is later set to `name`.
     fn know_role(&self, name: &str, identity: Identity);
+    /// Returns the OID and the present name of the role that `name` stands for in these settings, which outlasts a rename.
+    fn known_role(&self, _name: &str) -> Option<(u32, String)> {
+        None
+    }
 
     /// Handles COMMIT or ROLLBACK in a procedure. Changes made by SET persist if the transaction committed, and all others are
     /// undone.

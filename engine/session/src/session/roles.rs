@@ -295,8 +295,13 @@ impl SessionContext {
         if self.session().lends_rights {
             return Ok(());
         }
-        let identity = if name.is_empty() { None } else { self.identity(view, "role", name)? };
-        self.switch_role(view, identity.map_or(self.session().session_role, |identity| identity.role));
+        // The name may be an earlier value that is restored, and may have passed to another role since.
+        let role = match self.settings().and_then(|settings| settings.known_role(name)) {
+            Some((role, _)) if view.can_set_role(self.session().session_role, role) => Some(role),
+            _ if name.is_empty() => None,
+            _ => self.identity(view, "role", name)?.map(|identity| identity.role),
+        };
+        self.switch_role(view, role.unwrap_or(self.session().session_role));
         Ok(())
     }
 
@@ -321,9 +326,11 @@ impl SessionContext {
     pub(super) fn current_user_name(&self) -> String {
         let switched = self.switched_role_name.as_deref().map(str::to_owned);
         let set = || self.setting("role").filter(|role| role != "none");
+        let present = |name: String| {
+            self.settings().and_then(|all| all.known_role(&name)).map_or(name, |known| known.1)
+        };
         switched
-            .or_else(set)
-            .or_else(|| self.setting("session_authorization"))
+            .or_else(|| set().or_else(|| self.setting("session_authorization")).map(present))
             .unwrap_or_else(|| self.session().user.clone())
     }
 

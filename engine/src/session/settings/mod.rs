@@ -122,6 +122,8 @@ pub struct Settings {
     modes: Option<TransactionModes>,
     /// The roles that the session is allowed to assume, by name.
     roles: BTreeMap<String, Identity>,
+    /// The present names of those that have been renamed or dropped since.
+    renamed_roles: BTreeMap<String, String>,
 }
 
 fn unrecognized(name: &str) -> SqlError {
@@ -517,7 +519,7 @@ impl Settings {
 
     /// Returns the schemas in `search_path`.
     pub fn search_path(&self) -> Vec<String> {
-        sextant_sql::search_path(self.get("search_path"), self.user_name())
+        sextant_sql::search_path(self.get("search_path"), self.present_name(self.user_name()))
     }
 
     /// Calls `report` for each ParameterStatus setting that has changed since it was last reported.

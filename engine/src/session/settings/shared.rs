@@ -69,6 +69,11 @@ impl SessionSettings for SharedSettings {
         self.lock().register_role(name, identity);
     }
 
+    fn known_role(&self, name: &str) -> Option<(u32, String)> {
+        let settings = self.lock();
+        Some((settings.roles.get(name)?.role, settings.present_name(name).to_owned()))
+    }
+
     fn end_transaction(&self, committed: bool) {
         self.lock().end_transaction(committed);
     }
