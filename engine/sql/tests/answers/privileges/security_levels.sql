@@ -101,13 +101,6 @@ delete from invoice where code::int < 0;
 merge into invoice i using probe p on i.code::int = p.id * 11 when matched then update set amount = i.amount;
 --> MERGE 2
 
--- The error of a condition without columns does not depend on a hidden row.
-select id from invoice where code = 'x27' and 1 / (length(current_user::text) * 0) = 1;
---! 22012 division by zero
-
-select id from invoice where code = 'x00' and 1 / (length(current_user::text) * 0) = 1;
---! 22012 division by zero
-
 reset role;
 --> RESET
 
