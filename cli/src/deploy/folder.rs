@@ -9,6 +9,7 @@ use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
 use sextant_node::cluster_transport::{CA_FILE, CERTIFICATE_FILE, PRIVATE_KEY_FILE};
+use sextant_node::file_lock::FileLock;
 use sextant_node::pem;
 
 use super::DeployError;
@@ -27,7 +28,7 @@ const SECRET_BYTES: usize = 20;
 /// The folder of a plan. It is locked from the time that it exists until this value is dropped.
 pub(super) struct PlanFolder {
     dir: PathBuf,
-    lock: Option<File>,
+    lock: Option<FileLock>,
 }
 
 impl PlanFolder {
@@ -194,12 +195,12 @@ fn unless_missing<T>(result: io::Result<T>) -> io::Result<Option<T>> {
     }
 }
 
-fn lock(dir: &Path) -> Result<File, DeployError> {
+fn lock(dir: &Path) -> Result<FileLock, DeployError> {
     let file = File::open(dir).map_err(|source| DeployError::Read { path: dir.to_owned(), source })?;
     match file.try_lock() {
         Err(TryLockError::WouldBlock) => Err(DeployError::Busy { path: dir.to_owned() }),
         // Some network file systems cannot lock a folder.
-        Ok(()) | Err(TryLockError::Error(_)) => Ok(file),
+        Ok(()) | Err(TryLockError::Error(_)) => Ok(FileLock::holding(file)),
     }
 }
 

@@ -12,6 +12,8 @@ use std::path::{Path, PathBuf};
 use serde::{Deserialize, Serialize};
 use sextant_redo::ids::{ClusterId, NodeId};
 
+use crate::file_lock::FileLock;
+
 const IDENTITY: &str = "identity.json";
 pub(crate) const LOCK: &str = "lock";
 
@@ -106,8 +108,7 @@ pub enum IdentityError {
 pub struct DataDir {
     dir: PathBuf,
     identity: Identity,
-    /// The open lock file. The lock is held until the file is closed.
-    _lock: File,
+    _lock: FileLock,
 }
 
 /// Creates a folder if necessary, and makes it accessible only to its owner. A folder of another user, such as a mounted volume
@@ -201,7 +202,7 @@ pub fn write_atomically(path: &Path, bytes: &[u8]) -> io::Result<()> {
     File::open(dir)?.sync_all()
 }
 
-fn lock(dir: &Path) -> Result<File, IdentityError> {
+fn lock(dir: &Path) -> Result<FileLock, IdentityError> {
     let path = dir.join(LOCK);
     let io = |source| IdentityError::Io { path: path.clone(), source };
     let mut file =
@@ -222,7 +223,7 @@ fn lock(dir: &Path) -> Result<File, IdentityError> {
     }
     file.set_len(0).and_then(|()| file.rewind()).map_err(io)?;
     writeln!(file, "{}", std::process::id()).map_err(io)?;
-    Ok(file)
+    Ok(FileLock::holding(file))
 }
 
 fn read(dir: &Path) -> Result<Option<Identity>, IdentityError> {

@@ -26,6 +26,7 @@ pub mod disk_watch;
 pub mod drive_scope;
 pub mod encryption;
 pub mod exit;
+pub mod file_lock;
 pub mod host_memory;
 pub mod http;
 pub mod http_get;
