@@ -10,7 +10,6 @@ use sextant_testkit::{eventually_ok, output, signal};
 use tokio::net::TcpSocket;
 use tokio_postgres::{Client, Config, Error, NoTls};
 
-use crate::cluster::SEXTANT;
 use crate::replicas::{run, text};
 
 /// Logs in from the source address `from`. Every address in 127.0.0.0/8 belongs to this host.
@@ -26,7 +25,7 @@ async fn log_in(port: u16, from: [u8; 4], user: &str, password: &str) -> Result<
 }
 
 fn sextant(cluster: &Cluster, arguments: &[&str]) -> String {
-    let mut command = Command::new(SEXTANT);
+    let mut command = Command::new(sextant_testkit::program());
     command.args(arguments).arg("--data").arg(cluster.data()).env("SUDO_USER", "olga");
     let (status, printed) = output(&mut command);
     assert!(status.success(), "{arguments:?}: {printed}");

@@ -9,8 +9,6 @@ use sextant_redo::frame;
 use sextant_testkit::cluster::Cluster;
 use sextant_testkit::{DEADLINE, Ports, Tier, is_running, output, scratch_folder, wait_until};
 
-use crate::cluster::SEXTANT;
-
 /// Returns byte strings that are invalid on every port.
 pub(crate) fn garbage() -> Vec<Vec<u8>> {
     let mut out = vec![
@@ -90,7 +88,7 @@ fn an_unknown_key_is_refused_by_every_role() {
     for role in ["meta", "segment", "engine", "router"] {
         let path = dir.path().join(format!("{role}.toml"));
         std::fs::write(&path, "listen = \"127.0.0.1:1\"\nlisen = \"127.0.0.1:2\"\n").expect("write");
-        let mut command = Command::new(SEXTANT);
+        let mut command = Command::new(sextant_testkit::program());
         let (status, printed) = output(command.arg(role).arg("--config").arg(&path));
         assert!(!status.success(), "{role}");
         for part in ["lisen", "line 2", &format!("{role}.toml")] {
@@ -102,7 +100,7 @@ fn an_unknown_key_is_refused_by_every_role() {
 #[test]
 fn a_missing_key_is_named() {
     for role in ["meta", "segment", "engine", "router"] {
-        let (status, printed) = output(Command::new(SEXTANT).arg(role));
+        let (status, printed) = output(Command::new(sextant_testkit::program()).arg(role));
         assert!(
             !status.success() && printed.contains("is not set") && printed.contains("--config"),
             "{role}: {printed}"
@@ -132,7 +130,7 @@ fn a_role_alone_names_a_taken_port() {
     let (ports, dir) = (Ports::reserve(), tempfile::tempdir().expect("tempdir"));
     let taken = TcpListener::bind(("127.0.0.1", ports.base)).expect("free");
     let addr = taken.local_addr().expect("address").to_string();
-    let mut command = Command::new(SEXTANT);
+    let mut command = Command::new(sextant_testkit::program());
     command.args(["meta", "--id", "1", "--peer", &format!("1={addr}"), "--listen", &addr]);
     command.args(["--http", &format!("127.0.0.1:{}", ports.base + 1), "--data"]).arg(dir.path().join("meta"));
     let (status, printed) = output(&mut command);
@@ -145,7 +143,7 @@ fn a_folder_of_another_role_or_of_nobody_is_refused() {
     cluster.stop();
     let segment = cluster.role("segment").remove(0).data;
     let before = identity(&segment);
-    let mut command = Command::new(SEXTANT);
+    let mut command = Command::new(sextant_testkit::program());
     command.args(["meta", "--id", "1", "--peer", "1=127.0.0.1:1", "--listen", "127.0.0.1:1"]);
     let (status, printed) = output(command.args(["--http", "127.0.0.1:2", "--data"]).arg(&segment));
     assert!(!status.success() && printed.contains("belongs to role"), "{printed}");
@@ -153,7 +151,7 @@ fn a_folder_of_another_role_or_of_nobody_is_refused() {
 
     let dir = tempfile::tempdir().expect("tempdir");
     std::fs::write(dir.path().join("thesis.tex"), "years of work").expect("write");
-    let mut command = Command::new(SEXTANT);
+    let mut command = Command::new(sextant_testkit::program());
     let (status, printed) = output(command.args(["dev", "--data"]).arg(dir.path()));
     assert!(!status.success() && printed.contains("thesis.tex"), "{printed}");
     assert_eq!(

@@ -12,14 +12,13 @@ use std::sync::Mutex;
 use sextant_testkit::{by_tier, skip, skip_unsupported, wait, wait_until};
 use tempfile::TempDir;
 
-use crate::cluster::SEXTANT;
-
 /// Runs a benchmark and returns its output, or `None` if a system that it compares with is not installed.
 fn run(arguments: &[&str]) -> Option<String> {
     // Each benchmark uses all processors.
     static TURN: Mutex<()> = Mutex::new(());
     let _turn = TURN.lock();
-    let output = Command::new(SEXTANT).arg("bench").args(arguments).stdin(Stdio::null()).output();
+    let output =
+        Command::new(sextant_testkit::program()).arg("bench").args(arguments).stdin(Stdio::null()).output();
     let output = output.expect("the program starts");
     let (printed, output_text) =
         (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
@@ -280,7 +279,10 @@ fn clones_and_restores_are_timed() {
 #[ignore = "long tier"]
 fn two_builds_take_turns() {
     let load = ["--scale", "1", "--clients", "3", "--rounds", "1", "--round-seconds", "1"];
-    let Some(printed) = run(&[&["select", "--before", SEXTANT], &load[..]].concat()) else { return };
+    let Some(printed) = run(&[&["select", "--before", sextant_testkit::program()], &load[..]].concat())
+    else {
+        return;
+    };
     assert!(printed.contains("Sextant before") && !printed.contains("PostgreSQL"), "{printed}");
     assert!(figure(&printed, "select_vs_before_cpu_ratio") > 0.0, "{printed}");
 }
@@ -362,7 +364,7 @@ fn an_interrupted_benchmark_in_zones_leaves_nothing() {
 fn interrupt(arguments: &str, progress: &str, signal: libc::c_int) {
     let (folder, log) = (TempDir::new().expect("folder"), tempfile::NamedTempFile::new().expect("file"));
     fs::set_permissions(folder.path(), fs::Permissions::from_mode(0o755)).expect("chmod");
-    let mut command = Command::new(SEXTANT);
+    let mut command = Command::new(sextant_testkit::program());
     command.arg("bench").args(arguments.split(' ')).env("TMPDIR", folder.path());
     // SAFETY: signal is async-signal-safe. The call undoes a `nohup` around the tests.
     unsafe {

@@ -9,7 +9,7 @@ use sextant_testkit::cluster::{Cluster, Volume};
 use sextant_testkit::{connect_to, eventually, output, scratch_folder, wait_until};
 use tokio_postgres::Client;
 
-use crate::cluster::{SEXTANT, engine_behind_proxy};
+use crate::cluster::engine_behind_proxy;
 
 const ROWS: &str = "SELECT count(*) || ' ' || coalesce(sum(a), 0) || ' ' || coalesce(min(b), '-') FROM t";
 
@@ -162,7 +162,7 @@ async fn an_archive_is_enough_once_the_cluster_is_gone() {
     cluster.sextant(&["restore", "main", "--to", "old", "--archive", at]).expect("restored");
     let (_engine, port) = cluster.engine_for("old", "old", 1, &[]);
     assert_eq!(rows(&connect_to(port).await).await, "0 0 -");
-    let mut verify = Command::new(SEXTANT);
+    let mut verify = Command::new(sextant_testkit::program());
     let (ended, printed) = output(verify.args(["history", "verify", "--archive", at]));
     assert!(ended.success() && printed.contains("everything can be read"), "{printed}");
     cluster.stop();

@@ -3,9 +3,6 @@
 use sextant_fire::proxy::Proxy;
 use sextant_testkit::cluster::{StandaloneProcess, Volume};
 
-/// The program under test.
-pub(crate) const SEXTANT: &str = env!("CARGO_BIN_EXE_sextant");
-
 /// Starts an engine named "first" that reaches the metadata leader only through a proxy.
 pub(crate) async fn engine_behind_proxy(volume: &Volume) -> (StandaloneProcess, u16, Proxy) {
     let leader = volume.status()["leader"].as_u64().expect("a leader");

@@ -12,12 +12,11 @@ use sextant_testkit::cluster::{Cluster, Process, StandaloneProcess};
 use sextant_testkit::{DEADLINE, Ports, any_engine, installed, output, tool_command, wait_until};
 
 use crate::bad_input::{garbage, send};
-use crate::cluster::SEXTANT;
 use crate::replicas::until;
 
 /// Runs `sextant`. Returns whether it succeeded, and its output.
 fn sextant(arguments: &[&str]) -> (bool, String) {
-    let (status, printed) = output(Command::new(SEXTANT).args(arguments));
+    let (status, printed) = output(Command::new(sextant_testkit::program()).args(arguments));
     (status.success(), printed)
 }
 

@@ -5,11 +5,9 @@ use std::process::Command;
 use sextant_testkit::cluster::StandaloneProcess;
 use sextant_testkit::{Ports, output};
 
-use crate::cluster::SEXTANT;
-
 /// Runs `sextant` and returns its exit code and output.
 fn start(arguments: &[&str]) -> (Option<i32>, String) {
-    let (status, printed) = output(Command::new(SEXTANT).args(arguments));
+    let (status, printed) = output(Command::new(sextant_testkit::program()).args(arguments));
     (status.code(), printed)
 }
 

@@ -7,8 +7,6 @@ use std::process::Command;
 
 use sextant_testkit::updating;
 
-use crate::cluster::SEXTANT;
-
 const ROLES: [&str; 5] = ["meta", "segment", "engine", "router", "controller"];
 /// Options that a configuration file cannot have.
 const FLAGS_ONLY: [&str; 3] = ["config", "help", "version"];
@@ -43,7 +41,7 @@ fn with_table(page: &str, role: &str) -> String {
 
 /// Returns the documentation table, with one row for each option of the role.
 fn keys(role: &str) -> Vec<String> {
-    let output = Command::new(SEXTANT).args([role, "--help"]).output().expect("help");
+    let output = Command::new(sextant_testkit::program()).args([role, "--help"]).output().expect("help");
     let help = String::from_utf8(output.stdout).expect("UTF-8");
     let (_, options) = help.split_once("\nOptions:\n").expect("a list of options");
     let mut found: Vec<(String, String, String)> = Vec::new();

@@ -10,12 +10,11 @@ use serde_json::Value;
 use sextant_testkit::cluster::StandaloneProcess;
 use sextant_testkit::{Ports, output, wait_for};
 
-use crate::cluster::SEXTANT;
-
 /// Runs `sextant` in `dir`. Returns whether it succeeded, and its output.
 fn sextant(dir: &Path, arguments: &[&str]) -> (bool, String) {
-    let (status, printed) =
-        output(Command::new(SEXTANT).current_dir(dir).env("RUST_LOG", "off").args(arguments));
+    let (status, printed) = output(
+        Command::new(sextant_testkit::program()).current_dir(dir).env("RUST_LOG", "off").args(arguments),
+    );
     (status.success(), printed)
 }
 

@@ -6,8 +6,6 @@ use std::time::{Duration, Instant};
 use sextant_testkit::cluster::Cluster;
 use sextant_testkit::{is_running, output, signal, wait_gone, wait_until};
 
-use crate::cluster::SEXTANT;
-
 #[tokio::test(flavor = "multi_thread")]
 async fn a_cluster_starts_stops_and_finds_its_data_again() {
     let mut cluster = Cluster::started();
@@ -116,7 +114,7 @@ fn a_detached_cluster_outlives_the_command_and_stops_on_request() {
 fn another_base_port_for_existing_data_is_refused() {
     let mut cluster = Cluster::started();
     cluster.stop();
-    let mut command = Command::new(SEXTANT);
+    let mut command = Command::new(sextant_testkit::program());
     command.args(["dev", "--base-port", "9000", "--data"]).arg(cluster.data());
     let (status, printed) = output(&mut command);
     assert!(!status.success());

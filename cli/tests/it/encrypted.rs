@@ -10,7 +10,6 @@ use sextant_testkit::{connect_to, output, scratch_folder};
 use tokio_postgres::Client;
 
 use crate::branching::archive_of;
-use crate::cluster::SEXTANT;
 
 /// Marker text that is stored in every row.
 const SECRET: &str = "the marmot sleeps under the third stone";
@@ -67,7 +66,7 @@ async fn an_encrypted_cluster_keeps_rows_and_no_plain_text() {
 
     // Without its key a node does not start, and says why.
     let node = cluster.role("segment").remove(0);
-    let mut line = Command::new(SEXTANT);
+    let mut line = Command::new(sextant_testkit::program());
     line.args([
         "segment",
         "--az",
@@ -88,7 +87,7 @@ async fn an_encrypted_cluster_keeps_rows_and_no_plain_text() {
     let (key, new) = (cluster.data().join("encryption.key"), cluster.data().join("new.key"));
     std::fs::write(&new, "c0".repeat(32)).expect("written");
     for node in cluster.role("segment") {
-        let mut line = Command::new(SEXTANT);
+        let mut line = Command::new(sextant_testkit::program());
         line.args(["segment", "change-key", "--data"]).arg(&node.data);
         line.arg("--key-file").arg(&key).arg("--new-key-file").arg(&new);
         let (status, printed) = output(&mut line);
@@ -171,7 +170,7 @@ async fn the_archive_of_an_encrypted_cluster_takes_its_key() {
     let at = archive.to_str().expect("UTF-8");
     std::fs::write(&new, "c0".repeat(32)).expect("written");
     let history = |verb: &str, more: &[&str]| {
-        output(Command::new(SEXTANT).args(["history", verb, "--archive", at]).args(more))
+        output(Command::new(sextant_testkit::program()).args(["history", verb, "--archive", at]).args(more))
     };
     let [old_key, new_key] = [&old, &new].map(|key| ["--archive-key-file", key.to_str().expect("UTF-8")]);
     for (more, printed) in [(&[][..], "--archive-key-file"), (&new_key[..], "another key")] {
@@ -204,7 +203,7 @@ fn a_volume_that_no_node_has_a_key_for_is_named() {
     let volume = folder.path().join("000000000000000000000000000000ab/0000000000000007");
     std::fs::create_dir_all(&volume).expect("made");
     std::fs::write(volume.join("refused-0000000000000003"), "").expect("written");
-    let mut status = Command::new(SEXTANT);
+    let mut status = Command::new(sextant_testkit::program());
     status.args(["history", "status", "--archive"]).arg(folder.path());
     let (status, printed) = output(&mut status);
     assert!(

@@ -19,7 +19,6 @@ use sextant_volume::past::{PointError, restore_point_at_time};
 use tokio_postgres::{Client, NoTls, SimpleQueryMessage};
 
 use crate::audit::trail_with;
-use crate::cluster::SEXTANT;
 
 /// Queries and their expected rows in `psql -At` form, recorded with the build that wrote format 1.
 const FORMAT_1: &[(&str, &str)] = &[
@@ -289,7 +288,7 @@ async fn a_data_folder_of_format_9_has_its_past() {
     let mut cluster = unpacked("format-9.tar.gz", 6500);
     let data = cluster.data();
     let sextant = |words: &[&str]| {
-        let (ended, printed) = output(Command::new(SEXTANT).args(words));
+        let (ended, printed) = output(Command::new(sextant_testkit::program()).args(words));
         assert!(ended.success(), "{words:?}: {printed}");
         printed
     };
@@ -414,7 +413,7 @@ const FORMAT_14: &[(&str, &str)] = &[
 async fn a_data_folder_of_format_14_has_its_properties_and_archived_groups() {
     let mut cluster = unpacked("format-14.tar.gz", 23300);
     let archive = cluster.data().join("archive").display().to_string();
-    let mut verify = Command::new(SEXTANT);
+    let mut verify = Command::new(sextant_testkit::program());
     let (ended, printed) = output(verify.args(["history", "verify", "--archive", &archive]));
     assert!(ended.success(), "{printed}");
     cluster.start(&[]);

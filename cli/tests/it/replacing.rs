@@ -10,7 +10,6 @@ use sextant_testkit::cluster::{Cluster, Process, StandaloneProcess};
 use sextant_testkit::{DEADLINE, output, signal, wait_gone, wait_until};
 use tokio::io::AsyncWriteExt;
 
-use crate::cluster::SEXTANT;
 use crate::faults::{create_bank, some, start_load, verify};
 
 /// The first protection group as `sextant status` shows it.
@@ -71,7 +70,7 @@ fn try_segment(
 ) -> Result<serde_json::Value, String> {
     let status = cluster.status();
     let volume = status["volumes"][0]["name"].as_str().expect("a name").to_owned();
-    let mut command = Command::new(SEXTANT);
+    let mut command = Command::new(sextant_testkit::program());
     command.args(["segment", verb, "--volume", &volume, "--pg", "0", "--node", &node.to_string()]);
     command.args(["--output", "json"]).args(options).arg("--data").arg(cluster.data());
     let (ended, printed) = output(&mut command);

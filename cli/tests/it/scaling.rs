@@ -13,7 +13,6 @@ use sextant_testkit::{DEADLINE, any_engine, by_tier, eventually_ok, signal, wait
 use tokio::task::JoinHandle;
 use tokio_postgres::Client;
 
-use crate::cluster::SEXTANT;
 use crate::replicas::{run, text, until};
 use crate::routing::sextant;
 
@@ -176,7 +175,7 @@ impl Scaler {
         let folder = cluster.data().join("elsewhere");
         std::fs::create_dir_all(&folder).expect("a folder");
         let printed = File::options().create(true).append(true).open(folder.join("said")).expect("a file");
-        let mut command = Command::new(SEXTANT);
+        let mut command = Command::new(sextant_testkit::program());
         // This command stands in for a systemd unit on another host.
         let start = "sh -c 'cd \"$FOLDER\"; \"$SEXTANT\" engine --instance \"$SEXTANT_INSTANCE\" --meta \"${SEXTANT_META%%,*}\" \
             --listen 127.0.0.1:$((BASE + SEXTANT_NUMBER)) --http 127.0.0.1:$((BASE + 50 + SEXTANT_NUMBER)) \
@@ -184,7 +183,10 @@ impl Scaler {
         let stop = "sh -c 'kill $(cat \"$FOLDER/$SEXTANT_INSTANCE.pid\")'";
         command.args(["instance", "autoscale", "--start-command", start, "--stop-command", stop]);
         command.args(cluster.meta_flags()).args(options);
-        command.env("FOLDER", &folder).env("SEXTANT", SEXTANT).env("BASE", cluster.port().to_string());
+        command
+            .env("FOLDER", &folder)
+            .env("SEXTANT", sextant_testkit::program())
+            .env("BASE", cluster.port().to_string());
         command.stdin(Stdio::null()).stdout(printed.try_clone().expect("a handle")).stderr(printed);
         Scaler(command.spawn().expect("starts"))
     }

@@ -6,8 +6,6 @@ use sextant_node::http_get;
 use sextant_testkit::cluster::Cluster;
 use sextant_testkit::{DEADLINE, output, wait_until};
 
-use crate::cluster::SEXTANT;
-
 fn status(cluster: &Cluster, options: &[&str]) -> String {
     let (code, printed) = status_and_code(cluster, options);
     assert_eq!(code, Some(0), "{printed}");
@@ -15,7 +13,7 @@ fn status(cluster: &Cluster, options: &[&str]) -> String {
 }
 
 fn status_and_code(cluster: &Cluster, options: &[&str]) -> (Option<i32>, String) {
-    let mut command = Command::new(SEXTANT);
+    let mut command = Command::new(sextant_testkit::program());
     command.arg("status").args(options);
     if !options.contains(&"--meta") {
         command.arg("--data").arg(cluster.data());
@@ -88,10 +86,10 @@ async fn one_screen_shows_members_zones_epochs_vdl_and_quorums() {
 #[test]
 fn a_cluster_that_does_not_answer_is_told_so() {
     let dir = tempfile::tempdir().expect("tempdir");
-    let mut command = Command::new(SEXTANT);
+    let mut command = Command::new(sextant_testkit::program());
     let (status, printed) = output(command.arg("status").arg("--data").arg(dir.path()));
     assert!(!status.success() && printed.contains("cluster.json"), "{printed}");
-    let mut command = Command::new(SEXTANT);
+    let mut command = Command::new(sextant_testkit::program());
     let (status, printed) = output(command.args(["status", "--meta", "127.0.0.1:1"]));
     assert!(!status.success() && printed.contains("unavailable"), "{printed}");
 }

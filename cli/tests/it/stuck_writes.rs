@@ -8,8 +8,6 @@ use sextant_testkit::{DEADLINE, eventually, signal, tool_command, wait};
 use tokio::time::timeout;
 use tokio_postgres::{Client, SimpleQueryMessage};
 
-use crate::cluster::SEXTANT;
-
 /// Returns the first column of all rows, or the SQLSTATE.
 async fn answer(client: &Client, sql: &str) -> String {
     let value = |message: &SimpleQueryMessage| match message {
@@ -89,7 +87,7 @@ async fn wait_for_no_commits(http: &str) {
 async fn an_engine_outlives_a_stuck_and_a_closed_log_pipe() {
     let volume = Volume::without_engine();
     let http = volume.address(50).to_string();
-    let mut engine = tool_command(SEXTANT);
+    let mut engine = tool_command(sextant_testkit::program());
     engine.args(["--supervisor", &std::process::id().to_string(), "engine", "--instance=piped"]);
     engine.args(["--volume", volume.name(), "--listen", &volume.address(0).to_string(), "--http", &http]);
     engine.arg("--cache-bytes=16777216").args(volume.meta_flags()).env("TMPDIR", volume.folder());

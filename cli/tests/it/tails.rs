@@ -7,7 +7,6 @@ use serde_json::Value;
 use sextant_testkit::cluster::{Cluster, StandaloneProcess};
 use sextant_testkit::{output, wait_until};
 
-use crate::cluster::SEXTANT;
 use crate::faults::{self, create_bank, kill_zone, lowest_scl, some, start_load};
 use crate::replacing::{group, kill, segment};
 use crate::verify::{check, verify};
@@ -80,7 +79,7 @@ async fn what_a_volume_is_made_of_is_chosen_once() {
     assert_eq!(convergence["unchecked"].as_array().map(Vec::len), Some(0), "tails are not asked for pages");
 
     let volume = cluster.status()["volumes"][0]["name"].as_str().expect("a name").to_owned();
-    let mut engine = Command::new(SEXTANT);
+    let mut engine = Command::new(sextant_testkit::program());
     engine.args(["engine", "--instance", "other", "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0"]);
     engine.args(["--volume", &volume, "--segments", "full"]).args(cluster.meta_flags());
     let (ended, printed) = output(&mut engine);

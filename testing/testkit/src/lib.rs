@@ -37,4 +37,4 @@ pub use ports::Ports;
 pub use process::{is_running, output, signal, wait, wait_gone};
 pub use scratch::scratch_folder;
 pub use tier::{Tier, assert_within, by_tier, updating};
-pub use tools::{find_tool, installed, require_tool, skip, skip_unsupported, tool_command};
+pub use tools::{find_tool, installed, program, require_tool, skip, skip_unsupported, tool_command};

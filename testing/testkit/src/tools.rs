@@ -6,21 +6,33 @@ use std::io::Write;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::LazyLock;
 
 /// Where Debian's and Red Hat's packages install PostgreSQL 15, whose answers the tests have recorded.
 const POSTGRES_15: [&str; 2] = ["/usr/lib/postgresql/15/bin", "/usr/pgsql-15/bin"];
 
-/// Returns the folder in which Cargo puts the workspace's programs. Tests are in its subfolder `deps`.
-pub(crate) fn build_folder() -> PathBuf {
-    match env::var_os("CARGO_BIN_EXE_sextant") {
-        Some(program) => Path::new(&program).with_file_name(""),
-        None => env::current_exe().expect("the test's path").ancestors().nth(2).expect("a folder").to_owned(),
-    }
+/// Returns the path of the program under test: `SEXTANT_PROGRAM`, or else the one that Cargo has built with the test.
+pub fn program() -> &'static str {
+    static PROGRAM: LazyLock<String> = LazyLock::new(|| {
+        let built = || {
+            // Tests are in the subfolder `deps` of the workspace's programs.
+            let own = env::current_exe().expect("the test's path");
+            own.ancestors().nth(2).expect("a folder").join("sextant")
+        };
+        let given = env::var_os("SEXTANT_PROGRAM").or_else(|| env::var_os("CARGO_BIN_EXE_sextant"));
+        let path = given.map_or_else(built, PathBuf::from);
+        assert!(
+            path.is_absolute() && path.ends_with("sextant"),
+            "SEXTANT_PROGRAM must be the absolute path of a file named sextant"
+        );
+        path.to_str().expect("a path in UTF-8").to_owned()
+    });
+    &PROGRAM
 }
 
 /// Returns the folders to search for programs, in order of preference.
 fn folders() -> Vec<PathBuf> {
-    let mut folders = vec![build_folder()];
+    let mut folders = vec![Path::new(program()).with_file_name("")];
     folders.extend(env::var_os("POSTGRES_BIN").map(PathBuf::from));
     folders.extend(POSTGRES_15.map(PathBuf::from));
     folders.extend(env::split_paths(&env::var_os("PATH").unwrap_or_default()));

@@ -5,12 +5,12 @@ use std::fs::File;
 use std::path::Path;
 use std::process::{Child, Command, ExitStatus, Stdio};
 
-use crate::tools::build_folder;
+use crate::tools::program;
 use crate::{signal, tool_command, wait};
 
 /// Builds a command for the program under test.
 pub(super) fn sextant_command() -> Command {
-    tool_command(build_folder().join("sextant"))
+    tool_command(program())
 }
 
 /// A process that the test has started itself. It is killed on drop.
