@@ -1,4 +1,4 @@
-# Tests every change, runs the long suites nightly, and builds packages from a tag. See docs/internals/releasing.md.
+# Tests every change, runs the slices of .ci/long nightly, and builds packages from a tag. See docs/internals/releasing.md.
 name: CI
 
 on:
@@ -24,7 +24,7 @@ defaults:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 360
+    timeout-minutes: 90
     container:
       # Debian 12 has PostgreSQL 15, with which the tests compare Sextant.
       image: rust:1.95-bookworm
@@ -42,17 +42,57 @@ jobs:
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           rustup component add clippy rustfmt
       - run: .ci/run
-      # The long suites share this job, because they need the tools that .ci/run installs.
-      - name: Run .ci/long
-        if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+
+  slices:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    outputs:
+      names: ${{ steps.list.outputs.names }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      # Two slices boot containers of their own, and one of them needs cgroup v1. The release checklist covers them.
+      - id: list
+        run: echo "names=$(.ci/long list | grep -vxE 'systemd|kubernetes' | jq -Rsc 'split("\n")[:-1]')" >> "$GITHUB_OUTPUT"
+
+  slice:
+    needs: slices
+    strategy:
+      fail-fast: false
+      matrix:
+        name: ${{ fromJSON(needs.slices.outputs.names) }}
+    runs-on: ubuntu-24.04
+    # A slice has 30 minutes, and its builds have the rest.
+    timeout-minutes: 180
+    container:
+      image: rust:1.95-bookworm
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+          # The slice side-by-side builds the last release.
+          fetch-depth: 0
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 20
+      - name: Prepare the container
         run: |
-          apt-get update -qq
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+          rustup component add clippy rustfmt
+          # The tests look for their clients below the target folder in which they were installed.
+          export CARGO_TARGET_DIR=$GITHUB_WORKSPACE/target
+          echo "CARGO_TARGET_DIR=$CARGO_TARGET_DIR" >> "$GITHUB_ENV"
+          .ci/run --install
           DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends fio pgbouncer sysbench
           python3 -m venv "$RUNNER_TEMP/moto"
           "$RUNNER_TEMP/moto/bin/pip" install --quiet 'moto[server]'
-          export PATH=$PATH:$RUNNER_TEMP/moto/bin
-          # Two suites boot containers of their own, and one of them needs cgroup v1. The release checklist covers them.
-          sed -n 's/^suites=(\(.*\))$/\1/p' .ci/long | tr ' ' '\n' | grep -vxE 'systemd|kubernetes' | xargs -r .ci/long
+          ln -s "$RUNNER_TEMP/moto/bin/moto_server" /usr/local/bin/
+      - run: .ci/long "$SLICE"
+        env:
+          SLICE: ${{ matrix.name }}
 
   dependencies:
     runs-on: ubuntu-24.04

@@ -1,0 +1,193 @@
+# shellcheck shell=bash
+# The slices of .ci/long, in the order of its table. A slice that leaves a check out prints a line with "SKIPPED:", and does not pass.
+# .ci/long defines $target and `slice`, and calls the functions by name.
+# shellcheck disable=SC2154,SC2317
+
+last_release=ef54ca27
+sextant=$target/release/sextant fire=$target/release/sextant-fire simulator=$target/release/sextant-sim
+
+build_nothing() { :; }
+# `--workspace` selects the same dependency features as .ci/run, which avoids a rebuild.
+build_tests() {
+    .ci/run --install
+    cargo test --workspace --no-run
+}
+build_release() { cargo build --release -p sextant -p sextant-fire -p sextant-sim; }
+build_release_and_tests() {
+    build_release
+    build_tests
+}
+build_release_tests() { cargo test --release -p sextant --test it --no-run; }
+build_dist() { cargo build --locked --profile dist -p sextant --features clouds; }
+build_dist_and_tests() {
+    build_dist
+    build_tests
+}
+build_last_release() {
+    mkdir -p "$target/$last_release"
+    git archive "$last_release" | tar -x -C "$target/$last_release"
+    (cd "$target/$last_release" && cargo build --release --locked -p sextant --target-dir target)
+    build_release
+}
+
+# Ends the slice as skipped unless these programs are installed.
+require() {
+    local program
+    for program in "$@"; do
+        command -v "$program" > /dev/null || { echo "SKIPPED: $program is not installed" && exit 0; }
+    done
+}
+as_root() {
+    [ "$(id -u)" -eq 0 ] || { echo "SKIPPED: this slice needs root" && exit 0; }
+    "$@"
+}
+
+# tests CARGO_ARGUMENT... -- TEST_ARGUMENT...: runs tests of the long tier. Some of them measure speed, so they run one at a time.
+tests() { SEXTANT_TEST_TIER=long cargo test --workspace --no-fail-fast "$@" --include-ignored --test-threads 1; }
+
+# shard K N BINARY TEST_ARGUMENT...: runs every Nth of the selected tests of a binary, from the Kth on.
+shard() {
+    local all
+    mapfile -t all < <(tests --test "$3" -- "${@:4}" --list | sed -n 's/: test$//p' | awk -v k="$1" -v n="$2" 'NR % n == k % n')
+    [ ${#all[@]} -gt 0 ]
+    tests --test "$3" -- --exact "${all[@]}"
+}
+
+# Runs the test binaries that no other slice names, so that a new one is not forgotten.
+other_binaries() {
+    local all
+    mapfile -t all < <(cargo metadata --format-version 1 --no-deps | jq -r '[.packages[].targets[] | select(.kind == ["test"]).name]
+        - ["answers", "it", "migration", "models", "server", "sql"] | unique[] | "--test=\(.)"')
+    tests "${all[@]}" --
+}
+
+# with VARIABLE=VALUE COMMAND...: like `env`, for functions.
+with() {
+    export "${1?}"
+    "${@:2}"
+}
+
+# Installs pg_cron from Debian and PostgreSQL 18 from conda-forge. The tests of a source that is still missing print SKIPPED.
+migrations() {
+    local sudo=()
+    [ "$(id -u)" -eq 0 ] || sudo=(sudo -n)
+    if [ ! -e /usr/lib/postgresql/15/lib/pg_cron.so ] && ! {
+        "${sudo[@]}" apt-get update -qq \
+            && "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends postgresql-15-cron
+    }; then
+        echo "long: cannot install pg_cron" >&2
+    fi
+    if [ -z "${PG18_BIN:-}" ] && command -v micromamba > /dev/null; then
+        # Under root, the server runs as the user postgres, who may be unable to reach the target directory.
+        postgres_18=$(mktemp -d)
+        trap 'rm -rf "$postgres_18"' EXIT
+        chmod 755 "$postgres_18"
+        micromamba create --quiet --yes --prefix "$postgres_18/env" --channel conda-forge postgresql=18
+        export PG18_BIN=$postgres_18/env/bin
+    fi
+    RUST_TEST_NOCAPTURE=1 tests --test migration -- "$@"
+}
+
+# Checks the generator itself on PostgreSQL first.
+tenants() {
+    SEXTANT_TENANT_POSTGRES=1 tests --test answers -- generated_tenants
+    tests --test answers -- generated_tenants
+}
+
+# Runs the tutorial, the clients and a minute of fault injection on an optimised program.
+shipped() {
+    export SEXTANT_PROGRAM=$1 SEXTANT_TEST_TIER=ci
+    cargo test --workspace --test it -- tutorial:: --include-ignored
+    cargo test --workspace --test clients -- --include-ignored
+    "$target/debug/sextant-fire" --sextant "$1" --seconds 60
+}
+
+fire_with_backups() {
+    "$fire" --backups --seconds 180
+    "$fire" --backups --tls --seconds 180 --seed 2
+}
+simulator_scenarios() {
+    "$simulator" --scenarios
+    "$simulator" --mutants
+}
+systemd() {
+    require debootstrap systemd-nspawn
+    deploy/test-systemd "$sextant"
+}
+kubernetes() {
+    require helm kubectl
+    deploy/test-kubernetes "$sextant"
+}
+
+# Suites that others wrote.
+for suite in asyncpg psycopg sqlalchemy django; do
+    slice "suites-$suite" release .ci/suites "$sextant" "$suite"
+done
+for suite in isolation plpgsql contrib; do
+    slice "postgres-suites-$suite" release .ci/postgres-suites "$sextant" "$suite"
+done
+for tool in pgloader duckdb migra check_postgres pgtap pg_partman redmine activerecord pgadmin; do
+    slice "tools-$tool" release .ci/tools "$sextant" "$tool"
+done
+slice word-lists release .ci/word-lists "$sextant"
+
+# What ships.
+slice shipped-release release_and_tests shipped "$sextant"
+slice shipped-dist dist_and_tests shipped "$target/dist/sextant"
+slice installed-path nothing .ci/installed
+slice installed-git nothing .ci/installed --git
+slice s3 dist .ci/packaged-s3 "$target/dist/sextant"
+slice package release as_root .ci/packaged "$sextant"
+slice rehearsal release as_root deploy/rehearse "$sextant"
+slice systemd release as_root systemd
+slice kubernetes release as_root kubernetes
+slice side-by-side last_release .ci/side-by-side "$target/$last_release/target/release/sextant" "$sextant"
+slice features nothing cargo clippy --workspace --all-targets --all-features -- --deny warnings
+
+# Faults and load.
+slice soak release "$sextant" bench soak --period-seconds 240
+minutes=75 slice soak-hour release "$sextant" bench soak
+slice simulator-1 release "$simulator" --seeds 0..500
+slice simulator-2 release "$simulator" --seeds 500..1000
+slice simulator-scenarios release simulator_scenarios
+slice fire-kills release "$fire" --kills 100
+slice fire-backups release fire_with_backups
+# Any twelve consecutive seeds start with every disaster.
+slice disasters-1 release .ci/disasters "$fire" "$target/disasters" {1..17}
+slice disasters-2 release .ci/disasters "$fire" "$target/disasters" {18..34}
+slice disasters-3 release .ci/disasters "$fire" "$target/disasters" {35..50}
+slice router release "$fire" --switchovers 100 --kills 100
+slice online-rewrite release .ci/online-rewrite "$sextant" 20
+slice large-calls release_tests env SEXTANT_TEST_TIER=long SEXTANT_ARGUMENT_MIB=64 cargo test --release -p sextant --test it large_calls
+slice mutants tests .ci/models-bite
+
+# The long tier of the tests. Together these slices run each test once.
+slice crash-points tests tests --lib -- faults::
+slice units tests tests --lib --bins -- --skip faults::
+slice models tests tests --test models --
+slice isolation tests tests --test server -- isolation::
+slice server tests tests --test server -- --skip isolation::
+for n in 1 2 3; do
+    slice "queries-$n" tests with "SEXTANT_QUERY_SEEDS=$((200 * n - 200))..$((200 * n))" tests --test sql -- generated_statements
+done
+slice queries-indexed tests tests --test sql -- indexed_plans
+slice sql tests tests --test sql -- --skip generated_statements --skip indexed_plans
+for n in 1 2; do
+    slice "routines-$n" tests with "SEXTANT_ROUTINE_SEEDS=$((2500 * n - 2492))..$((2500 * n + 8))" tests --test answers -- generated_routines
+done
+slice tenants tests tenants
+slice dumps tests tests --test answers -- ::dumped
+slice answers tests tests --test answers -- --skip ::dumped --skip generated_routines --skip generated_tenants
+for n in 1 2 3 4; do
+    slice "migrations-$n" tests with "SEXTANT_MIGRATION_SEEDS=$((25 * n - 25))..$((25 * n))" migrations seeded::
+done
+slice migrations-cases tests migrations --skip seeded::
+for n in 1 2 3; do
+    slice "benchmarks-$n" tests shard "$n" 3 it bench::
+done
+slice logical tests tests --test it -- logical::subscribing
+slice every-second tests tests --test it -- every_second
+for n in 1 2 3 4 5 6; do
+    slice "cluster-$n" tests shard "$n" 6 it --skip bench:: --skip logical::subscribing --skip every_second
+done
+slice other-binaries tests other_binaries
