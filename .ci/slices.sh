@@ -3,7 +3,7 @@
 # .ci/long defines $target and `slice`, and calls the functions by name.
 # shellcheck disable=SC2154,SC2317
 
-last_release=ef54ca27
+last_release=$(cat .ci/last-release)
 sextant=$target/release/sextant fire=$target/release/sextant-fire simulator=$target/release/sextant-sim
 
 build_nothing() { :; }

@@ -34,6 +34,8 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+          # The exports are compared with those of the last release.
+          fetch-depth: 0
       - uses: actions/setup-node@v5
         with:
           node-version: 20
