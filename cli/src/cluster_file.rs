@@ -49,6 +49,9 @@ pub(crate) struct ClusterFile {
     /// Whether the storage nodes encrypt their data; fixed at the first start.
     #[serde(default)]
     pub(crate) encrypted: bool,
+    /// The URL of the archive, unless it is the folder `archive`; fixed at the first start.
+    #[serde(default)]
+    pub(crate) archive_url: Option<String>,
     /// Folder of the certificate shared by all processes, if TLS is on.
     #[serde(default)]
     pub(crate) tls_dir: Option<PathBuf>,
@@ -82,6 +85,13 @@ pub(crate) struct Child {
     pub(crate) http: SocketAddr,
     pub(crate) data: PathBuf,
     pub(crate) log: PathBuf,
+}
+
+/// Returns the URL or the folder of the archive of the development cluster in `dir`, if it has one.
+pub(crate) fn archive_of(dir: &Path) -> Option<String> {
+    let folder = || Some(dir.join("archive")).filter(|folder| folder.is_dir());
+    let url = ClusterFile::read(dir).ok().flatten().and_then(|file| file.archive_url);
+    url.or_else(|| folder().map(|folder| folder.display().to_string()))
 }
 
 impl ClusterFile {

@@ -1,7 +1,7 @@
 //! Options shared by the administration commands: which cluster to contact, output format and dry run.
 
 use std::fmt::{self, Display, Formatter};
-use std::net::SocketAddr;
+use std::net::{SocketAddr, ToSocketAddrs};
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum};
@@ -153,10 +153,9 @@ impl Target {
         self.meta.iter().map(Address::to_string).collect::<Vec<_>>().join(",")
     }
 
-    /// Returns the archive folder, if the target is a `sextant dev` cluster that has one.
+    /// Returns the archive, if the target is a `sextant dev` cluster that has one.
     pub(crate) fn archive(&self) -> Option<String> {
-        let folder = self.data.join("archive");
-        (self.meta.is_empty() && folder.is_dir()).then(|| folder.display().to_string())
+        self.meta.is_empty().then(|| crate::cluster_file::archive_of(&self.data)).flatten()
     }
 
     /// Enables TLS with the given certificate, if any. No further setup is needed to contact a process by its
@@ -166,6 +165,19 @@ impl Target {
         match self.tls_dir.clone().or_else(given) {
             Some(dir) => Ok(cluster_transport::enable_tls(&dir, Mode::Require)?),
             None => Ok(()),
+        }
+    }
+
+    /// Like [`Target::certificate`], but also uses the data folder's certificate if one of these HTTP addresses is of its cluster.
+    pub(crate) fn certificate_for(&self, addresses: &[String]) -> Result<(), TargetError> {
+        self.certificate()?;
+        let Some(file) = self.folder().and_then(|dir| ClusterFile::read(dir).ok()?) else { return Ok(()) };
+        let mut given = addresses.iter().flat_map(|address| address.to_socket_addrs().into_iter().flatten());
+        match &file.tls_dir {
+            Some(dir) if given.any(|http| file.children.iter().any(|child| child.http == http)) => {
+                Ok(cluster_transport::enable_tls(dir, Mode::Require)?)
+            }
+            _ => Ok(()),
         }
     }
 

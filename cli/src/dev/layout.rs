@@ -112,8 +112,10 @@ pub(crate) struct Layout {
     pub(crate) segments: SegmentLayout,
     /// File with the key of an encrypted cluster.
     pub(crate) encryption_key: Option<PathBuf>,
-    /// The archive folder.
+    /// The archive folder, if the archive is one.
     pub(crate) archive: Option<PathBuf>,
+    /// The URL of the archive, if it is in an object store.
+    pub(crate) archive_url: Option<String>,
     /// File with the archive key, if the cluster is encrypted.
     pub(crate) archive_key: Option<PathBuf>,
     /// Folder of the certificate shared by all processes, if TLS is on.
@@ -141,6 +143,11 @@ pub(crate) struct Layout {
 }
 
 impl Layout {
+    /// Returns the URL or the folder of the archive.
+    pub(crate) fn archive_address(&self) -> Option<OsString> {
+        self.archive_url.clone().map(OsString::from).or_else(|| self.archive.clone().map(OsString::from))
+    }
+
     /// Lays out a cluster with six full segments, its data under `dir` and its ports starting at `base_port`.
     pub(crate) fn new(
         dir: &Path,
@@ -168,6 +175,7 @@ impl Layout {
             segments: SegmentLayout::default(),
             encryption_key: None,
             archive: None,
+            archive_url: None,
             archive_key: None,
             tls_dir: None,
             pause_after_s: None,
@@ -263,7 +271,7 @@ impl Layout {
             option("--tls-dir", dir.clone().into());
         }
         if matches!(child.role, Role::Segment | Role::Engine) {
-            self.archive.iter().for_each(|archive| option("--archive", archive.into()));
+            self.archive_address().iter().for_each(|archive| option("--archive", archive.into()));
             self.archive_key.iter().for_each(|key| option("--archive-key-file", key.into()));
         }
         match child.role {

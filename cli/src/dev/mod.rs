@@ -108,6 +108,10 @@ struct Start {
     /// Pool the router's clients: they share this many connections for each volume, user and database. Default: no pooling
     #[arg(long, value_name = "CONNECTIONS", value_parser = clap::value_parser!(u16).range(1..=500))]
     pool_size: Option<u16>,
+    /// Keep the archive in an object store: an s3://, gs:// or az:// URL with bucket and path, whose credentials come from the
+    /// environment. Default: the folder `archive` in the data folder. Fixed at the first start
+    #[arg(long, value_name = "URL", value_parser = object_store_url, conflicts_with_all = ["no_archive", "encrypt"])]
+    archive: Option<String>,
     /// Disable archiving, for benchmarks against systems that do not archive
     #[arg(long)]
     no_archive: bool,
@@ -169,6 +173,11 @@ pub(crate) enum DevError {
     )]
     OtherBasePort { dir: PathBuf, kept: u16, wanted: u16 },
     #[error(
+        "the cluster in {dir} archives to {kept}, on which its backups and branches depend; start it without --archive and \
+         --no-archive, or use another folder"
+    )]
+    OtherArchive { dir: PathBuf, kept: String },
+    #[error(
         "the volume in {dir} was created with segments \"{kept}\", which cannot be changed; start it without --segments, or give \
          \"{wanted}\" another folder"
     )]
@@ -221,6 +230,7 @@ impl DevError {
             self,
             DevError::BasePort { .. }
                 | DevError::OtherBasePort { .. }
+                | DevError::OtherArchive { .. }
                 | DevError::OtherSegments { .. }
                 | DevError::Plain { .. }
                 | DevError::FollowsItself { .. }
@@ -321,9 +331,29 @@ fn layout(
         layout.add_router();
     }
     let encryption_key = is_encrypted.then(|| key::path(dir));
-    let archive = (!start.no_archive).then(|| dir.join("archive"));
+    let archive_url = kept.map_or(&start.archive, |file| &file.archive_url).clone();
+    if start.archive.is_some() && start.archive != archive_url || start.no_archive && archive_url.is_some() {
+        let kept = archive_url.unwrap_or_else(|| dir.join("archive").display().to_string());
+        return Err(DevError::OtherArchive { dir: dir.to_owned(), kept });
+    }
+    let archive = (!start.no_archive && archive_url.is_none()).then(|| dir.join("archive"));
     let archive_key = archive.as_ref().filter(|_| is_encrypted).map(|_| dir.join(archive_key::FILE));
-    Ok(Layout { segments: segments.unwrap_or_default(), encryption_key, archive, archive_key, ..layout })
+    Ok(Layout {
+        segments: segments.unwrap_or_default(),
+        encryption_key,
+        archive,
+        archive_url,
+        archive_key,
+        ..layout
+    })
+}
+
+/// Accepts the URL of an object store that this build can use.
+fn object_store_url(text: &str) -> Result<String, String> {
+    if !text.contains("://") || text.starts_with("file://") {
+        return Err("expected the URL of an object store, such as s3://bucket/sextant".to_owned());
+    }
+    sextant_history::archive::open(text).map(|_| text.to_owned()).map_err(|error| error.to_string())
 }
 
 /// Returns the stored value, or else the requested one. If they conflict, returns both as the error.

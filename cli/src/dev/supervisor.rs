@@ -370,6 +370,7 @@ impl Supervisor<'_> {
             base_port: self.layout.base_port,
             segments: self.layout.segments,
             encrypted: self.layout.encryption_key.is_some(),
+            archive_url: self.layout.archive_url.clone(),
             tls_dir: self.layout.tls_dir.clone(),
             supervisor_pid,
             ready: self.ready,

@@ -70,7 +70,8 @@ pub(crate) struct Options {
 
 impl Options {
     fn address(&self) -> String {
-        self.archive.clone().unwrap_or_else(|| self.data.join("archive").display().to_string())
+        let known = self.archive.clone().or_else(|| crate::cluster_file::archive_of(&self.data));
+        known.unwrap_or_else(|| self.data.join("archive").display().to_string())
     }
 
     async fn open(&self) -> Result<EncryptedArchive, HistoryError> {

@@ -56,8 +56,7 @@ fn source_at(meta: Vec<SocketAddr>, archive: Option<String>) -> Result<Source, C
 fn source_in_folder(dir: &Path, archive: Option<String>) -> Result<Source, CommandError> {
     let file = ClusterFile::read(dir).map_err(TargetError::from)?;
     let file = file.ok_or_else(|| TargetError::NoCluster { dir: dir.to_owned() })?;
-    let own = || Some(dir.join("archive")).filter(|archive| archive.is_dir());
-    source_at(file.meta(), archive.or_else(|| own().map(|folder| folder.display().to_string())))
+    source_at(file.meta(), archive.or_else(|| crate::cluster_file::archive_of(dir)))
 }
 
 impl Render for Follows {

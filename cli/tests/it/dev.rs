@@ -120,3 +120,22 @@ fn another_base_port_for_existing_data_is_refused() {
     assert!(!status.success());
     assert!(printed.contains("9000") && printed.contains(&cluster.port().to_string()), "{printed}");
 }
+
+#[test]
+fn the_archive_of_existing_data_cannot_change() {
+    let mut cluster = Cluster::started();
+    cluster.stop();
+    let path = cluster.data().join("cluster.json");
+    let mut file: serde_json::Value =
+        serde_json::from_slice(&std::fs::read(&path).expect("read")).expect("JSON");
+    file["archive_url"] = "s3://bucket/sextant".into();
+    std::fs::write(&path, file.to_string()).expect("written");
+    for (flag, expected) in [
+        ("--no-archive", "archives to s3://bucket/sextant"),
+        ("--archive=folder", "the URL of an object store"),
+    ] {
+        let mut command = Command::new(sextant_testkit::program());
+        let (status, printed) = output(command.args(["dev", flag, "--data"]).arg(cluster.data()));
+        assert!(!status.success() && printed.contains(expected), "{printed}");
+    }
+}

@@ -35,7 +35,7 @@ impl Supervisor<'_> {
             .iter()
             .filter(|child| child.spec.role == Role::Meta)
             .map(|child| child.spec.address);
-        let archive = self.layout.archive.as_ref().map(|archive| archive.display().to_string());
+        let archive = self.layout.archive_address().map(|archive| archive.display().to_string());
         let client = MetaClient::new(meta.collect()).with_operator("controller");
         let controller = Controller {
             http: self.layout.controller(),
