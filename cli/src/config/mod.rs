@@ -228,7 +228,7 @@ impl Ask {
         let is_address = |process: &String| process.contains(':');
         // Processes given by address need no metadata lookup, only the TLS certificate if there is one.
         if !processes.is_empty() && processes.iter().all(is_address) {
-            self.ask.target.certificate()?;
+            self.ask.target.certificate_for(processes)?;
             return Ok(processes.iter().map(|process| (process.clone(), process.clone())).collect());
         }
         let view = MetaClient::new(self.ask.target.addresses()?).cluster().await?;

@@ -287,7 +287,7 @@ async fn the_queue_is_bounded_and_the_unnamed_statement_is_kept() {
 #[tokio::test(flavor = "multi_thread")]
 async fn pooled_clients_keep_a_role_that_is_renamed() {
     let mut cluster = Cluster::new();
-    cluster.start(&["--replicas", "1", "--pool-size", "1"]);
+    cluster.start(&["--replicas", "1", "--pool-size", "2"]);
     let (admin, port) = (cluster.connect().await, cluster.port() + 10);
     run(&admin, "create role app login").await;
     let earlier = [connect_from(2, port).await, connect_from(3, port).await];
