@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use proc_macro2::{Delimiter, Group, TokenStream, TokenTree};
 use quote::ToTokens;
 use syn::{Attribute, Item, UseTree, Visibility};
 
@@ -86,8 +87,31 @@ fn manifest(folder: &Path) -> Result<toml::Table, String> {
 }
 
 fn parse(file: &Path) -> Result<Vec<Item>, String> {
-    let parsed = syn::parse_file(&read(file)?);
+    let tokens = read(file)?.parse::<TokenStream>().map_err(syn::Error::from);
+    let parsed = tokens.and_then(|tokens| syn::parse2::<syn::File>(without_bodies(tokens)));
     parsed.map(|parsed| parsed.items).map_err(|error| format!("{} is invalid: {error}", file.display()))
+}
+
+/// Empties the bodies of functions. They promise nothing, and syn rejects some patterns that the compiler accepts.
+fn without_bodies(tokens: TokenStream) -> TokenStream {
+    let (mut kept, mut is_in_signature) = (Vec::<TokenTree>::new(), false);
+    for mut token in tokens {
+        match &token {
+            // A function pointer has no name after `fn`.
+            TokenTree::Ident(_) => {
+                is_in_signature |= matches!(kept.last(), Some(TokenTree::Ident(word)) if word == "fn");
+            }
+            TokenTree::Punct(mark) if mark.as_char() == ';' => is_in_signature = false,
+            TokenTree::Group(group) if group.delimiter() == Delimiter::Brace => {
+                let is_body = std::mem::take(&mut is_in_signature);
+                let inner = if is_body { TokenStream::new() } else { without_bodies(group.stream()) };
+                token = Group::new(Delimiter::Brace, inner).into();
+            }
+            _ => {}
+        }
+        kept.push(token);
+    }
+    kept.into_iter().collect()
 }
 
 impl Module {
