@@ -6,6 +6,7 @@ use std::sync::Arc;
 use sextant_catalog::RowBatch;
 use sextant_expr::SortKey;
 use sextant_expr::row_codec::encode_row;
+use sextant_session::session::fast_paths::FastPath;
 use sextant_tables::spill::{Budget, Sorter};
 use sextant_tables::yielding;
 use sextant_values::{Datum, SqlResult};
@@ -65,6 +66,9 @@ impl FirstOfGroups {
 
     /// Passes the rows on to the sorter.
     pub(crate) async fn move_to(self, sorter: &mut Sorter<Row>) -> SqlResult<()> {
+        if self.pushed > 0 {
+            FastPath::FirstOfGroup.count_use();
+        }
         for (key, row) in self.rows {
             yielding::yield_if_due_amortized().await;
             if sorter.push_with(&key, |out| encode_row(&row, out)) {

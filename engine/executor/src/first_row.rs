@@ -3,6 +3,7 @@
 
 use sextant_expr::{Expr, Interrupt};
 use sextant_planner::{AccessPath, Plan, Scan};
+use sextant_session::session::fast_paths::FastPath;
 use sextant_values::{Datum, SqlResult};
 use sextant_volume_interface::BoxFuture;
 
@@ -49,10 +50,14 @@ impl<'p> Parts<'p> {
     }
 
     fn read(self, cx: &ExecCx<'_>) -> Option<SingleRow<'p>> {
+        if !cx.ctx.allows_fast_path(FastPath::FirstRow) {
+            return None;
+        }
         let row = match self.scan {
             Some(scan) => lookup::unique_row(scan, cx)?.map(|(_, row)| row),
             None => Some(Vec::new()),
         };
+        FastPath::FirstRow.count_use();
         Some(SingleRow { row, outputs: self.outputs })
     }
 }

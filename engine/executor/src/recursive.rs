@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use sextant_catalog::RowBatch;
 use sextant_expr::rel::WorkingTable;
 use sextant_planner::{Instrumentation, Plan, RecursiveUnion};
+use sextant_session::session::fast_paths::FastPath;
 use sextant_tables::spill::Budget;
 use sextant_tables::yielding;
 use sextant_tables::yielding::YieldCheck;
@@ -247,7 +248,9 @@ impl RecursiveNode {
     fn iterate_inline(&mut self, cx: &ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         let next = &mut self.run.next;
         let is_small = next.spool.is_none() && next.batches.len() == 1;
-        let Some(mut term) = self.inline.take_if(|_| is_small) else { return Ok(None) };
+        let is_allowed = cx.ctx.allows_fast_path(FastPath::RecursiveInline);
+        let Some(mut term) = self.inline.take_if(|_| is_small && is_allowed) else { return Ok(None) };
+        FastPath::RecursiveInline.count_use();
         let mut working = next.batches.pop().unwrap_or_default();
         let (mut out, mut fresh) = (RowBatch::new(working.width()), RowBatch::new(working.width()));
         let (eval, mut pace, mut bytes) = (cx.eval_context(), YieldCheck::default(), 0);

@@ -7,6 +7,7 @@ use sextant_expr::row_codec::{decode_row_into, encode_row};
 use sextant_expr::{EvalCx, Expr, SortKey};
 use sextant_planner::Plan;
 use sextant_session::session::debug_switches::ExecutionPathSwitch;
+use sextant_session::session::fast_paths::FastPath;
 use sextant_tables::spill::{SortedReader, Sorter};
 
 use sextant_tables::yielding::YieldCheck;
@@ -120,6 +121,7 @@ impl SortNode {
         // The small sorter must see all rows, to order ties as PostgreSQL does.
         let mut first_rows = self
             .group_keys
+            .filter(|_| cx.ctx.allows_fast_path(FastPath::FirstOfGroup))
             .map(|count| Box::new(FirstOfGroups::new(self.keys.clone(), count, hash_budget(cx))));
         let (mut untold, mut key, eval) = (0, Vec::new(), cx.eval_context());
         while !self.input.is_exhausted()

@@ -15,6 +15,7 @@ use sextant_expr::Expr;
 use sextant_expr::foreign::ForeignRelation;
 use sextant_query::bind::{Binder, ForeignKeyGraph, RowConstraints, Scope, resolve_column_positions};
 use sextant_resources::interruptible;
+use sextant_session::session::fast_paths::FastPath;
 use sextant_session::statement::CopyFilter;
 use sextant_session::{Column, CopySpec, OpenDatabase, SessionContext};
 use sextant_tables::txn::{TableLock, Transaction};
@@ -327,7 +328,10 @@ impl CopyIn {
     #[must_use]
     pub fn is_full(&self) -> bool {
         // With triggers, flush every row: a trigger must see the rows that precede its own.
-        self.waiting >= BATCH || self.bytes >= BATCH_BYTES || self.has_triggers
+        self.waiting >= BATCH
+            || self.bytes >= BATCH_BYTES
+            || self.has_triggers
+            || !self.ctx.allows_fast_path(FastPath::BulkInsert)
     }
 
     /// Parses a row's fields into the copied columns of `row`.
@@ -492,13 +496,18 @@ impl CopyIn {
         let most = self.ctx.maintenance_memory();
         for (n, Batch { rows, numbers }) in filled {
             let (leaf, graph) = (self.leaves.get(n), self.leaves.graph_of(n, &self.foreign_key_graph));
-            if let Err(error) = bulk_insert::insert(txn, &leaf.table, &rows, Some(&numbers), most).await {
-                self.error_location = CopyErrorLocation::Written(
-                    bulk_insert::take_failed_row_number(txn).unwrap_or(self.number),
-                );
-                return Err(error);
-            }
-            let mut ids = txn.just_inserted_rows(&leaf.table.store.tree, rows.len());
+            let written = if rows.len() == 1 && !self.ctx.allows_fast_path(FastPath::BulkInsert) {
+                let inserted =
+                    Box::pin(sextant_catalog::relation::insert(txn, &leaf.table, rows.row(0))).await;
+                inserted.map(|id| id.0..id.0 + 1)
+            } else {
+                let inserted = bulk_insert::insert(txn, &leaf.table, &rows, Some(&numbers), most).await;
+                inserted.map(|()| txn.just_inserted_rows(&leaf.table.store.tree, rows.len()))
+            };
+            let mut ids = written.inspect_err(|_| {
+                let number = bulk_insert::take_failed_row_number(txn).unwrap_or(self.number);
+                self.error_location = CopyErrorLocation::Written(number);
+            })?;
             self.db.capture().inserted(txn, &leaf.table, rows.rows()).await?;
             if graph.tables.is_empty() && !self.has_triggers {
                 continue;

@@ -68,8 +68,11 @@ pub use sextant_executor::{CursorRetention, CursorRows, set_max_processors};
 pub use sextant_session::database::statement_stats::without_constants;
 pub use sextant_session::load_history;
 pub use sextant_session::session::cancel_trap::CancelTrap;
-pub use sextant_session::session::changed_settings::{COMPRESSION_SETTING, STATEMENT_SETTINGS};
+pub use sextant_session::session::changed_settings::{
+    COMPRESSION_SETTING, STATEMENT_SETTINGS, statement_settings,
+};
 pub use sextant_session::session::date_style::date_style;
+pub use sextant_session::session::fast_paths::{FastPath, SKIP_FAST_PATHS_SETTING};
 pub use sextant_session::session::planner_switches::Rewrite;
 pub use sextant_session::{
     AuditTrail, AuditedChange, ChangeClass, Column, ConstraintSettings, CopyEncoding, CopyErrorSkipping,

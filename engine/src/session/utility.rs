@@ -8,8 +8,8 @@ use sextant_pages::buffer::beyond_size_limit;
 use sextant_parser::ast::TypeName;
 use sextant_sql::catalog::{CatalogSnapshot, NameResolver};
 use sextant_sql::{
-    COMPRESSION_SETTING, Column, IsolationLevel, NestedExecute, NotifyChannels, ParsedStatement,
-    PreparedPlan, ReindexObjectKind, STATEMENT_SETTINGS, StatementKind, TransactionModes,
+    Column, IsolationLevel, NestedExecute, NotifyChannels, ParsedStatement, PreparedPlan, ReindexObjectKind,
+    StatementKind, TransactionModes,
 };
 use sextant_values::{
     Datum, FormatContext, SqlError, SqlResult, SqlType, TypeCatalog, cast, decode_text, sqlstate, to_text,
@@ -645,8 +645,8 @@ impl Session {
                 session.role = role.role;
             }
             session.styles = styles.clone();
-            let of = |name: &&str| ((*name).to_owned(), settings.get(name).to_owned());
-            session.settings = STATEMENT_SETTINGS.iter().chain(&[COMPRESSION_SETTING]).map(of).collect();
+            let of = |name: &str| (name.to_owned(), settings.get(name).to_owned());
+            session.settings = sextant_sql::statement_settings().map(of).collect();
         });
     }
 }

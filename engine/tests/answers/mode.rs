@@ -37,7 +37,7 @@ pub(crate) enum Mode {
     Vectorized,
     /// Like `Vectorized`, but with parallel workers, and sorts and hashes spill to disk from their first row.
     Forced,
-    /// Statements use only the row executor, do not spill to disk, and are planned without optional rewrites.
+    /// Statements use only the row executor without its fast paths, do not spill to disk, and are planned without optional rewrites.
     Literal,
     /// Tables marked with the comment "Also run with partitions" are created as partitioned tables.
     Partitioned,
@@ -115,6 +115,7 @@ impl Mode {
                 ("sextant.debug_parallel", "off"),
                 ("sextant.debug_spill", "off"),
                 ("sextant.debug_rewrites", "off"),
+                NO_FAST_PATHS,
             ],
         }
     }
@@ -161,6 +162,9 @@ impl Mode {
             }
     }
 }
+
+/// The setting that turns every fast path off.
+pub(crate) const NO_FAST_PATHS: (&str, &str) = (sextant_sql::SKIP_FAST_PATHS_SETTING, "all");
 
 /// The comment before a statement whose error has PostgreSQL's SQLSTATE but another message.
 const OTHER_WORDING: &str = "-- Sextant words this error differently.";

@@ -16,6 +16,7 @@ use sextant_catalog::relation::{self, DeferrableKeys, DeferrableUpdate};
 use sextant_catalog::{IndexInfo, TableInfo, TriggerEventSet};
 use sextant_expr::Expr;
 use sextant_session::SessionContext;
+use sextant_session::session::fast_paths::FastPath;
 use sextant_tables::table::{KeyChange, KeyProbe, KeyState, RowId};
 use sextant_tables::txn::Transaction;
 use sextant_values::{Datum, SqlResult};
@@ -56,6 +57,7 @@ impl ModifyTable {
         // A DELETE must never come back to a row, and RETURNING may read the `xmin` of the new version.
         if matches!(&self.kind, ModifyKind::Delete(rows) if !matches!(rows, TargetRows::Scan(..)))
             || self.returning.iter().any(Expr::is_costly)
+            || !cx.ctx.allows_fast_path(FastPath::BulkChange)
         {
             return None;
         }
@@ -217,6 +219,7 @@ async fn buffer_change(
     is_move: bool,
     ctx: &SessionContext,
 ) -> SqlResult<()> {
+    FastPath::BulkChange.count_use();
     let is_closed = |some: &UnwrittenChanges| {
         some.table.oid != table.oid || some.rows.len() >= BATCH || some.key_bytes >= BATCH_BYTES
     };

@@ -3,6 +3,7 @@
 
 use sextant_catalog::{RowBatch, TriggerEventSet};
 use sextant_expr::Expr;
+use sextant_session::session::fast_paths::FastPath;
 use sextant_tables::table::RowId;
 use sextant_values::SqlResult;
 
@@ -13,7 +14,8 @@ use crate::ExecCx;
 impl ModifyTable {
     /// Whether nothing has to read a row of this leaf table again, or to run between two deletions.
     fn can_delete_together(&self, leaf: usize, cx: &ExecCx<'_>) -> bool {
-        self.before_row_triggers(leaf, TriggerEventSet::DELETE).is_none()
+        cx.ctx.allows_fast_path(FastPath::BulkDelete)
+            && self.before_row_triggers(leaf, TriggerEventSet::DELETE).is_none()
             && !self.returning.iter().any(Expr::has_side_effects)
             && !self.leaf_tables.get(leaf).has_more
             // A new replication slot waits for the transactions that have an id.
@@ -51,6 +53,8 @@ impl ModifyTable {
                 };
                 if count == 0 {
                     self.change_row(rows, ((at, *id), found.row(next)), &mut bytes, cx, changed).await?;
+                } else {
+                    FastPath::BulkDelete.count_use();
                 }
                 changed.count += count as u64;
                 for (n, id) in (next..).zip(&rest[..count]) {

@@ -19,6 +19,7 @@ use sextant_catalog::relation::DeferrableKeys;
 use sextant_catalog::{IndexEntryKind, IndexInfo, RowBatch, TableInfo, relation, stored};
 use sextant_redo::Lsn;
 use sextant_session::SessionContext;
+use sextant_session::session::fast_paths::FastPath;
 use sextant_tables::table::{KeyBuffer, KeyChange, PostingBuffer, RowId};
 use sextant_tables::txn::{Isolation, Transaction, TransactionAttachment};
 use sextant_tables::yielding;
@@ -247,6 +248,7 @@ pub(super) async fn insert_numbered(
     numbers: Option<&[u64]>,
     most: usize,
 ) -> SqlResult<RowId> {
+    FastPath::BulkInsert.count_use();
     write_buffered_rows(txn, most).await?;
     write_rows(txn, table, rows, numbers, most).await
 }
@@ -259,6 +261,10 @@ pub(super) async fn insert_later(
     (row, source): (&[Datum], Option<u32>),
     ctx: &SessionContext,
 ) -> SqlResult<()> {
+    // Moving rows are part of a buffered UPDATE.
+    if source.is_none() {
+        FastPath::BulkInsert.count_use();
+    }
     let is_closed = |some: &UnwrittenRows| {
         (some.table.oid, some.source) != (table.oid, source)
             || some.rows.len() >= BATCH

@@ -11,6 +11,7 @@ use std::sync::Arc;
 use foldhash::HashSet;
 use sextant_catalog::{IndexInfo, RowBatch, TableInfo, TriggerEventSet, relation};
 use sextant_expr::Expr;
+use sextant_session::session::fast_paths::FastPath;
 use sextant_tables::table::{KeyProbe, KeyState, RowId};
 use sextant_tables::txn::{Isolation, Transaction};
 use sextant_tables::yielding;
@@ -207,6 +208,7 @@ impl ModifyTable {
             }
             return Ok(());
         }
+        FastPath::BulkUpsert.count_use();
         let table = &self.leaf_tables.get(leaf).table;
         let mut keys = UniqueKeys::new(table, self.arbiters(leaf, conflict)?);
         for n in 0..rows.len() {

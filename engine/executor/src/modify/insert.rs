@@ -3,6 +3,7 @@
 use sextant_catalog::{RowBatch, TriggerEventSet, TriggerFiringTime, relation};
 use sextant_expr::Expr;
 use sextant_planner::{Instrumentation, Plan};
+use sextant_session::session::fast_paths::FastPath;
 use sextant_tables::table::RowId;
 use sextant_tables::yielding;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
@@ -119,8 +120,11 @@ impl ModifyTable {
         cx: &mut ExecCx<'_>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
+        let path = if conflict.is_some() { FastPath::BulkUpsert } else { FastPath::BulkInsert };
         // A check option is tested after the write, and a batch would not tell which row has failed.
-        let one_by_one = self.has_before_insert_triggers() || !self.view_checks.is_empty();
+        let one_by_one = self.has_before_insert_triggers()
+            || !self.view_checks.is_empty()
+            || !cx.ctx.allows_fast_path(path);
         while !node.is_exhausted()
             && let Some(mut batch) = node.next_boxed(cx).await?
         {
@@ -165,7 +169,11 @@ impl ModifyTable {
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         let (table, one) = (&self.leaf_tables.get(leaf).table, RowBatch::from_row(row));
-        let id = if may_wait && !self.needs_row_ids(leaf) {
+        let id = if !cx.ctx.allows_fast_path(FastPath::BulkInsert) {
+            // The buffered updates of a MERGE may free or take this row's unique keys.
+            bulk_insert::flush_pending_keys(cx.txn).await?;
+            Some(self.write_rows(leaf, &one, cx).await?)
+        } else if may_wait && !self.needs_row_ids(leaf) {
             bulk_insert::insert_later(cx.txn, table, (one.row(0), None), cx.ctx).await?;
             None
         } else {

@@ -13,6 +13,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::{IndexInfo, TableInfo, relation};
+use sextant_session::session::fast_paths::FastPath;
 use sextant_tables::table::{PostingBuffer, RowBytes};
 use sextant_tables::txn::Transaction;
 use sextant_values::{Datum, SqlResult};
@@ -55,6 +56,7 @@ impl InsertSeries {
 
     /// Counts a row of a table as buffered, and returns the table's buffers.
     fn add_row(&mut self, table: &Arc<TableInfo>) -> &mut TableRows {
+        FastPath::InsertSeries.count_use();
         let known = self.tables.iter().position(|part| part.table.oid == table.oid);
         let at = known.unwrap_or(self.tables.len());
         if known.is_none() {

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use sextant_catalog::relation;
 use sextant_expr::Expr;
 use sextant_planner::Plan;
+use sextant_session::session::fast_paths::FastPath;
 use sextant_tables::txn::Isolation;
 use sextant_values::SqlResult;
 use sextant_volume_interface::BoxFuture;
@@ -62,6 +63,7 @@ impl ModifyTable {
         cx: &'a mut ExecCx<'_>,
     ) -> BoxFuture<'a, SqlResult<()>> {
         Box::pin(async move {
+            FastPath::PlainInsert.count_use();
             let mut row = Vec::new();
             for list in &insert.lists {
                 row = cx.values(list, &row).await?;
@@ -74,6 +76,7 @@ impl ModifyTable {
             let can_buffer = (is_unindexed || insert_series::has_inverted_index(table))
                 && !matches!(cx.txn.isolation(), Isolation::Serializable)
                 && !cx.db.capture().is_recording()
+                && cx.ctx.allows_fast_path(FastPath::InsertSeries)
                 && insert_series::lengthen(cx.txn);
             if can_buffer && is_unindexed && insert_series::append(cx.txn, table, &row).await? {
                 return Ok(());

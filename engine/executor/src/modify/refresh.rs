@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use sextant_catalog::{IndexInfo, RowBatch, TableInfo, relation};
 use sextant_planner::Plan;
+use sextant_session::session::fast_paths::FastPath;
 use sextant_tables::table::{RowBatch as Stored, RowId, TableScan};
 use sextant_values::{Datum, FormatContext, SqlError, SqlResult, sqlstate, to_text};
 
@@ -72,7 +73,13 @@ pub async fn refresh_concurrently(
     }
     let mut come = come.finish().await?;
     while let Some(rows) = come.next_batch().await? {
-        bulk_insert::insert(cx.txn, table, &rows, None, cx.ctx.maintenance_memory()).await?;
+        if cx.ctx.allows_fast_path(FastPath::BulkInsert) {
+            bulk_insert::insert(cx.txn, table, &rows, None, cx.ctx.maintenance_memory()).await?;
+            continue;
+        }
+        for row in rows.rows() {
+            relation::insert(cx.txn, table, row).await?;
+        }
     }
     bulk_insert::flush_pending_keys(cx.txn).await
 }

@@ -14,6 +14,7 @@ mod frame;
 mod loops;
 
 use std::borrow::Cow;
+use std::cell::Cell;
 use std::sync::Arc;
 
 pub(crate) use frame::store;
@@ -21,6 +22,7 @@ pub use frame::{Frame, Guard, RECORD_ERROR_ROUTINE, checked_row, unassigned_reco
 pub use loops::RowLoop;
 use sextant_expr::{EvalCx, Expr, Interrupt, Suspended};
 use sextant_session::Notice;
+use sextant_session::session::fast_paths::FastPath;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids};
 
 use crate::code::{Code, Op, Slot, VariableKind};
@@ -54,6 +56,14 @@ pub enum Exit {
 struct Binding {
     step: Option<Arc<Step>>,
     guards: Vec<Guard>,
+}
+
+/// What the formulas of one run share.
+struct FormulaState {
+    is_allowed: bool,
+    /// Uses are counted once for each run, which keeps thread-local storage out of loops.
+    is_used: Cell<bool>,
+    failure: Failure,
 }
 
 pub struct Machine {
@@ -137,8 +147,17 @@ impl Machine {
         if self.frame.should_yield() {
             return Exit::Yield;
         }
+        let formulas = FormulaState {
+            is_allowed: cx.ctx.allows_fast_path(FastPath::Formula),
+            is_used: Cell::new(false),
+            failure: Failure::new(None),
+        };
         loop {
-            let error = match self.run_instructions(cx) {
+            let outcome = self.run_instructions(cx, &formulas);
+            if formulas.is_used.take() {
+                FastPath::Formula.count_use();
+            }
+            let error = match outcome {
                 Ok(Exit::Failed(error)) => error,
                 Ok(exit) => return exit,
                 Err(Interrupt::Waiting(suspended)) => return Exit::Waiting(suspended),
@@ -151,16 +170,15 @@ impl Machine {
         }
     }
 
-    fn run_instructions(&mut self, cx: &EvalCx<'_>) -> Result<Exit, Interrupt> {
+    fn run_instructions(&mut self, cx: &EvalCx<'_>, formulas: &FormulaState) -> Result<Exit, Interrupt> {
         let (code, bindings, frame) = (&*self.code, &mut self.bindings[..], &mut self.frame);
-        let failure = Failure::new(None);
         loop {
             let address = frame.address;
             let Binding { step, guards } = &mut bindings[address];
             if let Some(step) = step
                 && frame.passes(guards)
             {
-                frame.run_step(code, step, cx, &failure)?;
+                frame.run_step(code, step, cx, formulas)?;
                 continue;
             }
             let jump = match &code.instructions[address].op {
@@ -206,7 +224,14 @@ impl Machine {
 impl Frame {
     /// Returns the value of a formula, or `None` if the evaluator must decide it.
     #[inline(always)]
-    fn word(&self, formula: &Formula, cx: &EvalCx<'_>, failure: &Failure) -> Result<Option<i64>, Interrupt> {
+    fn word(
+        &self,
+        formula: &Formula,
+        cx: &EvalCx<'_>,
+        formulas: &FormulaState,
+    ) -> Result<Option<i64>, Interrupt> {
+        let FormulaState { is_allowed: true, is_used, failure } = formulas else { return Ok(None) };
+        is_used.set(true);
         match formula.word(&Input { slots: &self.slots, cx, failure }) {
             None => failure.take().map_or(Ok(None), Err),
             word => Ok(word),
@@ -219,13 +244,13 @@ impl Frame {
         code: &Code,
         step: &Step,
         cx: &EvalCx<'_>,
-        failure: &Failure,
+        formulas: &FormulaState,
     ) -> Result<(), Interrupt> {
         if !step.subscripts.is_empty() {
-            self.compute_subscripts(step, cx, failure)?;
+            self.compute_subscripts(step, cx, formulas)?;
         }
         if let Some(formula) = step.formulas.get().and_then(|all| all.value.as_ref())
-            && let Some(word) = self.word(formula, cx, failure)?
+            && let Some(word) = self.word(formula, cx, formulas)?
         {
             match &step.action {
                 Action::Set(slot) => formula.kind.assign(&mut self.slots[*slot], word),
@@ -247,11 +272,11 @@ impl Frame {
         &mut self,
         step: &Step,
         cx: &EvalCx<'_>,
-        failure: &Failure,
+        formulas: &FormulaState,
     ) -> Result<(), Interrupt> {
         for (n, expr) in step.subscripts.iter().enumerate() {
             let subscript = match step.formulas.get().and_then(|all| all.subscripts[n].as_ref()) {
-                Some(formula) if let Some(word) = self.word(formula, cx, failure)? => word as i32,
+                Some(formula) if let Some(word) = self.word(formula, cx, formulas)? => word as i32,
                 _ => frame::subscript(&*expr.start(&self.slots, cx)?)?,
             };
             self.subscripts.push(subscript);

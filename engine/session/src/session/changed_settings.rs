@@ -10,6 +10,7 @@ use sextant_catalog::{CatalogSnapshot, RoutineInfo};
 use sextant_resources::sync::Mutex;
 use sextant_values::{FormatSettings, SqlResult};
 
+use super::fast_paths::SKIP_FAST_PATHS_SETTING;
 use crate::SessionContext;
 use crate::transaction_modes::READ_ONLY;
 
@@ -54,6 +55,11 @@ pub const STATEMENT_SETTINGS: [&str; 32] = [
 /// The setting for the compression of columns that specify none. It is read like [`STATEMENT_SETTINGS`].
 pub const COMPRESSION_SETTING: &str = "default_toast_compression";
 
+/// Returns the names of all settings in [`crate::SessionInfo::settings`] that statements read.
+pub fn statement_settings() -> impl Iterator<Item = &'static str> {
+    STATEMENT_SETTINGS.into_iter().chain([COMPRESSION_SETTING, SKIP_FAST_PATHS_SETTING])
+}
+
 /// The settings that PL/pgSQL reads again after a change.
 const PLPGSQL_SETTINGS: [&str; 4] = [
     "plpgsql.check_asserts",
@@ -66,8 +72,8 @@ const PLPGSQL_SETTINGS: [&str; 4] = [
 pub fn tracked_settings() -> impl Iterator<Item = &'static str> {
     FormatSettings::SETTINGS
         .into_iter()
-        .chain([PATH, ROLE, READ_ONLY, COMPRESSION_SETTING])
-        .chain(STATEMENT_SETTINGS)
+        .chain([PATH, ROLE, READ_ONLY])
+        .chain(statement_settings())
         .chain(PLPGSQL_SETTINGS)
 }
 
@@ -152,7 +158,7 @@ pub fn apply_setting_changes(ctx: &mut SessionContext, view: &CatalogSnapshot) -
             READ_ONLY => ctx.update_session_info(|session| session.read_only = value == "on"),
             // A SET clause that has ended leaves the former value, for which all plans remain valid.
             name if ctx.session().settings.get(name) == Some(&value) => {}
-            name if STATEMENT_SETTINGS.contains(&name) || name == COMPRESSION_SETTING => {
+            name if statement_settings().any(|known| known == name) => {
                 ctx.update_session_info(|session| _ = session.settings.insert(name.to_owned(), value));
             }
             name if PLPGSQL_SETTINGS.contains(&name) => {}

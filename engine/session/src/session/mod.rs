@@ -6,6 +6,7 @@ pub mod cancel_trap;
 pub mod changed_settings;
 pub mod date_style;
 pub mod debug_switches;
+pub mod fast_paths;
 pub(crate) mod host_rules;
 mod interfaces;
 mod notices;
@@ -47,6 +48,7 @@ pub use self::interfaces::{
 use crate::session::audit::AuditTrail;
 use crate::session::changed_settings::ChangedSettings;
 use crate::session::debug_switches::ExecutionPaths;
+use crate::session::fast_paths::SkippedFastPaths;
 use crate::session::random::Random;
 use crate::session::sequences::LastValues;
 
@@ -82,6 +84,7 @@ pub struct SessionContext {
     catalog_at_snapshot: Option<Arc<CatalogSnapshot>>,
     /// The execution paths, parsed from the session's settings.
     execution_paths: ExecutionPaths,
+    skipped_fast_paths: SkippedFastPaths,
     /// The parsed values of `work_mem`, in bytes, and of `hash_mem_multiplier`.
     work_memory: (usize, f64),
     default_compression: Compression,
@@ -251,6 +254,7 @@ impl SessionContext {
                 unnamed_cursors: AtomicU32::default(),
             }),
             execution_paths: ExecutionPaths::default(),
+            skipped_fast_paths: SkippedFastPaths::default(),
             work_memory: (WORK_MEM, HASH_MEM_MULTIPLIER),
             default_compression: Compression::default(),
             catalog_snapshot: None,
@@ -585,6 +589,7 @@ impl SessionContext {
         let session = Arc::make_mut(&mut self.session);
         change(session);
         self.execution_paths = ExecutionPaths::from_settings(&session.settings);
+        self.skipped_fast_paths = SkippedFastPaths::from_settings(&session.settings);
         self.default_compression = match session.settings.get(changed_settings::COMPRESSION_SETTING) {
             Some(name) if name == Compression::Lz4.sql_name() => Compression::Lz4,
             _ => Compression::default(),

@@ -23,6 +23,7 @@ pub struct RoutineIdentity {
     path: Option<Arc<str>>,
     role_name: Option<Arc<str>>,
     execution_paths: ExecutionPaths,
+    skipped_fast_paths: super::SkippedFastPaths,
     work_memory: (usize, f64),
     default_compression: super::Compression,
     /// Present if the routine sets nothing but styles and the search path.
@@ -99,6 +100,7 @@ impl SessionContext {
             path: super::changed_settings::routine_search_path(self, PATH).map(Arc::from),
             role_name: self.switched_role_name.clone(),
             execution_paths: self.execution_paths,
+            skipped_fast_paths: self.skipped_fast_paths,
             work_memory: self.work_memory,
             default_compression: self.default_compression,
         }
@@ -126,6 +128,7 @@ impl SessionContext {
     pub fn assume_identity(&mut self, identity: &RoutineIdentity) {
         self.session = identity.session.clone();
         (self.execution_paths, self.work_memory) = (identity.execution_paths, identity.work_memory);
+        self.skipped_fast_paths = identity.skipped_fast_paths;
         self.default_compression = identity.default_compression;
         self.routine_path = identity.path.clone().map(|path| (self.applied_setting_changes, path));
         self.switched_role_name.clone_from(&identity.role_name);

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use sextant_executor::modify::insert_series;
 use sextant_plpgsql::Exit;
+use sextant_session::session::fast_paths::FastPath;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::plans::{Plan, Work};
@@ -14,6 +15,9 @@ impl Runner<'_> {
     /// Returns the plan of the current command, if that is a plain INSERT which needs no preparation.
     pub(super) fn ready_insert(&mut self) -> Option<Arc<Plan>> {
         self.call.plans[self.address()].as_ref()?.plain_insert.as_ref()?;
+        if !self.ctx.allows_fast_path(FastPath::PlainInsert) {
+            return None;
+        }
         // A cancellation during a later flush would pass the handler.
         if self.call.machine.catching_block(sqlstate::QUERY_CANCELED).is_some() {
             return None;

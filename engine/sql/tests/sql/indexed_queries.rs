@@ -153,7 +153,7 @@ impl Generator {
 async fn indexed_plans_give_the_rows_of_literal_plans() {
     let mut client = database().await;
     let mut literal = Client::new(&client.db);
-    literal.sql("set sextant.debug_rewrites = off").await;
+    literal.run(&["set sextant.debug_rewrites = off", "set sextant.debug_skip_fast_paths = 'all'"]).await;
     // Planning is cheap, so every tier plans enough queries to reach all features.
     let count = by_tier(30, 60, 10_000);
     let (mut generator, mut unseen) = (Generator(Prng(0x9e37_79b9_7f4a_7c15)), BTreeSet::from(FEATURES));

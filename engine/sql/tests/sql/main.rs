@@ -26,6 +26,7 @@ mod explain;
 mod explain_counters;
 mod expressions;
 mod extended_statistics;
+mod fast_paths;
 mod foreign_key_locks;
 mod foreign_keys;
 mod generator;

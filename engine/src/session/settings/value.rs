@@ -1,6 +1,6 @@
 //! Validates setting values and converts them to PostgreSQL's canonical form.
 
-use sextant_sql::{CopyEncoding, Rewrite};
+use sextant_sql::{CopyEncoding, FastPath, Rewrite, SKIP_FAST_PATHS_SETTING};
 use sextant_values::{SqlError, SqlResult, TimeZone, sqlstate};
 
 use super::number::{self, NumberError};
@@ -143,6 +143,10 @@ fn text(setting: &Setting, value: &str, now: &str) -> SqlResult<String> {
             if !value.is_empty() && value.parse::<u64>().is_err() =>
         {
             Err(invalid(name, value).hint("Use a value returned by sextant_commit_lsn()."))
+        }
+        SKIP_FAST_PATHS_SETTING if !FastPath::is_valid_list(value) => {
+            let names = FastPath::list_words().collect::<Vec<_>>().join(", ");
+            Err(invalid(name, value).hint(format!("Available values: {names}.")))
         }
         "sextant.debug_skip_rewrites" if Rewrite::parse_list(value).is_none() => {
             let names = Rewrite::ALL.map(|(_, name)| name).join(", ");

@@ -30,6 +30,7 @@ use self::environment::{connect, running_server, selected_seeds};
 use self::grammar::Grammar;
 use self::script::Script;
 use crate::file::{self, Answer, Case};
+use crate::mode::NO_FAST_PATHS;
 use crate::session::Session;
 
 /// The answer file with the first seeds, which needs no PostgreSQL to run.
@@ -94,6 +95,8 @@ struct Step {
     sql: String,
     expected: Answer,
     actual: Answer,
+    /// The fast paths that were turned off.
+    skipped: &'static str,
 }
 
 impl Step {
@@ -109,7 +112,8 @@ impl Step {
         let (actual, expected) = (self.actual.to_string(), self.expected.to_string());
         let same = actual.lines().zip(expected.lines()).take_while(|(one, other)| one == other).count();
         let [actual, expected] = [&actual, &expected].map(|text| text.lines().nth(same).unwrap_or("nothing"));
-        format!("differs: {actual} instead of {expected}")
+        let how = if self.skipped.is_empty() { "" } else { " without fast paths" };
+        format!("differs{how}: {actual} instead of {expected}")
     }
 
     /// Whether PostgreSQL reports an error of syntax, names or types, which the grammar must not produce.
@@ -131,11 +135,22 @@ impl Servers {
         Ok(Servers { postgres, sextant })
     }
 
-    /// Runs a script up to the first statement that is invalid or has different answers.
+    /// Runs a script with the fast paths, and then without them unless it has failed. Returns the steps of the last run.
     fn play(&mut self, script: &Script) -> Vec<Step> {
+        let steps = self.play_skipping(script, "");
+        if steps.last().is_some_and(|step| step.differs() || step.is_invalid()) {
+            return steps;
+        }
+        self.play_skipping(script, NO_FAST_PATHS.1)
+    }
+
+    /// Runs a script without these fast paths, up to the first statement that is invalid or has different answers.
+    fn play_skipping(&mut self, script: &Script, skipped: &'static str) -> Vec<Step> {
+        self.sextant.run_or_panic(&format!("set {} = '{skipped}'", NO_FAST_PATHS.0));
         let mut steps = Vec::new();
         for sql in script.statements() {
-            let step = Step { expected: self.postgres.run(&sql), actual: self.sextant.run(&sql), sql };
+            let step =
+                Step { expected: self.postgres.run(&sql), actual: self.sextant.run(&sql), sql, skipped };
             let has_failed = step.differs() || step.is_invalid();
             steps.push(step);
             if has_failed {

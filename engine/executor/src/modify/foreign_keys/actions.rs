@@ -6,6 +6,7 @@ use sextant_catalog::{ForeignAction, TableInfo, TriggerEventSet, relation, store
 use sextant_query::bind::{
     ForeignKeyCache, ForeignKeyGraph, ForeignKeyLink, TableForeignKeys, are_key_compatible, as_integer,
 };
+use sextant_session::session::fast_paths::FastPath;
 use sextant_tables::table::{LockOutcome, RowId};
 use sextant_tables::txn::{LockWait, RowLock, Snapshot, TableLock};
 use sextant_values::cast::cast;
@@ -51,7 +52,9 @@ pub(super) async fn apply_action(
     let following = ActionContext { link, linked, new, action, newest };
     let Some(mut rows) = ReferencingRows::new(link, old, newest) else { return Ok(()) };
     // The rows of a series, or else those after the first, are written together, unless triggers run between them.
-    let (can_buffer, mut count) = (!foreign_key_graph.triggers.contains_key(&child.oid), 0_u64);
+    let can_buffer =
+        !foreign_key_graph.triggers.contains_key(&child.oid) && cx.ctx.allows_fast_path(FastPath::BulkChange);
+    let mut count = 0_u64;
     while let Some(id) = rows.next_id(cx).await? {
         count += 1;
         let may_wait = can_buffer && (count > 1 || series.is_open());

@@ -8,13 +8,14 @@ use super::schema::Schema;
 use crate::{Client, open, prepared_store};
 
 /// The settings that produce the reference result, which all others are compared with.
-const REFERENCE: &[&str] = &["rewrites = off", "vectorized = off"];
+const REFERENCE: &[&str] = &["rewrites = off", "vectorized = off", "skip_fast_paths = 'all'"];
 /// The other combinations of settings under which the unpartitioned database runs each statement. Each selects an execution path.
-const PATHS: [&[&str]; 7] = [
+const PATHS: [&[&str]; 8] = [
     &["vectorized = off"],
     &["vectorized = force", "parallel = off"],
     &["parallel = force", "storage_filters = force"],
     &["spill = force"],
+    &["spill = force", "skip_fast_paths = 'all'"],
     &["spill = force", "vectorized = force"],
     &[
         "skip_rewrites = 'join_subquery, reduce_outer_joins, min_max, limit_window, limit_lookups, hash_exists'",

@@ -1,0 +1,108 @@
+//! Tests that each fast path is reached, and that `sextant.debug_skip_fast_paths` avoids it without changing the results.
+
+use super::*;
+
+const SCHEMA: [&str; 8] = [
+    "create table t (id int primary key, k int, s text)",
+    "insert into t select n, n % 5, 'row ' || n from generate_series(1, 200) n",
+    "create table child (id int references t on delete cascade on update cascade, n int)",
+    "insert into child select 200, n from generate_series(1, 30) n",
+    "create table log (n int, tags int[])",
+    "create table tagged (n int, tags int[])",
+    "create index on tagged using gin (tags)",
+    "create function sum_of_squares(top int) returns int8 language plpgsql as $$
+     declare total int8 := 0; begin for n in 1..top loop total := total + n * n; end loop; return total; end $$",
+];
+
+const CONTENTS: &str = "select t::text from t union all select child::text from child
+    union all select log::text from log union all select tagged::text from tagged where tags @> '{1}' order by 1";
+
+const COPY: &str = "copy log (n) from stdin";
+
+/// The statements that must reach each path, one for each way into it.
+const CASES: [(&str, &[&str]); 10] = [
+    (
+        "bulk_change",
+        &[
+            "update t set k = k + 1",
+            "update t set id = 300 where id = 200",
+            "delete from t where id = 200",
+            "merge into t using generate_series(1, 99) n on id = n when matched then update set k = n",
+        ],
+    ),
+    ("bulk_delete", &["delete from t where k = 1"]),
+    (
+        "bulk_insert",
+        &[
+            "insert into t select n, 0 from generate_series(201, 300) n",
+            "merge into t using generate_series(201, 300) n on id = n when not matched then insert values (n)",
+            "create table copied as select * from t",
+            COPY,
+        ],
+    ),
+    (
+        "bulk_upsert",
+        &["insert into t select n, 9 from generate_series(150, 250) n on conflict (id) do update set k = 7"],
+    ),
+    ("first_of_group", &["select distinct on (n % 7) n from generate_series(1, 90000) n order by n % 7, -n"]),
+    (
+        "first_row",
+        &[
+            "select (select s from t b where b.id = a.k) from t a where id < 9 order by id",
+            "do $$ declare v int; begin select k into v from t where id = 7; update t set k = v where id = 1; end $$",
+        ],
+    ),
+    ("formula", &["select sum_of_squares(100)"]),
+    (
+        "insert_series",
+        &[
+            "do $$ begin for n in 1..50 loop insert into log values (n); end loop; end $$",
+            "do $$ begin for n in 1..50 loop insert into tagged values (n, array[n % 2]); end loop; end $$",
+        ],
+    ),
+    ("plain_insert", &["do $$ begin for n in 201..205 loop insert into t values (n); end loop; end $$"]),
+    (
+        "recursive_inline",
+        &[
+            "with recursive r(n) as (select 1 union all select n + 1 from r where n < 50) select sum(n) from r",
+        ],
+    ),
+];
+
+/// Runs a statement and rolls it back. Returns its answer, the contents of the tables, and the number of uses of `path`.
+async fn run_skipping(c: &mut Client, skipped: &str, sql: &str, path: FastPath) -> ([String; 2], u64) {
+    c.run(&[&format!("set sextant.debug_skip_fast_paths = '{skipped}'"), "begin"]).await;
+    let before = path.use_count();
+    let answer = match sql {
+        COPY => c.copy(sql, &[&[Some("1")], &[Some("2")], &[None]]).await.unwrap().to_string(),
+        _ => c.sql(sql).await,
+    };
+    let uses = path.use_count() - before;
+    let contents = c.sql(CONTENTS).await;
+    c.sql("rollback").await;
+    ([answer, contents], uses)
+}
+
+#[tokio::test]
+async fn each_fast_path_is_taken_unless_it_is_skipped() {
+    let mut c = fresh().await;
+    c.run(&SCHEMA).await;
+    let mut faults = Vec::new();
+    for (path, name) in FastPath::ALL {
+        let (_, statements) = CASES.iter().find(|(own, _)| own == name).expect("each path has statements");
+        for sql in *statements {
+            let (expected, uses) = run_skipping(&mut c, "", sql, *path).await;
+            if uses == 0 {
+                faults.push(format!("{name} is not reached by {sql}"));
+            }
+            for skipped in [name, "all"] {
+                let (found, uses) = run_skipping(&mut c, skipped, sql, *path).await;
+                assert_eq!(found, expected, "without {skipped}: {sql}");
+                if uses > 0 {
+                    faults.push(format!("{name} is reached without {skipped} by {sql}"));
+                }
+            }
+        }
+    }
+    assert!(faults.is_empty(), "{faults:#?}");
+}
