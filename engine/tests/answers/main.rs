@@ -13,6 +13,7 @@
 //!
 //! | module | job |
 //! | --- | --- |
+//! | [`crossing`] | runs the files and the generators under conditions such as a restart or a replica |
 //! | [`dump`] | dumps and restores a database, and compares the copies |
 //! | [`file`] | the format of the files |
 //! | [`generator`] | generates routines, and compares them with a running PostgreSQL |
@@ -22,6 +23,7 @@
 //! | [`session`] | a client for both servers |
 //! | [`tenants`] | generates policies and views, and checks that a role learns nothing about hidden rows |
 
+mod crossing;
 mod dump;
 mod file;
 mod generator;
@@ -29,6 +31,10 @@ mod mode;
 mod partitioned;
 #[path = "../../sql/tests/sql/prepared.rs"]
 mod prepared;
+#[path = "../../sql/tests/sql/prng.rs"]
+mod prng;
+#[path = "../../sql/tests/sql/generator/mod.rs"]
+mod query_generator;
 mod record;
 mod session;
 mod tenants;
@@ -75,6 +81,7 @@ fn main() {
         Trial::test("generated_routines", generator::compare_with_postgres),
         Trial::test("generated_tenants", tenants::check_non_interference),
     ];
+    trials.extend(crossing::trials(files.iter().map(|path| (name(path), path.clone())).collect()));
     for path in &files {
         let cases = file::read(path);
         for mode in Mode::ALL
@@ -91,16 +98,22 @@ fn main() {
 /// The feature level of release 0.2.0.
 const OLD_LEVEL: FeatureLevel = Feature::Excerpts.level();
 
-async fn open(store: Arc<MemoryStore>, level: FeatureLevel) -> Result<Arc<Database>, Failed> {
-    Ok(Database::open_at_level(BufferPool::new(store, 32 << 20)?, std::env::temp_dir(), level).await?)
+const CACHE_BYTES: usize = 32 << 20;
+
+async fn open(
+    store: Arc<MemoryStore>,
+    level: FeatureLevel,
+    cache_bytes: usize,
+) -> Result<Arc<Database>, Failed> {
+    Ok(Database::open_at_level(BufferPool::new(store, cache_bytes)?, std::env::temp_dir(), level).await?)
 }
 
 /// Reopens a volume once with and once without catalog migration, and describes the catalog objects that
 /// differ between the two.
 async fn migration_differences(store: &MemoryStore) -> Result<Vec<String>, Failed> {
     let store = store.crash();
-    let before = open(store.branch(), OLD_LEVEL).await?;
-    let after = open(store, FeatureLevel::CURRENT).await?;
+    let before = open(store.branch(), OLD_LEVEL, CACHE_BYTES).await?;
+    let after = open(store, FeatureLevel::CURRENT, CACHE_BYTES).await?;
     assert!(!before.catalog.view(None).has_object_tables() && after.catalog.view(None).has_object_tables());
     Ok(before.catalog.compare_with(&after.catalog))
 }
@@ -110,10 +123,18 @@ fn serve(
     store: Arc<MemoryStore>,
     level: FeatureLevel,
 ) -> Result<(Runtime, Arc<Database>, SocketAddr), Failed> {
+    serve_with_cache(store, level, CACHE_BYTES)
+}
+
+fn serve_with_cache(
+    store: Arc<MemoryStore>,
+    level: FeatureLevel,
+    cache_bytes: usize,
+) -> Result<(Runtime, Arc<Database>, SocketAddr), Failed> {
     let mut builder = tokio::runtime::Builder::new_multi_thread();
     let runtime =
         builder.worker_threads(1).thread_stack_size(sextant_sql::STACK_BYTES).enable_all().build()?;
-    let database = runtime.block_on(open(store, level))?;
+    let database = runtime.block_on(open(store, level, cache_bytes))?;
     let listener = runtime.block_on(TcpListener::bind("127.0.0.1:0"))?;
     let address = listener.local_addr()?;
     let server = runtime.block_on(async { Server::new(database.clone(), Limits::default()) })?;

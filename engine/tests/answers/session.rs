@@ -6,7 +6,11 @@ use crate::file::{Answer, Note, Sender};
 
 const PROTOCOL_3: u32 = 3 << 16;
 
-pub(crate) struct Session<S>(BufReader<S>);
+pub(crate) struct Session<S> {
+    stream: BufReader<S>,
+    is_idle: bool,
+    has_unmovable_state: bool,
+}
 
 impl<S: Read + Write> Session<S> {
     /// Logs in as `postgres`, without a password.
@@ -14,7 +18,8 @@ impl<S: Read + Write> Session<S> {
         let fixed = [("user", "postgres"), ("database", database), ("search_path", "answers, public")];
         let texts = fixed.iter().chain(settings).flat_map(|(name, value)| [*name, *value]).chain([""]);
         let body = PROTOCOL_3.to_be_bytes().into_iter().chain(texts.flat_map(|text| text.bytes().chain([0])));
-        let mut session = Session(BufReader::new(stream));
+        let mut session =
+            Session { stream: BufReader::new(stream), is_idle: true, has_unmovable_state: false };
         session.send(&[], &body.collect::<Vec<u8>>());
         assert_eq!(session.answer().0.error, None, "the session starts");
         session
@@ -34,9 +39,19 @@ impl<S: Read + Write> Session<S> {
         assert_eq!(self.run(sql).error, None, "{sql}");
     }
 
+    /// Whether the session is outside a transaction block.
+    pub(crate) fn is_idle(&self) -> bool {
+        self.is_idle
+    }
+
+    /// Whether the session has state that cannot move to another engine. Sextant reports that if `sextant.router` is on.
+    pub(crate) fn has_unmovable_state(&self) -> bool {
+        self.has_unmovable_state
+    }
+
     fn send(&mut self, tag: &[u8], body: &[u8]) {
         let length = (body.len() as u32 + 4).to_be_bytes();
-        self.0.get_mut().write_all(&[tag, &length, body].concat()).expect("the server reads");
+        self.stream.get_mut().write_all(&[tag, &length, body].concat()).expect("the server reads");
     }
 
     /// Reads up to ReadyForQuery.
@@ -44,12 +59,12 @@ impl<S: Read + Write> Session<S> {
         let (mut answer, mut copied, mut has_result) = (Answer::default(), Vec::<u8>::new(), false);
         loop {
             let mut header = [0; 5];
-            self.0
+            self.stream
                 .read_exact(&mut header)
                 .unwrap_or_else(|error| panic!("the session ended ({error}) after\n{answer}"));
             let [tag, length @ ..] = header;
             let mut body = vec![0; u32::from_be_bytes(length) as usize - 4];
-            self.0.read_exact(&mut body).expect("a whole message");
+            self.stream.read_exact(&mut body).expect("a whole message");
             match tag {
                 b'T' => has_result = true,
                 b'D' => answer.rows.extend(row(&body).split('\n').map(str::to_owned)),
@@ -63,7 +78,13 @@ impl<S: Read + Write> Session<S> {
                     add_notes(&mut answer, &body, None);
                 }
                 b'N' => add_notes(&mut answer, &body, field(&body, b'S')),
-                b'Z' => break,
+                b'S' if let Some(state) = body.strip_prefix(b"sextant.kept\0") => {
+                    self.has_unmovable_state = state != b"\0"
+                }
+                b'Z' => {
+                    self.is_idle = body == b"I";
+                    break;
+                }
                 _ => {}
             }
         }

@@ -1,29 +1,12 @@
 //! Tests that vectorized scans and aggregations return the same results as the row executor. `OFFSET 0` disables vectorization for
 //! a query without changing anything else.
 
+pub(super) use super::prng::Prng;
 use super::*;
 
 const ROWS: u32 = 3000;
 
-/// A deterministic xorshift random number generator.
-pub(super) struct Prng(pub(super) u64);
-
 impl Prng {
-    pub(super) fn below(&mut self, n: usize) -> usize {
-        self.0 ^= self.0 << 13;
-        self.0 ^= self.0 >> 7;
-        self.0 ^= self.0 << 17;
-        (self.0 >> 11) as usize % n
-    }
-
-    pub(super) fn of<'t>(&mut self, items: &[&'t str]) -> &'t str {
-        items[self.below(items.len())]
-    }
-
-    pub(super) fn chance(&mut self, one_in: usize) -> bool {
-        self.below(one_in) == 0
-    }
-
     fn number(&mut self, depth: usize, ty: &str) -> String {
         let columns: &[&str] = match ty {
             "smallint" => &["s"],

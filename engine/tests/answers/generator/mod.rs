@@ -58,6 +58,11 @@ fn fixture() -> Vec<String> {
     Script(read("fixture.sql")).statements()
 }
 
+/// Returns the fixture and the statements of a seed that is not in the recorded file.
+pub(crate) fn statements(seed: u64) -> Vec<String> {
+    [fixture(), Script(read_grammar().expand("script", RECORDED_SEEDS.end + seed)).statements()].concat()
+}
+
 /// Replaces the statements of the recorded file, and keeps its first comment.
 pub(crate) fn write_statements(path: &Path) {
     let grammar = read_grammar();

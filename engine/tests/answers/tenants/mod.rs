@@ -42,6 +42,15 @@ fn read(name: &str) -> String {
     std::fs::read_to_string(folder.join(name)).expect(name)
 }
 
+fn read_grammar() -> Grammar {
+    Grammar::parse(&["schema.grammar", "statements.grammar", "conditions.grammar"].map(read).concat())
+}
+
+/// Returns the statements that play a seed on one empty database.
+pub(crate) fn statements(seed: u64) -> Vec<String> {
+    twins::statements_for_one(&Script(read("fixture.sql")), &Script(read_grammar().expand("plain", seed)))
+}
+
 /// Runs the seeds on an engine in this process, or on the server that the environment selects.
 pub(crate) fn check_non_interference() -> Result<(), Failed> {
     if let Some((address, database)) = running_server("SEXTANT_TENANT_URL")? {
@@ -64,8 +73,7 @@ fn check_server(address: SocketAddr, database: &str, is_postgres: bool) -> Resul
 
 /// Runs every seed, whatever the earlier ones have shown.
 fn check_seeds(twins: &Twins, is_postgres: bool) -> Result<(), Failed> {
-    let files = ["schema.grammar", "statements.grammar", "conditions.grammar"];
-    let grammar = Grammar::parse(&files.map(read).concat());
+    let grammar = read_grammar();
     let reduced_max = env::var("SEXTANT_TENANT_REDUCE").map_or(Ok(REDUCED_MAX), |count| count.parse())?;
     let is_logged = env::var_os("SEXTANT_TENANT_LOG").is_some();
     let (mut failed, mut totals) = (Vec::new(), Totals::default());

@@ -90,6 +90,25 @@ fn sections(script: &Script) -> (Script, Vec<Script>) {
     (Script([schema, BECOME_ROLE].concat()), Script(of_role.to_owned()).parts())
 }
 
+/// Returns everything that the first database runs for a script. Each step of the role is followed by a ROLLBACK.
+pub(super) fn statements_for_one(fixture: &Script, script: &Script) -> Vec<String> {
+    let (schema, of_role) = sections(script);
+    let mut all: Vec<String> = ROLES.iter().map(|role| format!("create role {role}")).collect();
+    all.push("drop schema answers".to_owned());
+    all.extend(fixture.statements());
+    // Plans and their counts depend on the cache and on purge, so these functions return nothing here.
+    all.extend([("counts", "explain analyze"), ("estimates", "explain")].map(|(name, command)| {
+        format!(
+            "create or replace function {name}(statement text) returns setof text language plpgsql
+             as $$ begin execute '{command} ' || statement; end $$"
+        )
+    }));
+    all.extend([file::SETUP, "set generated.twin = 1"].map(str::to_owned));
+    all.extend(schema.statements());
+    all.extend(of_role.iter().flat_map(|part| [part.statements().concat(), "rollback".to_owned()]));
+    all
+}
+
 /// Returns the script with only these steps of the role.
 pub(super) fn with_role_steps(script: &Script, kept: Range<usize>) -> Script {
     let (mut schema, steps) = sections(script);

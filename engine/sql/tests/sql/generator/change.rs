@@ -1,10 +1,9 @@
 //! Random INSERT, UPDATE and DELETE statements.
 
-use super::Generator;
-use super::compare::Statement;
 use super::query::canonical;
 use super::schema::{Column, Relation, qualified};
 use super::types::Family;
+use super::{Generator, Statement};
 
 impl Generator {
     pub(super) fn change(&mut self) -> Statement {

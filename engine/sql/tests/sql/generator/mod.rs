@@ -1,41 +1,45 @@
-//! A seeded generator of schemas and statements for differential testing without a second server. Each statement runs on every
-//! execution path, on partitioned tables, and on databases reopened from their stores. All results must equal those of the plan
-//! without rewrites.
+//! A seeded generator of schemas and statements for differential testing without a second server. The crossing harness
+//! of `sextant-engine` uses it too.
 //!
 //! | module | job |
 //! | --- | --- |
 //! | `types` | column types and their values |
 //! | `schema` | tables, rows, indexes, partitions and views |
 //! | `expr`, `query`, `change` | expressions, queries, and INSERT, UPDATE and DELETE |
-//! | `compare` | runs a statement everywhere and reports differences |
 //!
 //! A generated statement is valid and has exactly one correct result: it cannot overflow, it sorts by all columns before a LIMIT,
 //! and it never reveals which of several equal values (`1.0` and `1.00`, `'a'` and `'A'`) a grouping has kept.
-//!
-//! `SEXTANT_QUERY_SEEDS=FROM..TO` selects the seeds, and `SEXTANT_QUERY_LOG=1` prints every statement before it runs.
 
 mod change;
-mod compare;
 mod expr;
 mod query;
-mod schema;
+pub(crate) mod schema;
 mod types;
 
-use std::ops::Range;
-
-use sextant_testkit::by_tier;
-
-use self::compare::{Databases, Statement};
 use self::schema::Relation;
-use super::vectors::Prng;
+use crate::prng::Prng;
 
 /// The number of statements generated per seed.
-const STATEMENTS: usize = 60;
+pub(crate) const STATEMENTS: usize = 60;
 /// The product of the sizes of all relations in a statement stays below this.
 const ROW_BUDGET: usize = 6000;
 
+/// A generated statement.
+pub(crate) enum Statement {
+    Query(String),
+    /// A query that may raise a data exception, but must then do so on every path.
+    Fallible(String),
+    /// A data-modifying statement, and a query that reads the changed table. Each path rolls it back; afterwards it may be
+    /// committed in all databases.
+    Change {
+        sql: String,
+        contents: String,
+        commits: bool,
+    },
+}
+
 /// The generator's state for one seed.
-struct Generator {
+pub(crate) struct Generator {
     rng: Prng,
     /// The available relations: tables, then views, then the CTEs of the query being generated.
     relations: Vec<Relation>,
@@ -46,7 +50,7 @@ struct Generator {
 }
 
 impl Generator {
-    fn new(seed: u64) -> Generator {
+    pub(crate) fn new(seed: u64) -> Generator {
         // Neighbouring seeds must give unrelated sequences, and xorshift must not start at zero.
         let rng = Prng(seed.wrapping_add(1).wrapping_mul(0x9e37_79b9_7f4a_7c15) | 1);
         Generator { rng, relations: Vec::new(), aliases: 0, budget: ROW_BUDGET }
@@ -61,7 +65,7 @@ impl Generator {
         format!("r{}", self.aliases)
     }
 
-    fn statement(&mut self) -> Statement {
+    pub(crate) fn statement(&mut self) -> Statement {
         (self.aliases, self.budget) = (0, ROW_BUDGET);
         match self.rng.below(20) {
             0..=2 => self.change(),
@@ -71,42 +75,4 @@ impl Generator {
             _ => Statement::Query(self.top_query()),
         }
     }
-}
-
-fn seeds() -> Range<u64> {
-    let Ok(given) = std::env::var("SEXTANT_QUERY_SEEDS") else { return 0..by_tier(1, 3, 600) };
-    let (from, to) = given.split_once("..").expect("SEXTANT_QUERY_SEEDS is FROM..TO");
-    from.parse().unwrap()..to.parse().unwrap()
-}
-
-/// Runs the statements of a seed. Returns how many returned rows, or the report of the first difference.
-async fn play(seed: u64) -> Result<usize, String> {
-    let mut generator = Generator::new(seed);
-    let mut databases = Databases::create(seed, generator.schema()).await?;
-    let mut with_rows = 0;
-    for _ in 0..STATEMENTS {
-        with_rows += usize::from(databases.compare(generator.statement()).await?);
-    }
-    Ok(with_rows)
-}
-
-#[test]
-fn generated_statements_have_the_same_results_on_every_path() {
-    let (mut failures, mut with_rows) = (Vec::new(), 0);
-    for seed in seeds() {
-        // The stack is as large as that of a session's thread.
-        let thread =
-            std::thread::Builder::new().name(format!("seed {seed}")).stack_size(sextant_catalog::STACK_BYTES);
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-        match thread.spawn(move || runtime.block_on(play(seed))).unwrap().join() {
-            Ok(Ok(count)) => with_rows += count,
-            Ok(Err(report)) => failures.push(report),
-            Err(_) => {
-                failures.push(format!("seed {seed} panicked; SEXTANT_QUERY_LOG=1 prints its statements"))
-            }
-        }
-    }
-    assert!(failures.is_empty(), "{} seeds failed:\n\n{}", failures.len(), failures.join("\n\n"));
-    let statements = seeds().count() * STATEMENTS;
-    assert!(with_rows * 3 > statements, "only {with_rows} of {statements} statements gave rows");
 }

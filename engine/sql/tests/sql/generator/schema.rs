@@ -28,9 +28,9 @@ pub(super) struct Relation {
 
 /// The statements that create a schema, in its plain and its partitioned form.
 #[derive(Default)]
-pub(super) struct Schema {
-    pub(super) plain: Vec<String>,
-    pub(super) partitioned: Vec<String>,
+pub(crate) struct Schema {
+    pub(crate) plain: Vec<String>,
+    pub(crate) partitioned: Vec<String>,
 }
 
 impl Schema {
@@ -49,7 +49,7 @@ pub(super) fn qualified(alias: &str, columns: &[Column]) -> Vec<Column> {
 }
 
 impl Generator {
-    pub(super) fn schema(&mut self) -> Schema {
+    pub(crate) fn schema(&mut self) -> Schema {
         let mut schema = Schema::default();
         DEFINITIONS.iter().for_each(|definition| schema.both((*definition).to_owned()));
         for n in 0..4 {

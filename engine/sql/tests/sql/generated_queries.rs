@@ -1,10 +1,16 @@
-//! Runs a statement on every execution path and in every variant of the database, and compares the results.
+//! Runs each generated statement on every execution path, on partitioned tables, and on databases reopened from their stores. All
+//! results must equal those of the plan without rewrites and fast paths.
+//!
+//! `SEXTANT_QUERY_SEEDS=FROM..TO` selects the seeds, and `SEXTANT_QUERY_LOG=1` prints every statement before it runs.
 
+use std::ops::Range;
 use std::sync::Arc;
 
+use sextant_testkit::by_tier;
 use sextant_volume_interface::memory::MemoryStore;
 
-use super::schema::Schema;
+use crate::generator::schema::Schema;
+use crate::generator::{Generator, STATEMENTS, Statement};
 use crate::{Client, open, prepared_store};
 
 /// The settings that produce the reference result, which all others are compared with.
@@ -25,20 +31,6 @@ const PATHS: [&[&str]; 8] = [
 /// The maximum number of result rows shown in a failure report.
 const ROWS_SHOWN: usize = 12;
 
-/// A generated statement.
-pub(super) enum Statement {
-    Query(String),
-    /// A query that may raise a data exception, but must then do so on every path.
-    Fallible(String),
-    /// A data-modifying statement, and a query that reads the changed table. Each path rolls it back; afterwards it may be
-    /// committed in all databases.
-    Change {
-        sql: String,
-        contents: String,
-        commits: bool,
-    },
-}
-
 /// Sorted rows, or a SQLSTATE with its message.
 type Outcome = Result<Vec<String>, String>;
 
@@ -52,7 +44,7 @@ struct Session {
 }
 
 /// The test databases generated from one seed. The first session produces the reference results.
-pub(super) struct Databases {
+struct Databases {
     seed: u64,
     sessions: Vec<Session>,
     /// The statements that reproduce the current state of the databases.
@@ -104,7 +96,7 @@ fn difference(outcome: &Outcome, other: &Outcome) -> String {
 
 impl Databases {
     /// Creates the plain and the partitioned database, and opens a copy of each from its store.
-    pub(super) async fn create(seed: u64, schema: Schema) -> Result<Databases, String> {
+    async fn create(seed: u64, schema: Schema) -> Result<Databases, String> {
         let mut databases = Databases { seed, sessions: Vec::new(), history: schema };
         databases.history.plain.iter().for_each(|sql| log(sql));
         let plain = databases.filled(false).await?;
@@ -152,7 +144,7 @@ impl Databases {
     }
 
     /// Runs a statement in all sessions. Returns whether it returned rows, or a report of the first difference.
-    pub(super) async fn compare(&mut self, statement: Statement) -> Result<bool, String> {
+    async fn compare(&mut self, statement: Statement) -> Result<bool, String> {
         let (Statement::Query(sql) | Statement::Fallible(sql) | Statement::Change { sql, .. }) = &statement;
         log(sql);
         let expected = run(&mut self.sessions[0].client, &statement).await;
@@ -178,4 +170,42 @@ impl Databases {
         }
         Ok(expected.is_ok_and(|rows| !rows.is_empty()))
     }
+}
+
+fn seeds() -> Range<u64> {
+    let Ok(given) = std::env::var("SEXTANT_QUERY_SEEDS") else { return 0..by_tier(1, 3, 600) };
+    let (from, to) = given.split_once("..").expect("SEXTANT_QUERY_SEEDS is FROM..TO");
+    from.parse().unwrap()..to.parse().unwrap()
+}
+
+/// Runs the statements of a seed. Returns how many returned rows, or the report of the first difference.
+async fn play(seed: u64) -> Result<usize, String> {
+    let mut generator = Generator::new(seed);
+    let mut databases = Databases::create(seed, generator.schema()).await?;
+    let mut with_rows = 0;
+    for _ in 0..STATEMENTS {
+        with_rows += usize::from(databases.compare(generator.statement()).await?);
+    }
+    Ok(with_rows)
+}
+
+#[test]
+fn generated_statements_have_the_same_results_on_every_path() {
+    let (mut failures, mut with_rows) = (Vec::new(), 0);
+    for seed in seeds() {
+        // The stack is as large as that of a session's thread.
+        let thread =
+            std::thread::Builder::new().name(format!("seed {seed}")).stack_size(sextant_catalog::STACK_BYTES);
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+        match thread.spawn(move || runtime.block_on(play(seed))).unwrap().join() {
+            Ok(Ok(count)) => with_rows += count,
+            Ok(Err(report)) => failures.push(report),
+            Err(_) => {
+                failures.push(format!("seed {seed} panicked; SEXTANT_QUERY_LOG=1 prints its statements"))
+            }
+        }
+    }
+    assert!(failures.is_empty(), "{} seeds failed:\n\n{}", failures.len(), failures.join("\n\n"));
+    let statements = seeds().count() * STATEMENTS;
+    assert!(with_rows * 3 > statements, "only {with_rows} of {statements} statements gave rows");
 }
