@@ -1,5 +1,6 @@
 //! Loads the module trees of a workspace's libraries, and resolves paths in them.
 
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
@@ -43,10 +44,11 @@ pub(crate) struct Workspace {
     pub(crate) modules: Vec<Module>,
     /// The root module of each library, by the crate's name.
     pub(crate) roots: BTreeMap<String, usize>,
+    found: RefCell<BTreeMap<Lookup, Vec<Target>>>,
 }
 
-/// The longest chain of imports that is followed. Glob imports can form cycles.
-const IMPORTS_MAX: usize = 12;
+/// A module, a name, and whether the name must be public there.
+type Lookup = (usize, String, bool);
 
 pub(crate) fn is_public(visibility: &Visibility) -> bool {
     matches!(visibility, Visibility::Public(_))
@@ -214,10 +216,6 @@ impl Workspace {
 
     /// Returns what a path means in a module. A type, a function and a module may share a name.
     pub(crate) fn resolve(&self, module: usize, path: &[String]) -> Vec<Target> {
-        self.follow(module, path, 0)
-    }
-
-    fn follow(&self, module: usize, path: &[String], depth: usize) -> Vec<Target> {
         let mut found = vec![Target::Module(module)];
         for (position, name) in path.iter().enumerate() {
             let Some(Target::Module(at)) = found.into_iter().find(|one| matches!(one, Target::Module(_)))
@@ -230,50 +228,50 @@ impl Workspace {
                 ("super", _) => ancestors().nth(1).map(Target::Module).into_iter().collect(),
                 ("crate", _) => ancestors().last().map(Target::Module).into_iter().collect(),
                 (_, Some(root)) if position == 0 => vec![Target::Module(*root)],
-                _ => self.look_up(at, name, false, depth),
+                _ => self.look_up(at, name, false),
             };
         }
         found
     }
 
-    fn look_up(&self, module: usize, name: &str, must_be_public: bool, depth: usize) -> Vec<Target> {
-        if depth > IMPORTS_MAX {
-            return Vec::new();
+    fn look_up(&self, module: usize, name: &str, must_be_public: bool) -> Vec<Target> {
+        let key = (module, name.to_owned(), must_be_public);
+        if let Some(known) = self.found.borrow().get(&key) {
+            return known.clone();
         }
+        let (mut found, mut imports) = (Vec::new(), Vec::new());
         let bindings = self.modules[module].bindings.iter();
-        let mut found = Vec::new();
         for binding in bindings.filter(|one| one.name == name && (one.is_public || !must_be_public)) {
             match &binding.source {
                 Source::Own(target) => found.push(target.clone()),
-                // In `use walk::walk`, the import must not be searched for its own first part.
-                Source::Import(path)
-                    if path.len() > 1 && path[0] == name && depth > 0 && !found.is_empty() => {}
-                Source::Import(path) => match self.follow(module, path, depth + 1) {
-                    none if none.is_empty() => found.extend(path.last().cloned().map(Target::Unknown)),
-                    targets => found.extend(targets),
-                },
+                Source::Import(path) => imports.push(path),
+            }
+        }
+        // An import that leads back here, as `use walk::walk` and cycles of globs do, sees only the module's own items.
+        self.found.borrow_mut().insert(key.clone(), found.clone());
+        for path in imports {
+            match self.resolve(module, path) {
+                none if none.is_empty() => found.extend(path.last().cloned().map(Target::Unknown)),
+                targets => found.extend(targets),
             }
         }
         if found.is_empty() {
-            let sources = self.glob_sources(module, must_be_public, depth, Some(name));
-            found.extend(sources.flat_map(|source| self.look_up(source, name, must_be_public, depth + 1)));
+            let sources = self.glob_sources(module, must_be_public);
+            found.extend(sources.into_iter().flat_map(|source| self.look_up(source, name, must_be_public)));
         }
+        found.sort();
+        found.dedup();
+        self.found.borrow_mut().insert(key, found.clone());
         found
     }
 
-    /// Returns the modules from which a module imports everything. A glob that starts with `wanted` cannot provide that name.
-    fn glob_sources<'w>(
-        &'w self,
-        module: usize,
-        must_be_public: bool,
-        depth: usize,
-        wanted: Option<&'w str>,
-    ) -> impl Iterator<Item = usize> + 'w {
-        let globs = self.modules[module].globs.iter().filter(move |(path, is_public)| {
-            (*is_public || !must_be_public) && path.first().map(String::as_str) != wanted
-        });
-        let targets = globs.flat_map(move |(path, _)| self.follow(module, path, depth + 1));
-        targets.filter_map(|target| if let Target::Module(source) = target { Some(source) } else { None })
+    /// Returns the modules from which a module imports everything.
+    fn glob_sources(&self, module: usize, must_be_public: bool) -> Vec<usize> {
+        let globs = self.modules[module].globs.iter().filter(|(_, is_public)| *is_public || !must_be_public);
+        let targets = globs.flat_map(|(path, _)| self.resolve(module, path));
+        targets
+            .filter_map(|target| if let Target::Module(source) = target { Some(source) } else { None })
+            .collect()
     }
 
     /// Returns the public names of a module with their targets.
@@ -284,11 +282,11 @@ impl Workspace {
                 let public =
                     self.modules[source].bindings.iter().filter(|one| one.is_public && one.name != "_");
                 names.extend(public.map(|binding| binding.name.as_str()));
-                next.extend(self.glob_sources(source, true, 0, None));
+                next.extend(self.glob_sources(source, true));
             }
         }
         let targets = |name: &str| -> Vec<(String, Target)> {
-            self.look_up(module, name, true, 0).into_iter().map(|target| (name.to_owned(), target)).collect()
+            self.look_up(module, name, true).into_iter().map(|target| (name.to_owned(), target)).collect()
         };
         names.into_iter().flat_map(targets).collect()
     }
