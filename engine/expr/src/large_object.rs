@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 /// A large-object operation for the executor to perform.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Hash)]
 pub enum LargeObjectOp {
     /// Creates an object with this OID, or with any free OID if it is 0.
     Create(u32),
