@@ -35,7 +35,7 @@ create function sample(size int, version int) returns table (
 ) language sql stable as $$
   select n, case when c in (0, 4, 6) then 'tenant_bob' else 'tenant_ann' end, case c when 2 then 9 else abs(n) % 3 end,
     c = 6, case when n between 1 and 700 then 1 + (n - 1) % 24 else 4 end, 'c' || abs(n) % 6,
-    k, p, k + 0.5, jsonb_strip_nulls(jsonb_build_object('k', k, 'pin', p)), array[k, abs(n) % 3], to_tsvector('simple', 'any w' || p),
+    k, p, k + 0.5, jsonb_strip_nulls(jsonb_build_object('k', k + 0.5, 'pin', p)), array[k, abs(n) % 3], to_tsvector('simple', 'any w' || p),
     ('U' || p || '@example.com')::citext, int4range(k, k + 1)
   from (
     select n, c, k, case when k > 70000 then 'x' || k else lpad(k::text, 6, '0') end as p
