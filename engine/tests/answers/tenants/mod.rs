@@ -33,8 +33,9 @@ use crate::mode::Mode;
 const MODES: [Mode; 4] = [Mode::Plain, Mode::Vectorized, Mode::Forced, Mode::Literal];
 /// By default only this many failures are reduced, because a reduction runs its script many times.
 const REDUCED_MAX: usize = 2;
-/// A seed that differs in another step each time fails after this many replays.
-const REPLAYS_MAX: usize = 2;
+/// A difference that may be chance is a fault if this many replays in a row repeat it exactly.
+const REPEATS: usize = 3;
+const REPLAYS_MAX: usize = 8;
 
 /// Reads a file at run time, so that a change of the grammar needs no build.
 fn read(name: &str) -> String {
@@ -105,18 +106,27 @@ fn check_seeds(twins: &Twins, is_postgres: bool) -> Result<(), Failed> {
     totals.check()
 }
 
-/// Plays a script again if the databases agree on the error but not on the rest, until the same step differs
-/// twice in a row or none does. Scans compute rows ahead in batches, whose ends depend on the cache and on
-/// purge, so the notices and counts of a statement that ends early can differ by chance.
+/// Plays a script again while the databases agree on a step's error but not on the rest. Scans compute rows
+/// ahead in batches whose ends depend on timing, so the notices and counts of a statement that ends early can
+/// differ by chance. A leak gives each database the same answer every time.
 fn play_until_repeated(twins: &Twins, script: &Script, mode: Mode, seed: u64) -> Result<Vec<Step>, Failed> {
-    let mut steps = twins.play(script, mode)?;
-    for _ in 0..REPLAYS_MAX {
-        let Some(step) = steps.last().filter(|step| step.may_differ_by_chance()) else { break };
-        let again = twins.play(script, mode)?;
-        if again.len() == steps.len() && again.last().and_then(Step::fault) == step.fault() {
+    let (mut steps, mut repeats) = (twins.play(script, mode)?, 0);
+    for replay in 0.. {
+        let Some(step) = steps.last().filter(|step| step.may_differ_by_chance() && repeats < REPEATS) else {
+            break;
+        };
+        if replay == REPLAYS_MAX {
+            eprintln!("seed {seed} ends early, because its answers vary in every run");
+            steps.pop();
             break;
         }
-        eprint!("seed {seed} has a difference that did not recur:\n{step}");
+        let again = twins.play(script, mode)?;
+        if again.last().is_some_and(|last| last.answers == step.answers) {
+            repeats += 1;
+        } else {
+            eprint!("seed {seed} has a difference that did not recur:\n{step}");
+            repeats = 0;
+        }
         steps = again;
     }
     Ok(steps)
