@@ -1,7 +1,8 @@
-//! In-memory sort for small inputs. Rows with equal keys are returned in the order that PostgreSQL's quicksort and top-N heapsort
-//! produce, because applications rely on it even though ORDER BY does not guarantee it.
+//! In-memory sort for small inputs, and for the first few rows of large ones. Rows with equal keys keep their input order, as
+//! they do in the general sorter.
 
 use std::cmp::Ordering;
+use std::collections::BinaryHeap;
 
 use sextant_catalog::RowBatch;
 use sextant_values::Datum;
@@ -13,18 +14,44 @@ const ROWS: usize = 4096;
 /// An input with more bytes than this uses the general sorter instead.
 const BYTES: usize = 1 << 20;
 
-/// An encoded sort key and its row, in the heap of a top-N sort.
-type Entry = (Vec<u8>, Vec<Datum>);
+/// A row in the heap of a top-N sort. Entries are ordered by key, and then by arrival.
+struct Entry {
+    key: Vec<u8>,
+    arrival: u64,
+    row: Vec<Datum>,
+}
 
-/// A sorter for small inputs that orders ties as PostgreSQL does.
+impl Ord for Entry {
+    fn cmp(&self, other: &Entry) -> Ordering {
+        self.key.cmp(&other.key).then(self.arrival.cmp(&other.arrival))
+    }
+}
+
+impl PartialOrd for Entry {
+    fn partial_cmp(&self, other: &Entry) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl PartialEq for Entry {
+    fn eq(&self, other: &Entry) -> bool {
+        self.cmp(other).is_eq()
+    }
+}
+
+impl Eq for Entry {}
+
+/// A stable sorter that moves rows instead of encoding them.
 pub(super) struct SmallSorter {
     /// The rows in the order of their arrival, until there is a heap.
     rows: RowBatch,
     /// Their encoded keys.
     keys: Vec<u8>,
     places: Vec<Place>,
-    /// A max-heap of `keep` entries, once the input has many more rows than that.
-    entries: Vec<Entry>,
+    /// The `keep` least rows, once the input has many more than that.
+    heap: BinaryHeap<Entry>,
+    /// The arrival number of the newest entry of the heap.
+    arrivals: u64,
     /// The number of leading rows that the caller needs.
     keep: usize,
     bytes: usize,
@@ -41,6 +68,16 @@ struct Place {
 }
 
 impl Place {
+    /// Appends `key` to `keys`, and returns its place.
+    #[inline]
+    fn new(key: &[u8], keys: &mut Vec<u8>, row: usize) -> Place {
+        let (mut prefix, len) = ([0; size_of::<u128>()], key.len().min(size_of::<u128>()));
+        prefix[..len].copy_from_slice(&key[..len]);
+        let start = keys.len();
+        keys.extend_from_slice(key);
+        Place { prefix: u128::from_be_bytes(prefix), start, len: key.len() as u32, row: row as u32 }
+    }
+
     #[inline]
     fn key<'k>(&self, keys: &'k [u8]) -> &'k [u8] {
         &keys[self.start..][..self.len as usize]
@@ -83,7 +120,8 @@ impl SmallSorter {
             rows: RowBatch::new(0),
             keys: Vec::new(),
             places: Vec::new(),
-            entries: Vec::new(),
+            heap: BinaryHeap::new(),
+            arrivals: 0,
             keep,
             bytes: 0,
             bytes_most: memory.min(BYTES),
@@ -94,10 +132,15 @@ impl SmallSorter {
     /// [`SmallSorter::unsorted`] to the general sorter.
     #[inline]
     pub(super) fn push(&mut self, key: &[u8], batch: &mut RowBatch, n: usize) -> bool {
-        let Some((greatest, row)) = self.entries.first() else { return self.append(key, batch, n) };
-        if key < greatest.as_slice() {
-            self.bytes = self.bytes + row_size(batch.row(n)) - row_size(row);
-            self.replace_top((key.to_vec(), batch.take_row(n)));
+        if self.heap.is_empty() {
+            return self.append(key, batch, n);
+        }
+        if let Some(mut greatest) = self.heap.peek_mut()
+            && key < greatest.key.as_slice()
+        {
+            self.bytes = self.bytes + row_size(batch.row(n)) - row_size(&greatest.row);
+            self.arrivals += 1;
+            *greatest = Entry { key: key.to_vec(), arrival: self.arrivals, row: batch.take_row(n) };
         }
         self.bytes <= self.bytes_most
     }
@@ -109,15 +152,7 @@ impl SmallSorter {
             self.rows.reserve(expected);
             self.places.reserve(expected);
         }
-        let (mut prefix, len) = ([0; size_of::<u128>()], key.len().min(size_of::<u128>()));
-        prefix[..len].copy_from_slice(&key[..len]);
-        self.places.push(Place {
-            prefix: u128::from_be_bytes(prefix),
-            start: self.keys.len(),
-            len: key.len() as u32,
-            row: self.rows.len() as u32,
-        });
-        self.keys.extend_from_slice(key);
+        self.places.push(Place::new(key, &mut self.keys, self.rows.len()));
         self.bytes += row_size(batch.row(n));
         batch.move_row(n, &mut self.rows);
         if self.keep > 0 && self.places.len() > self.keep.saturating_mul(2) {
@@ -128,193 +163,53 @@ impl SmallSorter {
 
     /// Returns the greatest retained row, once the sorter has switched to a top-N heap.
     pub(super) fn last_kept(&self) -> Option<&[Datum]> {
-        self.entries.first().map(|(_, row)| row.as_slice())
+        self.heap.peek().map(|entry| entry.row.as_slice())
     }
 
-    /// Returns the number of rows that the sorter holds.
-    pub(super) fn count(&self) -> usize {
-        self.places.len() + self.entries.len()
-    }
-
-    /// Returns the key and the values of one of those rows.
-    pub(super) fn unsorted(&self, n: usize) -> (&[u8], &[Datum]) {
-        match self.entries.get(n) {
-            Some((key, row)) => (key.as_slice(), row.as_slice()),
-            None => (self.places[n].key(&self.keys), self.rows.row(n)),
-        }
+    /// Ends the input, and returns the keys and rows that the sorter holds. Those with equal keys are in input order.
+    pub(super) fn unsorted(&mut self) -> impl Iterator<Item = (&[u8], &[Datum])> + Send {
+        self.leave_heap();
+        let (keys, rows) = (&self.keys, &self.rows);
+        self.places.iter().map(move |place| (place.key(keys), rows.row(place.row as usize)))
     }
 
     /// Returns the rows in key order.
     pub(super) fn sorted(mut self) -> SortedRows {
-        let Some(width) = self.last_kept().map(<[Datum]>::len) else {
-            sort(&mut self.places, &|a: &Place, b: &Place| a.compare(b, &self.keys));
-            let order: Vec<u32> = self.places.iter().take(self.keep).map(|place| place.row).collect();
-            return SortedRows { rows: self.rows, order: order.into_iter() };
-        };
-        let mut rows = RowBatch::new(width);
-        rows.reserve(self.entries.len());
-        while let Some(last) = self.entries.pop() {
-            rows.push(if self.entries.is_empty() { last.1 } else { self.replace_top(last).1 });
-        }
-        let order: Vec<u32> = (0..rows.len() as u32).rev().collect();
-        SortedRows { rows, order: order.into_iter() }
+        self.leave_heap();
+        self.sort_places();
+        let order: Vec<u32> = self.places.iter().map(|place| place.row).collect();
+        SortedRows { rows: self.rows, order: order.into_iter() }
+    }
+
+    /// Sorts the places, and drops those after the first `keep`.
+    fn sort_places(&mut self) {
+        self.places.sort_by(|a, b| a.compare(b, &self.keys));
+        self.places.truncate(self.keep);
     }
 
     fn become_heap(&mut self) {
-        let (keys, rows) = (std::mem::take(&mut self.keys), std::mem::take(&mut self.rows));
-        for (place, row) in std::mem::take(&mut self.places).iter().zip(rows.into_rows()) {
-            let entry = (place.key(&keys).to_vec(), row);
-            if self.entries.len() < self.keep {
-                self.insert(entry);
-            } else if entry.0 < self.entries[0].0 {
-                self.replace_top(entry);
-            }
-        }
-        self.bytes = self.entries.iter().map(|(_, row)| row_size(row)).sum();
-    }
-
-    fn insert(&mut self, entry: Entry) {
-        let mut at = self.entries.len();
-        self.entries.push(entry);
-        while at > 0 {
-            let parent = (at - 1) / 2;
-            if self.entries[parent].0 >= self.entries[at].0 {
-                break;
-            }
-            self.entries.swap(parent, at);
-            at = parent;
-        }
-    }
-
-    /// Replaces the greatest entry of the heap and returns it.
-    fn replace_top(&mut self, entry: Entry) -> Entry {
-        let before = std::mem::replace(&mut self.entries[0], entry);
-        let (mut at, count) = (0, self.entries.len());
-        loop {
-            let mut child = 2 * at + 1;
-            if child >= count {
-                break;
-            }
-            if child + 1 < count && self.entries[child + 1].0 > self.entries[child].0 {
-                child += 1;
-            }
-            if self.entries[child].0 <= self.entries[at].0 {
-                break;
-            }
-            self.entries.swap(at, child);
-            at = child;
-        }
-        before
-    }
-}
-
-/// Sorts with PostgreSQL's variant of the Bentley-McIlroy quicksort, which leaves presorted input unchanged and uses insertion
-/// sort for short slices.
-fn sort<T>(mut all: &mut [T], compare: &impl Fn(&T, &T) -> Ordering) {
-    loop {
-        let count = all.len();
-        if count < 7 {
-            for n in 1..count {
-                let mut at = n;
-                while at > 0 && compare(&all[at - 1], &all[at]) == Ordering::Greater {
-                    all.swap(at - 1, at);
-                    at -= 1;
-                }
-            }
-            return;
-        }
-        if all.windows(2).all(|pair| compare(&pair[0], &pair[1]) != Ordering::Greater) {
-            return;
-        }
-        let (less, greater) = divide(all, compare);
-        let (left, right) = std::mem::take(&mut all).split_at_mut(count - greater);
-        let left = &mut left[..less];
-        let (short, long) = if less <= greater { (left, right) } else { (right, left) };
-        if short.len() > 1 {
-            sort(short, compare);
-        }
-        if long.len() <= 1 {
-            return;
-        }
-        all = long;
-    }
-}
-
-/// Returns the index of the median of three entries.
-fn median<T>(all: &[T], [a, b, c]: [usize; 3], compare: &impl Fn(&T, &T) -> Ordering) -> usize {
-    let is = |a: usize, b: usize, wanted| compare(&all[a], &all[b]) == wanted;
-    let (least, greatest) = (Ordering::Less, Ordering::Greater);
-    if is(a, b, least) {
-        return if is(b, c, least) {
-            b
-        } else if is(a, c, least) {
-            c
-        } else {
-            a
+        self.sort_places();
+        let (keys, mut rows) = (std::mem::take(&mut self.keys), std::mem::take(&mut self.rows));
+        self.arrivals = rows.len() as u64;
+        let entry = |place: Place| Entry {
+            key: place.key(&keys).to_vec(),
+            arrival: place.row.into(),
+            row: rows.take_row(place.row as usize),
         };
+        self.heap = std::mem::take(&mut self.places).into_iter().map(entry).collect();
+        self.bytes = self.heap.iter().map(|entry| row_size(&entry.row)).sum();
     }
-    if is(b, c, greatest) {
-        b
-    } else if is(a, c, least) {
-        a
-    } else {
-        c
-    }
-}
 
-/// Partitions the slice around a pivot into lesser, equal and greater entries. Returns the counts of lesser and greater entries.
-fn divide<T>(all: &mut [T], compare: &impl Fn(&T, &T) -> Ordering) -> (usize, usize) {
-    let count = all.len();
-    let mut pivot = count / 2;
-    if count > 7 {
-        let (mut first, mut last) = (0, count - 1);
-        if count > 40 {
-            let step = count / 8;
-            first = median(all, [first, first + step, first + 2 * step], compare);
-            pivot = median(all, [pivot - step, pivot, pivot + step], compare);
-            last = median(all, [last - 2 * step, last - step, last], compare);
+    /// Moves the entries of the heap, if there is one, back to `rows`, in order.
+    fn leave_heap(&mut self) {
+        let Some(width) = self.last_kept().map(<[Datum]>::len) else { return };
+        self.rows = RowBatch::new(width);
+        self.rows.reserve(self.heap.len());
+        for entry in std::mem::take(&mut self.heap).into_sorted_vec() {
+            self.places.push(Place::new(&entry.key, &mut self.keys, self.rows.len()));
+            self.rows.push(entry.row);
         }
-        pivot = median(all, [first, pivot, last], compare);
     }
-    all.swap(0, pivot);
-    // Entries equal to the pivot collect at both ends: before `equal` and after `equal_from`.
-    let (mut equal, mut at, mut until, mut equal_from) = (1, 1, count - 1, count - 1);
-    loop {
-        while at <= until {
-            match compare(&all[at], &all[0]) {
-                Ordering::Greater => break,
-                Ordering::Equal => {
-                    all.swap(equal, at);
-                    equal += 1;
-                }
-                Ordering::Less => {}
-            }
-            at += 1;
-        }
-        while at <= until {
-            match compare(&all[until], &all[0]) {
-                Ordering::Less => break,
-                Ordering::Equal => {
-                    all.swap(until, equal_from);
-                    equal_from -= 1;
-                }
-                Ordering::Greater => {}
-            }
-            until -= 1;
-        }
-        if at > until {
-            break;
-        }
-        all.swap(at, until);
-        at += 1;
-        until -= 1;
-    }
-    let (less, greater) = (at - equal, equal_from - until);
-    let moved = equal.min(less);
-    (0..moved).for_each(|n| all.swap(n, at - moved + n));
-    let moved = greater.min(count - 1 - equal_from);
-    (0..moved).for_each(|n| all.swap(at + n, count - moved + n));
-    (less, greater)
 }
 
 #[cfg(test)]
@@ -336,17 +231,6 @@ mod tests {
     }
 
     #[test]
-    fn entries_come_in_order() {
-        for count in [0, 1, 6, 7, 8, 41, 500] {
-            let mut all: Vec<u32> = (0..count).map(|n: u32| n.wrapping_mul(2_654_435_761) % 97).collect();
-            let mut wanted = all.clone();
-            wanted.sort_unstable();
-            sort(&mut all, &u32::cmp);
-            assert_eq!(all, wanted);
-        }
-    }
-
-    #[test]
     fn the_first_of_many_are_kept() {
         let mut few = SmallSorter::new(3, usize::MAX);
         for n in (0..50_u16).map(|n| (n * 7 % 50) as u8) {
@@ -356,15 +240,24 @@ mod tests {
         assert_eq!(shown(few.sorted()), [0, 1, 2]);
     }
 
-    /// Compares with PostgreSQL's result for `SELECT n FROM generate_series(0, 9) n ORDER BY n % 4`, with and without LIMIT 3.
+    fn with_ties(keep: usize) -> SmallSorter {
+        let mut few = SmallSorter::new(keep, usize::MAX);
+        (0..100_u8).for_each(|n| push(&mut few, 6 - n % 7, n));
+        few
+    }
+
     #[test]
-    fn equal_rows_are_where_postgresql_has_them() {
-        let sorted = |keep| {
-            let mut few = SmallSorter::new(keep, usize::MAX);
-            (0..10_u8).for_each(|n| push(&mut few, n % 4, n));
-            shown(few.sorted())
-        };
-        assert_eq!(sorted(usize::MAX), [8, 4, 0, 9, 1, 5, 6, 2, 7, 3]);
-        assert_eq!(sorted(3), [0, 4, 8]);
+    fn ties_keep_their_input_order_under_any_limit() {
+        let mut all: Vec<i64> = (0..100).collect();
+        all.sort_by_key(|n| 6 - n % 7);
+        for keep in 0..=100 {
+            assert_eq!(shown(with_ties(keep).sorted()), all[..keep]);
+        }
+    }
+
+    #[test]
+    fn a_heap_hands_ties_over_in_input_order() {
+        let rows: Vec<_> = with_ties(5).unsorted().filter_map(|(_, row)| row[0].as_i64()).collect();
+        assert_eq!(rows, [6, 13, 20, 27, 34]);
     }
 }

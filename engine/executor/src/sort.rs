@@ -118,7 +118,7 @@ impl SortNode {
                 ActiveSorter::Few(SmallSorter::new(keep, budget(cx).limit()))
             }
         };
-        // The small sorter must see all rows, to order ties as PostgreSQL does.
+        // This reduces only the input of the general sorter.
         let mut first_rows = self
             .group_keys
             .filter(|_| cx.ctx.allows_fast_path(FastPath::FirstOfGroup))
@@ -181,10 +181,9 @@ impl ActiveSorter {
     /// Returns a general sorter with the same rows, and with room for more.
     async fn make_room(self, keep: usize, cx: &ExecCx<'_>) -> SqlResult<Sorter<Row>> {
         match self {
-            ActiveSorter::Few(few) => {
+            ActiveSorter::Few(mut few) => {
                 let mut sorter = Sorter::new(budget(cx), keep);
-                for n in 0..few.count() {
-                    let (key, row) = few.unsorted(n);
+                for (key, row) in few.unsorted() {
                     if sorter.push_with(key, |out| encode_row(row, out)) {
                         sorter.prune_or_spill().await?;
                     }
