@@ -1,4 +1,10 @@
-//! Bob Jenkins' lookup3 hash, in PostgreSQL's variant.
+//! The lookup3 hash, which Bob Jenkins designed and placed in the public domain. The initial state, the seeding and the last block
+//! are chosen so that a row belongs to the same hash partition as in PostgreSQL.
+
+/// The rotation of each round that follows a block.
+const MIX_ROTATIONS: [u32; 6] = [4, 6, 8, 16, 19, 4];
+/// The rotation of each round that ends the hash.
+const END_ROTATIONS: [u32; 7] = [14, 11, 25, 16, 4, 14, 24];
 
 struct Mixer([u32; 3]);
 
@@ -7,8 +13,7 @@ impl Mixer {
         let start = 0x9e37_79b9_u32.wrapping_add(len as u32).wrapping_add(3_923_095);
         let mut mixer = Mixer([start; 3]);
         if seed != 0 {
-            mixer.0[0] = mixer.0[0].wrapping_add((seed >> 32) as u32);
-            mixer.0[1] = mixer.0[1].wrapping_add(seed as u32);
+            mixer.add([(seed >> 32) as u32, seed as u32, 0]);
             mixer.mix();
         }
         mixer
@@ -18,44 +23,31 @@ impl Mixer {
         self.0.iter_mut().zip(words).for_each(|(state, word)| *state = state.wrapping_add(word));
     }
 
+    /// Each round changes the first word by the last, and then the words move up by one.
     fn mix(&mut self) {
-        let [mut a, mut b, mut c] = self.0;
-        a = a.wrapping_sub(c) ^ c.rotate_left(4);
-        c = c.wrapping_add(b);
-        b = b.wrapping_sub(a) ^ a.rotate_left(6);
-        a = a.wrapping_add(c);
-        c = c.wrapping_sub(b) ^ b.rotate_left(8);
-        b = b.wrapping_add(a);
-        a = a.wrapping_sub(c) ^ c.rotate_left(16);
-        c = c.wrapping_add(b);
-        b = b.wrapping_sub(a) ^ a.rotate_left(19);
-        a = a.wrapping_add(c);
-        c = c.wrapping_sub(b) ^ b.rotate_left(4);
-        b = b.wrapping_add(a);
-        self.0 = [a, b, c];
+        self.0 = MIX_ROTATIONS.into_iter().fold(self.0, |[first, middle, last], bits| {
+            [middle, last.wrapping_add(middle), first.wrapping_sub(last) ^ last.rotate_left(bits)]
+        });
     }
 
+    /// Returns the results of the last two rounds.
     fn end(self) -> u64 {
-        let [mut a, mut b, mut c] = self.0;
-        c = (c ^ b).wrapping_sub(b.rotate_left(14));
-        a = (a ^ c).wrapping_sub(c.rotate_left(11));
-        b = (b ^ a).wrapping_sub(a.rotate_left(25));
-        c = (c ^ b).wrapping_sub(b.rotate_left(16));
-        a = (a ^ c).wrapping_sub(c.rotate_left(4));
-        b = (b ^ a).wrapping_sub(a.rotate_left(14));
-        c = (c ^ b).wrapping_sub(b.rotate_left(24));
-        u64::from(b) << 32 | u64::from(c)
+        let [a, b, c] = self.0;
+        let [_, high, low] = END_ROTATIONS.into_iter().fold([c, a, b], |[first, middle, last], bits| {
+            [middle, last, (first ^ last).wrapping_sub(last.rotate_left(bits))]
+        });
+        u64::from(high) << 32 | u64::from(low)
     }
 }
 
-/// Hashes a word like PostgreSQL's hash_bytes_uint32_extended().
+/// Hashes a word, with the same result as for its four bytes in little-endian order.
 pub(super) fn hash_word(word: u32, seed: u64) -> u64 {
     let mut mixer = Mixer::new(4, seed);
     mixer.add([word, 0, 0]);
     mixer.end()
 }
 
-/// Hashes bytes like PostgreSQL's hash_bytes_extended(). With seed 0, the lower half equals hash_bytes().
+/// Hashes bytes. With seed 0, the lower half is the 32-bit hash that SQL functions such as `hashtext` return.
 pub fn hash_bytes_extended(bytes: &[u8], seed: u64) -> u64 {
     let mut mixer = Mixer::new(bytes.len(), seed);
     let mut rest = bytes.chunks_exact(12);

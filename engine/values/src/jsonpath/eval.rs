@@ -1,11 +1,11 @@
-//! jsonpath evaluation (`jsonpath_exec.c`). Each accessor passes its items directly to the next, so an existence check can stop at
-//! the first result.
+//! jsonpath evaluation. Items flow one at a time through the accessors into a [`Sink`], which can halt the flow, so an existence
+//! check stops at the first result.
 
 use smallvec::{SmallVec, smallvec};
 
 use super::arithmetic::Operand;
 use super::method::DateTimeItem;
-use super::{Accessor, Expr, JsonPath};
+use super::{Accessor, Expr, JsonPath, Method};
 use crate::json::{Json, Jsonb, Node, Number};
 use crate::{FormatContext, Numeric, SqlError, SqlResult};
 
@@ -82,20 +82,33 @@ impl From<SqlError> for EvalError {
     }
 }
 
-/// The result of an evaluation step. By default, the value is whether any item was found.
-pub(super) type Outcome<T = bool> = Result<T, EvalError>;
+/// The result of evaluating an operand or a predicate.
+pub(super) type Outcome<T> = Result<T, EvalError>;
+
+/// The reason why items stopped flowing before the last one.
+pub(super) enum Halt {
+    /// An item has reached [`Sink::First`].
+    Satisfied,
+    Failed(EvalError),
+}
+
+impl<E: Into<EvalError>> From<E> for Halt {
+    fn from(error: E) -> Halt {
+        Halt::Failed(error.into())
+    }
+}
+
+/// The result of sending items towards a sink.
+pub(super) type Flow = Result<(), Halt>;
 
 /// The items of an expression. Most operands of a predicate have one.
 pub(super) type Items<'a> = SmallVec<[Value<'a>; 2]>;
 
-/// The collected result items, or `None` if only their existence matters.
-pub(super) struct Found<'a>(Option<Items<'a>>);
-
-impl Found<'_> {
-    /// Whether evaluation can stop, because an item was found and only existence matters.
-    fn is_enough(&self, found: bool) -> bool {
-        found && self.0.is_none()
-    }
+/// The receiver of the items that have passed all accessors.
+pub(super) enum Sink<'o, 'a> {
+    /// Halts at the first item.
+    First,
+    All(&'o mut Items<'a>),
 }
 
 /// The evaluation context at one point in the path.
@@ -129,6 +142,15 @@ impl<'s, 'a> Scope<'s, 'a> {
         if self.throws { EvalError::Error(SqlError::new(sqlstate, message())) } else { EvalError::Suppressed }
     }
 
+    /// Handles an accessor that does not fit its item. A lenient scope goes on without a result.
+    fn misfit(&self, sqlstate: &'static str, message: impl std::fmt::Display) -> Flow {
+        if self.lenient {
+            Ok(())
+        } else {
+            Err(self.raise_or_suppress(sqlstate, || message.to_string()).into())
+        }
+    }
+
     /// Raises or suppresses an existing error, depending on `throws`.
     pub(super) fn failed(&self, error: SqlError) -> EvalError {
         if self.throws { EvalError::Error(error) } else { EvalError::Suppressed }
@@ -141,16 +163,16 @@ impl<'a> PathEvaluation<'a> {
     pub(crate) fn search(&self, wanted: ResultMode) -> SqlResult<(Option<bool>, Vec<Jsonb>)> {
         let whole = Value::Part(self.root);
         let scope = self.first_scope(&whole)?;
-        // A strict path must be evaluated completely, because a later item may raise an error.
-        let all = wanted != ResultMode::Any || self.path.strict;
-        let mut found = Found(all.then(Items::new));
-        let any = match self.run(&self.path.root, &[], scope, &mut found) {
+        let mut values = Items::new();
+        let any = match wanted {
+            ResultMode::Any if self.is_lax() => self.yields_any(&self.path.root, scope),
+            _ => self.collect(&self.path.root, scope, &mut values).map(|()| !values.is_empty()),
+        };
+        let any = match any {
             Err(EvalError::Suppressed) => None,
             Err(EvalError::Error(error)) => return Err(error),
             Ok(any) => Some(any),
         };
-        let values = found.0.unwrap_or_default();
-        let any = any.map(|any| if all { !values.is_empty() } else { any });
         let encode = |value: Value<'_>| match value {
             Value::Time(moment) if wanted == ResultMode::AllWithSqlTimes => {
                 Node::String(moment.sql_text(&self.formatting).as_str().into()).encode()
@@ -180,14 +202,14 @@ impl<'a> PathEvaluation<'a> {
 
     /// Returns the single Boolean that the path yields, or `None` for unknown.
     pub(crate) fn matches(&self) -> SqlResult<Option<bool>> {
-        let (whole, mut found) = (Value::Part(self.root), Found(Some(Items::new())));
+        let (whole, mut values) = (Value::Part(self.root), Items::new());
         if let Err(EvalError::Error(error)) =
-            self.run(&self.path.root, &[], self.first_scope(&whole)?, &mut found)
+            self.collect(&self.path.root, self.first_scope(&whole)?, &mut values)
         {
             return Err(error);
         }
-        let one = match found.0.as_deref() {
-            Some([one]) => one.json(),
+        let one = match &values[..] {
+            [one] => one.json(),
             _ => None,
         };
         match one {
@@ -202,14 +224,22 @@ impl<'a> PathEvaluation<'a> {
         !self.path.strict
     }
 
+    /// Appends the items of an expression to `items`. After an error, those found before it remain.
+    fn collect(&self, expr: &'a Expr, scope: Scope<'_, 'a>, items: &mut Items<'a>) -> Outcome<()> {
+        match self.run(expr, &[], scope, &mut Sink::All(items)) {
+            Err(Halt::Failed(error)) => Err(error),
+            Ok(()) | Err(Halt::Satisfied) => Ok(()),
+        }
+    }
+
     /// Evaluates `expr` and applies the accessors in `rest` to each resulting item.
-    pub(super) fn run(
+    fn run(
         &self,
         expr: &'a Expr,
         rest: &'a [Accessor],
         scope: Scope<'_, 'a>,
-        out: &mut Found<'a>,
-    ) -> Outcome {
+        out: &mut Sink<'_, 'a>,
+    ) -> Flow {
         let value = match expr {
             Expr::Root => Value::Part(self.root),
             Expr::Current => scope.current.clone(),
@@ -226,20 +256,13 @@ impl<'a> PathEvaluation<'a> {
             },
             Expr::Path(start, steps) => return self.run(start, steps, scope, out),
             Expr::Sign(is_minus, of) => {
-                let mut any = false;
-                for value in self.values(of, true, scope)? {
-                    let signed = match self.signed(*is_minus, value, scope) {
-                        // An existence check skips non-numeric items instead of failing, because it needs to find only one
-                        // number.
-                        Err(_) if rest.is_empty() && out.0.is_none() => continue,
-                        signed => signed?,
-                    };
-                    any |= self.next(signed, rest, scope, out)?;
-                    if out.is_enough(any) {
-                        break;
-                    }
-                }
-                return Ok(any);
+                // An existence check skips non-numeric items instead of failing, because it needs to find only one number.
+                let skips = rest.is_empty() && matches!(out, Sink::First);
+                let signed =
+                    self.values(of, true, scope)?.into_iter().map(|n| self.signed(*is_minus, n, scope));
+                return signed
+                    .filter(|n| n.is_ok() || !skips)
+                    .try_for_each(|n| self.next(n?, rest, scope, out));
             }
             Expr::Arithmetic(op, pair) => {
                 let (left, right) = (Operand::Left, Operand::Right);
@@ -261,9 +284,9 @@ impl<'a> PathEvaluation<'a> {
             Expr::Literal(json) => return Ok(smallvec![Value::Part(json.root())]),
             Expr::Current => smallvec![scope.current.clone()],
             _ => {
-                let mut found = Found(Some(Items::new()));
-                self.run(expr, &[], scope, &mut found)?;
-                found.0.unwrap_or_default()
+                let mut items = Items::new();
+                self.collect(expr, scope, &mut items)?;
+                items
             }
         };
         let is_array = |value: &Value<'_>| matches!(value.json(), Some(Json::Array(_)));
@@ -289,221 +312,126 @@ impl<'a> PathEvaluation<'a> {
     }
 
     /// Whether an expression yields any item.
-    pub(super) fn yields_any(&self, expr: &'a Expr, scope: Scope<'_, 'a>) -> Outcome {
-        if self.is_lax() {
-            return self.run(expr, &[], scope, &mut Found(None));
+    pub(super) fn yields_any(&self, expr: &'a Expr, scope: Scope<'_, 'a>) -> Outcome<bool> {
+        // A strict path must be evaluated completely, because a later item may raise an error.
+        if !self.is_lax() {
+            return self.values(expr, false, scope).map(|values| !values.is_empty());
         }
-        self.values(expr, false, scope).map(|values| !values.is_empty())
+        match self.run(expr, &[], scope, &mut Sink::First) {
+            Ok(()) => Ok(false),
+            Err(Halt::Satisfied) => Ok(true),
+            Err(Halt::Failed(error)) => Err(error),
+        }
     }
 
-    /// Passes an item to the remaining accessors, or adds it to the result if there are none.
-    pub(super) fn next(
+    /// Passes an item to the remaining accessors, or to the sink if there are none.
+    fn next(
         &self,
         value: Value<'a>,
         rest: &'a [Accessor],
         scope: Scope<'_, 'a>,
-        out: &mut Found<'a>,
-    ) -> Outcome {
+        out: &mut Sink<'_, 'a>,
+    ) -> Flow {
         sextant_resources::checkpoint();
-        match rest {
-            [] => {
-                if let Some(all) = &mut out.0 {
-                    all.push(value);
-                }
-                Ok(true)
+        let Some((step, rest)) = rest.split_first() else {
+            let Sink::All(items) = out else { return Err(Halt::Satisfied) };
+            items.push(value);
+            return Ok(());
+        };
+        match value {
+            Value::Part(Json::Array(items)) if self.is_lax() && applies_to_elements(step) => {
+                items.iter().try_for_each(|item| self.step(step, rest, Value::Part(item), scope, out))
             }
-            [step, rest @ ..] => self.step(step, rest, value, self.is_lax(), scope, out),
+            value => self.step(step, rest, value, scope, out),
         }
     }
 
-    /// Calls `next` for each of several items.
-    fn each(
-        &self,
-        values: impl Iterator<Item = Json<'a>>,
-        rest: &'a [Accessor],
-        scope: Scope<'_, 'a>,
-        out: &mut Found<'a>,
-    ) -> Outcome {
-        let mut any = false;
-        for value in values {
-            any |= self.next(Value::Part(value), rest, scope, out)?;
-            if out.is_enough(any) {
-                break;
-            }
-        }
-        Ok(any)
-    }
-
-    /// Applies one accessor to an item. With `opens`, an array is unwrapped and the accessor applies to its elements.
+    /// Applies one accessor to an item.
     fn step(
         &self,
         step: &'a Accessor,
         rest: &'a [Accessor],
         value: Value<'a>,
-        opens: bool,
         scope: Scope<'_, 'a>,
-        out: &mut Found<'a>,
-    ) -> Outcome {
+        out: &mut Sink<'_, 'a>,
+    ) -> Flow {
         sextant_resources::checkpoint();
-        let opens_arrays = matches!(
-            step,
-            Accessor::Key(_)
-                | Accessor::AnyKey
-                | Accessor::Filter(_)
-                | Accessor::Datetime(_)
-                | Accessor::Method(_)
-        ) && !matches!(step, Accessor::Method(super::Method::Size | super::Method::Type));
-        if let (true, true, Value::Part(Json::Array(items))) = (opens, opens_arrays, &value) {
-            let mut any = false;
-            for item in items.iter() {
-                any |= self.step(step, rest, Value::Part(item), false, scope, out)?;
-                if out.is_enough(any) {
-                    break;
-                }
-            }
-            return Ok(any);
-        }
-        let misfit = |sqlstate: &'static str, message: &str| match scope.lenient {
-            true => Ok(false),
-            false => Err(scope.raise_or_suppress(sqlstate, || message.to_owned())),
-        };
+        let mut pass = |value: Value<'a>| self.next(value, rest, scope, out);
         match (step, &value) {
             (Accessor::Key(name), Value::Part(Json::Object(members))) => match members.get(name) {
-                Some(member) => self.next(Value::Part(member), rest, scope, out),
-                None if scope.lenient => Ok(false),
-                None => Err(scope
-                    .raise_or_suppress("2203A", || format!("JSON object does not contain key \"{name}\""))),
+                Some(member) => pass(Value::Part(member)),
+                None => scope.misfit("2203A", format_args!("JSON object does not contain key \"{name}\"")),
             },
             (Accessor::Key(_), _) => {
-                misfit("2203A", "jsonpath member accessor can only be applied to an object")
+                scope.misfit("2203A", "jsonpath member accessor can only be applied to an object")
             }
             (Accessor::AnyKey, Value::Part(Json::Object(members))) => {
-                self.each(members.iter().map(|(_, member)| member), rest, scope, out)
+                members.iter().try_for_each(|(_, member)| pass(Value::Part(member)))
             }
             (Accessor::AnyKey, _) => {
-                misfit("2203C", "jsonpath wildcard member accessor can only be applied to an object")
+                scope.misfit("2203C", "jsonpath wildcard member accessor can only be applied to an object")
             }
             (Accessor::AnyElement, Value::Part(Json::Array(items))) => {
-                self.each(items.iter(), rest, scope, out)
+                items.iter().map(Value::Part).try_for_each(pass)
             }
-            (Accessor::AnyElement, _) if self.is_lax() => self.next(value, rest, scope, out),
+            (Accessor::AnyElement, _) if self.is_lax() => pass(value),
             (Accessor::AnyElement, _) => {
-                misfit("22039", "jsonpath wildcard array accessor can only be applied to an array")
+                scope.misfit("22039", "jsonpath wildcard array accessor can only be applied to an array")
             }
-            (Accessor::Elements(subscripts), _) => self.elements(subscripts, rest, value, scope, out),
+            (Accessor::Elements(subscripts), Value::Part(Json::Array(items))) => {
+                let element = |n| Value::Part(items.get(n).unwrap_or(Json::Null));
+                self.for_each_position(subscripts, items.len(), scope, |n| pass(element(n)))
+            }
+            // In lax mode, a non-array is treated as a one-element array.
+            (Accessor::Elements(subscripts), _) if self.is_lax() => {
+                self.for_each_position(subscripts, 1, scope, |_| pass(value.clone()))
+            }
+            (Accessor::Elements(_), _) => {
+                scope.misfit("22039", "jsonpath array accessor can only be applied to an array")
+            }
             (Accessor::Any(from, to), _) => {
-                let levels = (from.unwrap_or(u32::MAX), to.unwrap_or(u32::MAX));
                 let scope = Scope { lenient: true, ..scope };
-                let mut any = levels.0 == 0 && self.next(value.clone(), rest, scope, out)?;
-                if let Value::Part(json) = value
-                    && !out.is_enough(any)
-                {
-                    any |= self.below(json, 1, levels, rest, scope, out)?;
-                }
-                Ok(any)
+                let (from, to) = (from.unwrap_or(u32::MAX), to.unwrap_or(u32::MAX));
+                // `.**{last}` selects the scalars at any depth below the item.
+                let wants_leaves = from == u32::MAX && to == u32::MAX;
+                let Value::Part(json) = value else {
+                    return if from == 0 { self.next(value, rest, scope, out) } else { Ok(()) };
+                };
+                descendants(json, to)
+                    .filter(|(depth, json)| {
+                        *depth >= from || wants_leaves && *depth > 0 && !json.is_container()
+                    })
+                    .try_for_each(|(_, json)| self.next(Value::Part(json), rest, scope, out))
             }
             (Accessor::Filter(condition), _) => {
                 match self.evaluate_predicate(condition, scope.with_current(&value))? {
-                    Some(true) => self.next(value, rest, scope, out),
-                    _ => Ok(false),
+                    Some(true) => pass(value),
+                    _ => Ok(()),
                 }
             }
-            (Accessor::Method(super::Method::KeyValue), _) => self.key_values(&value, rest, scope, out),
-            (Accessor::Method(method), _) => {
-                self.next(self.method(*method, &value, scope)?, rest, scope, out)
-            }
-            (Accessor::Datetime(template), _) => {
-                let moment = self.datetime(template.as_deref(), &value, scope)?;
-                self.next(moment, rest, scope, out)
-            }
+            (Accessor::Method(Method::KeyValue), _) => self.key_values(&value, rest, scope, out),
+            (Accessor::Method(method), _) => pass(self.method(*method, &value, scope)?),
+            (Accessor::Datetime(template), _) => pass(self.datetime(template.as_deref(), &value, scope)?),
         }
     }
 
-    /// Implements `.**`: visits the descendants whose depth is between `first` and `last`.
-    fn below(
-        &self,
-        json: Json<'a>,
-        level: u32,
-        (first, last): (u32, u32),
-        rest: &'a [Accessor],
-        scope: Scope<'_, 'a>,
-        out: &mut Found<'a>,
-    ) -> Outcome {
-        if level > last {
-            return Ok(false);
-        }
-        let mut any = false;
-        let mut visit = |inner: Json<'a>| -> Outcome {
-            let is_leaf = first == u32::MAX && last == u32::MAX && !inner.is_container();
-            if level >= first || is_leaf {
-                any |= self.next(Value::Part(inner), rest, scope, out)?;
-            }
-            if !out.is_enough(any) && inner.is_container() {
-                any |= self.below(inner, level + 1, (first, last), rest, scope, out)?;
-            }
-            Ok(out.is_enough(any))
-        };
-        match json {
-            Json::Array(items) => {
-                for item in items.iter() {
-                    if visit(item)? {
-                        break;
-                    }
-                }
-            }
-            Json::Object(members) => {
-                for (_, member) in members.iter() {
-                    if visit(member)? {
-                        break;
-                    }
-                }
-            }
-            _ => {}
-        }
-        Ok(any)
-    }
-
-    /// Applies an array accessor such as `[1, 2 to last]`.
-    fn elements(
+    /// Visits the positions that subscripts such as `[1, 2 to last]` select in an array of `len` elements.
+    fn for_each_position(
         &self,
         subscripts: &'a [(Expr, Option<Expr>)],
-        rest: &'a [Accessor],
-        value: Value<'a>,
+        len: usize,
         scope: Scope<'_, 'a>,
-        out: &mut Found<'a>,
-    ) -> Outcome {
-        let items = match &value {
-            Value::Part(Json::Array(items)) => Some(*items),
-            _ if self.is_lax() => None,
-            _ if scope.lenient => return Ok(false),
-            _ => {
-                let message = "jsonpath array accessor can only be applied to an array";
-                return Err(scope.raise_or_suppress("22039", || message.to_owned()));
-            }
-        };
-        // In lax mode, a non-array is treated as a one-element array.
-        let len = items.map_or(1, |items| items.len());
-        let inner = Scope { len: Some(len), ..scope };
-        let mut any = false;
-        for (from, to) in subscripts {
+        mut visit: impl FnMut(usize) -> Flow,
+    ) -> Flow {
+        let (inner, len) = (Scope { len: Some(len), ..scope }, len as i64);
+        subscripts.iter().try_for_each(|(from, to)| {
             let from = self.subscript(from, inner)?;
             let to = to.as_ref().map_or(Ok(from), |to| self.subscript(to, inner))?;
-            if !scope.lenient && (from < 0 || from > to || to >= len as i64) {
-                return Err(scope
-                    .raise_or_suppress("22033", || "jsonpath array subscript is out of bounds".to_owned()));
+            if !(0 <= from && from <= to && to < len) {
+                scope.misfit("22033", "jsonpath array subscript is out of bounds")?;
             }
-            for n in from.max(0)..=to.min(len as i64 - 1) {
-                let item = match items {
-                    Some(items) => items.get(n as usize).map_or(Value::Part(Json::Null), Value::Part),
-                    None => value.clone(),
-                };
-                any |= self.next(item, rest, scope, out)?;
-                if out.is_enough(any) {
-                    return Ok(true);
-                }
-            }
-        }
-        Ok(any)
+            (from.max(0)..len.min(to + 1)).try_for_each(|n| visit(n as usize))
+        })
     }
 
     fn subscript(&self, expr: &'a Expr, scope: Scope<'_, 'a>) -> Outcome<i64> {
@@ -526,13 +454,40 @@ impl<'a> PathEvaluation<'a> {
         made: Jsonb,
         rest: &'a [Accessor],
         scope: Scope<'_, 'a>,
-        out: &mut Found<'a>,
-    ) -> Outcome {
+        out: &mut Sink<'_, 'a>,
+    ) -> Flow {
         if rest.is_empty() {
             return self.next(Value::Computed(made), rest, scope, out);
         }
         search_computed(self, &made, rest, scope, out)
     }
+}
+
+/// Whether an accessor in lax mode applies to the elements of an array instead of the array.
+fn applies_to_elements(step: &Accessor) -> bool {
+    match step {
+        Accessor::Method(method) => !matches!(method, Method::Size | Method::Type),
+        Accessor::Key(_) | Accessor::AnyKey | Accessor::Filter(_) | Accessor::Datetime(_) => true,
+        Accessor::AnyElement | Accessor::Elements(_) | Accessor::Any(..) => false,
+    }
+}
+
+/// Returns a value and all values within it down to `depth_max`, in document order and each with its depth.
+fn descendants(json: Json<'_>, depth_max: u32) -> impl Iterator<Item = (u32, Json<'_>)> {
+    let mut pending = vec![(0, json)];
+    std::iter::from_fn(move || {
+        sextant_resources::checkpoint();
+        let (depth, json) = pending.pop()?;
+        let start = pending.len();
+        match json {
+            _ if depth == depth_max => {}
+            Json::Array(items) => pending.extend(items.iter().map(|item| (depth + 1, item))),
+            Json::Object(members) => pending.extend(members.iter().map(|(_, member)| (depth + 1, member))),
+            _ => {}
+        }
+        pending[start..].reverse();
+        Some((depth, json))
+    })
 }
 
 /// Evaluates accessors on a temporary value, and copies the results so that they outlive it.
@@ -541,20 +496,21 @@ fn search_computed<'m, 'a: 'm>(
     made: &'m Jsonb,
     rest: &'m [Accessor],
     scope: Scope<'_, 'a>,
-    out: &mut Found<'a>,
-) -> Outcome {
+    out: &mut Sink<'_, 'a>,
+) -> Flow {
     let run: &PathEvaluation<'m> = run;
-    let mut found: Found<'m> = Found(out.0.is_some().then(Items::new));
-    let any = run.next(Value::Part(made.root()), rest, scope, &mut found)?;
-    if let Some(all) = &mut out.0 {
-        for value in found.0.into_iter().flatten() {
-            all.push(match value {
-                Value::Time(moment) => Value::Time(moment),
-                other => Value::Computed(other.into_jsonb()?),
-            });
-        }
+    let Sink::All(all) = out else {
+        return run.next(Value::Part(made.root()), rest, scope, &mut Sink::First);
+    };
+    let mut found: Items<'m> = Items::new();
+    run.next(Value::Part(made.root()), rest, scope, &mut Sink::All(&mut found))?;
+    for value in found {
+        all.push(match value {
+            Value::Time(moment) => Value::Time(moment),
+            other => Value::Computed(other.into_jsonb()?),
+        });
     }
-    Ok(any)
+    Ok(())
 }
 
 fn not_a_number(scope: Scope<'_, '_>) -> EvalError {

@@ -2,7 +2,7 @@
 
 use std::cmp::Ordering;
 
-use super::eval::{Found, Outcome, PathEvaluation, Scope, Value};
+use super::eval::{Flow, Outcome, PathEvaluation, Scope, Sink, Value};
 use super::{Accessor, Method};
 use crate::cast::cast;
 use crate::datetime::date_plus_time;
@@ -78,23 +78,22 @@ impl<'a> PathEvaluation<'a> {
         value: &Value<'a>,
         rest: &'a [Accessor],
         scope: Scope<'_, 'a>,
-        out: &mut Found<'a>,
-    ) -> Outcome {
+        out: &mut Sink<'_, 'a>,
+    ) -> Flow {
         let Value::Part(Json::Object(members)) = value else {
             let message = "jsonpath item method .keyvalue() can only be applied to an object";
-            return Err(scope.raise_or_suppress("2203C", || message.to_owned()));
+            return Err(scope.raise_or_suppress("2203C", || message.to_owned()).into());
         };
         let id = members.offset_in(self.root);
-        let mut any = false;
         for (key, value) in members.iter() {
             let members = vec![
                 ("id".into(), Node::Integer(id)),
                 ("key".into(), Node::String(key.into())),
                 ("value".into(), value.into()),
             ];
-            any |= self.next_in_computed(Node::Object(members).encode()?, rest, scope, out)?;
+            self.next_in_computed(Node::Object(members).encode()?, rest, scope, out)?;
         }
-        Ok(any)
+        Ok(())
     }
 
     /// Implements `.datetime()`, with an optional template.

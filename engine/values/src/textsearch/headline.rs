@@ -1,5 +1,8 @@
-//! `ts_headline`: selects an excerpt of a document that matches a query, and highlights the query words. The selection follows
-//! PostgreSQL's algorithm.
+//! `ts_headline`: selects an excerpt of a document that matches a query, and highlights the query words. Each border of an excerpt
+//! is found by a search over running counts of words, with conditions that give the same excerpts as PostgreSQL 15.
+
+use std::cmp::Reverse;
+use std::ops::Range;
 
 use super::configuration::{Configuration, NormalizedToken};
 use super::lexer::{TokenKind, Tokens};
@@ -129,6 +132,8 @@ impl HeadlineToken<'_> {
 /// The tokenized document from which a headline is selected.
 struct Document<'t, 'o> {
     pieces: Vec<HeadlineToken<'t>>,
+    /// For each token and for the end, the numbers of words and of matching tokens before it.
+    counts: Vec<(usize, usize)>,
     options: &'o Options,
 }
 
@@ -150,7 +155,7 @@ pub fn headline(configuration: &Configuration, text: &str, query: &TsQuery, opti
     if let Some(root) = &query.root {
         root.for_each_operand(&mut |word| words.push(word));
     }
-    let mut document = Document { pieces: pieces(configuration, text, &words), options };
+    let mut document = Document::new(pieces(configuration, text, &words), options);
     if options.whole {
         document.pieces.iter_mut().for_each(|piece| piece.is_shown = true);
     } else {
@@ -193,7 +198,33 @@ fn pieces<'t>(
     Tokens::new(text).map(piece).collect()
 }
 
-impl Document<'_, '_> {
+impl<'t, 'o> Document<'t, 'o> {
+    fn new(pieces: Vec<HeadlineToken<'t>>, options: &'o Options) -> Document<'t, 'o> {
+        let after = pieces.iter().scan((0, 0), |sum, piece| {
+            *sum = (sum.0 + usize::from(piece.is_word()), sum.1 + usize::from(piece.is_wanted()));
+            Some(*sum)
+        });
+        let counts = std::iter::once((0, 0)).chain(after).collect();
+        Document { pieces, counts, options }
+    }
+
+    fn words(&self, tokens: Range<usize>) -> usize {
+        sextant_resources::checkpoint();
+        self.counts[tokens.end].0 - self.counts[tokens.start].0
+    }
+
+    fn fragment(&self, first: usize, last: usize) -> Fragment {
+        let wanted = self.counts[last + 1].1 - self.counts[first].1;
+        Fragment { first, last, words: self.words(first..last + 1), wanted }
+    }
+
+    /// Returns the token that is word number `count`, counting from 1 at token `first`.
+    fn nth_word(&self, first: usize, count: usize) -> Option<usize> {
+        let goal = self.counts[first].0 + count;
+        let n = self.counts[1..].partition_point(|(words, _)| *words < goal);
+        (n < self.pieces.len()).then_some(n)
+    }
+
     /// Whether token `n` is a poor end for a headline: a short word, a number or a non-word that does not match the query.
     fn ends_badly(&self, n: usize) -> bool {
         sextant_resources::checkpoint();
@@ -231,165 +262,92 @@ impl Document<'_, '_> {
 
     /// Selects the best headline around one of the covers, or the first words of the document if there are no covers.
     fn show_best(&mut self, covers: &[(usize, usize)]) {
-        let mut best: Option<(Fragment, bool)> = None;
-        for (first, last) in covers {
-            let stretch = self.around(*first, *last);
-            let has_all = stretch.first <= *first && stretch.last >= *last;
-            let is_better = best.is_none_or(|(best, had_all)| match has_all.cmp(&had_all) {
-                std::cmp::Ordering::Equal if stretch.wanted == best.wanted => {
-                    !self.ends_badly(stretch.last) && self.ends_badly(best.last)
-                }
-                std::cmp::Ordering::Equal => stretch.wanted > best.wanted,
-                order => order.is_gt(),
-            });
-            if is_better {
-                best = Some((stretch, has_all));
-            }
-        }
+        let candidates = covers.iter().map(|(first, last)| (self.around(*first, *last), *last));
+        let best = candidates.min_by_key(|(fragment, cover_end)| {
+            (fragment.last < *cover_end, Reverse(fragment.wanted), self.ends_badly(fragment.last))
+        });
         match best {
-            Some((stretch, _)) => self.show(stretch.first, stretch.last),
+            Some((fragment, _)) => self.show(fragment.first, fragment.last),
             None => self.show_start(),
         }
     }
 
-    fn add(&self, n: usize, stretch: &mut Fragment) {
-        stretch.words += usize::from(self.pieces[n].is_word());
-        stretch.wanted += usize::from(self.pieces[n].is_wanted());
-    }
-
-    /// Extends or truncates a cover so that the headline respects `MinWords` and `MaxWords` and, where
-    /// possible, does not end in a short word or a non-word.
+    /// Fits a cover to `MinWords` and `MaxWords`, with good ends where that is possible.
     fn around(&self, first: usize, last: usize) -> Fragment {
         let (most, least) = (self.options.words_max, self.options.words_min);
-        let mut stretch = Fragment { first, last: first, words: 0, wanted: 0 };
-        let mut n = first;
-        while n <= last && stretch.words < most {
-            self.add(n, &mut stretch);
-            stretch.last = n;
-            n += 1;
+        if let Some(full) = self.nth_word(first, most).filter(|full| *full <= last) {
+            // A cover that is too long may give up words to end well. The token after the cut decides whether it does.
+            let probe = last.min(full + 1);
+            let can_end = |n: &usize| !self.ends_badly(*n) || self.words(n + 1..probe + 1) >= most - least;
+            return self.fragment(first, (first..=probe).rfind(can_end).unwrap_or(first).min(full));
         }
-        if stretch.words < most {
-            // There is room for more words, so extend to a token that `ends_badly` does not reject.
-            n -= 1;
-            while n < self.pieces.len() && stretch.words < most {
-                if n > last {
-                    self.add(n, &mut stretch);
-                }
-                stretch.last = n;
-                if !self.ends_badly(n) && stretch.words >= least {
-                    break;
-                }
-                n += 1;
-            }
-            if stretch.words < least {
-                // The document has ended, so extend backward instead.
-                while stretch.first > 0 {
-                    stretch.first -= 1;
-                    self.add(stretch.first, &mut stretch);
-                    let is_enough = stretch.words >= least && !self.ends_badly(stretch.first);
-                    if stretch.words >= most || is_enough {
-                        break;
-                    }
-                }
-            }
-        } else {
-            let mut n = n.min(last);
-            while stretch.words > least && self.ends_badly(n) {
-                stretch.words -= usize::from(self.pieces[n].is_word());
-                stretch.last = n.saturating_sub(1);
-                n = stretch.last;
-            }
+        let suffices = |tokens: Range<usize>, border: usize| {
+            let words = self.words(tokens);
+            words >= most || words >= least && !self.ends_badly(border)
+        };
+        let last_token = self.pieces.len() - 1;
+        let end = (last..last_token).find(|n| suffices(first..n + 1, *n)).unwrap_or(last_token);
+        if self.words(first..end + 1) >= least {
+            return self.fragment(first, end);
         }
-        stretch
+        self.fragment((0..first).rfind(|n| suffices(*n..end + 1, *n)).unwrap_or(0), end)
     }
 
-    /// Selects up to `MaxFragments` fragments, preferring those with the most query words.
+    /// Selects up to `MaxFragments` fragments, preferring those with the most query words, and then short ones.
     fn show_several(&mut self, covers: &[(usize, usize)]) {
-        let mut stretches = Vec::new();
-        for (first, last) in covers {
-            let mut first = *first;
-            while first <= *last {
-                let stretch = self.cut(first, *last);
-                first = stretch.last + 1;
-                stretches.push(stretch);
+        let parts = |&(first, last): &(usize, usize)| {
+            let (document, head) = (&*self, self.cut(first, last));
+            let next = move |part: &Fragment| (part.last < last).then(|| document.cut(part.last + 1, last));
+            std::iter::successors(Some(head), next)
+        };
+        let mut ranked: Vec<Fragment> =
+            covers.iter().flat_map(parts).filter(|part| part.wanted > 0).collect();
+        if ranked.is_empty() {
+            return self.show_start();
+        }
+        ranked.sort_by_key(|part| (Reverse(part.wanted), part.words));
+        let mut allowed = self.options.pieces_max;
+        for part in ranked {
+            sextant_resources::checkpoint();
+            if allowed > 0 && !self.pieces[part.first..=part.last].iter().any(|piece| piece.is_shown) {
+                let (first, last) = self.with_context(part);
+                self.show(first, last);
+                allowed -= 1;
             }
-        }
-        let mut shown = 0;
-        while shown < self.options.pieces_max {
-            let order = |stretch: &&Fragment| (std::cmp::Reverse(stretch.wanted), stretch.words);
-            let Some(best) = stretches.iter().filter(|stretch| stretch.wanted > 0).min_by_key(order) else {
-                break;
-            };
-            let best = self.widened(*best);
-            self.show(best.first, best.last);
-            stretches.retain(|other| other.last < best.first || other.first > best.last);
-            shown += 1;
-        }
-        if shown == 0 {
-            self.show_start();
         }
     }
 
     /// Returns the first fragment of a cover, limited to `MaxWords`. It starts and ends with a query word.
     fn cut(&self, first: usize, last: usize) -> Fragment {
-        let first = (first..=last).find(|n| self.pieces[*n].is_wanted()).unwrap_or(last);
-        let mut stretch = Fragment { first, last: first, words: 0, wanted: 0 };
-        let mut n = first;
-        while n <= last && stretch.words < self.options.words_max {
-            self.add(n, &mut stretch);
-            n += 1;
+        let is_wanted = |n: &usize| self.pieces[*n].is_wanted();
+        let first = (first..last).find(is_wanted).unwrap_or(last);
+        let full = self.nth_word(first, self.options.words_max).map_or(last, |full| full.min(last));
+        let counted = self.fragment(first, full);
+        if last <= full + 1 {
+            return Fragment { last, ..counted };
         }
-        stretch.last = last;
-        if last > n {
-            stretch.last = n;
-            while stretch.last > first && !self.pieces[stretch.last].is_wanted() {
-                stretch.words -= usize::from(self.pieces[stretch.last].is_word()).min(stretch.words);
-                stretch.last -= 1;
-            }
-        }
-        stretch
+        let last = (first..=full + 1).rfind(is_wanted).unwrap_or(first);
+        Fragment { last, words: counted.words.saturating_sub(self.words(last + 1..full + 2)), ..counted }
     }
 
-    /// Extends a fragment on both sides, up to `MaxWords` and without overlapping fragments already selected.
-    fn widened(&self, mut stretch: Fragment) -> Fragment {
-        let most = self.options.words_max;
-        if stretch.words >= most {
-            return stretch;
-        }
-        let (first, last) = (stretch.first, stretch.last);
-        let room = (most - stretch.words) / 2;
-        let (mut before, mut n) = (0, first);
-        while n > 0 && before < room && !self.pieces[n - 1].is_shown {
-            n -= 1;
-            before += usize::from(self.pieces[n].is_word());
-        }
-        while n < first && self.ends_badly(n) {
-            before -= usize::from(self.pieces[n].is_word());
-            n += 1;
-        }
-        stretch.first = n;
-        stretch.words += before;
-        n = last;
-        while n + 1 < self.pieces.len() && stretch.words < most && !self.pieces[n + 1].is_shown {
-            n += 1;
-            stretch.words += usize::from(self.pieces[n].is_word());
-        }
-        while n > last && self.ends_badly(n) {
-            n -= 1;
-        }
-        stretch.last = n;
-        stretch
+    /// Returns the ends of a fragment with its context, which fills `MaxWords` and avoids the fragments already selected. At most
+    /// half of the context comes first.
+    fn with_context(&self, Fragment { first, last, words, .. }: Fragment) -> (usize, usize) {
+        let spare = self.options.words_max.saturating_sub(words);
+        let is_free = |n: usize| !self.pieces[n].is_shown;
+        let is_good = |n: &usize| !self.ends_badly(*n);
+        let before = (0..first).rev().take_while(|n| is_free(*n) && self.words(n + 1..first) < spare / 2);
+        let start = before.filter(is_good).last().unwrap_or(first);
+        let spare = spare - self.words(start..first);
+        let after =
+            (last + 1..self.pieces.len()).take_while(|n| is_free(*n) && self.words(last + 1..*n) < spare);
+        (start, after.filter(is_good).last().unwrap_or(last))
     }
 
     /// Selects the first `MinWords` words of the document.
     fn show_start(&mut self) {
-        let (mut words, mut end) = (0, 0);
-        while end < self.pieces.len() && words < self.options.words_min {
-            words += usize::from(self.pieces[end].is_word());
-            end += 1;
-        }
-        if end > 0 {
-            self.show(0, end - 1);
+        if let Some(last) = self.nth_word(0, self.options.words_min).or(self.pieces.len().checked_sub(1)) {
+            self.show(0, last);
         }
     }
 
@@ -429,18 +387,15 @@ mod tests {
             let query = TsQuery::from_operator_syntax(english, query).unwrap();
             headline(english, text, &query, &Options::parse(options).unwrap())
         };
-        let text = "The most common type of search\nis to find all documents containing given query terms\nand \
-                    return them in order of their similarity to the\nquery.";
+        let text = "The night ferry leaves the harbour at ten, and calls at three small islands before it reaches the \
+                    lighthouse, where the crew of the ferry sleeps until the tide turns.";
         assert_eq!(
-            shown(text, "query & similarity", ""),
-            "containing given <b>query</b> terms\nand return them in order of their <b>similarity</b> to \
-             the\n<b>query</b>."
+            shown(text, "island & crew", ""),
+            "<b>islands</b> before it reaches the lighthouse, where the <b>crew</b> of the ferry sleeps until the tide"
         );
-        let text = "Search terms may occur\nmany times in a document,\nrequiring ranking of the search matches to \
-                    decide which\noccurrences to display in the result.";
         assert_eq!(
-            shown(text, "search & term", "MaxFragments=10, MaxWords=7, MinWords=3, StartSel=<<, StopSel=>>"),
-            "<<Search>> <<terms>> may occur\nmany times ... ranking of the <<search>> matches to decide"
+            shown(text, "ferry", "MaxFragments=4, MaxWords=6, MinWords=2, StartSel=[, StopSel=]"),
+            "night [ferry] leaves the harbour ... [ferry] sleeps until the tide turns"
         );
         assert_eq!(shown("nothing of that", "cat", ""), "nothing of that");
         assert_eq!(shown("", "cat", ""), "");

@@ -1,4 +1,5 @@
-//! Relevance ranking (`ts_rank`, `ts_rank_cd`), using PostgreSQL's formulas.
+//! Relevance ranking (`ts_rank`, `ts_rank_cd`). Applications compare ranks with stored thresholds, so the values equal PostgreSQL's.
+//! That fixes the constants, the order of the sums, and where a value is rounded to `f32`.
 
 use std::sync::LazyLock;
 
@@ -39,57 +40,57 @@ fn words(root: &Node) -> SmallVec<[&QueryOperand; 8]> {
     words
 }
 
-/// Ranks by how often the query words occur, counting the highest-weighted position first (`calc_rank_or`).
-fn by_places(weights: &[f32; 4], vector: &TsVector, words: &[&QueryOperand]) -> f32 {
-    let mut rank = 0.0_f32;
-    for lexeme in words.iter().flat_map(|word| vector.matching_lexemes(word)) {
-        let (mut sum, mut best, mut best_at) = (0.0_f32, -1.0_f32, 0);
-        for (n, place) in places(lexeme, &LexemePosition::new(0, 0)).iter().enumerate() {
-            let weight = weights[usize::from(place.weight())];
-            sum += weight / ((n + 1) * (n + 1)) as f32;
-            if weight > best {
-                (best, best_at) = (weight, n);
-            }
-        }
-        let rest = f64::from(best + sum - best / ((best_at + 1) * (best_at + 1)) as f32);
-        // The divisor is the sum of 1/n² over all n.
-        rank = (f64::from(rank) + rest / 1.644_934_066_85) as f32;
-    }
-    if words.is_empty() { rank } else { rank / words.len() as f32 }
+/// Scores the occurrences of one lexeme. The nth counts 1/n² of its weight, but the heaviest counts in full.
+fn frequency_score(weights: &[f32; 4], lexeme: &WordEntry) -> f64 {
+    /// The sum of 1/n² over all n.
+    const SERIES_LIMIT: f64 = 1.644_934_066_85;
+    let nowhere = LexemePosition::new(0, 0);
+    let terms = places(lexeme, &nowhere).iter().zip(1_usize..).map(|(place, n)| {
+        let weight = weights[usize::from(place.weight())];
+        (weight, weight / (n * n) as f32)
+    });
+    let sum: f32 = terms.clone().map(|(_, damped)| damped).sum();
+    let (full, damped) = terms.reduce(|a, b| if b.0 > a.0 { b } else { a }).unwrap_or_default();
+    f64::from(full + sum - damped) / SERIES_LIMIT
 }
 
-/// Ranks by how close the query words are to each other (`calc_rank_and`).
-fn by_nearness(weights: &[f32; 4], vector: &TsVector, words: &[&QueryOperand]) -> f32 {
-    if words.len() < 2 {
-        return by_places(weights, vector, words);
-    }
+/// Ranks by how often the query words occur: the mean of their scores.
+fn by_places(weights: &[f32; 4], vector: &TsVector, words: &[&QueryOperand]) -> f32 {
+    let lexemes = words.iter().flat_map(|word| vector.matching_lexemes(word));
+    let total = lexemes.fold(0.0, |sum, lexeme| (f64::from(sum) + frequency_score(weights, lexeme)) as f32);
+    total / words.len().max(1) as f32
+}
+
+/// Scores each pair of an occurrence of `a` and one of `b`, by their weights and their distance.
+fn pair_scores(weights: &[f32; 4], a: &WordEntry, b: &WordEntry, mut visit: impl FnMut(f32)) {
     let nowhere = LexemePosition::new(usize::from(POSITION_MAX), 0);
     let weight = |place: &LexemePosition| weights[usize::from(place.weight())];
-    let mut rank = -1.0_f32;
-    let mut before: SmallVec<[(&[LexemePosition], bool); 8]> = SmallVec::new();
-    for word in words {
-        let mut own = None;
-        for lexeme in vector.matching_lexemes(word) {
-            let (here, is_bare) = (places(lexeme, &nowhere), lexeme.places.is_empty());
-            for (there, other_is_bare) in &before {
-                for (a, b) in here.iter().flat_map(|a| there.iter().map(move |b| (a, b))) {
-                    let distance = match a.position().abs_diff(b.position()) {
-                        0 if is_bare || *other_is_bare => POSITION_MAX + 1,
-                        0 => continue,
-                        distance => distance,
-                    };
-                    let near = f64::from(weight(a) * weight(b) * nearness(distance)).sqrt() as f32;
-                    rank = match rank < 0.0 {
-                        true => near,
-                        false => (1.0 - (1.0 - f64::from(rank)) * (1.0 - f64::from(near))) as f32,
-                    };
-                }
-            }
-            own = Some((here, is_bare));
+    // Two lexemes at one position are forms of one word, and no pair. Stripped lexemes count as far apart.
+    let if_equal = (a.places.is_empty() || b.places.is_empty()).then_some(POSITION_MAX + 1);
+    let others = places(b, &nowhere);
+    for (x, y) in places(a, &nowhere).iter().flat_map(|x| others.iter().map(move |y| (x, y))) {
+        if let Some(distance) = Some(x.position().abs_diff(y.position())).filter(|n| *n > 0).or(if_equal) {
+            visit(f64::from(weight(x) * weight(y) * nearness(distance)).sqrt() as f32);
         }
-        before.extend(own);
     }
-    rank
+}
+
+/// Ranks by how close the query words are to each other. The scores of pairs combine like independent probabilities.
+fn by_nearness(weights: &[f32; 4], vector: &TsVector, words: &[&QueryOperand]) -> f32 {
+    let mut rank: Option<f32> = None;
+    let mut combine = |score: f32| {
+        let either = |rank: f32| (1.0 - (1.0 - f64::from(rank)) * (1.0 - f64::from(score))) as f32;
+        rank = Some(rank.map_or(score, either));
+    };
+    // Towards later words, a prefix is represented by the last lexeme that it matches.
+    let mut earlier: SmallVec<[&WordEntry; 8]> = SmallVec::new();
+    for lexemes in words.iter().map(|word| vector.matching_lexemes(word)) {
+        for lexeme in lexemes {
+            earlier.iter().for_each(|other| pair_scores(weights, lexeme, other, &mut combine));
+        }
+        earlier.extend(lexemes.last());
+    }
+    rank.unwrap_or(MIN_RANK)
 }
 
 fn nearness(distance: u16) -> f32 {
@@ -110,12 +111,9 @@ pub fn rank(weights: &[f32; 4], vector: &TsVector, query: &TsQuery, by: i32) -> 
     let Some(root) = query.root.as_ref().filter(|_| !vector.entries().is_empty()) else { return 0.0 };
     let words = words(root);
     let mut rank = match root {
-        Node::All(_) | Node::Phrase(_) => by_nearness(weights, vector, &words),
+        Node::All(_) | Node::Phrase(_) if words.len() > 1 => by_nearness(weights, vector, &words),
         _ => by_places(weights, vector, &words),
     };
-    if rank < 0.0 {
-        rank = MIN_RANK;
-    }
     if by == 0 {
         return rank;
     }
@@ -141,22 +139,38 @@ pub(super) struct Occurrence {
     pub(super) words: Vec<usize>,
 }
 
-/// Finds the next cover, a minimal range of occurrences that satisfies the query. Returns its first and last index, and where to
-/// resume the search.
-fn cover(
-    root: &Node,
-    words: &[&QueryOperand],
-    spots: &[Occurrence],
-    from: usize,
-) -> Option<(usize, usize, usize)> {
-    let mut from = from;
-    loop {
-        let last = extend_until_match(root, words, spots, from..spots.len())?;
-        let first = extend_until_match(root, words, spots, (from..last + 1).rev()).unwrap_or(from);
-        if spots[first].place.position() <= spots[last].place.position() {
-            return Some((first, last, first + 1));
-        }
-        from += 1;
+/// Returns the covers in document order. A cover is a minimal range of occurrences that satisfies the query.
+fn covers<'s>(root: &Node, words: &[&QueryOperand], spots: &'s [Occurrence]) -> Vec<Cover<'s>> {
+    let from = |start: usize| {
+        let last = extend_until_match(root, words, spots, start..spots.len())?;
+        let first = extend_until_match(root, words, spots, (start..last + 1).rev()).unwrap_or(start);
+        Some((first, last))
+    };
+    let ranges = std::iter::successors(from(0), |(first, _)| from(first + 1));
+    ranges.map(|(first, last)| Cover(&spots[first..=last])).collect()
+}
+
+/// The occurrences in a cover, of which there is at least one.
+struct Cover<'s>(&'s [Occurrence]);
+
+impl Cover<'_> {
+    fn ends(&self) -> (u16, u16) {
+        (self.0[0].place.position(), self.0[self.0.len() - 1].place.position())
+    }
+
+    fn middle(&self) -> f64 {
+        let (start, end) = self.ends();
+        f64::midpoint(start.into(), end.into())
+    }
+
+    /// Returns the harmonic mean of the weights, divided by one more than the number of other words in the cover.
+    fn density(&self, weights: &[f32; 4]) -> f64 {
+        let inverse = |spot: &Occurrence| 1.0 / f64::from(weights[usize::from(spot.place.weight())]);
+        let mean = self.0.len() as f64 / self.0.iter().map(inverse).sum::<f64>();
+        let ((start, end), gaps) = (self.ends(), self.0.len() - 1);
+        // Positions saturate in long documents, and then the number must be estimated.
+        let others = usize::from(end - start).checked_sub(gaps).unwrap_or(gaps / 2);
+        mean / (1 + others) as f64
     }
 }
 
@@ -223,23 +237,10 @@ pub fn rank_cover_density(weights: &[f32; 4], vector: &TsVector, query: &TsQuery
     let mut words = Vec::new();
     root.for_each_operand(&mut |word| words.push(word));
     let spots = spots(vector, &words);
-    let (mut rank, mut from) = (0.0_f64, 0);
-    let (mut covers, mut nearness, mut middle_before) = (0.0_f64, 0.0_f64, 0.0_f64);
-    while let Some((first, last, next)) = cover(root, &words, &spots, from) {
-        let worth = |spot: &Occurrence| 1.0 / f64::from(weights[usize::from(spot.place.weight())]);
-        let count = last - first;
-        let sum: f64 = spots[first..=last].iter().map(worth).sum();
-        let (start, end) = (spots[first].place.position(), spots[last].place.position());
-        // Count the non-query words in the cover. Positions saturate in long documents, and then the count
-        // must be estimated.
-        let between = usize::from(end - start).checked_sub(count).unwrap_or(count / 2);
-        rank += (count + 1) as f64 / sum / (1 + between) as f64;
-        let middle = f64::from(u32::from(start) + u32::from(end)) / 2.0;
-        if covers > 0.0 && middle > middle_before {
-            nearness += 1.0 / (middle - middle_before);
-        }
-        (middle_before, covers, from) = (middle, covers + 1.0, next);
-    }
+    let covers = covers(root, &words, &spots);
+    let mut rank = covers.iter().fold(0.0, |sum, cover| sum + cover.density(weights));
+    let distances = covers.windows(2).map(|pair| pair[1].middle() - pair[0].middle());
+    let nearness: f64 = distances.filter(|distance| *distance > 0.0).map(f64::recip).sum();
     let (unique, length) = (vector.entries().len() as f64, length(vector));
     let mut divide = |is_wanted: i32, by_what: f64| {
         if by & is_wanted != 0 && by_what > 0.0 {
@@ -249,7 +250,7 @@ pub fn rank_cover_density(weights: &[f32; 4], vector: &TsVector, query: &TsQuery
     divide(norm::LOG_LENGTH, (length + 1.0).ln());
     divide(norm::LENGTH, length);
     if nearness > 0.0 {
-        divide(norm::DISTANCE, covers / nearness);
+        divide(norm::DISTANCE, covers.len() as f64 / nearness);
     }
     divide(norm::UNIQUE, unique);
     divide(norm::LOG_UNIQUE, (unique + 1.0).log2());

@@ -2,7 +2,8 @@
 
 use foldhash::HashSet;
 
-/// The English stop words.
+/// The English stop words. They are the list that PostgreSQL distributes as `english.stop` (PostgreSQL License), which derives from
+/// that of the Snowball project (BSD-3-Clause). Stored vectors and indexes depend on it, so it must not change.
 const ENGLISH: &str = "
     a about above after again against all am an and any are as at be because been before being below between both but by can
     did do does doing don down during each few for from further had has have having he her here hers herself him himself his
