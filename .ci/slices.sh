@@ -130,6 +130,7 @@ for tool in pgloader duckdb migra check_postgres pgtap pg_partman redmine active
     slice "tools-$tool" release .ci/tools "$sextant" "$tool"
 done
 slice word-lists release .ci/word-lists "$sextant"
+slice own-text release .ci/own-text "$sextant"
 
 # What ships.
 slice shipped-release release_and_tests shipped "$sextant"

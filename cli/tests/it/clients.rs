@@ -104,7 +104,7 @@ fn psql_lists_what_there_is() {
         ("\\l", "postgres|postgres|UTF8|C|C||libc|"),
         ("\\db", "pg_default|postgres|\npg_global|postgres|"),
         ("\\df", ""),
-        ("\\dx", "plpgsql|1.0|pg_catalog|PL/pgSQL procedural language"),
+        ("\\dx", "plpgsql|1.0|pg_catalog|routines and DO blocks in PL/pgSQL"),
     ] {
         assert_eq!(psql(what).trim(), wanted, "{what}");
     }

@@ -48,7 +48,7 @@ pub const ALL: &[SystemView] = &[
          AS routine_schema, (u.proname || '_' || u.oid::text)::name AS routine_name FROM pg_proc p JOIN \
          pg_namespace np ON np.oid = p.pronamespace JOIN pg_depend d ON d.classid = 1255 AND d.objid = \
          p.oid JOIN pg_proc u ON d.refclassid = 1255 AND u.oid = d.refobjid JOIN pg_namespace nu ON nu.oid \
-         = u.pronamespace WHERE p.prokind IN ('f', 'p') AND u.prokind IN ('f', 'p') AND \
+         = u.pronamespace WHERE p.prokind NOT IN ('a', 'w') AND u.prokind NOT IN ('a', 'w') AND \
          pg_has_role(u.proowner, 'USAGE')",
     ),
     (

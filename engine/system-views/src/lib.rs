@@ -31,9 +31,12 @@
 //! | `text_search` | text search configurations and dictionaries |
 //! | `statistics` | the planner's statistics |
 //! | `activity_counters`, `progress` | cumulative statistics, and the progress of long commands |
-//! | `views` | the system views defined in SQL |
+//! | `views`, `fragments` | the system views defined in SQL; the pieces of SQL that they share |
 //! | `typed_views`, `privilege_views`, `usage_views`, `dependency_views` | more `information_schema` views: data types, privileges, usage |
 //! | `empty` | empty relations for features that Sextant lacks |
+
+#[macro_use]
+mod fragments;
 
 mod activity_counters;
 pub mod aggregates;

@@ -120,26 +120,30 @@ pub const ALL: &[SystemView] = &[
         concat!(
             "SELECT current_database() AS table_catalog, n.nspname AS table_schema, c.relname AS table_name, \
              a.attname AS column_name, a.attnum::int4 AS ordinal_position, \
-             (CASE WHEN a.attgenerated = '' THEN pg_get_expr(d.adbin, d.adrelid) END)::varchar AS column_default, \
-             (CASE WHEN a.attnotnull OR (t.typtype = 'd' AND t.typnotnull) THEN 'NO' ELSE 'YES' END)::varchar(3) AS is_nullable, ",
+             (CASE a.attgenerated WHEN '' THEN pg_get_expr(d.adbin, c.oid) END)::varchar AS column_default, ",
+            yes_or_no!("NOT (a.attnotnull OR t.typtype = 'd' AND t.typnotnull)"),
+            " AS is_nullable, ",
             data_type!(),
             lengths!(of_column!()),
             precisions!(of_column!()),
             collation!("a.attcollation"),
-            "CASE WHEN t.typtype = 'd' THEN current_database() END AS domain_catalog, \
-             CASE WHEN t.typtype = 'd' THEN nt.nspname END AS domain_schema, \
-             CASE WHEN t.typtype = 'd' THEN t.typname END AS domain_name, ",
+            "CASE WHEN b.oid <> t.oid THEN current_database() END AS domain_catalog, \
+             CASE WHEN b.oid <> t.oid THEN nt.nspname END AS domain_schema, \
+             CASE WHEN b.oid <> t.oid THEN t.typname END AS domain_name, ",
             udt!(""),
-            "a.attnum::text::name AS dtd_identifier, 'NO'::varchar(3) AS is_self_referencing, \
-             (CASE WHEN a.attidentity IN ('a', 'd') THEN 'YES' ELSE 'NO' END)::varchar(3) AS is_identity, \
-             (CASE a.attidentity WHEN 'a' THEN 'ALWAYS' WHEN 'd' THEN 'BY DEFAULT' END)::varchar AS identity_generation, \
+            "a.attnum::text::name AS dtd_identifier, 'NO'::varchar(3) AS is_self_referencing, ",
+            yes_or_no!("a.attidentity <> ''"),
+            " AS is_identity, ",
+            spelled!("a.attidentity"; "d" => "BY DEFAULT", "a" => "ALWAYS"),
+            "::varchar AS identity_generation, \
              s.seqstart::varchar AS identity_start, s.seqincrement::varchar AS identity_increment, \
-             s.seqmax::varchar AS identity_maximum, s.seqmin::varchar AS identity_minimum, \
-             (CASE WHEN s.seqcycle THEN 'YES' ELSE 'NO' END)::varchar(3) AS identity_cycle, \
-             (CASE WHEN a.attgenerated <> '' THEN 'ALWAYS' ELSE 'NEVER' END)::varchar AS is_generated, \
-             (CASE WHEN a.attgenerated <> '' THEN pg_get_expr(d.adbin, d.adrelid) END)::varchar AS generation_expression, \
-             (CASE WHEN c.relkind IN ('r', 'p') OR c.relkind IN ('v', 'f') AND pg_column_is_updatable(c.oid, a.attnum, false) \
-             THEN 'YES' ELSE 'NO' END)::varchar(3) AS is_updatable \
+             s.seqmax::varchar AS identity_maximum, s.seqmin::varchar AS identity_minimum, ",
+            yes_or_no!("s.seqcycle"),
+            " AS identity_cycle, \
+             (CASE a.attgenerated WHEN '' THEN 'NEVER' ELSE 'ALWAYS' END)::varchar AS is_generated, \
+             (CASE WHEN a.attgenerated <> '' THEN pg_get_expr(d.adbin, c.oid) END)::varchar AS generation_expression, ",
+            yes_or_no!("c.relkind IN ('p', 'r') OR pg_column_is_updatable(c.oid, a.attnum, false)"),
+            " AS is_updatable \
              FROM pg_attribute a JOIN pg_class c ON c.oid = a.attrelid JOIN pg_namespace n ON n.oid = c.relnamespace \
              JOIN pg_type t ON t.oid = a.atttypid JOIN pg_namespace nt ON nt.oid = t.typnamespace \
              JOIN pg_type b ON b.oid = CASE WHEN t.typtype = 'd' THEN t.typbasetype ELSE t.oid END \
@@ -147,9 +151,10 @@ pub const ALL: &[SystemView] = &[
              LEFT JOIN pg_attrdef d ON d.adrelid = a.attrelid AND d.adnum = a.attnum \
              LEFT JOIN pg_sequence s ON s.seqrelid = CASE WHEN a.attidentity IN ('a', 'd') THEN \
              _identity_sequence(c.oid, a.attname) END \
-             WHERE NOT pg_is_other_temp_schema(c.relnamespace) AND a.attnum > 0 AND NOT a.attisdropped AND c.relkind IN ('r', 'v', 'f', 'p') \
-             AND (pg_has_role(c.relowner, 'USAGE') \
-             OR has_column_privilege(c.oid, a.attnum, 'SELECT, INSERT, UPDATE, REFERENCES'))",
+             WHERE c.relkind IN ('f', 'p', 'r', 'v') AND a.attnum > 0 AND NOT a.attisdropped AND ",
+            is_reachable!("c"),
+            " AND ",
+            may_use_column!("c", "a"),
         ),
     ),
     (
@@ -211,23 +216,26 @@ pub const ALL: &[SystemView] = &[
         concat!(
             "SELECT current_database() AS specific_catalog, n.nspname AS specific_schema, \
              (p.proname || '_' || p.oid::text)::name AS specific_name, current_database() AS routine_catalog, \
-             n.nspname AS routine_schema, p.proname AS routine_name, \
-             (CASE p.prokind WHEN 'f' THEN 'FUNCTION' WHEN 'p' THEN 'PROCEDURE' END)::varchar AS routine_type, ",
+             n.nspname AS routine_schema, p.proname AS routine_name, ",
+            spelled!("p.prokind"; "p" => "PROCEDURE", "f" => "FUNCTION"),
+            "::varchar AS routine_type, ",
             nulls!("name": "module_catalog" "module_schema" "module_name" "udt_catalog" "udt_schema" "udt_name"),
             "(CASE WHEN p.prokind = 'p' THEN NULL WHEN b.typcategory = 'A' THEN 'ARRAY' WHEN b.typnamespace = 11 OR b.oid IS NULL \
              THEN format_type(p.prorettype, NULL) ELSE 'USER-DEFINED' END)::varchar AS data_type, ",
             unmodified!(),
             udt!("type_"),
             "(CASE WHEN p.prokind <> 'p' THEN '0' END)::name AS dtd_identifier, \
-             (CASE WHEN l.lanname = 'sql' THEN 'SQL' ELSE 'EXTERNAL' END)::varchar AS routine_body, \
-             (CASE WHEN pg_has_role(p.proowner, 'USAGE') THEN p.prosrc END)::varchar AS routine_definition, NULL::varchar AS external_name, \
-             upper(l.lanname)::varchar AS external_language, 'GENERAL'::varchar AS parameter_style, \
-             (CASE WHEN p.provolatile = 'i' THEN 'YES' ELSE 'NO' END)::varchar(3) AS is_deterministic, \
+             (CASE WHEN l.lanname <> 'sql' THEN 'EXTERNAL' ELSE 'SQL' END)::varchar AS routine_body, \
+             (CASE pg_has_role(p.proowner, 'USAGE') WHEN true THEN p.prosrc END)::varchar AS routine_definition, NULL::varchar AS external_name, \
+             upper(l.lanname)::varchar AS external_language, 'GENERAL'::varchar AS parameter_style, ",
+            spelled!("p.provolatile"; "i" => "YES", "s" => "NO", "v" => "NO"),
+            "::varchar(3) AS is_deterministic, \
              'MODIFIES'::varchar AS sql_data_access, \
-             (CASE WHEN p.prokind <> 'p' THEN CASE WHEN p.proisstrict THEN 'YES' ELSE 'NO' END END)::varchar(3) AS is_null_call, \
+             (CASE WHEN p.prokind = 'p' THEN NULL WHEN p.proisstrict THEN 'YES' ELSE 'NO' END)::varchar(3) AS is_null_call, \
              NULL::varchar AS sql_path, 'YES'::varchar(3) AS schema_level_routine, 0 AS max_dynamic_result_sets, ",
             nulls!("varchar": "is_user_defined_cast" "is_implicitly_invocable"),
-            "(CASE WHEN p.prosecdef THEN 'DEFINER' ELSE 'INVOKER' END)::varchar AS security_type, ",
+            spelled!("p.prosecdef"; "f" => "INVOKER", "t" => "DEFINER"),
+            "::varchar AS security_type, ",
             nulls!("name": "to_sql_specific_catalog" "to_sql_specific_schema" "to_sql_specific_name"),
             "'NO'::varchar(3) AS as_locator, ",
             nulls!("timestamptz": "created" "last_altered"),
@@ -253,9 +261,9 @@ pub const ALL: &[SystemView] = &[
         "parameters",
         concat!(
             "SELECT current_database() AS specific_catalog, n.nspname AS specific_schema, \
-             (p.proname || '_' || p.oid::text)::name AS specific_name, a.n::int4 AS ordinal_position, \
-             (CASE coalesce(p.proargmodes[a.n], 'i') WHEN 'i' THEN 'IN' WHEN 'o' THEN 'OUT' WHEN 'b' THEN 'INOUT' \
-             WHEN 'v' THEN 'IN' WHEN 't' THEN 'OUT' END)::varchar AS parameter_mode, 'NO'::varchar(3) AS is_result, \
+             (p.proname || '_' || p.oid::text)::name AS specific_name, a.n::int4 AS ordinal_position, ",
+            spelled!("coalesce(p.proargmodes[a.n], 'i')"; "b" => "INOUT", "i" => "IN", "o" => "OUT", "t" => "OUT", "v" => "IN"),
+            "::varchar AS parameter_mode, 'NO'::varchar(3) AS is_result, \
              'NO'::varchar(3) AS as_locator, nullif(p.proargnames[a.n], '')::name AS parameter_name, ",
             data_type!(),
             unmodified!(),

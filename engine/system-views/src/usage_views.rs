@@ -146,35 +146,38 @@ pub const ALL: &[SystemView] = &[
         13_445,
         STANDARD,
         "foreign_tables",
-        "SELECT current_database() AS foreign_table_catalog, n.nspname AS foreign_table_schema, c.relname \
-         AS foreign_table_name, current_database() AS foreign_server_catalog, s.srvname AS \
-         foreign_server_name FROM pg_foreign_table t JOIN pg_class c ON c.oid = t.ftrelid JOIN pg_namespace \
-         n ON n.oid = c.relnamespace JOIN pg_foreign_server s ON s.oid = t.ftserver WHERE \
-         (pg_has_role(c.relowner, 'USAGE') OR has_table_privilege(c.oid, 'SELECT, INSERT, UPDATE, DELETE, \
-         TRUNCATE, REFERENCES, TRIGGER') OR has_any_column_privilege(c.oid, 'SELECT, INSERT, UPDATE, \
-         REFERENCES'))",
+        concat!(
+            "SELECT current_database() AS foreign_table_catalog, n.nspname AS foreign_table_schema, c.relname \
+             AS foreign_table_name, current_database() AS foreign_server_catalog, s.srvname AS \
+             foreign_server_name FROM pg_foreign_table t JOIN pg_class c ON c.oid = t.ftrelid JOIN pg_namespace \
+             n ON n.oid = c.relnamespace JOIN pg_foreign_server s ON s.oid = t.ftserver WHERE ",
+            may_use!("c"),
+        ),
     ),
     (
         13_446,
         STANDARD,
         "foreign_table_options",
-        "SELECT current_database() AS foreign_table_catalog, n.nspname AS foreign_table_schema, c.relname \
-         AS foreign_table_name, o.option_name::name AS option_name, o.option_value::varchar AS option_value \
-         FROM pg_foreign_table t JOIN pg_class c ON c.oid = t.ftrelid JOIN pg_namespace n ON n.oid = \
-         c.relnamespace, pg_options_to_table(t.ftoptions) o WHERE (pg_has_role(c.relowner, 'USAGE') OR \
-         has_table_privilege(c.oid, 'SELECT, INSERT, UPDATE, DELETE, TRUNCATE, REFERENCES, TRIGGER') OR \
-         has_any_column_privilege(c.oid, 'SELECT, INSERT, UPDATE, REFERENCES'))",
+        concat!(
+            "SELECT current_database() AS foreign_table_catalog, n.nspname AS foreign_table_schema, c.relname \
+             AS foreign_table_name, o.option_name::name AS option_name, o.option_value::varchar AS option_value \
+             FROM pg_foreign_table t JOIN pg_class c ON c.oid = t.ftrelid JOIN pg_namespace n ON n.oid = \
+             c.relnamespace, pg_options_to_table(t.ftoptions) o WHERE ",
+            may_use!("c"),
+        ),
     ),
     (
         13_447,
         STANDARD,
         "column_options",
-        "SELECT current_database() AS table_catalog, n.nspname AS table_schema, c.relname AS table_name, \
-         a.attname AS column_name, o.option_name::name AS option_name, o.option_value::varchar AS \
-         option_value FROM pg_foreign_table t JOIN pg_class c ON c.oid = t.ftrelid JOIN pg_namespace n ON \
-         n.oid = c.relnamespace JOIN pg_attribute a ON a.attrelid = c.oid, \
-         pg_options_to_table(a.attfdwoptions) o WHERE a.attnum > 0 AND (pg_has_role(c.relowner, 'USAGE') OR \
-         has_column_privilege(c.oid, a.attnum, 'SELECT, INSERT, UPDATE, REFERENCES'))",
+        concat!(
+            "SELECT current_database() AS table_catalog, n.nspname AS table_schema, c.relname AS table_name, \
+             a.attname AS column_name, o.option_name::name AS option_name, o.option_value::varchar AS \
+             option_value FROM pg_foreign_table t JOIN pg_class c ON c.oid = t.ftrelid JOIN pg_namespace n ON \
+             n.oid = c.relnamespace JOIN pg_attribute a ON a.attrelid = c.oid, \
+             pg_options_to_table(a.attfdwoptions) o WHERE a.attnum > 0 AND ",
+            may_use_column!("c", "a"),
+        ),
     ),
     (
         13_448,

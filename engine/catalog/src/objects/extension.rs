@@ -29,8 +29,12 @@ const fn extension(n: u32, name: &'static str, version: &'static str, about: &'s
 }
 
 /// The plpgsql extension, which is always installed and has PostgreSQL's OID.
-pub const PLPGSQL: Extension =
-    Extension { oid: 13_576, name: "plpgsql", version: "1.0", description: "PL/pgSQL procedural language" };
+pub const PLPGSQL: Extension = Extension {
+    oid: 13_576,
+    name: "plpgsql",
+    version: "1.0",
+    description: "routines and DO blocks in PL/pgSQL",
+};
 
 /// The offset from a definition's `first_oid` to the OIDs of its operators and operator classes.
 pub(crate) const MEMBER_OID_OFFSET: u32 = 4000;
@@ -54,22 +58,17 @@ pub static EXTENSIONS: &[Extension] = &{
 
 const WITHOUT_DEFINITION: &[Extension] = &[
     PLPGSQL,
-    extension(1, "pgcrypto", "1.3", "cryptographic functions"),
-    extension(2, "uuid-ossp", "1.1", "generate universally unique identifiers (UUIDs)"),
-    extension(3, "pg_trgm", "1.6", "text similarity measurement and index searching based on trigrams"),
-    extension(4, "unaccent", "1.1", "text search dictionary that removes accents"),
-    extension(5, "fuzzystrmatch", "1.1", "determine similarities and distance between strings"),
-    extension(11, "bloom", "1.0", "bloom access method - signature file based index"),
-    extension(10, "btree_gin", "1.3", "support for indexing common datatypes in GIN"),
-    extension(40, "postgres_fdw", "1.1", "foreign-data wrapper for remote PostgreSQL servers"),
-    extension(8, "hstore", "1.8", "data type for storing sets of (key, value) pairs"),
-    extension(7, "citext", "1.6", "data type for case-insensitive character strings"),
-    extension(
-        6,
-        "pg_stat_statements",
-        "1.10",
-        "track planning and execution statistics of all SQL statements executed",
-    ),
+    extension(1, "pgcrypto", "1.3", "digests, password hashes, ciphers and OpenPGP messages"),
+    extension(2, "uuid-ossp", "1.1", "UUIDs from the clock, from names or at random"),
+    extension(3, "pg_trgm", "1.6", "fuzzy matching and indexed LIKE, by groups of three letters"),
+    extension(4, "unaccent", "1.1", "strips diacritics, as a function or in text search"),
+    extension(5, "fuzzystrmatch", "1.1", "edit distances and phonetic codes"),
+    extension(11, "bloom", "1.0", "indexes for equality on any subset of many columns"),
+    extension(10, "btree_gin", "1.3", "lets GIN indexes include scalar columns"),
+    extension(40, "postgres_fdw", "1.1", "tables that live on another Sextant or PostgreSQL server"),
+    extension(8, "hstore", "1.8", "maps from text keys to text values"),
+    extension(7, "citext", "1.6", "text that compares without regard to letter case"),
+    extension(6, "pg_stat_statements", "1.10", "calls, times and rows for each normalized statement"),
 ];
 
 impl Extension {

@@ -166,19 +166,19 @@ impl TextSearchObject {
         is_member.then(|| Extension::by_name("unaccent"))?
     }
 
-    /// Returns PostgreSQL's comment on a built-in object.
+    /// Returns the comment on a built-in object.
     pub fn builtin_comment(&self) -> Option<String> {
         use TextSearchDefinition as D;
         if self.oid >= crate::FIRST_USER_OID || self.extension().is_some() {
             return None;
         }
         Some(match (&self.definition, self.name.trim_end_matches("_stem")) {
-            (D::Configuration(_), "simple") => "simple configuration".to_owned(),
-            (D::Configuration(_), language) => format!("configuration for {language} language"),
-            (D::Parser, _) => "default word parser".to_owned(),
-            (_, "simple") => "simple dictionary: just lower case and check for stopword".to_owned(),
-            (D::Dictionary(..), language) => format!("snowball stemmer for {language} language"),
-            (D::Template(_), _) => "snowball stemmer".to_owned(),
+            (D::Configuration(_), "simple") => "indexes every word in lower case".to_owned(),
+            (D::Configuration(_), language) => format!("indexes the stems of {language} words"),
+            (D::Parser, _) => "splits text into words, numbers, addresses and tags".to_owned(),
+            (_, "simple") => "folds words to lower case, without stemming".to_owned(),
+            (D::Dictionary(..), language) => format!("reduces {language} words to their Snowball stems"),
+            (D::Template(_), _) => "reduces words to their Snowball stems".to_owned(),
         })
     }
 

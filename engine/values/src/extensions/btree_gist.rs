@@ -52,7 +52,7 @@ pub(super) static EXTENSION: ExtensionDefinition = ExtensionDefinition {
     number: 9,
     name: "btree_gist",
     version: "1.7",
-    description: "support for indexing common datatypes in GiST",
+    description: "lets GiST indexes and exclusion constraints include scalar columns",
     first_oid: 9400,
     functions: &[
         function!("int2_dist", [INT2, INT2] -> INT2, |_, a| integers(a, "smallint").map(Datum::Int2)),

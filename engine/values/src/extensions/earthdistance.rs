@@ -78,7 +78,7 @@ pub(super) static EXTENSION: ExtensionDefinition = ExtensionDefinition {
     number: 23,
     name: "earthdistance",
     version: "1.1",
-    description: "calculate great-circle distances on the surface of the Earth",
+    description: "distances between places, from latitude and longitude",
     requires: &["cube"],
     first_oid: 8800,
     types: &[ExtensionType::new::<Cube>(SqlType::EARTH, type_names!("earth"), true)],

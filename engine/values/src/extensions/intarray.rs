@@ -109,7 +109,7 @@ pub(super) static EXTENSION: ExtensionDefinition = ExtensionDefinition {
     number: 24,
     name: "intarray",
     version: "1.5",
-    description: "functions, operators, and index support for 1-D arrays of integers",
+    description: "integer arrays as sets, with searches that can use an index",
     first_oid: 9000,
     types: &[ExtensionType::new::<IntegerQuery>(SqlType::QUERY_INT, type_names!("query_int"), false)],
     functions: &[

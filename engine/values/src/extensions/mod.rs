@@ -127,7 +127,7 @@ static MODDATETIME: ExtensionDefinition = ExtensionDefinition {
     number: 26,
     name: "moddatetime",
     version: "1.0",
-    description: "functions for tracking last modification time",
+    description: "a trigger that stamps each updated row with the time",
     ..EMPTY
 };
 
@@ -135,7 +135,7 @@ static PG_CRON: ExtensionDefinition = ExtensionDefinition {
     number: 27,
     name: "pg_cron",
     version: "1.6",
-    description: "Job scheduler for PostgreSQL",
+    description: "runs SQL commands on a schedule",
     ..EMPTY
 };
 
@@ -143,7 +143,7 @@ static TABLEFUNC: ExtensionDefinition = ExtensionDefinition {
     number: 25,
     name: "tablefunc",
     version: "1.0",
-    description: "functions that manipulate whole tables, including crosstab",
+    description: "pivot tables with crosstab, and other functions that return rows",
     ..EMPTY
 };
 

@@ -98,7 +98,7 @@ pub(super) static EXTENSION: ExtensionDefinition = ExtensionDefinition {
     number: 22,
     name: "cube",
     version: "1.5",
-    description: "data type for multidimensional cubes",
+    description: "points and boxes in many dimensions",
     first_oid: 8600,
     types: &[ExtensionType::new::<Cube>(SqlType::CUBE, type_names!("cube"), true)],
     functions: &[

@@ -111,7 +111,7 @@ pub(super) static EXTENSION: ExtensionDefinition = ExtensionDefinition {
     number: 21,
     name: "ltree",
     version: "1.2",
-    description: "data type for hierarchical tree-like structures",
+    description: "paths of labels in a tree, and patterns that match them",
     first_oid: 8400,
     types: &[
         ExtensionType::new::<Path>(SqlType::LTREE, type_names!("ltree"), true),

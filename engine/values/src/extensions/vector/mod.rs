@@ -38,7 +38,7 @@ pub(super) static EXTENSION: ExtensionDefinition = ExtensionDefinition {
     number: 20,
     name: "vector",
     version: "0.8.1",
-    description: "vector data type and ivfflat and hnsw access methods",
+    description: "embeddings, with indexes for nearest-neighbor search",
     first_oid: 8200,
     types: &[
         ExtensionType::new::<Vector>(SqlType::VECTOR, type_names!("vector"), true),
