@@ -246,6 +246,8 @@ impl ModifyTable {
         let takes_single_rows = |leaf: usize| {
             self.before_row_triggers(leaf, TriggerEventSet::INSERT).is_some()
                 || self.any_condition_of(leaf, Expr::can_see_earlier_row_changes)
+                // In a batch, the earlier of two conflicting rows would be reported as the new one.
+                || self.leaf_tables.get(leaf).table.indexes.iter().any(|index| index.exclusion.is_some())
                 || self.observer_of(leaf).is_some() && self.has_unobserved_source()
         };
         let validated =

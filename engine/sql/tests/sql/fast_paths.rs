@@ -2,7 +2,8 @@
 
 use super::*;
 
-const SCHEMA: [&str; 8] = [
+const SCHEMA: [&str; 9] = [
+    "set work_mem = '64kB'",
     "create table t (id int primary key, k int, s text)",
     "insert into t select n, n % 5, 'row ' || n from generate_series(1, 200) n",
     "create table child (id int references t on delete cascade on update cascade, n int)",
@@ -44,7 +45,7 @@ const CASES: [(&str, &[&str]); 10] = [
         "bulk_upsert",
         &["insert into t select n, 9 from generate_series(150, 250) n on conflict (id) do update set k = 7"],
     ),
-    ("first_of_group", &["select distinct on (n % 7) n from generate_series(1, 90000) n order by n % 7, -n"]),
+    ("first_of_group", &["select distinct on (n % 7) n from generate_series(1, 20000) n order by n % 7, -n"]),
     (
         "first_row",
         &[
@@ -60,7 +61,7 @@ const CASES: [(&str, &[&str]); 10] = [
             "do $$ begin for n in 1..50 loop insert into tagged values (n, array[n % 2]); end loop; end $$",
         ],
     ),
-    ("plain_insert", &["do $$ begin for n in 201..205 loop insert into t values (n); end loop; end $$"]),
+    ("plain_insert", &["do $$ begin for n in 1..5 loop insert into log values (n); end loop; end $$"]),
     (
         "recursive_inline",
         &[
@@ -79,7 +80,8 @@ async fn run_skipping(c: &mut Client, skipped: &str, sql: &str, path: FastPath) 
     };
     let uses = path.use_count() - before;
     let contents = c.sql(CONTENTS).await;
-    c.sql("rollback").await;
+    // The COPY has committed in a transaction of its own.
+    c.run(&["rollback", "delete from log"]).await;
     ([answer, contents], uses)
 }
 

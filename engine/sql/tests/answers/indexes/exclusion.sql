@@ -22,8 +22,7 @@ insert into booked values (1, '[6,7)');
 
 insert into booked values (3, '[1,5)'), (3, '[2,3)');
 --! 23P01 conflicting key value violates exclusion constraint "booked_room_during_excl"
---- DETAIL: Key (room, during)=(3, [2,3)) conflicts with existing key (room, during)=(3, [1,5)).
---+ DETAIL: Key (room, during)=(3, [1,5)) conflicts with existing key (room, during)=(3, [2,3)).
+--. DETAIL: Key (room, during)=(3, [2,3)) conflicts with existing key (room, during)=(3, [1,5)).
 
 insert into booked values (1, '[4,6)', true), (1, 'empty', false), (1, 'empty', false), (null, '[1,5)', false), (null, '[1,5)', false), (1, null, false);
 --> INSERT 0 6
