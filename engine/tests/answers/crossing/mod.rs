@@ -38,8 +38,8 @@ use self::workload::Source;
 
 /// A cluster is replaced after this many workloads, because it keeps their volumes.
 const WORKLOADS_PER_CLUSTER: usize = 20;
-/// The shares of fewer statements say little, and are not checked.
-const JUDGED_STATEMENTS_MIN: usize = 200;
+/// The shares of fewer workloads say little, and are not checked.
+const JUDGED_WORKLOADS_MIN: usize = 6;
 
 /// Returns a test for each condition of the current tier, and one for pairs. `files` are the answer files with their names.
 pub(crate) fn trials(files: Vec<(String, PathBuf)>) -> Vec<Trial> {
@@ -92,6 +92,7 @@ fn select<'s>(test: &str, has_processes: bool, sources: &'s [Source]) -> Vec<&'s
 /// The statements of the workloads that had a condition.
 #[derive(Default)]
 struct Coverage {
+    workloads: usize,
     all: usize,
     /// Those that really ran under it.
     affected: usize,
@@ -122,6 +123,7 @@ fn run(test: &str, choices: &[Vec<&'static Kind>], sources: &[Source]) -> Result
                 Ok(outcome) => {
                     for (name, affected) in names.iter().zip(outcome.affected) {
                         let sums = coverage.entry(*name).or_default();
+                        sums.workloads += 1;
                         (sums.all, sums.affected) = (sums.all + outcome.statements, sums.affected + affected);
                     }
                     outcome.differences.iter().take(3).map(|(_, text)| text.as_str()).collect()
@@ -136,9 +138,9 @@ fn run(test: &str, choices: &[Vec<&'static Kind>], sources: &[Source]) -> Result
     }
     eprintln!("crossing::{test}: {} workloads, {left_out} left out", selected.len());
     for kind in &CONDITIONS {
-        let Some(Coverage { all, affected }) = coverage.get(kind.name) else { continue };
+        let Some(Coverage { workloads, all, affected }) = coverage.get(kind.name) else { continue };
         eprintln!("crossing::{test}: {affected} of {all} statements ran under {}", kind.name);
-        if *all >= JUDGED_STATEMENTS_MIN && affected * 100 < all * kind.percent_min {
+        if *workloads >= JUDGED_WORKLOADS_MIN && affected * 100 < all * kind.percent_min {
             failed
                 .push(format!("fewer than {} % of the statements ran under {}", kind.percent_min, kind.name));
         }
