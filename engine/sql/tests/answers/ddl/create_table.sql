@@ -212,7 +212,7 @@ create table wrong (a int, b int generated always as (a * 2) stored) partition b
 --! 42P17 cannot use generated column in partition key
 --- DETAIL: Column "b" is a generated column.
 
-create table wrong (a int, b int generated always as (a * 2) stored generated always as (a * 3) stored);
+create table wrong (a int, b int generated always as (-a) stored generated always as (abs(a)) stored);
 --! 42601 multiple generation clauses specified for column "b" of table "wrong"
 
 create table with_twice (a int, b int generated always as (a * 2) stored);

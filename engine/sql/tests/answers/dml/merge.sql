@@ -1,87 +1,90 @@
+-- MERGE books deliveries into a pantry: each kind of action, the order of WHEN clauses, and what is refused.
 -- Also run with partitions.
-create table target (tid int primary key, balance int default -1, note text);
+create table pantry (jar int primary key, grams int default 250, label text);
 --> CREATE TABLE
 
 -- Also run with partitions.
-create table source (sid int, delta int);
+create table delivery (for_jar int, added int);
 --> CREATE TABLE
 
-insert into target values (1, 10), (2, 20), (3, 30);
+insert into pantry values (11, 900, 'rice'), (12, 40, 'salt'), (13, 300, 'oats');
 --> INSERT 0 3
 
-insert into source values (2, 5), (3, 20), (4, 40);
+insert into delivery values (12, 60), (13, 800), (17, 125);
 --> INSERT 0 3
 
-merge into target t using source s on t.tid = s.sid when matched then update set balance = t.balance + s.delta when not matched then insert values (s.sid, s.delta);
+merge into pantry p using delivery d on d.for_jar = p.jar when not matched then insert values (d.for_jar, d.added) when matched then update set grams = p.grams + d.added;
 --> MERGE 3
 
-select * from target order by tid;
---> 1|10|-
---> 2|25|-
---> 3|50|-
---> 4|40|-
+table pantry order by jar;
+--> 11|900|rice
+--> 12|100|salt
+--> 13|1100|oats
+--> 17|125|-
 
-merge into target t using source s on t.tid = s.sid when matched and t.balance > 45 then delete when matched then update set balance = default, note = 'reset' when not matched then do nothing;
+-- The first clause whose condition holds decides.
+merge into pantry p using delivery d on d.for_jar = p.jar when matched and p.grams > 1000 then delete when not matched then do nothing when matched then update set label = 'refilled', grams = default;
 --> MERGE 3
 
-select * from target order by tid;
---> 1|10|-
---> 2|-1|reset
---> 4|-1|reset
+table pantry order by jar;
+--> 11|900|rice
+--> 12|250|refilled
+--> 17|250|refilled
 
-merge into target t using (select sid + 10 as id, delta from source) s on t.tid = s.id when not matched and s.delta > 10 then insert (tid, note) values (s.id, 'from query') when not matched then insert (tid) values (s.id);
+merge into pantry p using (select for_jar * 2 as spare, added from delivery) d on d.spare = p.jar when not matched and d.added >= 100 then insert (label, jar) values ('large', d.spare) when not matched then insert (jar) values (d.spare);
 --> MERGE 3
 
-select * from target order by tid;
---> 1|10|-
---> 2|-1|reset
---> 4|-1|reset
---> 12|-1|-
---> 13|-1|from query
---> 14|-1|from query
+table pantry order by jar;
+--> 11|900|rice
+--> 12|250|refilled
+--> 17|250|refilled
+--> 24|250|-
+--> 26|250|large
+--> 34|250|large
 
-merge into target using source on tid = sid when matched then do nothing;
+merge into pantry using delivery on for_jar = jar when matched then do nothing;
 --> MERGE 0
 
-merge into target t using source s on true when matched then update set balance = 0;
+merge into pantry p using delivery d on d.added > 0 when matched then update set label = null;
 --! 21000 MERGE command cannot affect row a second time
 --. HINT: Ensure that not more than one source row matches any one target row.
 
-merge into target t using source s on t.tid = s.sid when not matched then insert values (t.tid, 1);
---! 42P01 invalid reference to FROM-clause entry for table "t"
---. HINT: There is an entry for table "t", but it cannot be referenced from this part of the query.
+merge into pantry p using delivery d on d.for_jar = p.jar when not matched then insert values (d.for_jar, p.grams);
+--! 42P01 invalid reference to FROM-clause entry for table "p"
+--. HINT: There is an entry for table "p", but it cannot be referenced from this part of the query.
 
-merge into target t using source s on t.tid = s.sid when matched then delete when matched then do nothing;
+merge into pantry p using delivery d on d.for_jar = p.jar when matched then update set grams = 0 when matched and d.added > 0 then delete;
 --! 42601 unreachable WHEN clause specified after unconditional WHEN clause
 
-merge into target t using target t on true when matched then delete;
---! 42712 name "t" specified more than once
+merge into pantry twice using delivery twice on false when matched then do nothing;
+--! 42712 name "twice" specified more than once
 --. DETAIL: The name is used both as MERGE target table and data source.
 
-merge into target t using source s on t.tid = s.sid when matched then update set tid = t.tid + 100;
+-- A row whose key changes is not visited again.
+merge into pantry p using delivery d on d.for_jar = p.jar when matched then update set jar = p.jar + 500;
 --> MERGE 2
 
-select * from target order by tid;
---> 1|10|-
---> 12|-1|-
---> 13|-1|from query
---> 14|-1|from query
---> 102|-1|reset
---> 104|-1|reset
+table pantry order by jar;
+--> 11|900|rice
+--> 24|250|-
+--> 26|250|large
+--> 34|250|large
+--> 512|250|refilled
+--> 517|250|refilled
 
-merge into target t using source s on t.tid = s.sid when not matched then insert default values;
---! 23502 null value in column "tid" of relation "target" violates not-null constraint
---. DETAIL: Failing row contains (null, -1, null).
+merge into pantry using (values (99)) gift (jar) on gift.jar = pantry.jar when not matched then insert default values;
+--! 23502 null value in column "jar" of relation "pantry" violates not-null constraint
+--. DETAIL: Failing row contains (null, 250, null).
 
-with w as (select 50 as id) merge into target using w on tid = id when not matched then insert values (id, id);
+with gift as (select 70 as number, 5 as weight) merge into pantry using gift on number = jar when not matched then insert values (number, weight);
 --> MERGE 1
 
-select count(*) from target;
---> 7
+select count(*), sum(grams) from pantry;
+--> 7|2155
 
-create view shown as select * from target;
+create view labelled as select jar, label from pantry;
 --> CREATE VIEW
 
-merge into shown using source on tid = sid when matched then delete;
---! 0A000 cannot execute MERGE on relation "shown"
+merge into labelled using delivery on for_jar = jar when matched then delete;
+--! 0A000 cannot execute MERGE on relation "labelled"
 --. DETAIL: This operation is not supported for views.

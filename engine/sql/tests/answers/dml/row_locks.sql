@@ -6,16 +6,16 @@ create table jobs (id int primary key, queue int);
 insert into jobs select n, n % 3 from generate_series(1, 6) n;
 --> INSERT 0 6
 
-create table parted (id int, part int, primary key (id, part)) partition by list (part);
+create table berths (id int, part int, primary key (id, part)) partition by list (part);
 --> CREATE TABLE
 
-create table parted_1 partition of parted for values in (1);
+create table berths_1 partition of berths for values in (1);
 --> CREATE TABLE
 
-create table parted_2 partition of parted for values in (2);
+create table berths_2 partition of berths for values in (2);
 --> CREATE TABLE
 
-insert into parted select n, 1 + n % 2 from generate_series(1, 6) n;
+insert into berths select n, 1 + n % 2 from generate_series(1, 6) n;
 --> INSERT 0 6
 
 create table above (a int);
@@ -30,10 +30,10 @@ insert into above values (1);
 insert into heir values (2, 3);
 --> INSERT 0 1
 
-select * from parted order by id limit 1 for update skip locked;
+select * from berths order by id limit 1 for update skip locked;
 --> 1|2
 
-select * from parted order by id desc limit 2 for share;
+select * from berths order by id desc limit 2 for share;
 --> 6|1
 --> 5|2
 
@@ -49,19 +49,19 @@ select * from jobs j join (values (1), (3)) v(x) on v.x = j.id order by 1 for up
 --> 1|1|1
 --> 3|0|3
 
-select * from jobs j left join parted on parted.id = j.id and part = 1 where j.id < 3 order by 1 for update of j;
+select * from jobs j left join berths on berths.id = j.id and part = 1 where j.id < 3 order by 1 for update of j;
 --> 1|1|-|-
 --> 2|2|2|1
 
-select * from parted join jobs using (id) where part = 1 order by 1 limit 2 for update;
+select * from berths join jobs using (id) where part = 1 order by 1 limit 2 for update;
 --> 2|1|2
 --> 4|1|1
 
-update jobs set queue = 9 where id in (select id from parted where part = 1 order by id limit 2 for update) returning *;
+update jobs set queue = 9 where id in (select id from berths where part = 1 order by id limit 2 for update) returning *;
 --> 2|9
 --> 4|9
 
-with next as (select id from parted order by id limit 2 for update) select * from next;
+with next as (select id from berths order by id limit 2 for update) select * from next;
 --> 1
 --> 2
 
@@ -75,7 +75,7 @@ select * from above order by a for update;
 select * from above order by a desc limit 1 for no key update;
 --> 2
 
-create view both_of as select jobs.id, queue, part from jobs join parted using (id);
+create view both_of as select jobs.id, queue, part from jobs join berths using (id);
 --> CREATE VIEW
 
 select * from both_of order by id limit 1 for update;
@@ -96,7 +96,7 @@ select * from jobs, (values (1)) v(x) order by id for update of v;
 --> 5|2|1
 --> 6|0|1
 
-select * from jobs, (select count(*) from parted) counted for update;
+select * from jobs, (select count(*) from berths) counted for update;
 --! 0A000 FOR UPDATE is not allowed with aggregate functions
 
 -- A locking query skips a row that its own transaction changed after the query began.

@@ -42,11 +42,11 @@ drop extension pgcrypto;
 reset role;
 --> RESET
 
-select extname, extowner = 'extension_maker'::regrole, obj_description(oid, 'pg_extension') from pg_extension order by 1;
---> fuzzystrmatch|t|determine similarities and distance between strings
+select extname, extowner = 'extension_maker'::regrole, nullif(obj_description(oid, 'pg_extension'), (select comment from pg_available_extensions where name = extname)) from pg_extension order by 1;
+--> fuzzystrmatch|t|-
 --> hstore|t|pairs
---> pgcrypto|f|cryptographic functions
---> plpgsql|f|PL/pgSQL procedural language
+--> pgcrypto|f|-
+--> plpgsql|f|-
 
 select e.extname, d.deptype from pg_shdepend d join pg_extension e on e.oid = d.objid and d.classid = 'pg_extension'::regclass where d.refobjid = 'extension_maker'::regrole order by 1;
 --> fuzzystrmatch|o

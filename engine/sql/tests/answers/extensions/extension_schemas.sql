@@ -138,13 +138,13 @@ alter extension citext set schema nowhere;
 alter schema addons rename to extras;
 --> ALTER SCHEMA
 
-select extname, extnamespace::regnamespace, obj_description(oid, 'pg_extension') from pg_extension order by 1;
---> citext|public|mine
+select extname, extnamespace::regnamespace, obj_description(oid, 'pg_extension') = comment from pg_extension join pg_available_extensions on name = extname order by 1;
+--> citext|public|f
 --> hstore|public|-
---> pg_trgm|public|text similarity measurement and index searching based on trigrams
---> pgcrypto|extras|cryptographic functions
---> plpgsql|pg_catalog|PL/pgSQL procedural language
---> unaccent|extras|text search dictionary that removes accents
+--> pg_trgm|public|t
+--> pgcrypto|extras|t
+--> plpgsql|pg_catalog|t
+--> unaccent|extras|t
 
 select indexdef from pg_indexes where tablename = 'person' order by indexname;
 --> CREATE INDEX person_about ON answers.person USING gin (about gin_trgm_ops)

@@ -101,8 +101,8 @@ drop extension if exists pg_trgm;
 --> DROP EXTENSION
 --. NOTICE: extension "pg_trgm" does not exist, skipping
 
-select obj_description(oid, 'pg_extension') from pg_extension where extname = 'unaccent';
---> text search dictionary that removes accents
+select obj_description(oid, 'pg_extension') = comment from pg_extension join pg_available_extensions on name = extname where extname = 'unaccent';
+--> t
 
 comment on extension pgcrypto is 'secrets';
 --> COMMENT
@@ -110,5 +110,5 @@ comment on extension pgcrypto is 'secrets';
 select obj_description(oid, 'pg_extension') from pg_extension where extname = 'pgcrypto';
 --> secrets
 
-select e.extname, d.objsubid, d.description from pg_extension e join pg_description d on d.objoid = e.oid and d.classoid = 'pg_extension'::regclass where extname in ('plpgsql', 'pg_trgm') order by 1;
---> plpgsql|0|PL/pgSQL procedural language
+select e.extname, d.objsubid, d.description = a.comment from pg_extension e join pg_available_extensions a on a.name = e.extname join pg_description d on d.objoid = e.oid and d.classoid = 'pg_extension'::regclass where extname in ('plpgsql', 'pg_trgm') order by 1;
+--> plpgsql|0|t

@@ -154,14 +154,15 @@ select * from jsonb_path_query(target => '[1, 2]', path => '$[*]');
 --> 2
 
 -- What was found before a misfit stays found.
-select jsonb_path_query('[1, "2", 3]', '+$', silent => true);
---> 1
+select jsonb_path_query('[40, 2.5, false, 8]', '-$', silent => true);
+--> -40
+--> -2.5
 
-select jsonb_path_query_array('[{"a": 1}, {"a": 2}, {}]', 'strict $[*].a', silent => true);
---> [1, 2]
+select jsonb_path_query_array('[{"deck": "A"}, {"deck": "C"}, {"hold": 1}, {"deck": "D"}]', 'strict $[*].deck', silent => true);
+--> ["A", "C"]
 
-select jsonb_path_query_first('[{"a": 1}, {"a": 2}, {}]', 'strict $[*].a', silent => true);
---> 1
+select jsonb_path_query_first('[{"deck": "A"}, {"hold": 1}]', 'strict $[*].deck', silent => true);
+--> "A"
 
-select jsonb '["1", 2, 0, 3]' @? '-$[*]', jsonb '["1"]' @? '-$[*]', jsonb '[1]' @? 'strict -$[0].a';
+select jsonb '[null, 7]' @? '-$[*]', jsonb '[null]' @? '-$[*]', jsonb '[7]' @? 'strict -$[0].deck';
 --> t|f|-

@@ -17,20 +17,20 @@ select to_char(1234567.891::float8, '9,999,999.99'), to_char('nan'::float8, '999
 select to_char(0, 'FM9.99'), to_char(100, 'FM999.'), to_char(12, 'FM0000'), to_char(-7, 'FM00'), to_char(7, 'SG9'), to_char(7, 'PL99'), to_char(-7, '99PR');
 --> 0.|100|0012|-07|+7|+  7| <7>
 
-select to_date('05 Dec 2000', 'DD Mon YYYY'), to_date('2011x12x18', 'YYYYxMMxDD'), to_date('3 4 21 01', 'W MM CC YY'), to_date('2458872', 'J'), to_date('44-02-01 BC', 'YYYY-MM-DD BC');
---> 2000-12-05|2011-12-18|2001-04-15|2020-01-23|0044-02-01 BC
+select to_date('19 Aug 1987', 'DD Mon YYYY'), to_date('1993z07z24', 'YYYYzMMzDD'), to_date('2 9 20 64', 'W MM CC YY'), to_date('2440588', 'J'), to_date('212-10-06 BC', 'YYYY-MM-DD BC');
+--> 1987-08-19|1993-07-24|1964-09-08|1970-01-01|0212-10-06 BC
 
-select to_timestamp('2011-12-18 11:38 PM', 'YYYY-MM-DD HH12:MI PM') at time zone 'UTC' = timestamp '2011-12-18 23:38' as utc, to_timestamp('2011-12-18 11:38 +01:30', 'YYYY-MM-DD HH12:MI TZH:TZM') at time zone 'UTC';
---> t|2011-12-18 10:08:00
+select to_timestamp('24.07.1993 9:05 PM', 'DD.MM.YYYY HH12:MI PM') at time zone 'UTC' = timestamp '1993-07-24 21:05' as utc, to_timestamp('24.07.1993 9:05 +05:45', 'DD.MM.YYYY HH12:MI TZH:TZM') at time zone 'UTC';
+--> t|1993-07-24 03:20:00
 
-select to_date('2016-13-10', 'YYYY-MM-DD');
---! 22008 date/time field value out of range: "2016-13-10"
+select to_date('07/24/1993', 'DD/MM/YYYY');
+--! 22008 date/time field value out of range: "07/24/1993"
 
-select to_date('2016 366', 'YYYY DDD'), to_date('0000-02-01', 'YYYY-MM-DD');
---> 2016-12-31|0001-02-01 BC
+select to_date('366 of 1996', 'DDD "of" YYYY'), to_date('0000-09-15', 'YYYY-MM-DD');
+--> 1996-12-31|0001-09-15 BC
 
-select to_date('2015 366', 'YYYY DDD');
---! 22008 date/time field value out of range: "2015 366"
+select to_date('366 of 1900', 'DDD "of" YYYY');
+--! 22008 date/time field value out of range: "366 of 1900"
 
 select to_timestamp('2000-01-01 13:00 PM', 'YYYY-MM-DD HH12:MI PM');
 --! 22007 hour "13" is invalid for the 12-hour clock

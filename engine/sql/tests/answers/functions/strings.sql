@@ -1,5 +1,5 @@
-select format('Hello %s, %1$s', 'World'), format('%I is %L, not %L', 'a b', 'it''s', null), format('|%10s|%-10s|', 'foo', 'bar'), format('%2$s %1$s %%', 1, true), format('|%*s|', 5, 'x');
---> Hello World, World|"a b" is 'it''s', not NULL||       foo|bar       ||t 1 %||    x|
+select format('%s, oh %1$s', 'Captain'), format('%I is %L, not %L', 'a b', 'it''s', null), format('[%7s][%-7s]', 'fore', 'aft'), format('%2$s %1$s %%', 1, true), format('|%*s|', 5, 'x');
+--> Captain, oh Captain|"a b" is 'it''s', not NULL|[   fore][aft    ]|t 1 %||    x|
 
 select format('%s %s', 'one');
 --! 22023 too few arguments for format()
@@ -11,11 +11,11 @@ select format('%z', 1);
 select format('%I', null);
 --! 22004 null values cannot be formatted as an SQL identifier
 
-select overlay('Txxxxas' placing 'hom' from 2 for 4), overlay('abcdef' placing '45' from 4), overlay('yabadoo' placing 'daba' from 5 for 0);
---> Thomas|abc45f|yabadabadoo
+select overlay('a????or' placing 'nch' from 2 for 4), overlay('rudder' placing 'bb' from 3), overlay('seaside' placing ' far ' from 4 for 0);
+--> anchor|rubber|sea far side
 
-select translate('12345', '143', 'ax'), translate('abc', 'b', ''), position('c' in 'abc'), position('' in 'abc');
---> a2x5|ac|3|1
+select translate('stern', 'tsn', 'TS'), translate('abc', 'b', ''), position('c' in 'abc'), position('' in 'abc');
+--> STer|ac|3|1
 
 select quote_ident('select'), quote_ident('Foo'), quote_ident('a_1'), quote_ident('name'), quote_literal('it''s \ x'), quote_literal(42.5), quote_nullable(null), quote_nullable(1);
 --> "select"|"Foo"|a_1|name|E'it''s \\ x'|'42.5'|NULL|'1'
@@ -35,8 +35,8 @@ select encode('a', 'none');
 select md5('hello'), md5('\x00'::bytea), sha256('hello'), sha224(''), length(sha384('a')), length(sha512('a'));
 --> 5d41402abc4b2a76b9719d911017c592|93b885adfe0da089cdf634904fd59f71|\x2cf24dba5fb0a30e26e83b2ac5b9e29e1b161e5c1fa7425e73043362938b9824|\xd14a028c2a3a2bc9476102bb288234c415a2b01f828ea62ac5b3e42f|48|64
 
-select get_bit('\x1234567890'::bytea, 30), set_bit('\x1234567890'::bytea, 30, 0), get_byte('\x1234567890'::bytea, 4), set_byte('\x1234567890'::bytea, 4, 64), bit_count('\xff01'::bytea), bit_length('\xff01'::bytea);
---> 1|\x1234563890|144|\x1234567840|9|16
+select get_bit('\xc0ffee42'::bytea, 21), set_bit('\xc0ffee42'::bytea, 21, 0), get_byte('\xc0ffee42'::bytea, 3), set_byte('\xc0ffee42'::bytea, 3, 7), bit_count('\xff01'::bytea), bit_length('\xff01'::bytea);
+--> 1|\xc0ffce42|66|\xc0ffee07|9|16
 
 select get_byte('\x12'::bytea, 1);
 --! 2202E index 1 out of valid range, 0..0
@@ -60,11 +60,11 @@ select parse_ident('a..b');
 --! 22023 string is not a valid identifier: "a..b"
 --. DETAIL: No valid identifier before ".".
 
-select to_hex(255), to_hex(-1), ascii('x'), chr(233), initcap('hi THOMAS'), repeat('ab', 3), lpad('hi', 5, 'xy'), rpad('hi', 5), split_part('a,b,c', ',', -1), reverse('abc'), starts_with('abc', 'ab');
---> ff|ffffffff|120|é|Hi Thomas|ababab|xyxhi|hi   |c|cba|t
+select to_hex(255), to_hex(-1), ascii('x'), chr(233), initcap('old SALT'), repeat('ab', 3), lpad('oar', 6, '<>'), rpad('oar', 6), split_part('a,b,c', ',', -1), reverse('abc'), starts_with('abc', 'ab');
+--> ff|ffffffff|120|é|Old Salt|ababab|<><oar|oar   |c|cba|t
 
-select substring('Thomas' from 2 for 3), substring('Thomas' from 3), substring('Thomas' for 2), substring('abc' from -1 for 3);
---> hom|omas|Th|a
+select substring('compass' from 4 for 2), substring('compass' from 4), substring('compass' for 3), substring('abc' from -1 for 3);
+--> pa|pass|com|a
 
 select U&'\0441\043B', upper('é'), length('日本'), octet_length('日本'), left('abcde', -2), right('abcde', -2);
 --> сл|É|2|6|abc|cde

@@ -52,13 +52,15 @@ select var_pop(n), var_samp(n), stddev_pop(n), stddev_samp(n) from t where id = 
 select stddev_pop(n * 1000000000000), stddev_pop(n / 1000000000000), stddev_pop(n::numeric(10, 4)) from t;
 --> 2318404623873.9259|0.0000000000023184046238739259381291040184975436565658672280190746|2.3184046238739259
 
-select var_pop(1.0::float8), var_samp(2.0::float8), var_pop('inf'::float8), var_samp('inf'::float8), var_pop('nan'::numeric), var_samp('nan'::numeric);
---> 0|-|NaN|-|NaN|-
+select x, var_pop(x::float8), var_samp(x::float8), var_pop(x::numeric), var_samp(x::numeric) from unnest(array['6.5', 'inf', 'nan']) x group by x order by x;
+--> 6.5|0|-|0|-
+--> inf|NaN|-|NaN|-
+--> nan|NaN|-|NaN|-
 
-select var_pop(x), avg(x), sum(x) from (values (100000003::float8), (100000004), (100000006), (100000007)) v (x);
---> 2.5|100000005|400000020
+select var_pop(x), avg(x), sum(x) from unnest('{750000001, 750000002, 750000004, 750000009}'::float8[]) x;
+--> 9.5|750000004|3000000016
 
-select sum(x), avg(x), var_pop(x) from (values ('1'::float8), ('infinity')) v (x);
+select sum(x), avg(x), var_pop(x) from unnest('{2.5, infinity}'::float8[]) x;
 --> Infinity|Infinity|NaN
 
 select regr_count(f, id), regr_sxx(f, id), regr_syy(f, id), regr_sxy(f, id), regr_avgx(f, id), regr_avgy(f, id) from t where id <> 3;
@@ -67,7 +69,7 @@ select regr_count(f, id), regr_sxx(f, id), regr_syy(f, id), regr_sxy(f, id), reg
 select regr_r2(f, id), regr_slope(f, id), regr_intercept(f, id), covar_pop(f, id), covar_samp(f, id), corr(f, id) from t where id <> 3;
 --> 0.8443745373797188|-3.1339285714285716|6.187500000000001|-4.875|-7.3125|-0.9188985457490499
 
-select covar_pop(1::float8, 2::float8), covar_samp(3::float8, 4::float8), corr(1::float8, 1::float8), regr_r2(1, 1);
+select covar_pop(f, id), covar_samp(f, id), corr(f, id), regr_r2(f, id) from t where id = 2;
 --> 0|-|-|-
 
 select count(*) filter (where k = 10), sum(id) filter (where k = 10), array_agg(id order by id) filter (where s = 'x') from t;
@@ -87,13 +89,13 @@ select k, percentile_disc(0.9) within group (order by id), mode() within group (
 --> 20|2|y
 --> -|4|x
 
-select p, percentile_cont(p) within group (order by x) from generate_series(1, 5) x, (values (0::float8), (0.1), (0.25), (0.4), (0.9), (1)) v (p) group by p order by p;
---> 0|1
---> 0.1|1.4
---> 0.25|2
---> 0.4|2.6
---> 0.9|4.6
---> 1|5
+select share, percentile_cont(share) within group (order by minutes) from unnest(array[12, 30, 7, 45, 18, 21]) minutes, unnest('{0, 0.125, 0.3, 0.75, 0.95, 1}'::float8[]) share group by 1 order by 1;
+--> 0|7
+--> 0.125|10.125
+--> 0.3|15
+--> 0.75|27.75
+--> 0.95|41.25
+--> 1|45
 
 select percentile_cont(0.5) within group (order by f) from t where id > 9;
 --> -
@@ -101,11 +103,11 @@ select percentile_cont(0.5) within group (order by f) from t where id > 9;
 select percentile_cont(1.5) within group (order by f) from t;
 --! 22003 percentile value 1.5 is not between 0 and 1
 
-select rank(3) within group (order by x), dense_rank(3) within group (order by x), percent_rank(3) within group (order by x), cume_dist(3) within group (order by x) from (values (1), (1), (2), (2), (3), (3), (4)) v (x);
---> 5|3|0.5714285714285714|0.875
+select cume_dist(40) within group (order by score), percent_rank(40) within group (order by score), dense_rank(40) within group (order by score), rank(40) within group (order by score) from unnest(array[55, 10, 40, 10, 25, 70, 40, 25, 10]) score;
+--> 0.8|0.5555555555555556|3|6
 
-select rank(3) within group (order by x desc), cume_dist(3, 'b') within group (order by x, x::text), rank(null) within group (order by x nulls first) from (values (1), (1), (2), (2), (3), (3), (4), (null)) v (x);
---> 3|0.7777777777777778|1
+select rank(40) within group (order by score desc), cume_dist(40, 'b') within group (order by score, score::text), rank(null) within group (order by score nulls first) from unnest(array[55, 10, 40, null, 25, 70, 40]) score;
+--> 4|0.625|1
 
 select rank(1, 2) within group (order by id) from t;
 --! 42883 function rank(integer, integer, integer) does not exist

@@ -122,15 +122,16 @@ select id, first_value(id) over (order by pay, id rows between current row and 2
 --> 6|1|2|4
 --> 7|4|6|6
 
-select x, last_value(x) over (order by x range between current row and 4 following) from generate_series(2147483644, 2147483646) x order by x;
---> 2147483644|2147483646
---> 2147483645|2147483646
---> 2147483646|2147483646
+-- The border of a frame may lie outside the range of the type.
+select near, count(*) over (order by near range between 1 preceding and 100 following) from unnest(array[2147483600, 2147483601, 2147483647]) near order by near;
+--> 2147483600|3
+--> 2147483601|3
+--> 2147483647|1
 
-select x, last_value(x) over (order by x desc range between current row and 5 following) from generate_series(-9223372036854775806, -9223372036854775804) x order by x;
---> -9223372036854775806|-9223372036854775806
---> -9223372036854775805|-9223372036854775806
---> -9223372036854775804|-9223372036854775806
+select near, min(near) over (order by near desc range between 0 preceding and 1000 following) from unnest(array[-9223372036854775000, -9223372036854775700, -9223372036854775807]) near order by near;
+--> -9223372036854775807|-9223372036854775807
+--> -9223372036854775700|-9223372036854775807
+--> -9223372036854775000|-9223372036854775807
 
 select dep, sum(pay), sum(sum(pay)) over (order by dep), rank() over (order by sum(pay) desc) from t group by dep order by dep;
 --> a|50|50|1

@@ -1,16 +1,16 @@
-with recursive t(n) as (values (1) union all select n + 1 from t where n < 5) select sum(n), count(*) from t;
---> 15|5
+with recursive halves(size) as (values (96) union all select size / 2 from halves where size % 2 = 0) select min(size), count(*) from halves;
+--> 3|6
 
-with recursive t(n) as (select 1 union select (n * 7) % 10 from t) select n from t order by n;
---> 1
---> 3
---> 7
---> 9
-
-with recursive t as (select 1 as n union all select n + 1 from t) select n from t limit 3;
---> 1
+with recursive clock(hand) as (select 2 union select (hand + 9) % 12 from clock) select hand from clock order by hand;
 --> 2
---> 3
+--> 5
+--> 8
+--> 11
+
+with recursive endless as (select 5 as power union all select power * 5 from endless) select power from endless limit 3;
+--> 5
+--> 25
+--> 125
 
 -- Also run with partitions.
 create table tree (id int, parent int, name text);
@@ -39,33 +39,33 @@ select t.id, (with recursive up as (select parent from tree where id = t.id unio
 --> 4|2
 --> 5|3
 
-with recursive t(n) as (select 1 union all select n + 1 from t where n < 3), s(n) as (select n * 2 from t) select * from s order by n;
---> 2
+with recursive countdown(rest) as (select 3 union all select rest - 1 from countdown where rest > 1), squares(area) as (select rest * rest from countdown) table squares order by area;
+--> 1
 --> 4
---> 6
+--> 9
 
-with recursive s as (select n from t), t(n) as (select 1 union all select n + 1 from t where n < 3) select * from s order by n;
+with recursive shown as (select rest from countdown), countdown(rest) as (select 3 union all select rest - 1 from countdown where rest > 1) table shown order by rest;
 --> 1
 --> 2
 --> 3
 
-with recursive t(n) as (select 1 union all select n + 1.5 from t where n < 3) select * from t;
---! 42804 recursive query "t" column 1 has type integer in non-recursive term but type numeric overall
+with recursive savings(amount) as (select 100 union all select amount * 1.05 from savings where amount < 120) table savings;
+--! 42804 recursive query "savings" column 1 has type integer in non-recursive term but type numeric overall
 --. HINT: Cast the output of the non-recursive term to the correct type.
 
-with recursive t(n) as (select n from t union all select 1) select * from t;
---! 42P19 recursive reference to query "t" must not appear within its non-recursive term
+with recursive backwards(step) as (select step from backwards union all values (0)) table backwards;
+--! 42P19 recursive reference to query "backwards" must not appear within its non-recursive term
 
-with recursive t(n) as (select n from t) select * from t;
---! 42P19 recursive query "t" does not have the form non-recursive-term UNION [ALL] recursive-term
+with recursive mirror(image) as (select image from mirror) table mirror;
+--! 42P19 recursive query "mirror" does not have the form non-recursive-term UNION [ALL] recursive-term
 
-with recursive t(n) as (select 1 union all select 2 where 1 in (select n from t)) select * from t;
---! 42P19 recursive reference to query "t" must not appear within a subquery
+with recursive nested(level) as (values (0) union all select 9 where 0 in (select level from nested)) table nested;
+--! 42P19 recursive reference to query "nested" must not appear within a subquery
 
-with recursive t(n) as (select 1 union all select n + 1 from t where n < 3 order by 1) select * from t;
+with recursive countdown(rest) as (select 3 union all select rest - 1 from countdown where rest > 1 order by rest) table countdown;
 --! 0A000 ORDER BY in a recursive query is not implemented
 
-with recursive a as (select * from b), b as (select * from a) select * from a;
+with recursive hen as (table egg), egg as (table hen) table hen;
 --! 0A000 mutual recursion between WITH items is not implemented
 
 -- SEARCH and CYCLE.

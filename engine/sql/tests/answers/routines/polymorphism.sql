@@ -1,35 +1,35 @@
 -- What the pseudo-types of a function stand for, each family by itself.
-create function pair_of(a anyelement, b anyarray, c anycompatible, d anycompatible, out x anyarray, out y anycompatiblearray) language sql as $$ select a || b, array[c, d] $$;
+create function pair_of(head anyelement, tail anyarray, one anycompatible, other anycompatible, out joined anyarray, out pair anycompatiblearray) language sql as $$ select head || tail, array[one, other] $$;
 --> CREATE FUNCTION
 
-select x, pg_typeof(x), y, pg_typeof(y) from pair_of(11, array[1, 2], 42, 34.5);
---> {11,1,2}|integer[]|{42,34.5}|numeric[]
+select *, pg_typeof(joined), pg_typeof(pair) from pair_of(true, array[false], 7, 0.25);
+--> {t,f}|{7,0.25}|boolean[]|numeric[]
 
-select x, pg_typeof(x), y, pg_typeof(y) from pair_of(11, array[1, 2], point(1, 2), point(3, 4));
---> {11,1,2}|integer[]|{"(1,2)","(3,4)"}|point[]
+select *, pg_typeof(joined), pg_typeof(pair) from pair_of(5, array[6], circle '<(0,0),1>', circle '<(2,2),3>');
+--> {5,6}|{"<(0,0),1>","<(2,2),3>"}|integer[]|circle[]
 
-select x, pg_typeof(x), y, pg_typeof(y) from pair_of(11, '{1,2}', point(1, 2), '(3,4)');
---> {11,1,2}|integer[]|{"(1,2)","(3,4)"}|point[]
+select *, pg_typeof(joined), pg_typeof(pair) from pair_of(5, '{6}', '<(0,0),1>', circle '<(2,2),3>');
+--> {5,6}|{"<(0,0),1>","<(2,2),3>"}|integer[]|circle[]
 
-select x from pair_of(11, array[1, 2.2], 42, 34.5);
+select joined from pair_of(5, array[0.5], 7, 0.25);
 --! 42883 function pair_of(integer, numeric[], integer, numeric) does not exist
 --. HINT: No function matches the given name and argument types. You might need to add explicit type casts.
 
-create function ends(x anycompatiblerange, y anycompatible) returns anycompatiblearray language sql as $$ select array[lower(x), upper(x), y] $$;
+create function ends(span anycompatiblerange, extra anycompatible) returns anycompatiblearray language sql as $$ select array[extra, upper(span), lower(span)] $$;
 --> CREATE FUNCTION
 
-select ends(int4range(42, 49), 2::smallint);
---> {42,49,2}
+select ends(int8range(100, 250), 8);
+--> {8,250,100}
 
-select ends(int4range(42, 49), 4.5);
---! 42883 function ends(int4range, numeric) does not exist
+select ends(int8range(100, 250), 0.75);
+--! 42883 function ends(int8range, numeric) does not exist
 --. HINT: No function matches the given name and argument types. You might need to add explicit type casts.
 
 create function both_ends(x anycompatiblemultirange) returns anycompatiblearray language sql as $$ select array[lower(x), upper(x)] $$;
 --> CREATE FUNCTION
 
-select both_ends(multirange(int4range(42, 49)));
---> {42,49}
+select both_ends(multirange(int8range(100, 250)));
+--> {100,250}
 
 create function no_range(x anyelement) returns anyrange language sql as $$ select null $$;
 --! 42P13 cannot determine result data type

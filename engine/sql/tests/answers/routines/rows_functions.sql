@@ -108,13 +108,13 @@ select id, generate_series(1, n) as g, n from t order by id desc, g;
 --> 1|1|2
 --> 1|2|2
 
-select generate_series(1, generate_series(1, 3)), generate_series(2, 4);
---> 1|2
---> 1|3
---> 2|3
---> 1|4
---> 2|4
---> 3|4
+select generate_series(10, generate_series(10, 30, 10), 10), unnest(array['x', 'y']);
+--> 10|x
+--> 10|y
+--> 20|y
+--> 10|-
+--> 20|-
+--> 30|-
 
 select generate_series(1, 2) + generate_series(1, 3);
 --> 2

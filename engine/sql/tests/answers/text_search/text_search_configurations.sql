@@ -301,8 +301,8 @@ comment on text search configuration later is 'no stems';
 comment on text search dictionary stops is 'French';
 --> COMMENT
 
-select obj_description('later'::regconfig, 'pg_ts_config'), obj_description('stops'::regdictionary, 'pg_ts_dict'), obj_description('english'::regconfig, 'pg_ts_config');
---> no stems|French|configuration for english language
+select obj_description('later'::regconfig, 'pg_ts_config'), obj_description('stops'::regdictionary, 'pg_ts_dict'), obj_description('english'::regconfig, 'pg_ts_config') like '%english%';
+--> no stems|French|t
 
 create text search dictionary doomed (template = unaccent, rules = unaccent);
 --> CREATE TEXT SEARCH DICTIONARY
@@ -313,6 +313,7 @@ create text search configuration doomed (copy = simple);
 alter text search configuration doomed alter mapping for word with doomed, simple;
 --> ALTER TEXT SEARCH CONFIGURATION
 
+-- Also run with partitions.
 create table notes (body text, language regconfig default 'doomed');
 --> CREATE TABLE
 

@@ -291,13 +291,14 @@ select jsonb_each('1');
 select json_object_keys('[]');
 --! 22023 cannot call json_object_keys on an array
 
-select * from json_populate_recordset(row(0::int), '[{"a":"1","b":"2"},{"a":"3"}]') q (a text, b text);
+select * from json_populate_recordset(row('none'::text), '[{"port": "Oban", "berth": 2}]') as stops (port text, berth int);
 --! 42804 function return row and query-specified return row do not match
 --. DETAIL: Returned row contains 1 attribute, but query expects 2.
 
-select * from json_populate_recordset(row(0::int, 0::int), '[{"a":"1","b":"2"}]') q (a text, b text);
+select * from json_populate_recordset(row('none'::text, false), '[{"port": "Oban"}, {"berth": 2}]') as stops (port text, berth int);
 --! 42804 function return row and query-specified return row do not match
---. DETAIL: Returned type integer at ordinal position 1, but query expects text.
+--. DETAIL: Returned type boolean at ordinal position 2, but query expects integer.
 
-select * from json_populate_recordset(null::record, '[{"x": 776}]') as (x int, y int);
---> 776|-
+select berth, port from json_populate_recordset(null::record, '[{"port": "Oban"}, {"berth": 2}]') as (port text, berth int);
+--> -|Oban
+--> 2|-
