@@ -178,7 +178,15 @@ for n in 1 2; do
 done
 slice tenants tests tenants
 slice dumps tests tests --test answers -- ::dumped
-slice answers tests tests --test answers -- --skip ::dumped --skip generated_routines --skip generated_tenants
+for condition in tiny_cache old_snapshot policy restart; do
+    slice "crossing-$condition" tests tests --test answers -- "crossing::$condition"
+done
+for condition in replica pool branch switchover pairs; do
+    for n in 1 2 3; do
+        slice "crossing-$condition-$n" tests with "SEXTANT_CROSSING_PART=$n/3" tests --test answers -- "crossing::$condition"
+    done
+done
+slice answers tests tests --test answers -- --skip ::dumped --skip crossing:: --skip generated_routines --skip generated_tenants
 for n in 1 2 3 4; do
     slice "migrations-$n" tests with "SEXTANT_MIGRATION_SEEDS=$((25 * n - 25))..$((25 * n))" migrations seeded::
 done
