@@ -79,6 +79,11 @@ impl Binder<'_> {
         before: &[usize],
     ) -> SqlResult<Result<Expr, AggregateCall>> {
         let Some(level) = self.level_of(call.all_exprs_mut(), before) else { return Ok(Err(call)) };
+        // An aggregate in an argument was an outer reference until now.
+        let mut is_aggregate = |part: &Expr| matches!(part, Expr::Aggregate(_) | Expr::Grouping(_));
+        if call.exprs().any(|expr| expr.any_subexpr(&mut is_aggregate)) {
+            return Err(SqlError::new(sqlstate::GROUPING_ERROR, "aggregate function calls cannot be nested"));
+        }
         let Some(calls) = &mut self.around[level].aggregates else {
             return Err(SqlError::new(sqlstate::GROUPING_ERROR, self.no_aggregate));
         };

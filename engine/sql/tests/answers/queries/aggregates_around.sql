@@ -64,6 +64,9 @@ select (select string_agg(a.n::text, ',' order by a.n desc) || max(b.m) from b) 
 select sum((select sum(a.n))) from a;
 --! 42803 aggregate function calls cannot be nested
 
+select (select max(min(a.n)) from b) from a;
+--! 42803 aggregate function calls cannot be nested
+
 select (select count(b.m) from b where b.m > min(a.n)) from a;
 --> 2
 
