@@ -123,7 +123,7 @@ impl Expr {
 
     /// Whether only leakproof operations receive values of the row, and the expression is not volatile.
     pub fn is_leakproof(&self) -> bool {
-        self.is_leakproof_part(false) && !self.is_volatile()
+        self.passes_row_only_to_leakproof() && !self.is_volatile()
     }
 
     /// Whether a condition may be evaluated before those of a lower security level. One that reads no column may not: its errors and
@@ -132,14 +132,12 @@ impl Expr {
         !self.is_runtime_constant() && self.is_leakproof()
     }
 
-    /// `is_conditional` says that the row decides whether this part is evaluated, which a routine could report.
-    fn is_leakproof_part(&self, is_conditional: bool) -> bool {
+    fn passes_row_only_to_leakproof(&self) -> bool {
         if self.is_runtime_constant() {
-            return !(is_conditional && self.is_costly());
+            return true;
         }
-        let has_branches = matches!(self, Expr::And(_) | Expr::Or(_) | Expr::Case(..) | Expr::Coalesce(_));
         let mut all = self.is_leakproof_operation();
-        self.for_each_child(&mut |part| all = all && part.is_leakproof_part(is_conditional || has_branches));
+        self.for_each_child(&mut |part| all = all && part.passes_row_only_to_leakproof());
         all
     }
 }

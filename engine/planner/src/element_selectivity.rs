@@ -9,6 +9,9 @@ use super::selectivity::Columns;
 
 /// The default selectivity of containment, overlap, similarity and text search.
 const SEARCH: f64 = 0.001;
+/// The selectivity of a search in a table with hidden rows, whose statistics it may not see. It can use no index either, so a low
+/// estimate would only argue against reading the rows in order.
+const HIDDEN_SEARCH: f64 = 0.05;
 /// The default selectivity of a pattern.
 const PATTERN: f64 = 0.005;
 /// The assumed number of lexemes with a given prefix.
@@ -38,7 +41,10 @@ pub(super) fn selectivity(filter: &Expr, columns: Columns<'_, '_>) -> Option<f64
         }
         _ => return None,
     };
-    let known = column.table.column_statistics(column.column).filter(|_| !column.table.has_hidden_rows())?;
+    if column.table.has_hidden_rows() {
+        return Some(HIDDEN_SEARCH);
+    }
+    let known = column.table.column_statistics(column.column)?;
     let elements = known.elements.as_ref()?;
     let class = match GinOperatorClass::default_for_type(known.ty)? {
         // A value together with its path says more than the two apart.

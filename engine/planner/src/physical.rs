@@ -24,6 +24,8 @@ pub(crate) struct Request {
     /// The conditions that the rows must satisfy. Their columns need not be in `needed`, because the node that applies a condition
     /// marks its columns as needed.
     pub(crate) filters: Vec<Expr>,
+    /// The conditions of higher security levels, which a node above evaluates. They only prune partitions and admit partial indexes.
+    pub(crate) later: Vec<Expr>,
     /// The columns that the parent uses, or `None` for all.
     pub(crate) needed: Option<Vec<bool>>,
     pub(crate) order: WantedOrder,
@@ -111,7 +113,7 @@ pub(crate) fn build(cx: &PlannerContext, rel: Rel, mut request: Request) -> Plan
         Rel::Functions(items, _) if sextant_expr::foreign::ForeignScan::of(&items).is_some() => {
             crate::foreign_scan::build(items, request)
         }
-        Rel::Partitions { of, inputs, .. } => partitions::build(cx, &of, inputs, request, Vec::new()),
+        Rel::Partitions { of, inputs, .. } => partitions::build(cx, &of, inputs, request),
         Rel::Apply { kind, left, right, args, on } => {
             apply::build(cx, Lateral { kind, left: *left, right: *right, args, on }, request)
         }

@@ -9,7 +9,7 @@ use sextant_expr::rel::RowLocking;
 use super::access::{self, Output};
 use super::folding::with_folded_operands;
 use super::placement::{guards_first, runs_last};
-use super::{Plan, PlannerContext, Request, Scan, filtered};
+use super::{Plan, PlannerContext, Request, Scan, filtered, security};
 
 pub(super) fn build(
     cx: &PlannerContext,
@@ -35,16 +35,11 @@ pub(super) fn build(
     let mut needed = request.needed_flags(width);
     let of_id: Vec<Expr> = above.iter().filter(|filter| names_id(filter)).cloned().collect();
     let order = Some(&request.order);
-    let access = match of_id.is_empty() {
-        true => access::choose(
-            cx,
-            &table,
-            &filters,
-            Output { order, columns: locking.is_none().then_some(&needed) },
-        ),
-        false => {
-            access::choose(cx, &table, &[of_id, filters.clone()].concat(), Output { order, columns: None })
-        }
+    let output = Output { order, columns: (locking.is_none() && of_id.is_empty()).then_some(&needed) };
+    let proven = security::proven_predicates(&table, &filters, &request.later);
+    let access = match of_id.is_empty() && proven.is_empty() {
+        true => access::choose(cx, &table, &filters, output),
+        false => access::choose(cx, &table, &[of_id, filters.clone(), proven].concat(), output),
     };
     guards_first(&mut filters);
     let covering = access.index().filter(|access| access.is_index_only);

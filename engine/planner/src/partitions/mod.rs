@@ -67,13 +67,12 @@ pub struct PartitionPruning {
     pub(crate) uses: OnceLock<Uses>,
 }
 
-/// Plans [`Rel::Partitions`]. The `later` conditions are evaluated above the scan, and only prune it.
+/// Plans [`Rel::Partitions`].
 pub(crate) fn build(
     cx: &PlannerContext,
     of: &Arc<Partitions>,
     mut inputs: Vec<Rel>,
     mut request: Request,
-    later: Vec<Expr>,
 ) -> Plan {
     if !is_template(&inputs) {
         return build_restricted(cx, Rel::Append(inputs), request).restored();
@@ -81,7 +80,7 @@ pub(crate) fn build(
     request.order = ordering::below_append(&request.order);
     let (root, template) = (of.parent_table.clone(), inputs.remove(0));
     let filters = match cx.allows(Method::PartitionPruning) {
-        true => request.filters.iter().cloned().chain(later).collect(),
+        true => [&request.filters[..], &request.later[..]].concat(),
         false => Vec::new(),
     };
     let scan = Arc::new(PartitionedScan { root, template, request, filters, cx: *cx });

@@ -10,17 +10,19 @@
 mod flow;
 mod validate;
 
+use sextant_catalog::TableInfo;
 use sextant_expr::Expr;
+use sextant_expr::immutable::index_expr_tree;
 use sextant_expr::rel::Rel;
 use sextant_values::Datum;
 
 pub(crate) use self::validate::SecurityLevels;
-use crate::ordering::WantedOrder;
+use crate::join::{Side, side};
+use crate::ordering::{WantedOrder, substituted};
 use crate::passes::tree::conjuncts;
 use crate::remapped::RemappedPlan;
-use crate::{
-    Plan, PlannerContext, Request, build_remapped, build_restricted, filtered, partitions, placement,
-};
+use crate::term::{has_all_rows, is_value_of};
+use crate::{Plan, PlannerContext, Request, build_remapped, build_restricted, filtered, placement};
 
 /// A condition on the rows of a scan, with its security level.
 struct Condition {
@@ -58,17 +60,36 @@ pub(crate) fn build_scan(cx: &PlannerContext, barriers: Rel, mut request: Reques
     conditions.extend(request.filters.drain(..).map(|expr| Condition { level, expr }));
     let early = conditions.extract_if(.., |one| one.level == 0 || one.expr.is_leakproof_condition());
     request.filters = early.map(|one| one.expr).collect();
+    request.filters.extend(conditions.iter().filter_map(|one| leakproof_part(&one.expr)));
     conditions.iter().for_each(|one| request.mark(width, &one.expr));
     if conditions.iter().any(|one| one.level < level) {
         request.order = order_below_barrier(&scan, request.order);
     }
     let exprs = |of: &[Condition]| of.iter().map(|one| one.expr.clone()).collect::<Vec<Expr>>();
-    let plan = match scan {
-        // Pruning compares values with the bounds of partitions, and reads no row.
-        Rel::Partitions { of, inputs, .. } => partitions::build(cx, &of, inputs, request, exprs(&conditions)),
-        scan => build_restricted(cx, scan, request).restored(),
-    };
+    request.later = exprs(&conditions);
+    let plan = build_restricted(cx, scan, request).restored();
     conditions.chunk_by(|a, b| a.level == b.level).fold(plan, |plan, level| with_level(plan, exprs(level)))
+}
+
+/// Returns a leakproof condition that follows from `condition`. For example, `a = 1 AND f(b) OR a = 2 AND g(b)` implies `a = 1 OR a = 2`.
+fn leakproof_part(condition: &Expr) -> Option<Expr> {
+    match condition {
+        Expr::And(parts) => Expr::from_conjuncts(parts.iter().filter_map(leakproof_part).collect()),
+        Expr::Or(ways) => ways.iter().map(leakproof_part).collect::<Option<_>>().map(Expr::Or),
+        _ => condition.is_leakproof_condition().then(|| condition.clone()),
+    }
+}
+
+/// Returns the predicates of the partial indexes that a scan may use only because of `later` conditions. The table's owner wrote them,
+/// and the proof reads no row.
+pub(crate) fn proven_predicates(table: &TableInfo, filters: &[Expr], later: &[Expr]) -> Vec<Expr> {
+    let partial = table.indexes.iter().filter(|index| index.predicate.is_some() && !later.is_empty());
+    let proven = partial
+        .filter(|index| !has_all_rows(index, filters) && has_all_rows(index, &[filters, later].concat()));
+    proven
+        .flat_map(|index| &index.predicate)
+        .flat_map(|stored| conjuncts(index_expr_tree(stored).clone()))
+        .collect()
 }
 
 /// Appends the conditions of a stack of barriers, lowest first. Returns the relation below them, and the next level.
@@ -114,7 +135,7 @@ pub(crate) fn take_for_view(query: &Rel, conditions: &mut Vec<Expr>) -> Vec<Expr
     if conditions.is_empty() {
         return Vec::new();
     }
-    let columns = leakproof_columns(query);
+    let columns = leakproof_columns(query, &is_indexed);
     conditions.extract_if(.., |one| one.is_leakproof_condition() && reads_only(one, &columns)).collect()
 }
 
@@ -122,19 +143,21 @@ fn reads_only(expr: &Expr, columns: &[bool]) -> bool {
     !expr.any_subexpr(&mut |part| matches!(part, Expr::Column(n) if columns.get(*n) != Some(&true)))
 }
 
-/// Returns for each column whether it is computed by leakproof operations alone. A condition that moves down takes the expressions
-/// of its columns with it, and could make them fail for a hidden row.
-fn leakproof_columns(rel: &Rel) -> Vec<bool> {
+/// Returns for each column whether it is computed by leakproof operations alone, or passes `is_safe`. A condition that moves
+/// down takes the expressions of its columns with it, and could make any other fail for a hidden row.
+fn leakproof_columns(rel: &Rel, is_safe: &dyn Fn(&Rel, &Expr) -> bool) -> Vec<bool> {
     if let Rel::CteScan(cte, _) = rel
         && let Some(query) = cte.inlined()
     {
-        return leakproof_columns(query);
+        return leakproof_columns(query, is_safe);
     }
     let mut inputs = Vec::new();
-    rel.each_input(&mut |input| inputs.push(leakproof_columns(input)));
+    rel.each_input(&mut |input| inputs.push(leakproof_columns(input, is_safe)));
     let of_expr = |expr: &Expr| expr.is_leakproof() && reads_only(expr, &inputs[0]);
     let mut columns: Vec<bool> = match rel {
-        Rel::Project(_, exprs) => exprs.iter().map(of_expr).collect(),
+        Rel::Project(input, exprs) => {
+            exprs.iter().map(|expr| of_expr(expr) || is_safe(input, expr)).collect()
+        }
         Rel::Aggregate { keys, .. } => keys.iter().map(|(key, _)| of_expr(key)).collect(),
         Rel::Append(_) | Rel::Partitions { .. } | Rel::SetOp { .. } => {
             (0..rel.width()).map(|n| inputs.iter().all(|input| input.get(n) == Some(&true))).collect()
@@ -143,6 +166,29 @@ fn leakproof_columns(rel: &Rel) -> Vec<bool> {
     };
     columns.resize(rel.width(), true);
     columns
+}
+
+/// Whether an index has the value of an expression for every row of its table, which shows that no row makes it fail.
+fn is_indexed(rel: &Rel, expr: &Expr) -> bool {
+    match rel {
+        Rel::Table { table, .. } => {
+            let complete = table.indexes.iter().filter(|index| index.valid && index.predicate.is_none());
+            complete.flat_map(|index| &index.columns).any(|part| is_value_of(part, expr))
+        }
+        Rel::Filter(input, _) | Rel::SecurityBarrier(input, _) => is_indexed(input, expr),
+        Rel::Project(input, exprs) => substituted(expr, exprs).is_some_and(|below| is_indexed(input, &below)),
+        Rel::Partitions { inputs, .. } => inputs.iter().all(|input| is_indexed(input, expr)),
+        Rel::Join { left, right, .. } => match side(expr, left.width()) {
+            Side::Left => is_indexed(left, expr),
+            Side::Right => {
+                let (mut own, width) = (expr.clone(), left.width());
+                own.shift_columns(&|n| n - width);
+                is_indexed(right, &own)
+            }
+            Side::Neither | Side::Both => false,
+        },
+        _ => false,
+    }
 }
 
 /// Removes the conditions that the access path of `rel` cannot use, if it is a security barrier.
@@ -157,7 +203,7 @@ pub(crate) fn reaches_scan(rel: &Rel, condition: &Expr) -> bool {
     if !has_barrier(rel) {
         return true;
     }
-    let mut above = conjuncts(condition.clone());
-    take_for_view(rel, &mut above);
-    above.is_empty()
+    let above = conjuncts(condition.clone());
+    let columns = leakproof_columns(rel, &|_, _| false);
+    above.iter().all(|one| one.is_leakproof_condition() && reads_only(one, &columns))
 }

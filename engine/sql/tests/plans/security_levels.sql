@@ -111,3 +111,26 @@ explain (costs off) select of_order from events where at = 7 and of_order % 2 = 
 -->   ->  Index Scan using events_1_pkey on events_1 events
 -->         Index Cond: (at = 7)
 -->         Filter: (of_order < 3000)
+
+reset role;
+
+create index large on customers (country) where id % 100 = 8;
+
+create function own_mail() returns text language plpgsql stable as 'begin return ''c8@example.org''; end';
+
+create view loud with (security_barrier) as select id, upper(mail) as mail from customers where country <> 'k0';
+
+grant select on loud to clerk_k1;
+
+set role clerk_k1;
+
+-- A condition of any level proves the predicate of a partial index.
+explain (costs off) select mail from customers where id % 100 = 8;
+
+-- The leakproof parts of an OR use indexes, and so does a routine that reads no column.
+explain (costs off) select mail from customers where id = 1 and mail like 'c%' or id = 8 and mail like '%g';
+
+explain (costs off) select country from customers where id = 1 or mail = own_mail();
+
+-- An index shows that the expression of a view's column fails for no row.
+explain (costs off) select id from loud where mail = 'C8@EXAMPLE.ORG';
