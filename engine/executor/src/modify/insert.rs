@@ -233,7 +233,7 @@ impl ModifyTable {
         leaves.validate_in_leaf((at, None), own, &self.policy_checks.inserted_row_checks, cx).await.map(Some)
     }
 
-    /// Inserts a batch, up to a row whose partition must see the rows one at a time. Returns the remaining rows.
+    /// Inserts a batch, up to a row whose table or partition must see the rows one at a time. Returns the remaining rows.
     async fn insert_rows(
         &self,
         rows: RowBatch,
@@ -250,6 +250,9 @@ impl ModifyTable {
                 || self.leaf_tables.get(leaf).table.indexes.iter().any(|index| index.exclusion.is_some())
                 || self.observer_of(leaf).is_some() && self.has_unobserved_source()
         };
+        if !self.leaf_tables.has_child_tables() && takes_single_rows(0) {
+            return Ok(Some(rows));
+        }
         let validated =
             self.leaf_tables.route_and_validate_all(rows, policies, &takes_single_rows, &mut parts, cx).await;
         if validated.as_ref().is_err_and(|error| !error.is_about_data()) {

@@ -2,12 +2,13 @@
 
 use super::*;
 
-const SCHEMA: [&str; 9] = [
+const SCHEMA: [&str; 10] = [
     "set work_mem = '64kB'",
     "create table t (id int primary key, k int, s text)",
     "insert into t select n, n % 5, 'row ' || n from generate_series(1, 200) n",
     "create table child (id int references t on delete cascade on update cascade, n int)",
     "insert into child select 200, n from generate_series(1, 30) n",
+    "create table many as select n from generate_series(1, 3000) n",
     "create table log (n int, tags int[])",
     "create table tagged (n int, tags int[])",
     "create index on tagged using gin (tags)",
@@ -16,6 +17,7 @@ const SCHEMA: [&str; 9] = [
 ];
 
 const CONTENTS: &str = "select t::text from t union all select child::text from child
+    union all select sum(n)::text from many
     union all select log::text from log union all select tagged::text from tagged where tags @> '{1}' order by 1";
 
 const COPY: &str = "copy log (n) from stdin";
@@ -31,13 +33,12 @@ const CASES: [(&str, &[&str]); 10] = [
             "merge into t using generate_series(1, 99) n on id = n when matched then update set k = n",
         ],
     ),
-    ("bulk_delete", &["delete from t where k = 1"]),
+    ("bulk_delete", &["delete from many where n % 10 <> 0"]),
     (
         "bulk_insert",
         &[
             "insert into t select n, 0 from generate_series(201, 300) n",
             "merge into t using generate_series(201, 300) n on id = n when not matched then insert values (n)",
-            "create table copied as select * from t",
             COPY,
         ],
     ),

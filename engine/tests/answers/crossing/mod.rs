@@ -140,7 +140,11 @@ fn run(test: &str, choices: &[Vec<&'static Kind>], sources: &[Source]) -> Result
     for kind in &CONDITIONS {
         let Some(Coverage { workloads, all, affected }) = coverage.get(kind.name) else { continue };
         eprintln!("crossing::{test}: {affected} of {all} statements ran under {}", kind.name);
-        if *workloads >= JUDGED_WORKLOADS_MIN && affected * 100 < all * kind.percent_min {
+        // A choice by name is no fair sample.
+        if env::var_os("SEXTANT_CROSSING_ONLY").is_none()
+            && *workloads >= JUDGED_WORKLOADS_MIN
+            && affected * 100 < all * kind.percent_min
+        {
             failed
                 .push(format!("fewer than {} % of the statements ran under {}", kind.percent_min, kind.name));
         }
