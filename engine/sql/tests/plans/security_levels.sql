@@ -126,11 +126,30 @@ set role clerk_k1;
 
 -- A condition of any level proves the predicate of a partial index.
 explain (costs off) select mail from customers where id % 100 = 8;
+--> Filter
+-->   Filter: ((id % 100) = 8)
+-->   ->  Index Scan using large on customers
+-->         Index Cond: (country = right(current_user(), 2))
 
 -- The leakproof parts of an OR use indexes, and so does a routine that reads no column.
 explain (costs off) select mail from customers where id = 1 and mail like 'c%' or id = 8 and mail like '%g';
+--> Filter
+-->   Filter: (((id = 1) AND (mail ~~ 'c%')) OR ((id = 8) AND (mail ~~ '%g')))
+-->   ->  Index Scan using customers_pkey on customers
+-->         Index Cond: ((id = 1) OR (id = 8))
+-->         Filter: ((country = right(current_user(), 2)) AND ((id = 1) OR (id = 8)))
 
 explain (costs off) select country from customers where id = 1 or mail = own_mail();
+--> Bitmap Heap Scan on customers
+-->   Filter: ((country = right(current_user(), 2)) AND ((id = 1) OR (mail = own_mail())))
+-->   ->  BitmapOr
+-->         ->  Bitmap Index Scan on customers_pkey
+-->               Index Cond: (id = 1)
+-->         ->  Bitmap Index Scan on customers_mail_key
+-->               Index Cond: (mail = own_mail())
 
 -- An index shows that the expression of a view's column fails for no row.
 explain (costs off) select id from loud where mail = 'C8@EXAMPLE.ORG';
+--> Index Scan using customers_upper_idx on customers
+-->   Index Cond: (upper(mail) = 'C8@EXAMPLE.ORG')
+-->   Filter: (country <> 'k0')
