@@ -271,10 +271,12 @@ pub const ALL: &[SystemView] = &[
         is_reachable!("rel"), " AND ", may_use!("rel" beyond_select),
     )),
     (13_300, STANDARD, "enabled_roles", "SELECT who.rolname AS role_name FROM pg_authid who WHERE pg_has_role(who.oid, 'USAGE')"),
+    // The views are bound before an older catalog gets its predefined roles, so they name no role in a regrole constant.
     (13_305, STANDARD, "applicable_roles", concat!(
         "SELECT who.rolname AS grantee, granted.rolname AS role_name, ", yes_or_no!("link.is_admin"), " AS is_grantable \
          FROM (SELECT roleid, member, admin_option FROM pg_auth_members \
-         UNION SELECT 'pg_database_owner'::regrole::oid, datdba, false FROM pg_database WHERE datname = current_database()) \
+         UNION SELECT implicit.oid, datdba, false FROM pg_database JOIN pg_authid implicit ON rolname = 'pg_database_owner' \
+         WHERE datname = current_database()) \
          AS link (granted, holder, is_admin) \
          JOIN pg_authid who ON who.oid = link.holder JOIN pg_authid granted ON granted.oid = link.granted \
          WHERE pg_has_role(who.oid, 'USAGE')",
