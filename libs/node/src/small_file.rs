@@ -1,4 +1,4 @@
-//! Reads the files whose paths come from SQL, such as `sslrootcert`. Whoever names a file cannot make the process wait for a
+//! Reads the files whose paths come from SQL, such as `sslrootcert`. A role that names a file cannot make the process wait for a
 //! pipe, open a device or fill its memory.
 
 use std::fs::{File, Metadata};
