@@ -300,3 +300,63 @@ async fn what_cannot_run_online_is_refused_with_its_reason() {
         assert!(error.as_db_error().unwrap().message().contains(reason), "{sql}: {error:?}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_conversion_that_reads_other_data_is_refused() {
+    let (front, c) = with_table().await;
+    let functions = "create table codes as select n, n * 10 as new from t;
+        create function by_sql(v int) returns int stable return (select new from codes where n = v);
+        create function mislabeled(v int) returns int immutable language plpgsql as $$ begin return by_sql(v); end $$;
+        create function rolled_back(v int) returns int stable language plpgsql as $$ declare r int; begin
+            execute 'select new from codes where n = $1' into r using v; raise division_by_zero;
+            exception when others then return r; end $$;
+        create function rank_of(v int) returns int stable return (select count(*) from t where n <= v);
+        create domain known as bigint check (by_sql(value::int) is not null);
+        create type pair as (v int);
+        create function to_pair(v int) returns pair stable return row(by_sql(v));
+        create cast (int as pair) with function to_pair as assignment;
+        create table u (n int); insert into u values (1);
+        create table checked (n int check (by_sql(n) > 0)); insert into checked values (1)";
+    ask(&c, functions).await;
+    let (client, contents) = (migrator(&front).await, ask(&c, CONTENTS).await);
+    for (sql, read) in [
+        ("alter table t alter n type bigint using by_sql(n)", "codes"),
+        ("alter table t alter n type bigint using mislabeled(n)", "codes"),
+        ("alter table t alter n type bigint using rolled_back(n)", "codes"),
+        ("alter table t alter n type bigint using rank_of(n)", "t"),
+        ("alter table t alter n type known", "codes"),
+        ("alter table u alter n type pair", "codes"),
+        ("alter table checked alter n type int using n + 1", "codes"),
+    ] {
+        let error = client.batch_execute(sql).await.expect_err(sql);
+        let error = error.as_db_error().unwrap();
+        assert!(error.message().contains(&format!("reads \"{read}\"")), "{sql}: {error:?}");
+        assert_eq!(error.code().code(), "0A000");
+    }
+    assert_eq!(ask(&c, CONTENTS).await, contents);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn rows_that_are_converted_late_see_the_same_time_settings_and_function() {
+    const SAME: &str = "create or replace function same(v int) returns int stable language plpgsql as";
+    let (front, c) = with_table().await;
+    ask(&c, &format!("{SAME} $$ begin return v; end $$")).await;
+    let held = Held::start(
+        &front,
+        "alter table t alter body type text using concat(same(1), now(), statement_timestamp(), current_setting('TimeZone'))",
+    )
+    .await;
+    ask(&c, "update t set n = 0 where id < 9; insert into t (n) values (1)").await;
+    assert_eq!(held.finish().await, "ok");
+    assert_eq!(ask(&c, "select count(distinct body), count(body) from t").await, "1 201");
+
+    // The new label makes the rewrite bind its conversion again.
+    for (result, change, outcome) in [(2, "select", "ok"), (3, "alter type mood add value 'tense'", "55000")]
+    {
+        let held = Held::start(&front, "alter table t alter body type text using same(1)").await;
+        ask(&c, &format!("{SAME} $$ begin return {result}; end $$; {change}")).await;
+        ask(&c, "insert into t (n, body) select 1, min(body) from t").await;
+        assert_eq!(held.finish().await, outcome);
+        assert_eq!(ask(&c, "select distinct body from t").await, "1");
+    }
+}

@@ -51,6 +51,8 @@ pub struct Transaction {
     /// Whether the transaction has acquired a lock that an earlier holder may have released at commit. This transaction's
     /// snapshots must then see that commit, even if it is not durable yet.
     pub(super) has_locked: bool,
+    /// See [`Transaction::take_last_locked_relation`].
+    last_locked_relation: Option<u32>,
     /// Whether the statements so far can do without catalog changes that are not durable. `None` before the first.
     accepts_durable_catalog: Option<bool>,
     read_only: bool,
@@ -111,6 +113,7 @@ impl Transaction {
             visible_lsn: Lsn::ZERO,
             exported: Vec::new(),
             has_locked: false,
+            last_locked_relation: None,
             accepts_durable_catalog: None,
             read_only: false,
             deferrable: false,
@@ -459,6 +462,7 @@ impl Transaction {
 
     /// Locks a table if that needs no queue, and returns whether the lock is now held. Otherwise it has no effect.
     pub fn try_lock_table(&mut self, oid: u32, lock: TableLock) -> bool {
+        self.last_locked_relation = Some(oid);
         let key = LockKey::table(self.system.number, oid);
         if self.holds_table(key, lock) {
             return true;
@@ -469,6 +473,11 @@ impl Transaction {
             self.record_table_lock(key, lock, unlocked);
         }
         is_granted
+    }
+
+    /// Returns the last relation whose lock was requested since the previous call, even if a rollback to a savepoint has released it.
+    pub fn take_last_locked_relation(&mut self) -> Option<u32> {
+        self.last_locked_relation.take()
     }
 
     /// Records a granted lock. `unlocked` is the newest commit that had released its locks before the request.

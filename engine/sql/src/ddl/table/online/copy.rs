@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Instant;
 
-use sextant_catalog::{IndexInfo, TableInfo, stored};
+use sextant_catalog::{IndexInfo, RoutineInfo, TableInfo, stored};
 use sextant_expr::Expr;
 use sextant_query::bind::RowConstraints;
 use sextant_session::{OpenDatabase, SessionContext};
@@ -14,7 +14,7 @@ use sextant_values::row::has_large_values;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 use sextant_volume_interface::BoxFuture;
 
-use super::Goal;
+use super::{Goal, refusal};
 use crate::ddl::Ddl;
 use crate::ddl::table::rewrite::{check_new_row, with_new_values, without_missing_values};
 use crate::routines::plain_cx;
@@ -45,6 +45,31 @@ pub(super) fn changed_meanwhile(table: &TableInfo) -> SqlError {
     SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message)
         .detail("The table is unchanged.")
         .hint("Run the statement again.")
+}
+
+/// Whether two bindings of the same expressions call the same routines, none of which was replaced in between.
+fn have_same_routines(before: &[(usize, Expr)], after: &[(usize, Expr)]) -> bool {
+    let called = |values: &[(usize, Expr)]| {
+        let mut routines = Vec::new();
+        values.iter().for_each(|(_, value)| collect_routines(value, &mut routines));
+        routines
+    };
+    let is_same = |(a, b): (&Arc<RoutineInfo>, &Arc<RoutineInfo>)| {
+        (a.oid, &a.body, a.strict, &a.settings) == (b.oid, &b.body, b.strict, &b.settings)
+    };
+    let (before, after) = (called(before), called(after));
+    before.len() == after.len() && before.iter().zip(&after).all(is_same)
+}
+
+/// Appends the routines that an expression calls, also from inlined bodies.
+fn collect_routines(expr: &Expr, routines: &mut Vec<Arc<RoutineInfo>>) {
+    expr.any_subexpr(&mut |part| {
+        if let Expr::Routine(call) = part {
+            routines.push(call.callee.routine.clone());
+            call.callee.inlined_body.iter().for_each(|body| collect_routines(body, routines));
+        }
+        false
+    });
 }
 
 /// Gives `changed` the trees of `copy`, which was derived in the same way from an earlier catalog.
@@ -145,9 +170,27 @@ impl<'a> TableCopy<'a> {
             Box::pin(self.follow_catalog(ddl)).await?;
             let converter =
                 Converter { db: ddl.db, ctx: ddl.ctx, snapshot: &snapshot, conversion: &self.conversion };
-            Box::pin(self.mirror.step(ddl.txn, &snapshot, &converter, deadline)).await?;
+            ddl.txn.take_last_locked_relation();
+            let step = Box::pin(self.mirror.step(ddl.txn, &snapshot, &converter, deadline)).await;
+            // A function locks whatever it reads, regardless of the volatility that it declares.
+            if let Some(relation) = ddl.txn.take_last_locked_relation() {
+                return Err(self.reads_other_data(ddl, relation));
+            }
+            step?;
         }
         Ok(true)
+    }
+
+    /// Returns the error for a conversion that reads a relation. No state of it suits all rows: the newest one may lack what an
+    /// old row refers to, and the first one what a row refers to that is written during the rewrite.
+    fn reads_other_data(&self, ddl: &mut Ddl<'_>, relation: u32) -> SqlError {
+        let view = ddl.view();
+        let name =
+            view.relation(relation).map_or_else(|| relation.to_string(), |read| read.name().1.to_owned());
+        let reason = format!(
+            "a function in the conversion or in a constraint reads \"{name}\", which can change meanwhile"
+        );
+        refusal(&self.conversion.old, &reason)
     }
 
     /// Binds the conversion again if the table's definition was reloaded. The lock does not prevent that: an enum can gain a
@@ -160,6 +203,9 @@ impl<'a> TableCopy<'a> {
         let (new, values) = ddl.online_target(&old, self.goal).await?;
         let new = with_trees_of(&self.conversion.new, new)?;
         let rules = ddl.rules_of_rewrite(&new, &values)?;
+        if !have_same_routines(&self.conversion.values, &values) {
+            return Err(changed_meanwhile(&old));
+        }
         new.indexes.iter().for_each(|index| self.mirror.replace_index(&index.store));
         self.conversion = Conversion { old, new, values, rules };
         Ok(())
