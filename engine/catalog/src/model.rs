@@ -362,6 +362,12 @@ impl ColumnInfo {
 }
 
 impl TableInfo {
+    /// Returns the table for a statement that may read `ctid`. Its scans output that in place of the row ID.
+    #[must_use]
+    pub fn with_ctids(&self) -> Arc<TableInfo> {
+        Arc::new(TableInfo { store: self.store.with_ctids(), ..self.clone() })
+    }
+
     /// Returns the row layout for these columns.
     #[must_use]
     pub fn row_layout_for(columns: &[ColumnInfo]) -> RowLayout {

@@ -53,6 +53,12 @@ impl RowBatch {
         (self.count > 0).then(|| std::mem::take(&mut self.data))
     }
 
+    /// Returns the values of row `n` for changing them.
+    #[inline]
+    pub fn row_mut(&mut self, n: usize) -> &mut [Datum] {
+        &mut self.data[n * self.width..(n + 1) * self.width]
+    }
+
     /// Returns the values of a row, and leaves NULLs in their place.
     #[inline]
     pub fn take_row(&mut self, n: usize) -> Vec<Datum> {

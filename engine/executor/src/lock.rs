@@ -17,6 +17,7 @@ use sextant_tables::txn::{RowLock, TxnError};
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::node::Node;
+use super::scan::row_id_in;
 use super::{EpqRow, EpqTuple, ExecCx};
 
 /// Locks a row and puts its newest version in `bytes`. Returns whether that version is newer than the one the snapshot sees, or
@@ -146,8 +147,8 @@ impl LockRowsNode {
                         tables.get(&(oid as u32)).or_else(|| self.marks.partition(oid as u32))
                     });
                     let mut part = None;
-                    if let Some((id, table)) = marked[mark.row_identity_column].as_i64().zip(table) {
-                        let (id, mut bytes) = (RowId(id as u64), Vec::new());
+                    if let Some((id, table)) = row_id_in(&marked[mark.row_identity_column]).zip(table) {
+                        let mut bytes = Vec::new();
                         match *locking {
                             Some(locking) => match lock_row(cx, table, locking, id, &mut bytes).await? {
                                 Some(is_newer) => changed |= is_newer,

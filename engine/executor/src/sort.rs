@@ -206,7 +206,7 @@ pub(super) fn put_column_keys(keys: &[SortKey], row: &[Datum], out: &mut Vec<u8>
             out.clear();
             return false;
         };
-        key::encode(&row[n], key.ty, key.order, out);
+        key::encode_for_sort(&row[n], key.ty, key.order, out);
     }
     true
 }
@@ -222,7 +222,7 @@ pub(super) async fn put_sort_key(
 ) -> SqlResult<()> {
     for key in keys {
         let value = evaluate!(cx, eval, &key.expr, row);
-        key::encode(&value, key.ty, key.order, out);
+        key::encode_for_sort(&value, key.ty, key.order, out);
     }
     Ok(())
 }

@@ -8,12 +8,13 @@ use sextant_catalog::{
 use sextant_expr::{EvalCx, Statement, Step, wait};
 use sextant_pages::btree::Tree;
 use sextant_pages::wait_events::WaitEvent;
+use sextant_redo::PAGE_SIZE;
 use sextant_session::database::sessions::undefined_database;
 use sextant_session::{Notice, SessionContext};
 use sextant_tables::table::RowId;
 use sextant_tables::txn::{LockOwner, TransactionSystem};
 use sextant_values::functions::Function;
-use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, function, now_micros, sqlstate};
+use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, function, now_micros, sqlstate, tid};
 
 use super::{SessionFunction, WaitingFunction};
 
@@ -151,10 +152,26 @@ fn size(cx: &EvalCx<'_>, relation: u32, part: Part) -> Step<Datum> {
     })
 }
 
+/// Returns `pg_relation_size`. For a table, it is at least the size of the blocks that its values of `ctid` span, because clients
+/// derive the ranges for a parallel copy from it.
+fn relation_size(cx: &EvalCx<'_>, relation: u32) -> Step<Datum> {
+    let table = cx.catalog_snapshot()?.table(relation).cloned();
+    let Some(table) = table.filter(|table| !table.is_foreign && table.partitioning.is_none()) else {
+        return size(cx, relation, Part::Own);
+    };
+    wait(move |host| {
+        let db = host.statement().db;
+        Box::pin(async move {
+            let spanned = table.store.ctid_block_count().await? * PAGE_SIZE as u64;
+            Ok(Datum::Int8(db.txns.tree_size_bytes(table.store.tree).await?.max(spanned) as i64))
+        })
+    })
+}
+
 /// Returns what `pick` selects from the transaction and command that wrote a row, or 0 if the row is gone.
 fn writer(cx: &EvalCx<'_>, a: &[Datum], pick: fn(u32, u32) -> u32) -> Step<Datum> {
     let Some(table) = cx.catalog_snapshot()?.table(oid(&a[0])).cloned() else { return Ok(Datum::Oid(0)) };
-    let row = RowId(a[1].as_i64().unwrap_or_default() as u64);
+    let row = RowId(a[1].as_i64().and_then(tid::row_number).unwrap_or_default());
     wait(move |host| {
         let Statement { txn, snapshot, .. } = host.statement();
         Box::pin(async move {
@@ -361,9 +378,9 @@ pub(super) static WAITING: &[WaitingFunction] = &[
     // The `xmin` of a row that the current statement writes.
     function!(volatile "_xmin_of_new_row", [] -> XID, |_, _| write_id()),
     function!(volatile "pg_export_snapshot", [] -> TEXT, |_, _| export_snapshot()),
-    function!(volatile "pg_relation_size", [REGCLASS] -> INT8, |cx, a| size(cx, oid(&a[0]), Part::Own)),
+    function!(volatile "pg_relation_size", [REGCLASS] -> INT8, |cx, a| relation_size(cx, oid(&a[0]))),
     function!(volatile "pg_relation_size", [REGCLASS, TEXT] -> INT8, |cx, a| match text(&a[1]) {
-        "main" => size(cx, oid(&a[0]), Part::Own),
+        "main" => relation_size(cx, oid(&a[0])),
         "fsm" | "vm" | "init" => Ok(Datum::Int8(0)),
         _ => Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, "invalid fork name")
             .hint("Valid fork names are \"main\", \"fsm\", \"vm\", and \"init\".").into()),

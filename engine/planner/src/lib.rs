@@ -335,6 +335,7 @@ impl Scan {
         let AccessPath::Index(access) = &self.access else { return None };
         let is_single = |values: &KeyValues| matches!(values, KeyValues::Values(one) if one.len() == 1);
         let is_plain = self.locking.is_none()
+            && !self.outputs_ctid()
             && self.may_fetch_in_table_order
             && !access.equality_prefix.is_empty()
             && access.equality_prefix.iter().all(is_single)
@@ -342,6 +343,11 @@ impl Scan {
             && access.alternatives.is_empty()
             && !access.is_backward;
         is_plain.then_some(access)
+    }
+
+    /// Whether the last column is the `ctid` of the row's version, and not only the row's ID.
+    pub fn outputs_ctid(&self) -> bool {
+        self.outputs_row_id && self.table.store.reports_ctids()
     }
 
     /// Returns the number of output columns.

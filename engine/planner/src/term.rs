@@ -3,7 +3,7 @@
 use sextant_catalog::{IndexColumn, IndexInfo, KeySource};
 use sextant_expr::immutable::{self, index_expr_tree};
 use sextant_expr::{Expr, LIKE, MATCH, implies, means_the_same};
-use sextant_values::{Comparison, Datum, SqlType};
+use sextant_values::{Comparison, Datum, SqlType, key};
 
 use super::access::{Bounds, KeyValues};
 use super::system_scan::regex_start;
@@ -233,7 +233,7 @@ impl<'a> Term<'a> {
             TermKind::Null | TermKind::NotNull | TermKind::Within(_) => false,
         };
         let is_ordered_as = |compared: SqlType| {
-            let by_order = part.ty.text_order() == compared.text_order();
+            let by_order = part.ty.text_order() == compared.text_order() && key::keeps_order(part.ty);
             by_order || (is_equality && part.ty.has_same_equality(compared))
         };
         let fits = |compared| comparable_as(part.ty, compared) && is_ordered_as(compared);

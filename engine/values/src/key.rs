@@ -3,8 +3,10 @@
 //! Each column is a marker byte (1 for a value; lower or higher for NULL) followed by the value. No value's encoding is a proper
 //! prefix of another's of the same type, so columns can be concatenated. For DESC, the value's bytes are inverted. Equal values
 //! have equal bytes (1.0 and 1.00, 0 and -0, char(n) with different padding), which hash aggregation also relies on.
+//!
+//! The stored keys of a `tid` are an exception: they keep only equality, so sorts use [`encode_for_sort`].
 
-use super::{Bound, Datum, Numeric, Range, SqlType, TextOrder, json, oids, trim_blanks};
+use super::{Bound, Datum, Numeric, Range, SqlType, TextOrder, json, oids, tid, trim_blanks};
 use crate::described_datum;
 
 /// The sort direction and NULL placement of one key column.
@@ -26,13 +28,30 @@ const END: u8 = 0;
 /// Appends one key column: the NULL marker, or the order-preserving encoding of the value.
 #[inline]
 pub fn encode(datum: &Datum, ty: SqlType, order: KeyOrder, out: &mut Vec<u8>) {
+    encode_column::<false>(datum, ty, order, out);
+}
+
+/// Like [`encode`], for a key that is not stored. It also keeps the order of `tid` values.
+#[inline]
+pub fn encode_for_sort(datum: &Datum, ty: SqlType, order: KeyOrder, out: &mut Vec<u8>) {
+    encode_column::<true>(datum, ty, order, out);
+}
+
+/// Whether the stored keys of a type sort like its values.
+#[must_use]
+pub fn keeps_order(ty: SqlType) -> bool {
+    ty.oid != oids::TID
+}
+
+#[inline]
+fn encode_column<const FOR_SORT: bool>(datum: &Datum, ty: SqlType, order: KeyOrder, out: &mut Vec<u8>) {
     if datum.is_null() {
         out.push(if order.nulls_first { NULL_FIRST } else { NULL_LAST });
         return;
     }
     out.push(VALUE);
     let start = out.len();
-    encode_value(datum, ty, out);
+    encode_value::<FOR_SORT>(datum, ty, out);
     if order.descending {
         for b in &mut out[start..] {
             *b = !*b;
@@ -142,12 +161,15 @@ pub fn decode(column: &[u8], ty: SqlType, order: KeyOrder) -> Option<Datum> {
     })
 }
 
-fn encode_value(datum: &Datum, ty: SqlType, out: &mut Vec<u8>) {
+fn encode_value<const FOR_SORT: bool>(datum: &Datum, ty: SqlType, out: &mut Vec<u8>) {
     match datum {
         Datum::Null | Datum::Large(_) => {}
         Datum::Bool(b) => out.push(u8::from(*b)),
         Datum::Int2(n) => out.extend_from_slice(&(*n as u16 ^ 1 << 15).to_be_bytes()),
         Datum::Int4(n) | Datum::Date(n) => out.extend_from_slice(&(*n as u32 ^ 1 << 31).to_be_bytes()),
+        Datum::Int8(n) if FOR_SORT && ty.oid == oids::TID => {
+            out.extend_from_slice(&tid::sort_position(*n).to_be_bytes())
+        }
         Datum::Int8(n) | Datum::Timestamp(n) | Datum::TimestampTz(n) | Datum::Time(n) | Datum::Money(n) => {
             out.extend_from_slice(&(*n as u64 ^ 1 << 63).to_be_bytes())
         }
@@ -188,7 +210,10 @@ fn encode_value(datum: &Datum, ty: SqlType, out: &mut Vec<u8>) {
         Datum::Jsonb(value) => json::encode_key(value.root(), ty.text_order(), out),
         Datum::Array(array) => {
             let element = SqlType { collation: ty.collation, ..array.element };
-            array.items.iter().for_each(|item| encode(item, element, KeyOrder::default(), out));
+            array
+                .items
+                .iter()
+                .for_each(|item| encode_column::<FOR_SORT>(item, element, KeyOrder::default(), out));
             // The terminator sorts below any element marker, so a shorter array comes first.
             out.push(END);
             out.push(array.dims.len() as u8);
@@ -198,7 +223,9 @@ fn encode_value(datum: &Datum, ty: SqlType, out: &mut Vec<u8>) {
         }
         Datum::Record(record) => {
             let fields = record.values.iter().zip(&record.shape.fields);
-            fields.for_each(|(value, field)| encode(value, field.ty, KeyOrder::default(), out));
+            fields.for_each(|(value, field)| {
+                encode_column::<FOR_SORT>(value, field.ty, KeyOrder::default(), out)
+            });
             out.push(END);
         }
     }
@@ -212,7 +239,7 @@ fn encode_range(range: &Range, out: &mut Vec<u8>) {
     let mut put = |bound: &Bound, infinite: u8, excluded: u8| match &bound.value {
         Some(value) => {
             out.push(VALUE);
-            encode_value(value, range.element, out);
+            encode_value::<false>(value, range.element, out);
             out.push(if bound.inclusive { 1 } else { excluded });
         }
         None => out.push(infinite),

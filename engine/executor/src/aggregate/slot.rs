@@ -43,7 +43,7 @@ pub(super) fn put_slot_number(slot: usize, key: &mut Vec<u8>) -> SqlResult<()> {
 
 pub(super) fn put_args(call: &AggregateCall, args: &[Datum], out: &mut Vec<u8>) {
     for (arg, ty) in args.iter().zip(&call.arg_types) {
-        key::encode(arg, *ty, KeyOrder::default(), out);
+        key::encode_for_sort(arg, *ty, KeyOrder::default(), out);
     }
 }
 

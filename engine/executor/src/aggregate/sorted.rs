@@ -81,11 +81,11 @@ impl SortedInputs {
         put_slot_number(group * calls.len() + n, &mut self.key)?;
         for (k, by) in call.sort_keys.iter().enumerate() {
             if let Some(arg) = self.calls[n].key_args[k] {
-                key::encode(&args[arg], by.ty, by.order, &mut self.key);
+                key::encode_for_sort(&args[arg], by.ty, by.order, &mut self.key);
                 continue;
             }
             let value = evaluate!(cx, eval, &by.expr, row);
-            key::encode(&value, by.ty, by.order, &mut self.key);
+            key::encode_for_sort(&value, by.ty, by.order, &mut self.key);
         }
         if call.distinct {
             put_args(call, args, &mut self.key);

@@ -35,6 +35,8 @@ pub async fn store_vacuumed_row_count(
     table: &TableInfo,
     rows: u64,
 ) -> SqlResult<()> {
+    // This initializes the table's row id counter.
+    table.store.row_count_upper_bound().await?;
     let ids = table.store.allocated_row_id_count();
     let Some(then) = table.table_statistics().filter(|then| (then.rows as u64, then.ids) != (rows, ids))
     else {

@@ -54,9 +54,10 @@ impl ModifyTable {
     }
 
     fn choose_buffering(&self, cx: &ExecCx<'_>) -> Option<DeferrableKeys> {
-        // A DELETE must never come back to a row, and RETURNING may read the `xmin` of the new version.
+        // A DELETE must never come back to a row, and RETURNING may read the `xmin` or `ctid` of the new version.
         if matches!(&self.kind, ModifyKind::Delete(rows) if !matches!(rows, TargetRows::Scan(..)))
             || self.returning.iter().any(Expr::is_costly)
+            || self.returns_ctid()
             || !cx.ctx.allows_fast_path(FastPath::BulkChange)
         {
             return None;

@@ -448,16 +448,30 @@ impl ModifyTable {
             return Ok(());
         }
         match self.kind {
-            ModifyKind::Insert(..) => row.extend(self.returns_row_id.then(|| row_id_datum(id))),
+            ModifyKind::Insert(..) => row.extend(self.returns_row_id.then_some(Datum::Null)),
             _ => row.extend_from_slice(beside),
         }
         if let Some(place) = place {
             // The table's columns are followed by the row id and the partition's OID. Update both, because the row has moved.
             row.iter_mut().skip(self.table.columns.len()).zip(place).for_each(|(was, is)| *was = is);
+        } else if self.returns_ctid() {
+            let ctid = Box::pin(leaf.table.store.working_ctid(cx.txn, cx.snapshot, id)).await?;
+            row[self.table.columns.len()] = Datum::Int8(ctid);
         }
         let returning = if self.replaced.is_empty() { &self.returning } else { &self.replaced };
         let row = self.with_versions(RowAction::Update, before, row);
         Box::pin(returned_one(returning, &row, cx, changed)).await
+    }
+
+    /// Whether RETURNING reads the column that follows the target's own, and that column identifies the row.
+    pub(super) fn returns_ctid(&self) -> bool {
+        let width = self.table.columns.len();
+        let id = Expr::Column(if self.returns_versions { 3 * width + 1 } else { width });
+        match &self.kind {
+            ModifyKind::Update(TargetRows::Scan(..), _) | ModifyKind::Foreign(_) => false,
+            ModifyKind::Insert(..) => self.returns_row_id,
+            _ => self.returning.iter().any(|expr| expr.any_subexpr(&mut |part| *part == id)),
+        }
     }
 
     /// Tests the check options of views for the new version of a row.

@@ -16,7 +16,7 @@ use super::self_modified::check_own_change;
 use crate::ExecCx;
 use crate::instrument::measured;
 use crate::node::Node;
-use crate::scan::{Scanner, decode};
+use crate::scan::{Scanner, decode, row_id_in};
 
 /// The plan that finds the target rows of UPDATE, DELETE or MERGE.
 #[derive(Debug)]
@@ -146,7 +146,9 @@ impl TargetRows {
             TargetRows::Joined(_, condition, ..) | TargetRows::Current(_, _, condition) => condition,
         };
         let mut row = leaf.to_target_layout(decode_newest(&leaf.table, id, bytes, cx).await?);
-        row.extend_from_slice(&seen[row.len()..]);
+        let id_column = row.len();
+        row.extend_from_slice(&seen[id_column..]);
+        row[id_column] = Datum::Int8(leaf.table.store.working_ctid(cx.txn, cx.snapshot, id).await?);
         if_meets(row, condition.as_ref(), cx).await
     }
 }
@@ -204,7 +206,8 @@ impl TargetRowReader {
                     return Ok(None);
                 }
                 let mut row = leaf.to_target_layout(decode_newest(&leaf.table, id, &bytes, cx).await?);
-                row.extend([Datum::Int8(id.0.cast_signed()), Datum::Int8(leaf.table.oid.into())]);
+                let ctid = leaf.table.store.visible_ctid(cx.snapshot, id, &mut Default::default()).await?;
+                row.extend([Datum::Int8(ctid), Datum::Int8(leaf.table.oid.into())]);
                 let mut found = RowBatch::new(row.len());
                 if let Some(row) = if_meets(row, filter.as_ref(), cx).await? {
                     found.push(row);
@@ -219,7 +222,7 @@ impl TargetRowReader {
                         Some(oid) => leaves.open(oid as u32, cx).await?,
                         None => 0,
                     };
-                    ids.push(row[*at].as_i64().map(|id| (leaf, RowId(id as u64))));
+                    ids.push(row_id_in(&row[*at]).map(|id| (leaf, id)));
                 }
                 Ok(Some(rows))
             }
@@ -227,8 +230,8 @@ impl TargetRowReader {
     }
 }
 
-/// Rewrites a recheck condition so that equality tests on the target's `ctid` (column `id`) are false. This
-/// imitates PostgreSQL, where an updated row gets a new `ctid`:
+/// Rewrites a recheck condition so that equality tests on the target's `ctid` (column `id`) are false. Comparing
+/// the values could be wrong, because a `ctid` can recur after several updates. As in PostgreSQL,
 /// `DELETE ... WHERE ctid IN (SELECT ctid ... WHERE expired)` skips a row that was updated concurrently. A
 /// correlated subquery that reads the `ctid` receives the largest possible value instead.
 fn reject_ctid_matches(condition: &mut Expr, id: usize) {

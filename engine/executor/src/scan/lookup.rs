@@ -52,7 +52,7 @@ pub(super) fn first_row(scan: &Scan, cx: &ExecCx<'_>) -> Option<(RowId, RowBatch
 
 /// Runs the scan of a unique key. The inner option holds its row, if there is one.
 pub(crate) fn unique_row(scan: &Scan, cx: &ExecCx<'_>) -> Option<Option<(RowId, Vec<Datum>)>> {
-    let is_plain = scan.locking.is_none() && cx.epq_rows.is_empty();
+    let is_plain = scan.locking.is_none() && cx.epq_rows.is_empty() && !scan.outputs_ctid();
     let (access, mut found) = (key_access(scan).filter(|one| is_plain && one.index.unique)?, None);
     let rows = read(scan, access, usize::MAX, cx, &mut |id| found = Some(id))?;
     // A deferred constraint or an old snapshot can show two rows with the key.

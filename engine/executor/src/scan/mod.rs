@@ -1,6 +1,7 @@
 //! Sequential scans and index scans of a table, optionally with row locking.
 
 mod btree;
+mod ctid;
 pub(crate) mod decode;
 mod discarded;
 pub(crate) mod lookup;
@@ -15,6 +16,8 @@ mod skip;
 use std::sync::Arc;
 
 use btree::IndexState;
+use ctid::CtidColumn;
+pub(crate) use ctid::row_id_in;
 use decode::{decode, decode_newest};
 use discarded::{DiscardedRows, narrowed};
 use method::MethodScan;
@@ -77,6 +80,8 @@ pub struct Scanner {
     pub(super) row_limit: Option<RowLimit>,
     /// The rows that an index-only scan has fetched from the table.
     pub(super) fetched_rows: u64,
+    /// The state of the `ctid` column, once the scan has started and if it has one.
+    ctids: Option<Box<CtidColumn>>,
     bytes: Vec<u8>,
 }
 
@@ -122,6 +127,7 @@ impl Scanner {
             spare: None,
             row_limit: None,
             fetched_rows: 0,
+            ctids: None,
             bytes,
         }
     }
@@ -130,6 +136,7 @@ impl Scanner {
     pub(super) fn rescan(&mut self) {
         self.batch_row_ids.clear();
         self.unlocked.clear();
+        self.ctids = None;
         (self.is_repeated, self.wanted, self.discarded) = (true, None, None);
         (self.first_rows, self.returned_row, self.row_limit) = (None, None, None);
         self.end_run(State::Start);
@@ -148,6 +155,7 @@ impl Scanner {
     pub(super) fn hint_filter(&mut self, condition: Expr) {
         if let State::Table(reading) = &mut self.state
             && self.scan.locking.is_none()
+            && !self.scan.outputs_ctid()
         {
             reading.compile_filter_again();
             self.wanted = Some(condition);
@@ -170,13 +178,15 @@ impl Scanner {
 
     /// See [`Node::hint_discarded_rows`](crate::Node::hint_discarded_rows).
     pub(super) fn hint_discarded_rows(&mut self, count: usize, used: Vec<usize>) {
-        if matches!(self.state, State::Start) && self.scan.locking.is_none() {
+        if matches!(self.state, State::Start) && self.scan.locking.is_none() && !self.scan.outputs_ctid() {
             self.discarded = Some(Box::new(DiscardedRows::new(&self.scan, count, used)));
         }
     }
 
     pub(super) fn is_exhausted(&self) -> bool {
-        matches!(self.state, State::Done) && self.unlocked.is_empty()
+        matches!(self.state, State::Done)
+            && self.unlocked.is_empty()
+            && !self.ctids.as_ref().is_some_and(|ctids| ctids.holds_rows())
     }
 
     pub(super) fn scan(&self) -> &Scan {
@@ -210,6 +220,7 @@ impl Scanner {
             self.scan.table.name
         );
         match self.scan.locking {
+            _ if self.scan.outputs_ctid() => Box::pin(self.next_with_ctids(cx)).await,
             Some(locking) => Box::pin(self.next_locked(cx, locking)).await,
             None => {
                 let batch = self.next_unlocked(cx).await?;
@@ -217,6 +228,27 @@ impl Scanner {
                     discarded.advance(batch.len());
                 }
                 Ok(batch)
+            }
+        }
+    }
+
+    async fn next_with_ctids(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
+        loop {
+            let found = match self.scan.locking {
+                Some(locking) => self.next_locked(cx, locking).await?,
+                None => self.next_unlocked(cx).await?,
+            };
+            let (ctids, ids) = (self.ctids.get_or_insert_default(), &mut self.batch_row_ids);
+            ids.clear();
+            let Some(rows) = found else {
+                let mut rest = RowBatch::new(self.scan.width());
+                ctids.release(ids, &mut rest);
+                return Ok((!rest.is_empty()).then_some(rest));
+            };
+            ids.extend(rows.rows().filter_map(|row| row.last().and_then(row_id_in)));
+            let due = ctids.fill(&self.scan, (ids, rows), cx).await?;
+            if !due.is_empty() {
+                return Ok(Some(due));
             }
         }
     }

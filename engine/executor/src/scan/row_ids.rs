@@ -11,7 +11,7 @@ use sextant_tables::table::{IndexScan, RowId};
 use sextant_values::SqlResult;
 
 use super::range::{ranges, values};
-use super::{FETCH_MAX, FIRST_ROWS, ROWS_MAX, fetch_row};
+use super::{FETCH_MAX, FIRST_ROWS, ROWS_MAX, fetch_row, row_id_in};
 use crate::ExecCx;
 
 /// A union may always have this many rows.
@@ -84,9 +84,7 @@ fn listed_ids(listed: &KeyValues, keys: &KeyCx<'_>) -> Option<Vec<RowId>> {
     if let KeyValues::Subquery(n) = listed {
         keys.eval.subquery_values(*n).ok()?.retained_values()?;
     }
-    let values = values(listed, keys).ok()?;
-    let ids = values.iter().filter(|value| !value.is_null());
-    ids.map(|value| u64::try_from(value.as_i64()?).ok().map(RowId)).collect()
+    Some(values(listed, keys).ok()?.iter().filter_map(|value| row_id_in(value)).collect())
 }
 
 async fn union(

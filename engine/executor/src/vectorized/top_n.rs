@@ -147,7 +147,7 @@ impl Program {
         let mut row = Candidate { key: Vec::new(), id, values: Vec::with_capacity(vectors.len()) };
         for ((key, by), vector) in self.keys.iter().zip(vectors) {
             let value = vector.datum(n, key.ty)?;
-            key::encode(&value, key.ty, *by, &mut row.key);
+            key::encode_for_sort(&value, key.ty, *by, &mut row.key);
             row.values.push(value);
         }
         Ok(row)

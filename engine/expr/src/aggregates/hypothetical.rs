@@ -54,7 +54,7 @@ impl HypotheticalRank {
 fn key_of(values: &[Datum], cx: &AggregateContext<'_>) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(16);
     for (value, by) in values.iter().zip(cx.sort_keys) {
-        key::encode(value, by.ty, by.order, &mut bytes);
+        key::encode_for_sort(value, by.ty, by.order, &mut bytes);
     }
     bytes
 }

@@ -214,6 +214,7 @@ impl IndexAccess {
             }) || varying.next().is_some_and(|(_, part)| {
                 is_value_of(part, &key.expr)
                     && part.ty.text_order() == key.ty.text_order()
+                    && sextant_values::key::keeps_order(part.ty)
                     && scanned(part.order) == key.order
             })
         };

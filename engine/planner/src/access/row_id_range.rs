@@ -27,13 +27,15 @@ pub(super) fn of_terms(table: &TableInfo, terms: &[Term<'_>]) -> Option<Bounds> 
 }
 
 impl Bounds {
-    /// Returns the row IDs in a range of `ctid`, or `None` if `value` cannot compute a bound.
+    /// Returns the IDs of the rows that can have a `ctid` in a range, or `None` if `value` cannot compute a bound.
     pub fn row_ids(&self, value: &dyn Fn(&Expr) -> Option<Datum>) -> Option<Range<u64>> {
         // The inner result is `None` for NULL, with which no row compares.
         let first_after = |bound: &Bound, is_lower: bool| match bound {
             None => Some(Some(if is_lower { 0 } else { u64::MAX })),
+            // After an update, any row of the block can be above the bound.
+            Some((expr, _)) if is_lower => Some(value(expr)?.as_i64().map(tid::first_row_of_block)),
             Some((expr, is_included)) => {
-                Some(value(expr)?.as_i64().map(|at| tid::first_row_from(at, *is_included == is_lower)))
+                Some(value(expr)?.as_i64().map(|at| tid::first_row_from(at, !*is_included)))
             }
         };
         Some(match first_after(&self.lower, true)?.zip(first_after(&self.upper, false)?) {

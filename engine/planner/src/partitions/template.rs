@@ -29,6 +29,7 @@ pub(super) fn instantiate(template: &Rel, leaf: &Arc<TableInfo>) -> Rel {
     match template {
         Rel::Table { table: root, alias, locking, with_id } => {
             let table = if root.has_hidden_rows() { leaf.with_hidden_rows() } else { leaf.clone() };
+            let table = if root.store.reports_ctids() { table.with_ctids() } else { table };
             let scan = Rel::Table { table, alias: alias.clone(), locking: *locking, with_id: *with_id };
             let (places, width) = (root.column_map_to(leaf), leaf.columns.len());
             if is_identity_mapping(&places, width) {

@@ -258,7 +258,11 @@ impl Binder<'_> {
         if let Some(foreign) = &target.foreign {
             return ForeignScan::of_target(foreign.clone(), target.alias.clone()).into_rel();
         }
-        let read = |table| Rel::Table { table, alias: target.alias.clone(), locking: None, with_id: true };
+        let may_read_ctid = self.uses_system_columns;
+        let read = |table: Arc<TableInfo>| {
+            let table = if may_read_ctid { table.with_ctids() } else { table };
+            Rel::Table { table, alias: target.alias.clone(), locking: None, with_id: true }
+        };
         match &target.parts {
             Some(_) if target.only => Rel::Values { rows: Vec::new(), width: target.table.columns.len() + 2 },
             Some(partitions) => self.scan_partitions(partitions, TableLock::RowExclusive, true, &read),

@@ -457,7 +457,7 @@ impl Binder<'_> {
     ) -> SqlResult<(Rel, Scope)> {
         let scope = Scope::for_table(&table, "");
         let row_id = self.uses_system_columns.then(|| id_column(&table, shown));
-        let rows = Rel::Table { table, alias: shown.to_owned(), locking: None, with_id: row_id.is_some() };
+        let rows = Locks::none().with_system_columns(self.uses_system_columns).scan(table, shown.to_owned());
         let mut values = Vec::with_capacity(relation.columns.len());
         for (n, (_, ty)) in relation.columns.iter().enumerate() {
             let value = scope.column_ref(n);
@@ -497,10 +497,7 @@ impl Binder<'_> {
             None => locks.table(table, shown.to_owned()),
             Some(partitions) => {
                 let marks = locks.needs_table_oids();
-                let read = |leaf| {
-                    let alias = shown.to_owned();
-                    Rel::Table { table: leaf, alias, locking: locks.lock_for(shown), with_id: marks }
-                };
+                let read = |leaf| locks.scan(leaf, shown.to_owned());
                 let mut scope = Scope::for_table(&table, shown);
                 if marks {
                     scope.columns.extend([id_column(&table, shown), table_column(&table, shown)]);

@@ -121,12 +121,16 @@ impl<'a> Locks<'a> {
     /// Builds the scan and the scope of a table in FROM, with locking and row IDs as required.
     pub(super) fn table(&self, table: std::sync::Arc<TableInfo>, alias: String) -> (Rel, Scope) {
         let mut scope = Scope::for_table(&table, &alias);
-        let with_id = self.places || self.named;
-        if with_id {
+        if self.places || self.named {
             scope.columns.push(id_column(&table, &alias));
         }
-        let locking = self.lock_for(&alias);
-        (Rel::Table { table, alias, locking, with_id }, scope)
+        (self.scan(table, alias), scope)
+    }
+
+    /// Builds the scan of a table or of one of its partitions.
+    pub(super) fn scan(&self, table: std::sync::Arc<TableInfo>, alias: String) -> Rel {
+        let table = if self.named { table.with_ctids() } else { table };
+        Rel::Table { table, locking: self.lock_for(&alias), alias, with_id: self.places || self.named }
     }
 
     /// Whether rows of a partitioned or inherited table carry their row ID and table OID.
@@ -224,8 +228,8 @@ fn has_locking_scan(rel: &Rel, test: &dyn Fn(&str) -> bool) -> bool {
     }
 }
 
-/// Makes the locks on tables whose rows are selected by `ctid` skip concurrently updated rows. In PostgreSQL an updated row has a
-/// new `ctid`, so it no longer matches.
+/// Makes the locks on tables whose rows are selected by `ctid` skip concurrently updated rows. A recheck could be wrong, because a
+/// `ctid` can recur after several updates.
 pub(super) fn skip_updated_rows(rel: &mut Rel, scope: &Scope) {
     for (n, column) in scope.columns.iter().enumerate() {
         if is_id(column) && selects_by_column(rel, n) {

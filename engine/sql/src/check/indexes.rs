@@ -12,7 +12,7 @@ use sextant_tables::table::{IndexScan, RowBatch, RowId};
 use sextant_tables::txn::{Snapshot, TableLock};
 use sextant_values::{Datum, SqlResult};
 
-use super::rows::{CheckedTable, Row, ctid, violation};
+use super::rows::{CheckedTable, Row, RowAddress, violation};
 use super::{Finding, describe};
 use crate::prepare::lock_tables;
 
@@ -59,7 +59,7 @@ pub(super) async fn check(
                 let problem =
                     format!("correct the function of index {} first, which fails: {}", name(), error.message);
                 let repair = format!("REINDEX INDEX {};", name());
-                findings.push(of.finding("missing_index_entry", row.id, problem, repair));
+                findings.push(of.finding("missing_index_entry", row.at, problem, repair));
                 continue;
             }
             keys => violation(keys)?,
@@ -69,55 +69,57 @@ pub(super) async fn check(
             Err(error) => {
                 let problem =
                     format!("the row's key for index {} cannot be computed: {}", name(), error.message);
-                findings.push(of.bad_row("missing_index_entry", row.id, problem));
+                findings.push(of.bad_row("missing_index_entry", row.at, problem));
                 continue;
             }
         };
         keys.extend(has_null.map(|_| key.clone()));
         let mut is_indexed = true;
         for key in keys {
-            is_indexed = is_indexed && index.store.has_entry(&table.store, &key, row.id).await?;
+            is_indexed = is_indexed && index.store.has_entry(&table.store, &key, row.at.id).await?;
         }
         // Of two conflicting rows that are both in the index, only the one with the higher row ID is reported. A conflict with a row
         // that another repair deletes or changes is not reported.
         let mut conflict = None;
         if index.unique && has_null == Some(false) {
             for other in rows_with_key(table, index, &key, cx.snapshot).await? {
-                if (other < row.id || !is_indexed && other != row.id) && of.is_kept(other, row, cx).await? {
+                if (other < row.at.id || !is_indexed && other != row.at.id)
+                    && of.is_kept(other, row, cx).await?
+                {
                     let violation = describe(&relation::unique_violation(table, index, row.values));
-                    conflict =
-                        Some(("duplicate_key", format!("{violation} The other row is {}.", ctid(other))));
+                    let other = RowAddress::of(table, other, cx.snapshot).await?.ctid();
+                    conflict = Some(("duplicate_key", format!("{violation} The other row is {other}.")));
                     break;
                 }
             }
         }
         if let Some(other) =
-            find_excluding_row((table, index), (row.id, row.values), is_indexed, cx.snapshot).await?
+            find_excluding_row((table, index), (row.at.id, row.values), is_indexed, cx.snapshot).await?
             && of.is_kept(other, row, cx).await?
         {
             let constraint = quote_if_needed(&index.name);
-            let problem =
-                format!("row conflicts with row {} under exclusion constraint {constraint}", ctid(other));
+            let other = RowAddress::of(table, other, cx.snapshot).await?.ctid();
+            let problem = format!("row conflicts with row {other} under exclusion constraint {constraint}");
             conflict = Some(("exclusion_violation", problem));
         }
         if let Some((kind, problem)) = conflict {
-            findings.push(of.bad_row(kind, row.id, problem));
+            findings.push(of.bad_row(kind, row.at, problem));
         } else if !is_indexed {
             let problem = format!("a search of index {} does not find this row", name());
             let repair = format!("REINDEX INDEX {};", name());
-            let finding = of.finding("missing_index_entry", row.id, problem, repair);
+            let finding = of.finding("missing_index_entry", row.at, problem, repair);
             findings.push(Finding { only_indexes_row: true, ..finding });
         } else if let Some(covering) = table.covering_index(index)
             && table
                 .store
-                .is_wrongly_trusted(cx.snapshot, &covering, row.id, |value| {
+                .is_wrongly_trusted(cx.snapshot, &covering, row.at.id, |value| {
                     table.reencode_included(index, value)
                 })
                 .await?
         {
             let problem = format!("an index-only scan of index {} may return old values of this row", name());
             let finding =
-                of.finding("stale_index_entry", row.id, problem, format!("REINDEX INDEX {};", name()));
+                of.finding("stale_index_entry", row.at, problem, format!("REINDEX INDEX {};", name()));
             findings.push(Finding { only_indexes_row: true, ..finding });
         }
     }

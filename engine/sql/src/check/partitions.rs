@@ -8,7 +8,7 @@ use sextant_query::bind::{Binder, RowConstraints};
 use sextant_tables::table::RowId;
 use sextant_values::{Datum, SqlResult, sqlstate};
 
-use super::rows::{CheckedTable, Row, ctid, row_name, shown, violation, without_triggers};
+use super::rows::{CheckedTable, Row, RowAddress, row_name, shown, violation, without_triggers};
 use super::{Finding, indexes};
 
 const KIND: &str = "wrong_partition";
@@ -38,17 +38,17 @@ pub(super) async fn check(
     };
     let (target, values) = match placement(of, &of.rules, row.values, cx).await? {
         Placement::Stays => return Ok(None),
-        Placement::Rejected(reason) => return Ok(Some(of.bad_row(KIND, row.id, problem(&reason)))),
+        Placement::Rejected(reason) => return Ok(Some(of.bad_row(KIND, row.at, problem(&reason)))),
         Placement::Moves(target, values) => (target, values),
     };
     let belongs = problem(&format!("belongs in partition {}", target.qualified_name()));
     // A row that has the same key in the right partition may be misplaced itself. It then moves in the same statement.
-    let (mut moved, mut arrivals) = (vec![(of.table.oid, row.id)], vec![(target.clone(), values)]);
+    let (mut moved, mut arrivals) = (vec![(of.table.oid, row.at)], vec![(target.clone(), values)]);
     let mut first_index = None;
     while let Some((table, values)) = arrivals.pop() {
         for (index, id) in indexes::duplicates(&table, &values, cx).await? {
             let index = first_index.get_or_insert_with(|| quote_if_needed(index).to_string());
-            if moved.contains(&(table.oid, id)) {
+            if moved.iter().any(|(oid, at)| (*oid, at.id) == (table.oid, id)) {
                 continue;
             }
             match stored_placement(of, &table, id, cx).await? {
@@ -57,10 +57,10 @@ pub(super) async fn check(
                     let problem =
                         format!("{belongs}, which already has a row with the same key in index {index}");
                     let rests_on = Some(row_name(table.oid, id));
-                    return Ok(Some(Finding { rests_on, ..of.bad_row(KIND, row.id, problem) }));
+                    return Ok(Some(Finding { rests_on, ..of.bad_row(KIND, row.at, problem) }));
                 }
             }
-            moved.push((table.oid, id));
+            moved.push((table.oid, RowAddress::of(&table, id, cx.snapshot).await?));
         }
     }
     let mut repair = repair(of, root, target.oid, &moved);
@@ -70,7 +70,7 @@ pub(super) async fn check(
             "-- First disable the ENABLE ALWAYS and ENABLE REPLICA triggers, which could skip the row: ",
         );
     }
-    Ok(Some(of.finding(KIND, row.id, belongs, repair)))
+    Ok(Some(of.finding(KIND, row.at, belongs, repair)))
 }
 
 /// Whether a partition has a BEFORE ROW trigger that fires although a repair turns triggers off.
@@ -141,10 +141,10 @@ async fn stored_placement(
     placement(of, &rules, &row, cx).await
 }
 
-/// Returns the statement that moves rows, given by table and ID, to their partitions. The first belongs in `target`.
-fn repair(of: &CheckedTable, root: &Partitions, target: u32, moved: &[(u32, RowId)]) -> String {
+/// Returns the statement that moves rows, given by table and address, to their partitions. The first belongs in `target`.
+fn repair(of: &CheckedTable, root: &Partitions, target: u32, moved: &[(u32, RowAddress)]) -> String {
     let (table, name) = (&root.parent_table, root.parent_table.qualified_name());
-    let rows = moved.iter().map(|(oid, id)| format!("tableoid = {oid} AND ctid = '{}'", ctid(*id)));
+    let rows = moved.iter().map(|(oid, at)| format!("tableoid = {oid} AND {}", at.condition()));
     let rows = rows.collect::<Vec<_>>().join(" OR ");
     let stored = || table.live_columns().filter(|(_, column)| !column.generated);
     let is_key = |n: usize| root.partitioning.keys.iter().any(|key| key.column() == Some(n));

@@ -31,7 +31,7 @@ pub(super) struct CheckedTable {
 /// The row that is being checked.
 #[derive(Clone, Copy)]
 pub(super) struct Row<'a> {
-    pub(super) id: RowId,
+    pub(super) at: RowAddress,
     pub(super) values: &'a [Datum],
     /// The rows whose checks need to know whether this one is kept, because they conflict with it.
     rivals: &'a [RowId],
@@ -42,13 +42,37 @@ const DOUBTFUL: &str = "-- Only if the row is wrong: ";
 /// The longest chain of conflicting rows that is followed to find out whether a row is kept.
 const RIVALS_MAX: usize = 4;
 
-pub(super) fn ctid(id: RowId) -> String {
-    to_text(&Datum::Int8(id.0 as i64), SqlType::TID, &FormatContext::default())
+/// How findings and repairs refer to a row.
+#[derive(Clone, Copy)]
+pub(super) struct RowAddress {
+    pub(super) id: RowId,
+    ctid: i64,
+    /// Whether an earlier repair updates the row, which changes its `ctid`.
+    is_updated: bool,
+}
+
+impl RowAddress {
+    pub(super) async fn of(table: &TableInfo, id: RowId, snapshot: &Snapshot) -> SqlResult<RowAddress> {
+        let ctid = table.store.visible_ctid(snapshot, id, &mut Default::default()).await?;
+        Ok(RowAddress { id, ctid, is_updated: false })
+    }
+
+    pub(super) fn ctid(self) -> String {
+        to_text(&Datum::Int8(self.ctid), SqlType::TID, &FormatContext::default())
+    }
+
+    /// Returns the condition with which a repair finds the row.
+    pub(super) fn condition(self) -> String {
+        match self.is_updated {
+            true => sextant_values::tid::condition_for_any_version(self.id.0),
+            false => format!("ctid = '{}'", self.ctid()),
+        }
+    }
 }
 
 /// Names a row for [`Finding::changes`].
 pub(super) fn row_name(table: u32, id: RowId) -> String {
-    format!("row {table} {}", ctid(id))
+    format!("row {table} {}", to_text(&Datum::Int8(id.0 as i64), SqlType::TID, &FormatContext::default()))
 }
 
 /// Checks at most `limit` rows, starting at row ID `first`. Returns the number checked, the ID to continue at or NULL, and the
@@ -74,12 +98,13 @@ pub(super) async fn check(table: u32, first: i64, limit: i64, cx: &mut ExecCx<'_
                 return Ok(vec![Datum::Int8(count), Datum::Int8(id.0 as i64), as_json(findings)]);
             }
             count += 1;
+            let at = RowAddress::of(table, id, &snapshot).await?;
             match stored::decode(table, id, bytes, |_| true).await {
                 Ok(values) => {
-                    checked.row(Row { id, values: &values, rivals: &[] }, &mut findings, &mut cx).await?
+                    checked.row(Row { at, values: &values, rivals: &[] }, &mut findings, &mut cx).await?
                 }
                 Err(error) if error.sqlstate == sqlstate::DATA_CORRUPTED => {
-                    findings.push(checked.bad_row("unreadable_row", id, describe(&error)));
+                    findings.push(checked.bad_row("unreadable_row", at, describe(&error)));
                 }
                 Err(error) => return Err(error),
             }
@@ -178,9 +203,15 @@ impl CheckedTable {
         }
     }
 
-    pub(super) fn finding(&self, kind: &'static str, id: RowId, problem: String, repair: String) -> Finding {
-        let mut changes = vec![row_name(self.table.oid, id)];
-        if matches!(kind, "wrong_partition" | "wrong_generated_value") && repair != self.deletion(id) {
+    pub(super) fn finding(
+        &self,
+        kind: &'static str,
+        at: RowAddress,
+        problem: String,
+        repair: String,
+    ) -> Finding {
+        let mut changes = vec![row_name(self.table.oid, at.id)];
+        if matches!(kind, "wrong_partition" | "wrong_generated_value") && repair != self.deletion(at) {
             changes.push(self.keys_name(self.table.oid));
         }
         Finding {
@@ -190,7 +221,7 @@ impl CheckedTable {
             only_indexes_row: false,
             is_doubtful: false,
             object: format!("table {}", self.table.qualified_name()),
-            row: Some(ctid(id)),
+            row: Some(at.ctid()),
             problem,
             repair,
         }
@@ -202,35 +233,36 @@ impl CheckedTable {
     }
 
     /// Builds a finding whose repair is to delete the row.
-    pub(super) fn bad_row(&self, kind: &'static str, id: RowId, problem: String) -> Finding {
-        self.finding(kind, id, problem, self.deletion(id))
+    pub(super) fn bad_row(&self, kind: &'static str, at: RowAddress, problem: String) -> Finding {
+        self.finding(kind, at, problem, self.deletion(at))
     }
 
     /// Whether row `id`, which conflicts with `rival`, stays as it is: no repair deletes, moves or recomputes it.
     pub(super) async fn is_kept(&self, id: RowId, rival: Row<'_>, cx: &mut ExecCx<'_>) -> SqlResult<bool> {
         if rival.rivals.contains(&id) {
             // The rows conflict in a cycle, and the earlier one is kept.
-            return Ok(id < rival.id);
+            return Ok(id < rival.at.id);
         }
         let mut bytes = Vec::new();
         if rival.rivals.len() == RIVALS_MAX || !self.table.store.get(cx.snapshot, id, &mut bytes).await? {
             return Ok(true);
         }
         let values = stored::decode(&self.table, id, &bytes, |_| true).await?;
-        let (rivals, mut findings) = ([rival.rivals, &[rival.id]].concat(), Vec::new());
-        Box::pin(self.row(Row { id, values: &values, rivals: &rivals }, &mut findings, cx)).await?;
+        let (rivals, mut findings) = ([rival.rivals, &[rival.at.id]].concat(), Vec::new());
+        let at = RowAddress::of(&self.table, id, cx.snapshot).await?;
+        Box::pin(self.row(Row { at, values: &values, rivals: &rivals }, &mut findings, cx)).await?;
         let changes = |finding: &Finding| matches!(finding.kind, "wrong_partition" | "wrong_generated_value");
-        Ok(!self.deletes(&findings, id) && !findings.iter().any(changes))
+        Ok(!self.deletes(&findings, at) && !findings.iter().any(changes))
     }
 
-    fn deletes(&self, findings: &[Finding], id: RowId) -> bool {
-        findings.iter().any(|finding| finding.repair == self.deletion(id))
+    fn deletes(&self, findings: &[Finding], at: RowAddress) -> bool {
+        findings.iter().any(|finding| finding.repair == self.deletion(at))
     }
 
     /// Returns the statement that removes a row.
-    fn deletion(&self, id: RowId) -> String {
+    fn deletion(&self, at: RowAddress) -> String {
         let (oid, name) = (self.table.oid, self.table.qualified_name());
-        let delete = format!("DELETE FROM ONLY {name} WHERE ctid = '{}';", ctid(id));
+        let delete = format!("DELETE FROM ONLY {name} WHERE {};", at.condition());
         match self.table.materialized {
             Some(_) => format!("REFRESH MATERIALIZED VIEW {name};"),
             None if self.view.referencing_foreign_keys(oid).is_empty()
@@ -248,15 +280,16 @@ impl CheckedTable {
         let first = findings.len();
         let recomputed = self.generated_columns(row, findings, cx).await?;
         let is_doubtful = findings[first..].iter().any(|finding| finding.is_doubtful);
-        let row = Row { values: recomputed.as_deref().unwrap_or(row.values), ..row };
+        let at = RowAddress { is_updated: recomputed.is_some(), ..row.at };
+        let row = Row { at, values: recomputed.as_deref().unwrap_or(row.values), ..row };
         let mut found = Vec::from_iter(partitions::check(self, row, cx).await?);
-        let is_moved = !found.is_empty() && !self.deletes(&found, row.id);
+        let is_moved = !found.is_empty() && !self.deletes(&found, row.at);
         // A row that is moved has been checked against the constraints of its right partition.
         if !is_moved {
             self.constraints(row, &mut found, cx).await?;
         }
         self.foreign_keys(row, is_moved, &mut found, cx).await?;
-        if !is_moved && (row.rivals.is_empty() || !self.deletes(&found, row.id)) {
+        if !is_moved && (row.rivals.is_empty() || !self.deletes(&found, row.at)) {
             indexes::check(self, row, &mut found, cx).await?;
         }
         // The UPDATE that recomputes the row also adds its index entries.
@@ -291,7 +324,7 @@ impl CheckedTable {
         }
         for (kind, is_immutable, outcome) in outcomes {
             if let Err(error) = violation(outcome)? {
-                findings.push(with_doubt(self.bad_row(kind, row.id, of_stored_row(&error)), !is_immutable));
+                findings.push(with_doubt(self.bad_row(kind, row.at, of_stored_row(&error)), !is_immutable));
             }
         }
         Ok(())
@@ -315,7 +348,7 @@ impl CheckedTable {
                 other => other.map(drop),
             };
             if let Err(error) = violation(outcome)? {
-                let finding = self.bad_row("foreign_key_violation", row.id, of_stored_row(&error));
+                let finding = self.bad_row("foreign_key_violation", row.at, of_stored_row(&error));
                 findings
                     .push(Finding { rests_on: Some(self.keys_name(link.referenced_table.oid)), ..finding });
             }
@@ -335,6 +368,7 @@ impl CheckedTable {
             let (column, stored) = (&self.table.columns[*n], &row.values[*n]);
             let (name, text) = (quote_if_needed(&column.name), |value: &Datum| shown(value, column));
             let computed = cx.value(expr, row.values).await;
+            let at = RowAddress { is_updated: recomputed.is_some(), ..row.at };
             match violation(computed)? {
                 Ok(computed) if text(&computed) == text(stored) => {}
                 Ok(computed) => {
@@ -344,17 +378,17 @@ impl CheckedTable {
                         text(&computed)
                     );
                     recomputed.get_or_insert_with(|| row.values.to_vec())[*n] = computed;
-                    let (table, ctid) = (self.table.qualified_name(), ctid(row.id));
-                    let repair = format!("UPDATE ONLY {table} SET {name} = DEFAULT WHERE ctid = '{ctid}';");
+                    let (table, condition) = (self.table.qualified_name(), at.condition());
+                    let repair = format!("UPDATE ONLY {table} SET {name} = DEFAULT WHERE {condition};");
                     findings.push(with_doubt(
-                        self.finding("wrong_generated_value", row.id, problem, repair),
+                        self.finding("wrong_generated_value", at, problem, repair),
                         !is_certain(expr),
                     ));
                 }
                 Err(error) => {
                     let problem = format!("generated column {name} cannot be computed: {}", error.message);
                     findings.push(with_doubt(
-                        self.bad_row("wrong_generated_value", row.id, problem),
+                        self.bad_row("wrong_generated_value", at, problem),
                         !is_certain(expr),
                     ));
                 }

@@ -164,7 +164,10 @@ impl PreparedPlan {
         for (table, value) in self.source_row_locations.iter().zip(row.iter().skip(self.columns.len())) {
             match (table, locations.last_mut()) {
                 (0, Some(last)) => last.table = value.as_i64().map_or(last.table, |leaf| leaf as u32),
-                _ => locations.push(RowLocation { table: *table, row: value.as_i64() }),
+                _ => {
+                    let row = value.as_i64().and_then(sextant_values::tid::row_number);
+                    locations.push(RowLocation { table: *table, row: row.map(u64::cast_signed) });
+                }
             }
         }
         locations

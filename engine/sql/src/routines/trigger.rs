@@ -147,8 +147,12 @@ async fn system_columns(fired: &TriggerCall<'_>, cx: &mut ExecCx<'_>) -> SqlResu
             true => Some(cx.txn.id_for_write().await?),
             false => table.store.version_writer(cx.txn, cx.snapshot, *id).await?.map(|(writer, _)| writer),
         };
+        let ctid = match is_new || fired.trigger.time != TriggerFiringTime::After {
+            true => table.store.working_ctid(cx.txn, cx.snapshot, *id).await?,
+            false => table.store.replaced_ctid(cx.snapshot, *id).await?,
+        };
         all.extend([
-            Datum::Int8(id.0 as i64),
+            Datum::Int8(ctid),
             writer.map_or(Datum::Null, |writer| Datum::Oid(writer.0 as u32)),
             Datum::Oid(0),
         ]);

@@ -15,6 +15,7 @@ mod columns;
 mod concurrency;
 mod concurrent_indexes;
 mod cron_schedules;
+mod ctid;
 mod custom_plans;
 mod databases;
 mod ddl;

@@ -5,6 +5,7 @@ use sextant_pages::buffer::Step;
 use sextant_pages::mtr::MiniTxn;
 use sextant_redo::{Lsn, PAGE_SIZE};
 
+use super::ctid::pad_undo;
 use super::{RowBatch, RowBytes, RowId, Table, row_key};
 use crate::stats::RelationCounter;
 use crate::txn::undo::{NewerVersion, UndoSlot, append, encode, end_location};
@@ -222,14 +223,23 @@ impl Table {
                 bytes,
                 is_deletion: deleted,
             };
+            pad_undo(
+                (newer, writer.command),
+                &old.header,
+                || Ok(usize::from(first.offset) + start),
+                &mut undo,
+            )?;
+            let record_start = undo.len();
             encode(newer, &old.header, &old.row, &mut undo);
             if usize::from(first.offset) + undo.len() > PAGE_SIZE {
                 undo.truncate(start);
                 is_undo_full = true;
                 return Ok(false);
             }
-            let (at, large) =
-                (UndoRef { offset: first.offset + start as u16, ..first }, deleted && old.header.large);
+            let (at, large) = (
+                UndoRef { offset: first.offset + record_start as u16, ..first },
+                deleted && old.header.large,
+            );
             Header { deleted, large, command: writer.command, txid: writer.id, undo: Some(at) }.encode(new);
             if deleted && writer.is_move {
                 new[0] |= FLAG_MOVED;

@@ -17,6 +17,7 @@ mod batch;
 mod build;
 mod copy;
 mod covering;
+mod ctid;
 mod exclusion_waits;
 mod index;
 mod index_scan;
@@ -126,6 +127,8 @@ pub struct Table {
     pub stats: Arc<TableStats>,
     /// If set, the transaction id stored in rows inserted through this handle. See [`Table::with_frozen_inserts`].
     pub(crate) frozen_as: Option<TxId>,
+    /// See [`Table::with_ctids`].
+    pub(crate) reports_ctids: bool,
 }
 
 impl Table {

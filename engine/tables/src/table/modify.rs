@@ -9,10 +9,11 @@ use sextant_pages::buffer::{Step, StorageError};
 use sextant_pages::mtr::MiniTxn;
 use sextant_redo::Lsn;
 
+use super::ctid::pad_undo;
 use super::{RowBytes, RowId, Table, row_key};
 use crate::stats::RelationCounter;
-use crate::txn::undo::{NewerVersion, UndoSlot, append, encode};
-use crate::txn::version::{FLAG_MOVED, Header};
+use crate::txn::undo::{NewerVersion, UndoSlot, append, encode, end_location};
+use crate::txn::version::{FLAG_MOVED, Header, UndoRef};
 use crate::txn::{LockWait, Outcome, OwnTxIds, RowLock, Transaction, TxId, TxnError};
 use crate::yielding;
 
@@ -373,6 +374,9 @@ impl Table {
                 is_deletion: change.new.is_none(),
             };
             undo.clear();
+            let next_offset = || Ok(usize::from(end_location(self.system.pool(), slot)?.offset));
+            pad_undo((newer, change.command), &current.header, next_offset, undo)?;
+            let padding = undo.len() as u16;
             encode(newer, &current.header, &current.row, undo);
             let Some(at) = append(mtr, slot, undo)? else {
                 return Ok((Edit::Keep, Changed::PageFull));
@@ -382,7 +386,7 @@ impl Table {
                 large: change.new.map_or(current.header.large, |new| new.large),
                 command: change.command,
                 txid: change.by,
-                undo: Some(at),
+                undo: Some(UndoRef { offset: at.offset + padding, ..at }),
             };
             let mut value = header.encode_with_row(newer.bytes);
             if change.is_move {

@@ -53,7 +53,7 @@ impl RowIds {
 }
 
 /// Returns the highest row id in a table's tree, or 0 if the table is empty.
-async fn last_row_id(pool: &BufferPool, tree: &Tree) -> Result<u64, StorageError> {
+pub(super) async fn last_row_id(pool: &BufferPool, tree: &Tree) -> Result<u64, StorageError> {
     let last = pool.run(|| tree.last_key_below(pool, &end_of_rows())).await?;
     Ok(last.and_then(|key| key.try_into().ok()).map_or(0, u64::from_be_bytes))
 }

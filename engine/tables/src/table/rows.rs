@@ -209,13 +209,23 @@ impl Table {
         snapshot: &Snapshot,
         row: RowId,
     ) -> Result<Option<(TxId, u32)>, TxnError> {
+        Ok(self.working_version(txn, snapshot, row).await?.map(|header| (header.txid, header.command)))
+    }
+
+    /// Returns the header of the version whose writer [`Table::version_writer`] returns.
+    pub(super) async fn working_version(
+        &self,
+        txn: &Transaction,
+        snapshot: &Snapshot,
+        row: RowId,
+    ) -> Result<Option<Header>, TxnError> {
         let own = txn.own_ids();
         let writer = self.newest_version(row, |header, outcome, _| {
             let is_it = match outcome {
                 Outcome::Committed(lsn) => lsn <= snapshot.lsn || txn.has_row_lock(self.oid, row.0),
                 _ => own.contains(header.txid),
             };
-            if is_it { Break((header.txid, header.command)) } else { Continue(()) }
+            if is_it { Break(*header) } else { Continue(()) }
         });
         Ok(writer.await?)
     }

@@ -312,7 +312,8 @@ impl TransactionSystem {
     pub fn table(self: &Arc<Self>, oid: u32, tree: Tree) -> Table {
         let shared = self.tables.lock().entry(tree.root).or_default().clone();
         shared.owner.lock().set(self.number, oid);
-        Table { oid, tree, system: self.clone(), shared, stats: self.stats.table(oid), frozen_as: None }
+        let stats = self.stats.table(oid);
+        Table { oid, tree, system: self.clone(), shared, stats, frozen_as: None, reports_ctids: false }
     }
 
     /// Returns the state that the handles of the table with this root share, if it has had any.
