@@ -4,18 +4,35 @@
 use sextant_catalog::identifiers::resolve_builtin_type;
 use sextant_catalog::{CatalogSnapshot, ColumnInfo, NameResolver, stored_expr};
 use sextant_parser::ast::{ExprKind, Literal};
+use sextant_values::types::ARRAY_TYPE_OID_OFFSET;
 use sextant_values::{SqlType, TypeCatalog, TypeCategory, oids};
 
 /// Returns the stored expression `text`, with a cast to `ty` if it is an untyped literal. The literals of a row constructor get the types
 /// of their fields.
 pub fn with_literal_type(view: &CatalogSnapshot, text: &str, ty: SqlType) -> String {
+    with_declared_literal_type(view, text, ty, None)
+}
+
+/// Like [`with_literal_type`]. `declared` is the OID of the declared type. A literal for an array of a domain over an array
+/// stays untyped without it, because `ty` does not show the domain.
+pub fn with_declared_literal_type(
+    view: &CatalogSnapshot,
+    text: &str,
+    ty: SqlType,
+    declared: Option<u32>,
+) -> String {
     if ty.is_composite()
         && let Ok(tree) = sextant_parser::parse_expression(text)
         && let ExprKind::Row { fields, .. } = &tree.kind
         && let Some(shape) = NameResolver::new(Some(view), &[]).row_shape(ty.oid)
     {
         let field = |n: usize| fields.get(n).map_or_else(|| "NULL".to_owned(), ToString::to_string);
-        let typed = shape.fields.iter().enumerate().map(|(n, of)| with_literal_type(view, &field(n), of.ty));
+        let declared = NameResolver::new(Some(view), &[]).declared_field_oids(ty);
+        let typed = shape
+            .fields
+            .iter()
+            .enumerate()
+            .map(|(n, of)| with_declared_literal_type(view, &field(n), of.ty, declared.get(n).copied()));
         return format!("ROW({})", typed.collect::<Vec<_>>().join(", "));
     }
     let is_string = || {
@@ -23,8 +40,14 @@ pub fn with_literal_type(view: &CatalogSnapshot, text: &str, ty: SqlType) -> Str
             .is_ok_and(|tree| matches!(tree.kind, ExprKind::Literal(Literal::String(_))))
     };
     let is_untyped = text == "NULL" || text.ends_with('\'') && is_string();
-    if !is_untyped || ty.category() == TypeCategory::Pseudo || ty.is_nested_array() {
+    if !is_untyped || ty.category() == TypeCategory::Pseudo {
         return text.to_owned();
+    }
+    if ty.is_nested_array() {
+        return match declared.and_then(|array| view.type_info(array.checked_sub(ARRAY_TYPE_OID_OFFSET)?)) {
+            Some(domain) => format!("{text}::{}[]", stored_expr::stored_type_name(domain.oid)),
+            None => text.to_owned(),
+        };
     }
     match ty.element() {
         _ if SqlType::from_oid(ty.oid).is_some() => format!("{text}::pg_catalog.\"{}\"", ty.catalog_name()),

@@ -49,7 +49,7 @@ pub use attributes::{SYSTEM_COLUMNS, derived_columns, index_column_domain};
 pub use binder::{DefinitionBinder, DeparseScope, Style, UpdatableColumns, binder_of};
 pub use common_type::{common_type, privileges_as_text};
 pub use counters::live_tuples;
-pub use defaults::{shown_default, with_literal_type};
+pub use defaults::{shown_default, with_declared_literal_type, with_literal_type};
 pub use information_schema::is_information_schema_function;
 pub use objects::out_parameters;
 pub use partition_condition::partition_check;

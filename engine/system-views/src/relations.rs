@@ -14,7 +14,7 @@ use sextant_catalog::{
 };
 use sextant_functions::{
     FIRST_MULTIXACT_ID, PUBLIC_SCHEMA_COMMENT, binder_of, derived_columns, frozen_id, shown_default,
-    with_literal_type,
+    with_declared_literal_type,
 };
 use sextant_resources::Lazy;
 use sextant_resources::sync::Mutex;
@@ -506,7 +506,7 @@ fn defaults(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResul
         let own = of.columns().iter().enumerate();
         for (n, column) in own {
             let Some(text) = shown_default(column) else { continue };
-            let text = with_literal_type(&seen.view, text, column.ty);
+            let text = with_declared_literal_type(&seen.view, text, column.ty, column.declared_type_oid());
             rows.push(relation.row(&[
                 ("oid", Datum::Oid(attrdef_oid(of.oid(), n))),
                 ("adrelid", Datum::Oid(of.oid())),

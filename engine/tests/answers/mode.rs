@@ -81,10 +81,11 @@ impl Mode {
     /// Returns the first tier in which a test file with these cases runs in this mode.
     pub(crate) fn tier(self, cases: &[Case]) -> Tier {
         let creates = cases.iter().filter(|case| is_create(case));
+        let is_about_dumps = cases.iter().any(|case| case.comment.contains(DUMPED_IN_CI));
         match self {
             Mode::Plain | Mode::Reloaded | Mode::Forced => Tier::Quick,
             // A dump is slow, and shows little if the file creates few objects.
-            Mode::Dumped if creates.count() < 12 => Tier::Long,
+            Mode::Dumped if creates.count() < 12 && !is_about_dumps => Tier::Long,
             _ => Tier::Ci,
         }
     }
@@ -165,6 +166,9 @@ impl Mode {
 
 /// The setting that turns every fast path off.
 pub(crate) const NO_FAST_PATHS: (&str, &str) = (sextant_sql::SKIP_FAST_PATHS_SETTING, "all");
+
+/// The comment that moves the dump of a small file into the ci tier.
+const DUMPED_IN_CI: &str = "-- Dumped in the ci tier.";
 
 /// The comment before a statement whose error has PostgreSQL's SQLSTATE but another message.
 const OTHER_WORDING: &str = "-- Sextant words this error differently.";

@@ -45,7 +45,9 @@ impl Deparser<'_> {
             _ => (quoted(), false),
         };
         self.text.push_str(&shown);
+        // The type of a nested array does not show its domain. The literal takes it from its context again.
         if ty.oid != oids::UNKNOWN
+            && !ty.is_nested_array()
             && (label == LiteralCast::Always || label == LiteralCast::Needed && !is_clear)
         {
             self.text.push_str("::");

@@ -1,4 +1,5 @@
 -- An index keeps the operators that it had before ALTER COLUMN TYPE.
+-- Dumped in the ci tier.
 create table t (b numeric, f float8, c int);
 --> CREATE TABLE
 
@@ -29,9 +30,9 @@ create type pair as (p int, r int);
 create view half as select (row(1, 7)::pair).r / 2 as x;
 --> CREATE VIEW
 
+-- Sextant words this error differently.
 alter type pair alter attribute r type numeric;
---! 0A000 cannot alter type of a column used by a view or rule
---. DETAIL: rule _RETURN on view half depends on column "r"
+--! 0A000 cannot alter type "pair" because rule _RETURN on view half uses it
 
 -- A regclass in a composite literal follows a rename.
 create type named as (r regclass);
@@ -51,3 +52,7 @@ table literal;
 
 select pg_get_viewdef('literal');
 -->  SELECT ('(new_name)'::named)::text AS x;
+
+-- PostgreSQL records no dependency on a relation inside a composite constant, so it cannot restore its own dump of this view.
+drop view literal;
+--> DROP VIEW

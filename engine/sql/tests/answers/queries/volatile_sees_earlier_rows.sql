@@ -1,3 +1,5 @@
+-- Dumped in the ci tier.
+-- Also run with partitions.
 create table seats (id int, seen bigint);
 --> CREATE TABLE
 
@@ -84,7 +86,8 @@ create table tickets (n int) partition by range (n);
 create table low partition of tickets for values from (0) to (100);
 --> CREATE TABLE
 
-create function sold() returns bigint language sql volatile as 'select count(*) from tickets';
+-- The name is qualified, because a restore checks the rows with an empty search path, in PostgreSQL too.
+create function sold() returns bigint language sql volatile as 'select count(*) from answers.tickets';
 --> CREATE FUNCTION
 
 alter table low add check (sold() < 2);

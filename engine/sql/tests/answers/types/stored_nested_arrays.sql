@@ -1,4 +1,5 @@
 -- Columns that are arrays of a domain over an array.
+-- Dumped in the ci tier.
 create domain list as int[] check (cardinality(value) < 4);
 --> CREATE DOMAIN
 
@@ -71,3 +72,58 @@ create table padded as select lists from t where id = 2 union all select null;
 select lists[2], pg_typeof(lists) from padded order by 1;
 --> {5,6}|list[]
 --> -|list[]
+
+-- Untyped literals in every kind of definition keep their meaning through a dump.
+create type shelf as (lists list[]);
+--> CREATE TYPE
+
+-- Also run with partitions.
+create table literals (
+    id int,
+    plain list[] default '{"{7}"}' check (plain <> '{"{0}"}'),
+    packed shelf default row('{"{1}"}'),
+    fixed list[] generated always as ('{"{2}"}') stored
+);
+--> CREATE TABLE
+
+create index on literals (id) where plain = '{"{4}"}';
+--> CREATE INDEX
+
+create view chosen as
+select case when id = 1 then plain end as first, coalesce(plain, '{"{2}"}') as known, array_cat(plain, '{"{3}"}') as longer
+from literals where plain <> '{"{4}","{5,6}"}'
+union all select null, '{"{3}"}', null;
+--> CREATE VIEW
+
+alter view chosen alter first set default '{"{9}"}';
+--> ALTER VIEW
+
+create rule copied as on update to padded do also insert into literals (id, plain) values (3, '{"{1}"}');
+--> CREATE RULE
+
+create function first_of(lists list[] default '{"{5}"}', one shelf default row('{"{6}"}')) returns int[] language sql return lists[1];
+--> CREATE FUNCTION
+
+create view called as select first_of() as implied, first_of('{"{8}"}') as given;
+--> CREATE VIEW
+
+insert into literals (id) values (1), (2);
+--> INSERT 0 2
+
+table literals;
+--> 1|{"{7}"}|("{""{1}""}")|{"{2}"}
+--> 2|{"{7}"}|("{""{1}""}")|{"{2}"}
+
+select * from chosen order by 1, 2;
+--> {"{7}"}|{"{7}"}|{"{7}","{3}"}
+--> -|{"{3}"}|-
+--> -|{"{7}"}|{"{7}","{3}"}
+
+table called;
+--> {5}|{8}
+
+select pg_get_expr(adbin, adrelid) from pg_attrdef where adrelid in ('literals'::regclass, 'chosen'::regclass) order by 1;
+--> '{"{2}"}'::list[]
+--> '{"{7}"}'::list[]
+--> '{"{9}"}'::list[]
+--> ROW('{"{1}"}'::list[])
