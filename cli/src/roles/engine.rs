@@ -248,7 +248,7 @@ impl Options {
             connections_max: sessions_within(
                 self.connections_max.or(file.connections_max).unwrap_or(defaults.connections_max),
                 open_files::limit(),
-                FILES_BESIDE_SESSIONS,
+                files_beside_sessions(),
                 1,
             ),
             superuser_reserved_connections: self
@@ -279,7 +279,15 @@ impl Options {
 }
 
 /// File descriptors reserved for storage nodes, metadata, connecting clients and temporary files.
-const FILES_BESIDE_SESSIONS: u64 = 192;
+const FILES_BESIDE_SESSIONS: u64 = 176;
+/// Each processor has two threads for sessions, and the runtime of each thread holds four file descriptors.
+const FILES_PER_PROCESSOR: u64 = 8;
+
+/// Returns the number of file descriptors that sessions must leave to the engine.
+fn files_beside_sessions() -> u64 {
+    let processors = std::thread::available_parallelism().map_or(1, usize::from);
+    FILES_BESIDE_SESSIONS + FILES_PER_PROCESSOR * processors as u64
+}
 
 /// Serves until SIGINT or SIGTERM, or until another writer has taken the volume.
 pub(crate) async fn run(options: Options) -> Result<(), RoleError> {
