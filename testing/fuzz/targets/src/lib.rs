@@ -8,18 +8,26 @@
 //! | [`metadata`] | commands to the metadata state machine |
 //! | [`pgwire`] | messages from a PostgreSQL client |
 //! | [`tree`] | a B+tree compared with an ordered map |
+//! | [`sql`] | SQL statements and PL/pgSQL blocks |
+//! | [`xpath`] | XPath expressions and the XML documents that they read |
+//! | [`openpgp`] | the messages and options of `pgp_sym_decrypt` and `pgp_sym_encrypt` |
+//! | `builtin` | calling a built-in SQL function |
 //! | [`input`] | reading numbers and choices from the input bytes |
 //!
 //! For any input, a target panics if an invariant is violated and returns otherwise. The same functions run under cargo-fuzz
 //! (`testing/fuzz/fuzz_targets/`) and, for a few seconds each, in this package's tests.
 
+mod builtin;
 pub mod input;
 pub mod log;
 pub mod messages;
 pub mod metadata;
+pub mod openpgp;
 pub mod pgwire;
 pub mod redo;
+pub mod sql;
 pub mod tree;
+pub mod xpath;
 
 /// A fuzz target and its seeds.
 #[derive(Debug, Clone, Copy)]
@@ -45,4 +53,7 @@ pub const TARGETS: &[Target] = &[
     Target { name: "metadata_json", run: metadata::fuzz_json, seeds: metadata::json_seeds },
     Target { name: "pgwire", run: pgwire::fuzz_client_stream, seeds: pgwire::seeds },
     Target { name: "btree", run: tree::fuzz_against_map, seeds: tree::seeds },
+    Target { name: "sql", run: sql::fuzz_statements, seeds: sql::seeds },
+    Target { name: "xpath", run: xpath::fuzz_paths, seeds: xpath::seeds },
+    Target { name: "openpgp", run: openpgp::fuzz_messages, seeds: openpgp::seeds },
 ];

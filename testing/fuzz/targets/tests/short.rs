@@ -112,4 +112,7 @@ short! {
     metadata_json: 10_000,
     pgwire: 20_000,
     btree: 500,
+    sql: 40_000,
+    xpath: 20_000,
+    openpgp: 10_000,
 }
