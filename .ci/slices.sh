@@ -102,6 +102,21 @@ shipped() {
     "$target/debug/sextant-fire" --sextant "$1" --seconds 60
 }
 
+# with_processors N COMMAND...: every process of the command counts N processors, and sizes its threads and tables for them.
+with_processors() {
+    require cc
+    cc -shared -fPIC -o "$target/long/processors.so" testing/testkit/src/faults/processors.c
+    export LD_PRELOAD=$target/long/processors.so SEXTANT_TEST_PROCESSORS=$1
+    "${@:2}"
+}
+# Runs the quick tier and a minute of fault injection.
+quick_tests_and_fire() {
+    local status=0
+    cargo test --workspace --no-fail-fast --jobs 2 || status=$?
+    "$target/debug/sextant-fire" --sextant "$target/debug/sextant" --seconds 60
+    return "$status"
+}
+
 fire_with_backups() {
     "$fire" --backups --seconds 180
     "$fire" --backups --tls --seconds 180 --seed 2
@@ -161,12 +176,20 @@ slice router release "$fire" --switchovers 100 --kills 100
 slice online-rewrite release .ci/online-rewrite "$sextant" 20
 slice large-calls release_tests env SEXTANT_TEST_TIER=long SEXTANT_ARGUMENT_MIB=64 cargo test --release -p sextant --test it large_calls
 slice mutants tests .ci/models-bite
+for n in 32 96; do
+    slice "processors-$n" tests with_processors "$n" quick_tests_and_fire
+done
 
 # The long tier of the tests. Together these slices run each test once.
 slice crash-points tests tests --lib -- faults::
 slice units tests tests --lib --bins -- --skip faults::
 slice models tests tests --test models --
-slice isolation tests tests --test server -- isolation::
+for level in read_committed repeatable_read serializable; do
+    slice "isolation-$level" tests tests --test server -- "isolation::append::run::$level"
+done
+slice isolation-schedules tests tests --test server -- isolation::schedules::
+slice isolation-scripts tests tests --test server -- isolation:: --skip isolation::schedules:: \
+    --skip append::run::read_committed --skip append::run::repeatable_read --skip append::run::serializable
 slice server tests tests --test server -- --skip isolation::
 for n in 1 2 3; do
     slice "queries-$n" tests with "SEXTANT_QUERY_SEEDS=$((200 * n - 200))..$((200 * n))" tests --test sql -- generated_statements
@@ -196,7 +219,11 @@ for n in 1 2 3; do
 done
 slice logical tests tests --test it -- logical::subscribing
 slice every-second tests tests --test it -- every_second
+slice processors-idle tests tests --test it -- many_processors::
+slice borders-32-bits tests tests --test it -- borders:: --skip 128_tib
+slice borders-128-tib tests tests --test it -- borders::a_volume_passes_128_tib
 for n in 1 2 3 4 5 6; do
-    slice "cluster-$n" tests shard "$n" 6 it --skip bench:: --skip logical::subscribing --skip every_second
+    slice "cluster-$n" tests shard "$n" 6 it --skip bench:: --skip logical::subscribing --skip every_second \
+        --skip many_processors:: --skip borders::
 done
 slice other-binaries tests other_binaries

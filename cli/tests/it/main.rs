@@ -42,6 +42,8 @@
 //! | [`branches`] | branches and their endpoints, through the commands, the HTTP API and the console |
 //! | [`pooling`] | clients of a pool keep their own state, and see nothing of each other |
 //! | [`many_groups`] | a volume of hundreds of protection groups grows, reopens and is cloned in batches |
+//! | [`borders`] | page numbers, transaction IDs and LSNs pass 2^31, 2^32 and the end of 128 TiB |
+//! | [`many_processors`] | the threads, files and idle memory of a cluster on 32 and 96 processors |
 //! | [`every_second`] | time-travel queries for every second of a recorded workload |
 //! | [`configuration`] | exit code 2 for invalid configuration; host names as addresses |
 //! | [`copied_folders`] | starting a process on a copy of a live process's data folder |
@@ -62,6 +64,7 @@ mod auto_pause;
 mod backups;
 mod bad_input;
 mod bench;
+mod borders;
 mod branches;
 mod branching;
 mod browser;
@@ -100,6 +103,7 @@ mod lost_copies;
 mod lost_metadata;
 mod manual;
 mod many_groups;
+mod many_processors;
 mod members;
 mod moving_copies;
 mod observing;

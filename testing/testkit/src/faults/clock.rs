@@ -6,17 +6,11 @@ use std::sync::LazyLock;
 
 use tempfile::TempDir;
 
-use crate::{installed, output, tool_command};
+use super::preload;
+use crate::installed;
 
 /// The compiled library.
-static LIBRARY: LazyLock<Vec<u8>> = LazyLock::new(|| {
-    let folder = TempDir::with_prefix("sextant-clock-").expect("a temporary folder");
-    std::fs::write(folder.path().join("clock.c"), include_str!("clock.c")).expect("the source");
-    let flags = ["-shared", "-fPIC", "-o", "clock.so", "clock.c", "-ldl"];
-    let (status, printed) = output(tool_command("cc").args(flags).current_dir(folder.path()));
-    assert!(status.success(), "{printed}");
-    std::fs::read(folder.path().join("clock.so")).expect("the library")
-});
+static LIBRARY: LazyLock<Vec<u8>> = LazyLock::new(|| preload::compile(include_str!("clock.c")));
 
 /// The wall clock of the processes that are started with [`WrongClock::env`]. It is right at first.
 #[derive(Debug)]
@@ -29,9 +23,7 @@ impl WrongClock {
     /// Creates a clock. Without a C compiler, this calls [`crate::skip`] and returns `None`.
     pub fn new() -> Option<WrongClock> {
         installed("cc").then(|| {
-            // Scratch folders may be on a file system that does not allow executable mappings.
-            let folder = TempDir::with_prefix("sextant-clock-").expect("a temporary folder");
-            std::fs::write(folder.path().join("clock.so"), &*LIBRARY).expect("the library");
+            let folder = preload::install(&LIBRARY);
             let offset = File::create(folder.path().join("offset")).expect("the offset's file");
             let clock = WrongClock { folder, offset };
             clock.set(0);
@@ -46,14 +38,15 @@ impl WrongClock {
 
     /// Returns the environment variables that give a process this clock.
     pub fn env(&self) -> Vec<(String, String)> {
-        let path = |name| self.folder.path().join(name).display().to_string();
-        vec![("LD_PRELOAD".to_owned(), path("clock.so")), ("SEXTANT_TEST_CLOCK".to_owned(), path("offset"))]
+        let offset = self.folder.path().join("offset").display().to_string();
+        vec![preload::variable(self.folder.path()), ("SEXTANT_TEST_CLOCK".to_owned(), offset)]
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::{output, tool_command};
 
     #[test]
     fn only_the_chosen_process_sees_the_offset() {

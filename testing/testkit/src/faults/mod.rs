@@ -1,7 +1,10 @@
-//! Injects faults of the host into single processes: a wrong clock, a full or hung disk, and an old folder.
+//! Injects faults of the host into single processes: a wrong clock, a full or hung disk, an old folder, and another
+//! number of processors.
 
 mod clock;
 mod disk;
+mod preload;
+mod processors;
 
 use std::ffi::CString;
 use std::os::unix::ffi::OsStrExt;
@@ -10,6 +13,7 @@ use std::process::Command;
 
 pub use clock::WrongClock;
 pub use disk::{MountError, SmallDisk};
+pub use processors::ProcessorCount;
 
 /// Replaces the folder `to` with a copy of `from`, as taking or restoring a disk snapshot does.
 #[track_caller]
