@@ -27,10 +27,10 @@ use crate::config::EngineConfig;
 use crate::copying::copy_origin;
 use crate::prewarm::Prewarmer;
 use crate::region::RegionStatus;
-use crate::replica::ReplicationSource;
+use crate::replica::{ReplicationSource, Takeover, expect_replicas};
 use crate::run::EngineError;
-use crate::server::Server;
 use crate::server::activity::SessionActivity;
+use crate::server::{Names, Server};
 use crate::session::TerminationReason;
 use crate::time_travel::TimeTravel;
 use crate::{auto_pause, feature_level, metrics, prewarm};
@@ -270,6 +270,7 @@ impl EngineStatus {
                     "admission": open.server.admission_waits(),
                     "idle_s": open.server.idle_time().as_secs(),
                     "oldest_transaction": oldest_transaction(&open.server),
+                    "purge": open.server.purge_report(Names::Hidden),
                     "vdl": open.store.vdl().0,
                     "lag_ms": volume.get("lag_ms"),
                     "epoch": volume.get("epoch"),
@@ -339,13 +340,13 @@ pub async fn serve(
     probe: &EngineStatus,
     shutdown: impl Future<Output = ()>,
 ) -> Result<(), EngineError> {
-    serve_new(config, store, volume, Acceptor::new(listener), probe, shutdown).await
+    serve_new(config, (store, None), volume, Acceptor::new(listener), probe, shutdown).await
 }
 
 /// Like [`serve`], but with an existing `Acceptor`.
 pub(crate) async fn serve_new(
     config: &EngineConfig,
-    store: Arc<dyn LogStore>,
+    (store, takeover): (Arc<dyn LogStore>, Option<Takeover>),
     volume: Arc<dyn DescribeVolume>,
     port: Acceptor,
     probe: &EngineStatus,
@@ -354,13 +355,13 @@ pub(crate) async fn serve_new(
     let pool =
         BufferPool::new(store, config.cache_bytes).map_err(|error| SqlError::from(TxnError::from(error)))?;
     crate::local_cache::attach(config, &pool);
-    serve_with_pool(config, pool, volume, port, probe, shutdown).await
+    serve_with_pool(config, (pool, takeover), volume, port, probe, shutdown).await
 }
 
 /// Like `serve_new`, but with an existing page cache.
 pub(crate) async fn serve_with_pool(
     config: &EngineConfig,
-    pool: Arc<BufferPool>,
+    (pool, takeover): (Arc<BufferPool>, Option<Takeover>),
     volume: Arc<dyn DescribeVolume>,
     mut port: Acceptor,
     probe: &EngineStatus,
@@ -384,7 +385,8 @@ pub(crate) async fn serve_with_pool(
     }
     let change_log = Arc::clone(&database.changes.log);
     change_log.set_slot_bytes_max(config.slot_bytes_max);
-    let source = ReplicationSource::new(&*store, &database.txns, config);
+    let source = ReplicationSource::new(&*store, &database.txns, config, takeover);
+    let replicas = Arc::clone(database.txns.replica_registry());
     if let Some(source) = &source {
         database.set_replication(Arc::<ReplicationSource>::clone(source));
     }
@@ -397,6 +399,7 @@ pub(crate) async fn serve_with_pool(
         server.enable_time_travel(TimeTravel::new(config, feed.identity()));
     }
     volume.begin_serving();
+    replicas.begin_serving();
     let (server_of, store_of) = (Arc::clone(&server), Arc::clone(&store));
     let open = Open { server: server_of, tier: config.tier, store: store_of, volume, source: source.clone() };
     *probe.state.lock() = State { phase: "writer", open: Some(open), is_writer: true };
@@ -415,6 +418,7 @@ pub(crate) async fn serve_with_pool(
         () = prewarm::run_prewarmer(prewarmer.as_ref()) => StopReason::Asked,
         () = server.run_metrics_loop() => StopReason::Asked,
         () = server.run_load_sampler(probe.load_history()) => StopReason::Asked,
+        never = expect_replicas(config, &*store, &replicas) => match never {},
         () = server.watch_admission() => StopReason::Asked,
         () = server.run_subscriptions() => StopReason::Asked,
         () = crate::scheduler::launch(&server, &has_jobs) => StopReason::Asked,

@@ -1,6 +1,6 @@
 //! The engine's HTTP endpoints: `/metrics` and `/health`; `/activity`, which shows each session's current statement as JSON;
-//! `/statements`, which shows the statements that took the most time, and what sessions waited for; and `/load/FROM/TO`, which
-//! shows a period of the load history.
+//! `/statements`, which shows the statements that took the most time, and what sessions waited for; `/purge-holders`, which
+//! names what holds purge back; and `/load/FROM/TO`, which shows a period of the load history.
 
 use std::net::SocketAddr;
 
@@ -14,6 +14,7 @@ use sextant_node::routes::Routes;
 use sextant_pages::waits;
 
 use crate::front::EngineStatus;
+use crate::server::Names;
 
 /// The number of statements that `/statements` shows.
 const TOP_STATEMENTS: usize = 20;
@@ -27,6 +28,7 @@ pub(crate) async fn serve(
     let routes = Routes::new(AccessPolicy::new(token), probe.clone())
         .get("/activity", Audience::Readers, activity)
         .get("/statements", Audience::Readers, statements)
+        .get("/purge-holders", Audience::Readers, purge_holders)
         .get("/load/{from}/{to}", Audience::Readers, load)
         .get("/follow", Audience::Peers, crate::replica::serve_follower)
         .get("/newest", Audience::Everyone, crate::replica::serve_newest);
@@ -36,6 +38,11 @@ pub(crate) async fn serve(
 
 async fn activity(State(probe): State<EngineStatus>) -> Response {
     respond(Ok(json!({ "sessions": probe.activity() })))
+}
+
+async fn purge_holders(State(probe): State<EngineStatus>) -> Response {
+    let report = probe.open_server().map(|server| server.purge_report(Names::Shown));
+    respond(Ok(report.unwrap_or_else(|| json!({ "holders": [] }))))
 }
 
 async fn statements(State(probe): State<EngineStatus>) -> Response {

@@ -18,7 +18,7 @@ use crate::capacity::Capacity;
 use crate::config::EngineConfig;
 use crate::front::{DescribeVolume, EngineStatus};
 use crate::port::Port;
-use crate::replica::{Replay, Replica};
+use crate::replica::{Replay, Replica, Takeover};
 use crate::{auto_pause, front, http, metrics, region};
 
 /// How long one attempt to open the volume waits for the lease, the storage nodes and the metadata service. The engine then logs
@@ -235,14 +235,17 @@ impl RoleCycle<'_> {
         stop: &mut BoxFuture<'static, ()>,
     ) -> Result<(), EngineError> {
         let RoleCycle { config, probe, port, .. } = self;
+        let takeover = Some(Takeover::just_now(opened));
         let port = port.open().await?;
         let store: Arc<dyn LogStore> = Arc::clone(volume) as Arc<dyn LogStore>;
         let watch = crate::volume_watch::VolumeWatch::new(volume);
         let described = Arc::clone(&watch) as Arc<dyn DescribeVolume>;
         let serve = Box::pin(async {
             match keep_cache(followed, &store, opened.vdl).await {
-                Some(pool) => front::serve_with_pool(config, pool, described, port, probe, stop).await,
-                None => front::serve_new(config, store, described, port, probe, stop).await,
+                Some(pool) => {
+                    front::serve_with_pool(config, (pool, takeover), described, port, probe, stop).await
+                }
+                None => front::serve_new(config, (store, takeover), described, port, probe, stop).await,
             }
         });
         tokio::select! {

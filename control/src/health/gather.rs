@@ -7,7 +7,7 @@ use std::time::UNIX_EPOCH;
 use serde_json::Value;
 use sextant_health::facts::{Answer, MemberFacts, Unanswered};
 use sextant_health::report::Disk;
-use sextant_health::{EngineFacts, Facts, NodeFacts, ProcessFacts};
+use sextant_health::{EngineFacts, Facts, Limits, NodeFacts, ProcessFacts, PurgeFacts};
 use sextant_meta::vitals::VitalsRequest;
 use sextant_meta::{ClusterView, MetaClient, MetaError};
 use sextant_node::conditions::SelfReport;
@@ -20,9 +20,14 @@ use super::TIMEOUT;
 use crate::moment::now_ms;
 use crate::segment_states::fetch_segment_states;
 
-pub(super) async fn facts(client: &MetaClient, view: &ClusterView) -> Result<Facts, MetaError> {
+/// Returns the facts, and what each engine says about purge by its HTTP address.
+pub(super) async fn facts(
+    client: &MetaClient,
+    view: &ClusterView,
+    limits: Limits,
+) -> Result<(Facts, BTreeMap<String, PurgeFacts>), MetaError> {
     let nodes = view.nodes.iter().map(|info| (info.id, node(info.id, info.http.to_string()))).collect();
-    let engines = engines_of(view).into_keys().map(|http| (http.clone(), engine(http))).collect();
+    let engines = engines_of(view).into_keys().map(|http| (http.clone(), engine(http, limits))).collect();
     let addresses = view.members.iter().map(|member| (member.id, member.addr)).collect();
     // These go in turn over the open connection, because a busy leader is slowest at handshakes.
     let of_leader = async {
@@ -39,7 +44,16 @@ pub(super) async fn facts(client: &MetaClient, view: &ClusterView) -> Result<Fac
     );
     let (managed, vitals, events) = of_leader?;
     let absences = vitals.findings.and_then(|all| serde_json::from_value(all["absences"].clone()).ok());
-    Ok(Facts {
+    let mut purge = BTreeMap::new();
+    let split = |(http, answer): (String, Answer<(EngineFacts, PurgeFacts)>)| {
+        let answer = answer.map(|(facts, of_purge)| {
+            purge.insert(http.clone(), of_purge);
+            facts
+        });
+        (http, answer)
+    };
+    let engines = engines.into_iter().map(split).collect();
+    let facts = Facts {
         absences: absences.unwrap_or_default(),
         segments,
         nodes,
@@ -51,7 +65,8 @@ pub(super) async fn facts(client: &MetaClient, view: &ClusterView) -> Result<Fac
         events,
         now_ms: now_ms(),
         ..Facts::new(view.clone())
-    })
+    };
+    Ok((facts, purge))
 }
 
 /// Treats what a leader of an older build does not know as empty.
@@ -114,7 +129,7 @@ async fn node(id: NodeId, http: String) -> Answer<NodeFacts> {
     Ok(NodeFacts { process, ..NodeFacts::read(&health, &metrics.unwrap_or_default()) })
 }
 
-async fn engine(http: String) -> Answer<EngineFacts> {
+async fn engine(http: String, limits: Limits) -> Answer<(EngineFacts, PurgeFacts)> {
     let (health, process) = health(&http).await?;
     let mut facts = EngineFacts { process, ..EngineFacts::read(&health) };
     // Only `/activity` names a session's user and client, and only to a host that may read it.
@@ -127,7 +142,14 @@ async fn engine(http: String) -> Answer<EngineFacts> {
         let text = |key: &str| session[key].as_str().map(str::to_owned);
         (oldest.user, oldest.client) = (text("user"), text("client"));
     }
-    Ok(facts)
+    let mut purge = PurgeFacts::read(&health["detail"]["purge"]);
+    if purge.needs_names(limits)
+        && let Ok(named) = http_get::get_json_authenticated(&http, "/purge-holders", None, TIMEOUT).await
+        && named["holders"].is_array()
+    {
+        purge = PurgeFacts::read(&named);
+    }
+    Ok((facts, purge))
 }
 
 pub(super) async fn members<K: Ord + Send + 'static>(

@@ -78,10 +78,10 @@ impl Inspector {
                     self.certificates_read = Some(Instant::now());
                 }
             };
-            let (facts, ()) = tokio::join!(gather::facts(&self.client, &view), certificates);
-            let mut facts = facts?;
+            let (facts, ()) = tokio::join!(gather::facts(&self.client, &view, self.limits), certificates);
+            let (mut facts, purge) = facts?;
             facts.certificates.clone_from(&self.certificates);
-            Ok(Report::new(&facts, self.limits))
+            Ok(Report::with_purge_facts(&facts, &purge, self.limits))
         })
     }
 

@@ -245,6 +245,10 @@ fn attached(txn: &mut Transaction) -> Option<&mut OpenCursors> {
 
 /// Registers a new cursor with the transaction.
 pub(crate) fn open(txn: &mut Transaction, name: &str, mut cursor: Box<RoutineCursor>) {
+    // The cursor of a FOR loop ends with its statement.
+    if let Some(execution) = cursor.execution.as_mut().filter(|_| !cursor.is_pinned) {
+        execution.label_as_cursor(name);
+    }
     if let Some(open) = attached(txn) {
         cursor.serial = open.opened;
         open.opened += 1;

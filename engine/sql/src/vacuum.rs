@@ -245,6 +245,12 @@ impl<'a> Maintenance<'a> {
 
     async fn remove_garbage(&self, txn: &mut Transaction, table: &TableInfo) -> SqlResult<()> {
         let name = format!("{}.{}", table.schema, table.name);
+        if !self.db.txns.replica_registry().wait_briefly().await {
+            let why =
+                "the new writer removes no rows until its replicas have reported, which takes at most 30 s";
+            self.warn(sqlstate::WARNING, format!("skipping vacuum of \"{}\" --- {why}", table.name));
+            return Ok(());
+        }
         self.inform(format!("vacuuming \"{name}\""));
         let covering: Vec<_> = table.indexes.iter().filter_map(|index| table.covering_index(index)).collect();
         let (report, live) =

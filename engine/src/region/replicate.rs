@@ -359,13 +359,18 @@ self.config.volume)));
             volume: self.upstream.volume,
             instance: self.config.instance.clone(),
             has: Some(self.volume.last()),
-            floor: self.source.follower_horizons().horizon(self.volume.vdl()),
+            floor: self.floor(self.volume.vdl()),
             region: true,
         };
-        let link = Link::open(&writer.http, self.config.http_token.as_deref(), follow).await;
+        let link = Link::open(&writer.http, self.config.http_token.as_deref(), follow, None).await;
         let link = link.map_err(|why| format!("the writer at {}: {why}", writer.http))?;
         *self.writer.lock() = writer.http;
         Ok(link)
+    }
+
+    /// Returns the LSN of the oldest snapshot in this region that the other has not invalidated.
+    fn floor(&self, vdl: Lsn) -> Lsn {
+        self.source.follower_horizons().horizon(vdl).max(*self.void.lock())
     }
 
     fn note_void(&self, mark: Lsn) {
@@ -443,7 +448,7 @@ self.config.volume)));
         let (mut told, mut at) = (ReplayProgress::default(), Instant::now());
         loop {
             let vdl = self.volume.vdl();
-            let floor = self.source.follower_horizons().horizon(vdl);
+            let floor = self.floor(vdl);
             // This region never reads pages from the other region's storage, so it reports `Lsn::MAX` as its
             // read point and holds back no page versions there.
             let (reads, at_there) = (Lsn::MAX, self.shown.reached(vdl));

@@ -23,6 +23,7 @@ use tokio::runtime::Handle;
 use tokio::sync::{Notify, mpsc, oneshot, watch};
 use tokio::time::{MissedTickBehavior, interval, sleep};
 
+use super::lease::{Lease, LeaseMessage};
 use super::link::Link;
 use super::now_micros;
 use super::replay::Replay;
@@ -192,11 +193,12 @@ impl ReplicaTask {
         cluster: ClusterId,
         has: Option<Lsn>,
         floor: Lsn,
+        lease: Option<Lease>,
     ) -> Result<(Following, FollowResponse, VolumeInfo), String> {
         let (info, address) = self.writer().await?;
         let instance = self.config.instance.clone();
         let follow = FollowRequest { cluster, volume: info.id, instance, has, floor, region: false };
-        let opened = Link::open(&address, self.config.http_token.as_deref(), follow).await;
+        let opened = Link::open(&address, self.config.http_token.as_deref(), follow, lease).await;
         let (link, write, welcome) = opened.map_err(|why| format!("the writer at {address}: {why}"))?;
         *self.follows.lock() = address;
         Ok((Following { link, write }, welcome, info))
@@ -205,7 +207,7 @@ impl ReplicaTask {
     /// Follows the writer, starting with an empty cache, until the cache can no longer be kept up to date.
     async fn follow(&self, replay: &mut Option<Replay>) -> Result<std::convert::Infallible, String> {
         let cluster = self.meta.cluster().await.map_err(|error| error.to_string())?.cluster;
-        let (mut following, welcome, info) = self.connect(cluster, None, Lsn::ZERO).await?;
+        let (mut following, welcome, info) = self.connect(cluster, None, Lsn::ZERO, None).await?;
         let text = |error: VolumeError| error.to_string();
         let volume = info.id;
         let reader = PageReader::start(self.meta.clone(), cluster, info);
@@ -219,14 +221,17 @@ impl ReplicaTask {
         let (durable, heard) = watch::channel(Lsn::ZERO);
         let begins = welcome.begins.max(welcome.void);
         let serving = Serving::start(self, (cluster, volume), &store, &pool, (heard, begins));
+        serving.make_void(welcome.void);
         let replay = replay.insert(Replay::new(volume, welcome, pool, Arc::clone(&store)));
+        let mut lease = None;
         loop {
             let why = self.take_log(&mut following, replay, &serving, &durable).await?;
             replay.discard_incomplete_log();
             self.writer_quiet_s.store(0, Relaxed);
             self.candidacy.record_progress(replay.newest(), None);
             tracing::warn!(why, "lost the connection to the writer; reads may be stale until it is restored");
-            following = self.find_again((cluster, volume), replay, &serving).await?;
+            lease = following.link.leased_until.map(|until| Lease { epoch: replay.epoch(), until }).or(lease);
+            following = self.find_again((cluster, volume), replay, &serving, lease).await?;
         }
     }
 
@@ -241,6 +246,7 @@ impl ReplicaTask {
         let mut look = interval(POLL_INTERVAL);
         look.set_missed_tick_behavior(MissedTickBehavior::Skip);
         let (mut told, mut at) = (ReplayProgress::default(), Instant::now());
+        let (opened, mut lease_asked) = (following.link.opened, None::<Instant>);
         // Measure the time since the writer's last message in timer ticks instead of clock time. Otherwise a
         // replica whose process was suspended would conclude that the writer had failed.
         let (mut can_commit, mut unheard) = (false, None::<Duration>);
@@ -262,6 +268,10 @@ impl ReplicaTask {
                             let mut out = Vec::new();
                             ToWriter::Progress(progress).encode(&mut out);
                             serving.report_fetches(&mut out);
+                            if lease_asked.is_none_or(|asked| asked.elapsed() >= REPORT) {
+                                lease_asked = Some(Instant::now());
+                                LeaseMessage::Request(opened.elapsed().as_millis() as u64).encode(&mut out);
+                            }
                             if let Err(error) = following.write.write_all(&out).await {
                                 return Ok(error.to_string());
                             }
@@ -308,11 +318,12 @@ impl ReplicaTask {
         (cluster, volume): (ClusterId, VolumeId),
         replay: &mut Replay,
         serving: &Serving,
+        lease: Option<Lease>,
     ) -> Result<Following, String> {
         let since = Instant::now();
         loop {
             let floor = serving.progress(replay.last_durable().at).floor;
-            let found = self.connect(cluster, Some(replay.newest()), floor).await;
+            let found = self.connect(cluster, Some(replay.newest()), floor, lease).await;
             match found.and_then(|found| replay.accept(&found.1).map(|()| found)) {
                 // The volume name now refers to a different volume. The cache must not be reused, even if
                 // that volume's LSNs happen to match.
@@ -344,6 +355,8 @@ impl ReplicaTask {
 struct Serving {
     store: Arc<ReplicaStore>,
     database: Arc<OnceLock<Arc<Database>>>,
+    /// The LSN below which a writer has invalidated snapshots.
+    void: AtomicU64,
     /// The error, if the task failed to start serving.
     failed: watch::Receiver<Option<String>>,
     end: Option<oneshot::Sender<()>>,
@@ -391,7 +404,13 @@ impl Serving {
                 failed.send_replace(Some(why));
             }
         });
-        Serving { store: Arc::clone(store), database, failed: failure, end: Some(end) }
+        Serving {
+            store: Arc::clone(store),
+            database,
+            void: AtomicU64::new(0),
+            failed: failure,
+            end: Some(end),
+        }
     }
 
     fn failed(&self) -> Option<String> {
@@ -400,6 +419,7 @@ impl Serving {
 
     /// Invalidates snapshots below `mark`, whose row versions the writer no longer retains.
     fn make_void(&self, mark: Lsn) {
+        self.void.fetch_max(mark.0, Relaxed);
         if let Some(database) = self.database.get() {
             database.txns.invalidate_snapshots_below(mark);
             self.watch_hints(database);
@@ -424,10 +444,10 @@ impl Serving {
     /// Returns the report for the writer. `at` is the time of the last durable point that was applied.
     fn progress(&self, at: i64) -> ReplayProgress {
         let (applied, visible) = (self.store.applied_lsn(), self.store.vdl());
-        let floor = self.database.get().map_or(visible, |database| {
-            self.watch_hints(database);
-            database.txns.horizon()
-        });
+        // The mark may have arrived before the database was open.
+        let void = Lsn(self.void.load(Relaxed));
+        self.make_void(void);
+        let floor = self.database.get().map_or(visible, |database| database.txns.horizon()).max(void);
         ReplayProgress { applied, visible, floor, reads: applied, at }
     }
 }

@@ -1,6 +1,6 @@
 //! A replica's connection to the writer.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use bytes::BytesMut;
 use sextant_node::cluster_transport;
@@ -11,6 +11,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::timeout;
 
 use super::PROTOCOL;
+use super::lease::{Claim, Lease, LeaseMessage};
 
 /// How long the replica waits for a message before it considers the connection broken. The writer sends a
 /// heartbeat every 50 ms.
@@ -24,6 +25,10 @@ pub(crate) struct Link {
     buffer: BytesMut,
     /// The writer's feature level.
     pub(super) level: FeatureLevel,
+    /// The time from which the times of leases count.
+    pub(super) opened: Instant,
+    /// The end of the last lease that the writer has granted.
+    pub(super) leased_until: Option<Instant>,
 }
 
 impl Link {
@@ -32,8 +37,9 @@ impl Link {
         address: &str,
         token: Option<&str>,
         follow: FollowRequest,
+        lease: Option<Lease>,
     ) -> Result<(Link, WriteHalf, FollowResponse), String> {
-        match timeout(SILENCE, Link::introduce(address, token, follow)).await {
+        match timeout(SILENCE, Link::introduce(address, token, follow, lease)).await {
             Ok(opened) => opened,
             Err(_) => Err("the connection attempt timed out".to_owned()),
         }
@@ -43,6 +49,7 @@ impl Link {
         address: &str,
         token: Option<&str>,
         follow: FollowRequest,
+        lease: Option<Lease>,
     ) -> Result<(Link, WriteHalf, FollowResponse), String> {
         let stream = cluster_transport::connect(address).await.map_err(|error| error.to_string())?;
         let (read, mut write) = stream.into_split();
@@ -51,9 +58,11 @@ impl Link {
             "GET /follow HTTP/1.1\r\nHost: {address}\r\nConnection: upgrade\r\nUpgrade: {PROTOCOL}\r\n{token}\r\n"
         );
         write.write_all(request.as_bytes()).await.map_err(|error| error.to_string())?;
-        let mut link = Link { read, buffer: BytesMut::new(), level: FeatureLevel::default() };
+        let (level, opened) = (FeatureLevel::default(), Instant::now());
+        let mut link = Link { read, buffer: BytesMut::new(), level, opened, leased_until: None };
         link.accepted().await?;
         let mut out = Vec::new();
+        LeaseMessage::Claim(Claim::at(Instant::now(), lease)).encode(&mut out);
         ToWriter::Follow(follow).encode(&mut out);
         write.write_all(&out).await.map_err(|error| error.to_string())?;
         match link.next().await? {
@@ -104,6 +113,9 @@ impl Link {
                 self.level = frame.level;
                 if let Some(message) = ToReplica::decode(&frame).map_err(|error| error.to_string())? {
                     return Ok(message);
+                }
+                if let Some(LeaseMessage::Grant(ms)) = LeaseMessage::decode(&frame) {
+                    self.leased_until = self.opened.checked_add(Duration::from_millis(ms));
                 }
             }
             self.fill().await?;

@@ -5,6 +5,7 @@
 //! | `serve` | the writer's side: streams the log over an upgraded HTTP connection |
 //! | `compress` | compresses large batches of that stream |
 //! | `hold` | how long the writer retains versions for a replica's old snapshots |
+//! | `lease`, `takeover` | how a replica's snapshots outlast a change of writer |
 //! | `link` | the replica's side of the connection |
 //! | `replay` | applies the writer's messages, and missed log from storage, to cached pages |
 //! | `writer` | asks the writer for its latest commit, for consistent reads |
@@ -13,15 +14,18 @@
 mod compress;
 mod follow;
 mod hold;
+mod lease;
 mod link;
 mod replay;
 mod serve;
+mod takeover;
 mod writer;
 
 pub(crate) use follow::Replica;
 pub(crate) use link::Link;
 pub(crate) use replay::Replay;
 pub(crate) use serve::{ReplicationSource, serve_follower};
+pub(crate) use takeover::{Takeover, expect_replicas};
 pub(crate) use writer::serve_newest;
 
 /// The protocol name in the HTTP `Upgrade` header.

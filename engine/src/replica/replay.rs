@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use sextant_pages::buffer::{BufferPool, StorageError};
-use sextant_redo::{Lsn, VolumeId};
+use sextant_redo::{Lsn, VolumeEpoch, VolumeId};
 use sextant_volume::follow::{
     DurablePoint, FollowResponse, GapError, LogGap, ReorderBuffer, ReplicaStore, ToReplica,
 };
@@ -97,6 +97,11 @@ impl Replay {
         tracing::info!(lsn = %point, "fetched the missed log from storage");
         (self.gap, self.after_gap) = (None, None);
         self.take(ToReplica::Durable(durable))
+    }
+
+    /// Returns the epoch of the writer that this replica follows, or followed last.
+    pub(super) fn epoch(&self) -> VolumeEpoch {
+        self.welcome.epoch
     }
 
     /// Returns the writer's last reported durable point.
@@ -193,7 +198,7 @@ impl Replay {
 #[cfg(test)]
 mod tests {
     use sextant_pages::space;
-    use sextant_redo::{PageId, VolumeEpoch};
+    use sextant_redo::PageId;
     use sextant_volume::follow::Members;
     use sextant_volume::memory::MemoryStore;
 

@@ -20,7 +20,7 @@ use sextant_node::http::Caller;
 use sextant_redo::{Feature, FeatureLevel, Lsn, frame};
 use sextant_resources::sync::Mutex;
 use sextant_sql::{FollowerState, ReceiverState, Replication};
-use sextant_tables::txn::{ReplicaRegistration, ReplicaRegistry, TransactionSystem};
+use sextant_tables::txn::{ReplicaIdentity, ReplicaRegistration, ReplicaRegistry, TransactionSystem};
 use sextant_values::{SqlError, SqlResult};
 use sextant_volume::follow::{
     FetchReport, FollowRequest, FollowResponse, MemberListEncoding, ReplayProgress, ToReplica, ToWriter,
@@ -33,6 +33,8 @@ use tokio::time::timeout;
 
 use super::compress::BatchCompressor;
 use super::hold::SnapshotRetention;
+use super::lease::{Claim, LeaseMessage};
+use super::takeover::Takeover;
 use super::writer::fetch_commit_lsn;
 use super::{PROTOCOL, now_micros};
 use crate::config::EngineConfig;
@@ -43,8 +45,9 @@ use crate::session::codes;
 const SILENCE: Duration = Duration::from_secs(10);
 /// The heartbeat interval on an idle connection.
 const ALIVE: Duration = Duration::from_millis(50);
-/// How long row versions and log are retained after a connection broke, so that the replica can reconnect.
-const GRACE: Duration = Duration::from_secs(5);
+/// How long row versions and log are retained after a connection broke, so that the replica can reconnect. It is therefore
+/// also the length of a lease.
+const GRACE: Duration = Duration::from_secs(10);
 /// The same for a replica that went silent or fell behind. One that exits closes its connection instead.
 const GRACE_AFTER_STALL: Duration = Duration::from_secs(60);
 /// The feed retains up to this fraction of the page cache's size for a lagging replica, within these limits.
@@ -101,6 +104,7 @@ pub(crate) struct ReplicationSource {
     /// How long row versions are retained for a replica's snapshot.
     snapshot_age_max: Duration,
     compressor: BatchCompressor,
+    takeover: Option<Takeover>,
 }
 
 /// Where to get the LSN of the latest commit.
@@ -117,10 +121,11 @@ impl ReplicationSource {
         store: &dyn LogStore,
         txns: &Arc<TransactionSystem>,
         config: &EngineConfig,
+        takeover: Option<Takeover>,
     ) -> Option<Arc<ReplicationSource>> {
         let feed = store.feed()?;
         let (followers, newest) = (Arc::clone(txns.replica_registry()), Newest::Here(Arc::clone(txns)));
-        Some(ReplicationSource::with(feed, followers, newest, config))
+        Some(ReplicationSource::with(feed, followers, newest, config, takeover))
     }
 
     /// Creates the log source of an engine that relays another region's log. `writer` is the HTTP address of that region's writer.
@@ -129,7 +134,7 @@ impl ReplicationSource {
         writer: &Arc<Mutex<String>>,
         config: &EngineConfig,
     ) -> Arc<ReplicationSource> {
-        ReplicationSource::with(feed, Arc::default(), Newest::At(Arc::clone(writer)), config)
+        ReplicationSource::with(feed, Arc::default(), Newest::At(Arc::clone(writer)), config, None)
     }
 
     fn with(
@@ -137,6 +142,7 @@ impl ReplicationSource {
         followers: Arc<ReplicaRegistry>,
         newest: Newest,
         config: &EngineConfig,
+        takeover: Option<Takeover>,
     ) -> Arc<ReplicationSource> {
         feed.set_bytes_max((config.cache_bytes / FEED_CACHE_DIVISOR).clamp(FEED_BYTES_MIN, FEED_BYTES_MAX));
         Arc::new(ReplicationSource {
@@ -150,6 +156,7 @@ impl ReplicationSource {
             state: Mutex::default(),
             snapshot_age_max: Duration::from_secs(config.replica_snapshot_age_s),
             compressor: BatchCompressor::default(),
+            takeover,
         })
     }
 
@@ -280,7 +287,7 @@ pub(crate) async fn serve_follower(
     ConnectInfo(caller): ConnectInfo<Caller>,
     mut request: Request,
 ) -> Response {
-    let peer = caller.addr;
+    let (peer, connected) = (caller.addr, Instant::now());
     let asked = request.headers().get(header::UPGRADE).is_some_and(|wanted| wanted == PROTOCOL);
     if !asked {
         return (StatusCode::UPGRADE_REQUIRED, "this endpoint accepts only replication connections")
@@ -292,7 +299,7 @@ pub(crate) async fn serve_follower(
     let upgraded = hyper::upgrade::on(&mut request);
     tokio::spawn(async move {
         match upgraded.await {
-            Ok(connection) => feed_one(TokioIo::new(connection), peer, source).await,
+            Ok(connection) => feed_one(TokioIo::new(connection), (peer, connected), source).await,
             Err(error) => tracing::warn!(%peer, %error, "could not upgrade a replica's HTTP connection"),
         }
     });
@@ -302,18 +309,24 @@ pub(crate) async fn serve_follower(
 
 async fn feed_one(
     stream: impl AsyncRead + AsyncWrite + Send + 'static,
-    peer: SocketAddr,
+    (peer, connected): (SocketAddr, Instant),
     source: Arc<ReplicationSource>,
 ) {
     let (mut read, write) = tokio::io::split(stream);
-    let mut buffer = BytesMut::new();
-    let (follow, handshake) = match timeout(SILENCE, next(&mut read, &mut buffer, None)).await {
+    let (mut buffer, mut claim) = (BytesMut::new(), None);
+    let note_claim = |frame: &frame::Frame| {
+        if let Some(LeaseMessage::Claim(made)) = LeaseMessage::decode(frame) {
+            claim = Some((made, connected));
+        }
+    };
+    let (follow, handshake) = match timeout(SILENCE, next(&mut read, &mut buffer, note_claim)).await {
         Ok(Ok((ToWriter::Follow(follow), frame))) => (follow, frame),
         Ok(Err(why)) => return tracing::warn!(%peer, why, "invalid handshake from a replica"),
         _ => return tracing::warn!(%peer, "a replica did not send its handshake"),
     };
     let (welcome, mut follower) = source.feed.add_follower(follow.has);
-    let (connection, welcome) = match Connection::begin(&source, (&follow, &handshake), welcome, peer) {
+    let (connection, welcome) = match Connection::begin(&source, (&follow, &handshake), claim, welcome, peer)
+    {
         Ok(begun) => begun,
         Err(why) => return tracing::info!(replica = follow.instance, %peer, why, "a replica was refused"),
     };
@@ -348,6 +361,8 @@ struct Connection<'a> {
     encoding: MemberListEncoding,
     /// The replica's feature level.
     level: FeatureLevel,
+    /// Whether the replica raises its reported snapshot when told that it is invalid.
+    confirms_void: bool,
 }
 
 impl Drop for Connection<'_> {
@@ -363,6 +378,7 @@ impl<'a> Connection<'a> {
     fn begin(
         source: &'a ReplicationSource,
         (follow, handshake): (&FollowRequest, &frame::Frame),
+        claim: Option<(Claim, Instant)>,
         welcome: FollowResponse,
         peer: SocketAddr,
     ) -> Result<(Connection<'a>, FollowResponse), String> {
@@ -373,7 +389,17 @@ impl<'a> Connection<'a> {
         // A replica that has missed log fetches it from storage, and keeps its snapshots.
         let has_snapshots = welcome.goes_on || (follow.has.is_some() && !follow.region);
         let floor = if has_snapshots { follow.floor } else { welcome.begins };
-        let (joined, void) = source.followers.register(floor);
+        let was_retained = match (source.takeover, follow.has, claim) {
+            (Some(takeover), Some(has), Some((claim, connected))) => {
+                takeover.was_retained(has, claim, connected)
+            }
+            _ => false,
+        };
+        let identity = match follow.region {
+            true => ReplicaIdentity::Region,
+            false => ReplicaIdentity::Instance(follow.instance.as_str().into()),
+        };
+        let (joined, void) = source.followers.register_as(identity, floor, was_retained);
         let void = void.max(source.void());
         if follow.region && !welcome.goes_on {
             source.feed.request_archive();
@@ -395,7 +421,8 @@ impl<'a> Connection<'a> {
         drop(replicas);
         tracing::info!(replica = follow.instance, %peer, resumed = welcome.goes_on, "a replica connected");
         let (joined, encoding) = (Arc::new(joined), MemberListEncoding::requested_by(handshake));
-        let connection = Connection { source, joined, number, encoding, level: handshake.level };
+        let (level, confirms_void) = (handshake.level, claim.is_some());
+        let connection = Connection { source, joined, number, encoding, level, confirms_void };
         Ok((connection, FollowResponse { void, ..welcome }))
     }
 
@@ -407,12 +434,19 @@ impl<'a> Connection<'a> {
         (welcome, follower): (FollowResponse, &mut FeedCursor),
     ) -> (String, Duration) {
         let (void, voids) = watch::channel(Lsn::ZERO);
+        let (lease, leases) = watch::channel(0);
+        let hear_other = |frame: &frame::Frame| {
+            let Newest::Here(txns) = &self.source.newest else { return };
+            if let Some(FetchReport(report)) = FetchReport::decode(frame) {
+                txns.add_fetch_report(report);
+            } else if let Some(LeaseMessage::Request(ms)) = LeaseMessage::decode(frame) {
+                lease.send_replace(ms.saturating_add(GRACE.as_millis() as u64));
+            }
+        };
         let hear = async {
             let mut hold = SnapshotRetention::new(self.source.snapshot_age_max);
             loop {
-                let progress = match timeout(SILENCE, next(&mut read, &mut buffer, Some(&self.source.newest)))
-                    .await
-                {
+                let progress = match timeout(SILENCE, next(&mut read, &mut buffer, hear_other)).await {
                     Ok(Ok((ToWriter::Progress(progress), _))) => progress,
                     Ok(Ok(_)) => break ("the replica sent its handshake twice".to_owned(), GRACE),
                     Ok(Err(why)) => break (why, GRACE),
@@ -428,7 +462,7 @@ impl<'a> Connection<'a> {
         };
         tokio::select! {
             ended = hear => ended,
-            ended = self.tell(write, welcome, follower, voids) => ended,
+            ended = self.tell(write, welcome, follower, (voids, leases)) => ended,
         }
     }
 
@@ -464,7 +498,7 @@ impl<'a> Connection<'a> {
         mut write: impl AsyncWrite + Unpin,
         welcome: FollowResponse,
         follower: &mut FeedCursor,
-        mut voids: watch::Receiver<Lsn>,
+        (mut voids, mut leases): (watch::Receiver<Lsn>, watch::Receiver<u64>),
     ) -> (String, Duration) {
         let mut out = Vec::new();
         let mut void = welcome.void;
@@ -478,10 +512,15 @@ impl<'a> Connection<'a> {
             }
             if voids.has_changed().unwrap_or(false) {
                 // Tell the replica that its snapshots are invalid before allowing their row versions to be reclaimed, so that the
-                // message precedes the log that reclaims them.
+                // message precedes the log that reclaims them. A replica with a lease must have read it too.
                 let mark = *voids.borrow_and_update();
                 ToReplica::Void(mark).encode(&mut out);
-                self.joined.update_lsns(mark, Lsn::ZERO);
+                if !self.confirms_void {
+                    self.joined.update_lsns(mark, Lsn::ZERO);
+                }
+            }
+            if leases.has_changed().unwrap_or(false) {
+                LeaseMessage::Grant(*leases.borrow_and_update()).encode(&mut out);
             }
             let (news, more) = match follower.take_messages(now_micros()) {
                 Ok(news) => news,
@@ -522,22 +561,18 @@ impl ReplicationSource {
     }
 }
 
-/// Reads the next message from a replica, and returns it with its frame.
+/// Reads the next message from a replica, and returns it with its frame. Frames of other kinds go to `other`.
 async fn next(
     read: &mut (impl AsyncRead + Unpin),
     buffer: &mut BytesMut,
-    writer: Option<&Newest>,
+    mut other: impl FnMut(&frame::Frame),
 ) -> Result<(ToWriter, frame::Frame), String> {
     loop {
         while let Some(frame) = frame::decode(buffer).map_err(|error| error.to_string())? {
             if let Some(message) = ToWriter::decode(&frame).map_err(|error| error.to_string())? {
                 return Ok((message, frame));
             }
-            if let (Some(Newest::Here(txns)), Some(FetchReport(report))) =
-                (writer, FetchReport::decode(&frame))
-            {
-                txns.add_fetch_report(report);
-            }
+            other(&frame);
         }
         match read.read_buf(buffer).await {
             Ok(0) => return Err("the replica closed the connection".to_owned()),

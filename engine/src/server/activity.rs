@@ -53,6 +53,8 @@ struct Now {
     application: Option<String>,
     /// The client to which a router has handed the session.
     pooled_client: Option<SocketAddr>,
+    /// The value of `sextant.as_of`, and since when it has been set.
+    as_of: Option<(Arc<str>, Instant)>,
 }
 
 /// PostgreSQL's states of a session.
@@ -132,6 +134,7 @@ impl Default for Activity {
             query: None,
             application: None,
             pooled_client: None,
+            as_of: None,
         };
         Activity {
             now: Mutex::new(now),
@@ -239,6 +242,20 @@ impl Activity {
 
     pub(crate) fn pooled_client(&self) -> Option<SocketAddr> {
         self.now.lock().pooled_client
+    }
+
+    /// Records the past time that the session views, if any.
+    pub(crate) fn set_as_of(&self, time: Option<&str>) {
+        self.now.lock().as_of = time.map(|time| (time.into(), Instant::now()));
+    }
+
+    pub(super) fn as_of(&self) -> Option<(Arc<str>, Instant)> {
+        self.now.lock().as_of.clone()
+    }
+
+    /// Returns the OID of the session's database.
+    pub(super) fn database_oid(&self) -> Option<u32> {
+        Some(self.login.get()?.0.upgrade()?.txns.database_oid())
     }
 
     /// Marks the session as running `query`.

@@ -71,6 +71,7 @@ pub(crate) fn register() {
     for gauge in [&IDLE_WITH_LOCKS_SECONDS, &TRANSACTION_SECONDS, &MEMORY, &MEMORY_LIMIT, &ABANDONED_CALLS] {
         LazyLock::force(gauge);
     }
+    super::holder_reports::register_metrics();
     LazyLock::force(&PROTOCOL_ERRORS);
     for counter in [&BYTES_IN, &BYTES_OUT] {
         LazyLock::force(counter);

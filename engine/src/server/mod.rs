@@ -7,6 +7,8 @@ pub mod activity;
 mod admission_watch;
 mod connection;
 mod gate;
+mod holder_reports;
+mod holders;
 mod jobs;
 mod load_sampler;
 mod metrics;
@@ -25,6 +27,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use activity::SessionActivity;
+pub(crate) use holder_reports::Names;
 pub(crate) use load_sampler::unix_time;
 pub(crate) use metrics::register as register_metrics;
 use registry::Registry;
@@ -139,6 +142,7 @@ impl Server {
             Arc::clone(&authenticator),
             Arc::clone(&settings),
         );
+        registry.holders.get_or_init(|| holders::Holders::new(&database));
         let threads = Threads::start()?;
         let places_all = limits.connections_max.saturating_add(STARTUPS_EXTRA).min(Semaphore::MAX_PERMITS);
         Ok(Arc::new(Server {
@@ -265,8 +269,9 @@ impl Server {
     /// Keeps the session metrics and the settings of ALTER SYSTEM up to date, and warns if the port accepts
     /// unauthenticated remote clients. Never returns.
     pub async fn run_metrics_loop(&self) {
-        let mut reported = None;
+        let (mut reported, mut holders) = (None, holder_reports::HolderMetrics::default());
         loop {
+            holders.update(self);
             self.registry.measure();
             self.settings.follow_writer();
             let open = self.is_open_to_all();

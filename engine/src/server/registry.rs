@@ -11,11 +11,12 @@ use sextant_pages::wait_events::WaitEvent;
 use sextant_resources::sync::Mutex;
 use sextant_sql::load_history::{LoadHistory, LoadPeriod, Wait};
 use sextant_sql::{HostRule, LoginInfo, SessionState, SessionTimes, Sessions, StoredSetting};
-use sextant_tables::txn::LockOwner;
+use sextant_tables::txn::{LockOwner, PurgeHolder};
 use sextant_values::SqlError;
 use tokio::sync::Notify;
 
 use super::activity::{Activity, Client, SessionActivity, State};
+use super::holders::Holders;
 use super::load_sampler::SampledSession;
 use super::metrics;
 use super::wall_clock::WallClock;
@@ -62,6 +63,7 @@ pub(super) struct Registry {
     authenticator: Arc<Authenticator>,
     settings: Arc<SettingsLoader>,
     load_history: OnceLock<Arc<Mutex<LoadHistory>>>,
+    pub(super) holders: OnceLock<Holders>,
 }
 
 impl std::fmt::Debug for Registry {
@@ -124,6 +126,10 @@ impl Sessions for Registry {
         self.load_history.get().map_or_else(Vec::new, |history| history.lock().periods().cloned().collect())
     }
 
+    fn purge_holders(&self) -> Vec<PurgeHolder> {
+        self.holders.get().map(|holders| holders.list(self)).unwrap_or_default()
+    }
+
     fn cancel(&self, pid: i32) -> bool {
         self.stop(pid, Interrupt::cancel)
     }
@@ -182,6 +188,7 @@ impl Registry {
             authenticator,
             settings,
             load_history: OnceLock::new(),
+            holders: OnceLock::new(),
         })
     }
 
@@ -279,6 +286,13 @@ impl Registry {
         let inner = self.inner.lock();
         let active = inner.sessions.iter().filter(|(_, entry)| entry.activity.state() == State::Active);
         active.map(|(pid, entry)| entry.sampled(*pid)).collect()
+    }
+
+    /// Returns the sessions that have set `sextant.as_of`.
+    pub(super) fn sessions_in_the_past(&self) -> Vec<SampledSession> {
+        let inner = self.inner.lock();
+        let past = inner.sessions.iter().filter(|(_, entry)| entry.activity.as_of().is_some());
+        past.map(|(pid, entry)| entry.sampled(*pid)).collect()
     }
 
     /// Returns the sessions with these identities in the lock table.

@@ -74,7 +74,7 @@ impl Session {
         if parameters.len() != plan.parameters.len() {
             return Err(SqlError::new(sqlstate::UNDEFINED_PARAMETER, "there is no parameter $1").into());
         }
-        let running = loop {
+        let mut running = loop {
             let mut running = self.start(&plan, &StatementKind::Query, parameters.clone())?;
             match self.open(&mut running, wire).await {
                 // On a replica, the writer can change the columns after planning.
@@ -84,6 +84,7 @@ impl Session {
                 opened => break opened.map(|()| running)?,
             }
         };
+        running.execution.label_as_cursor(name);
         let statement = Arc::new(Statement {
             parsed: Some(ParsedStatement::clone(query)),
             plan: Some(plan.clone()),

@@ -113,6 +113,7 @@ impl Session {
         self.move_to(Arc::clone(&entered));
         self.travel.past = Some(PastDatabase { _connection: entered, _point: database });
         self.travel.micros = Some(micros);
+        self.activity.set_as_of(Some(time));
         Ok(())
     }
 
@@ -134,6 +135,7 @@ impl Session {
             self.move_to(home);
             self.publish_lock_owner();
             (self.travel.past, self.travel.micros) = (None, None);
+            self.activity.set_as_of(None);
         }
     }
 

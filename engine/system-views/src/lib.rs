@@ -20,6 +20,7 @@
 //! | `extensions` | extensions |
 //! | `cluster` | databases, sessions, settings |
 //! | `load_history` | what sessions were doing during the last day |
+//! | `purge_holders` | what holds purge back |
 //! | `connections` | connection encryption |
 //! | `host_rules`, `file_settings` | client authentication rules, and the settings of ALTER SYSTEM |
 //! | `roles`, `policies` | roles and row security policies |
@@ -64,6 +65,7 @@ pub mod procedures;
 mod progress;
 mod properties;
 pub mod publications;
+mod purge_holders;
 mod relations;
 mod replication;
 mod roles;
@@ -130,6 +132,7 @@ static ALL: Lazy<BTreeMap<&'static str, SystemRelation>> = Lazy::new(|| {
         cluster::ALL,
         connections::ALL,
         load_history::ALL,
+        purge_holders::ALL,
         extensions::ALL,
         foreign_data::ALL,
         roles::ALL,

@@ -8,6 +8,7 @@ use sextant_redo::{FeatureLevel, Lsn, NodeId, PgId, SegmentId, VolumeEpoch, Volu
 use sextant_volume::progress::CopyProgress;
 
 use crate::facts::{Answer, EngineFacts, Facts, NodeFacts, ProcessFacts, Unanswered};
+use crate::purge_facts::{EnginePurge, PurgeFacts};
 use crate::report::{
     Leftover, Member, Node, Observations, Paused, PgStatus, Process, Report, Restorable, Segment, Volume,
     Writer,
@@ -21,6 +22,12 @@ impl Report {
     /// Builds the report, with its findings.
     #[must_use]
     pub fn new(facts: &Facts, limits: Limits) -> Report {
+        Report::with_purge_facts(facts, &BTreeMap::new(), limits)
+    }
+
+    /// Like [`Report::new`], and also judges what the engines say about purge. `purge` has that by HTTP address.
+    #[must_use]
+    pub fn with_purge_facts(facts: &Facts, purge: &BTreeMap<String, PurgeFacts>, limits: Limits) -> Report {
         let view = &facts.view;
         let mut report = Report {
             cluster: view.cluster,
@@ -50,6 +57,7 @@ impl Report {
             replica_lags_s: view.standbys.iter().filter_map(|standby| replica_lag(standby, facts)).collect(),
             is_upgrade_unfinished: has_data && view.level < FeatureLevel::DISASTER_RECOVERY,
             absences: facts.absences.clone(),
+            purge: view.volumes.iter().flat_map(|volume| purge_of(volume, facts, purge)).collect(),
             now_s: facts.now_ms / 1000,
         };
         report.with_findings(limits)
@@ -99,6 +107,17 @@ fn processes(report: &Report, facts: &Facts) -> Vec<Process> {
         all.push(Process { who: name.clone(), facts });
     }
     all
+}
+
+fn purge_of(volume: &VolumeInfo, facts: &Facts, purge: &BTreeMap<String, PurgeFacts>) -> Vec<EnginePurge> {
+    let writer = volume.writer.iter().map(|one| (&one.instance, &one.advertise, &one.http, true));
+    let standbys = facts.view.standbys.iter().filter(|one| one.volume == volume.id);
+    let engines = writer.chain(standbys.map(|one| (&one.instance, &one.advertise, &one.http, false)));
+    let described = engines.filter_map(|(instance, address, http, is_writer)| {
+        let (instance, address, facts) = (instance.clone(), address.clone(), purge.get(http)?.clone());
+        Some(EnginePurge { volume: volume.name.clone(), instance, address, is_writer, facts })
+    });
+    described.collect()
 }
 
 fn standby_name(standby: &Standby) -> String {

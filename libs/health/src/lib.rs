@@ -3,7 +3,7 @@
 //!
 //! | module | purpose |
 //! | --- | --- |
-//! | [`facts`] | what the processes say about themselves |
+//! | [`facts`], `purge_facts` | what the processes say about themselves |
 //! | `assemble`, `demand` | combine the facts into a report, and decide which volumes need an engine |
 //! | [`report`], `screen` | the state of the cluster, as JSON and as text |
 //! | `rules` | derives the findings from the report |
@@ -18,6 +18,7 @@ mod assemble;
 mod demand;
 pub mod facts;
 mod finding;
+mod purge_facts;
 pub mod report;
 mod rules;
 #[doc(hidden)]
@@ -28,6 +29,7 @@ mod tests;
 
 pub use facts::{ArchiveFacts, EngineFacts, Facts, NodeFacts, ProcessFacts};
 pub use finding::{Kind, Problem, Severity, summarise};
+pub use purge_facts::PurgeFacts;
 pub use report::Report;
 pub use rules::{Limits, without_metadata};
 

@@ -13,6 +13,7 @@ use sextant_redo::{
 use sextant_volume::quorum::{MemberSet, QuorumSet};
 
 use crate::facts::{Absences, Answer, ProcessFacts};
+use crate::purge_facts::EnginePurge;
 use crate::{Problem, STALLED_AFTER_S};
 
 /// The status of a whole cluster.
@@ -54,6 +55,7 @@ pub struct Observations {
     /// Whether the cluster has data, and a feature level that does not detect state that went backwards.
     pub(crate) is_upgrade_unfinished: bool,
     pub(crate) absences: Absences,
+    pub(crate) purge: Vec<EnginePurge>,
     pub(crate) now_s: u64,
 }
 

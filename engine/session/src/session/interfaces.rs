@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use sextant_redo::Lsn;
 use sextant_resources::sync::Mutex;
-use sextant_tables::txn::{LockOwner, Transaction};
+use sextant_tables::txn::{LockOwner, PurgeHolder, Transaction};
 use sextant_values::SqlResult;
 use sextant_volume_interface::BoxFuture;
 
@@ -143,6 +143,11 @@ pub trait Sessions: std::fmt::Debug + Send + Sync {
 
     /// Returns the periods of the engine's load history, oldest first.
     fn load_history(&self) -> Vec<LoadPeriod> {
+        Vec::new()
+    }
+
+    /// Returns what holds purge back on this engine, oldest first.
+    fn purge_holders(&self) -> Vec<PurgeHolder> {
         Vec::new()
     }
 

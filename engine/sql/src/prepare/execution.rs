@@ -13,7 +13,7 @@ use sextant_planner::{Instrumentation, Plan};
 use sextant_redo::Lsn;
 use sextant_resources::sync::LocalArc;
 use sextant_session::{Notice, OpenDatabase, SessionContext, StatementKind};
-use sextant_tables::txn::{LockWait, Snapshot, SuspendedStatement, Transaction, TxnError};
+use sextant_tables::txn::{CursorLabel, LockWait, Snapshot, SuspendedStatement, Transaction, TxnError};
 use sextant_values::{Datum, FormatContext, SqlError, SqlResult, sqlstate};
 use sextant_volume_interface::BoxFuture;
 
@@ -34,6 +34,7 @@ pub struct Execution {
     prepared: Arc<PreparedPlan>,
     params: Vec<Datum>,
     snapshot: Option<Snapshot>,
+    cursor_label: Option<Box<CursorLabel>>,
     subqueries: Vec<SubquerySlot>,
     /// The cache is large, and a query without nodes needs none.
     remembered: Option<Box<SubplanCache>>,
@@ -91,6 +92,7 @@ impl Execution {
             prepared: prepared.clone(),
             params,
             snapshot: None,
+            cursor_label: None,
             subqueries: Vec::new(),
             remembered: None,
             state: State::Start,
@@ -128,6 +130,11 @@ impl Execution {
             let batch = self.advance(txn).await;
             self.finish_batch(batch, start, txn)
         })
+    }
+
+    /// Lists the opened query as the cursor `name` among the things that hold purge back, for as long as it has its snapshot.
+    pub fn label_as_cursor(&mut self, name: &str) {
+        self.cursor_label = self.snapshot.as_ref().map(|snapshot| Box::new(snapshot.label_as_cursor(name)));
     }
 
     /// Announces that the caller will probably read only `count` rows of a query. Later rows then have no side
@@ -225,7 +232,7 @@ impl Execution {
         self.rows += batch.as_ref().map_or(0, RowBatch::len) as u64;
         if batch.is_none() || node.is_exhausted() {
             self.state = State::Done;
-            (self.snapshot, self.opened_in) = (None, None);
+            (self.snapshot, self.cursor_label, self.opened_in) = (None, None, None);
         }
         Ok(batch)
     }

@@ -27,7 +27,11 @@ pub struct CoveringIndex {
 
 impl Table {
     /// Vacuums one index and builds its visibility map. The caller must hold the same lock as for [`Table::vacuum`].
+    /// It does nothing while a new writer waits for its replicas.
     pub async fn build_visibility_map(&self, covering: &CoveringIndex) -> Result<(), TxnError> {
+        if self.system.replica_registry().awaits_replicas() {
+            return Ok(());
+        }
         let sweep = Sweep::begin(self).await?;
         let mut report = VacuumReport::default();
         sweep.index(&covering.index, LeafWalk::new(covering.index.tree), Some(covering), &mut report).await?;

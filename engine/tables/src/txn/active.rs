@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
+use std::time::Instant;
 
 use foldhash::HashMap;
 use roaring::RoaringTreemap;
@@ -19,6 +20,8 @@ pub(crate) struct ActiveTxn {
     pub(crate) owner: LockOwner,
     /// The transaction's database. It is set before the first write, and is unknown if an earlier writer prepared the transaction.
     pub(super) database: OnceLock<DatabaseNumber>,
+    /// When the transaction was first listed as a holder.
+    pub(super) first_seen: OnceLock<Instant>,
     /// The page and offset of the transaction's slot in the commit table.
     pub(crate) slot: (PageId, usize),
     /// The LSN of the commit record, or 0 until that is appended.
@@ -35,6 +38,7 @@ impl ActiveTxn {
             id,
             owner,
             database: OnceLock::new(),
+            first_seen: OnceLock::new(),
             slot,
             commit: AtomicU64::new(0),
             subs: Mutex::default(),

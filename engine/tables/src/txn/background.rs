@@ -17,9 +17,14 @@ const INTERVAL: Duration = Duration::from_millis(250);
 
 /// Starts the background tasks, which run until the transaction system is dropped.
 pub(super) fn spawn(system: &Arc<TransactionSystem>) {
+    // A store without a feed has no replicas.
+    if system.pool().store().feed().is_some() {
+        system.replica_registry().begin_wait(system.pool().store().vdl());
+    }
     tokio::spawn(tidy(Arc::downgrade(system)));
     tokio::spawn(reclaim(Arc::downgrade(system)));
     Purge::spawn(system);
+    tokio::spawn(super::stalls::run(Arc::downgrade(system)));
     tokio::spawn(free(Arc::downgrade(system)));
     tokio::spawn(super::deallocator::run(Arc::downgrade(system)));
     tokio::spawn(super::commit_table::truncate::run(Arc::downgrade(system)));
@@ -66,7 +71,11 @@ async fn reclaim(system: Weak<TransactionSystem>) {
     loop {
         tokio::time::sleep(std::mem::replace(&mut pause, INTERVAL)).await;
         let Some(system) = system.upgrade() else { return };
+        system.ages.lock().begin_pass();
         let result = using_reserve(system.reclaim_undo()).await;
+        if result.is_ok() {
+            system.ages.lock().complete_pass();
+        }
         match &result {
             Ok(report) if report.has_more => pause = Duration::ZERO,
             Ok(_) => {}
@@ -122,11 +131,12 @@ impl TransactionSystem {
     async fn observe(&self) -> Result<(), StorageError> {
         let horizon = self.horizon();
         let store = self.pool().store();
-        METRICS.oldest_snapshot_lag.set(i64::try_from(store.vdl().bytes_since(horizon)).unwrap_or(i64::MAX));
+        if !self.replica_registry().awaits_replicas() {
+            let lag = store.vdl().bytes_since(horizon);
+            METRICS.oldest_snapshot_lag.set(i64::try_from(lag).unwrap_or(i64::MAX));
+        }
         self.note_ended();
-        let (oldest, next) = self.snapshots.begin_period();
-        let age = self.ages.lock().observe(std::time::Instant::now(), oldest, next);
-        METRICS.oldest_snapshot_age.set(age.as_secs_f64());
+        self.measure_snapshots();
         METRICS.waiting.set(i64::try_from(self.waiter_count()).unwrap_or(i64::MAX));
         self.report_size().await;
         self.forget_moves().await

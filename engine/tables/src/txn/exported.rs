@@ -8,7 +8,7 @@ use sextant_resources::sync::Mutex;
 use super::snapshot::Pin;
 use super::{Isolation, Transaction};
 
-/// An exported snapshot. It exists as long as the exporting transaction, or one that imported it, holds it.
+/// An exported snapshot. It exists as long as the exporting transaction.
 #[derive(Debug)]
 struct Exported {
     name: String,
@@ -26,11 +26,11 @@ impl Transaction {
     /// Exports the transaction's current snapshot until the transaction ends, and returns its identifier.
     pub fn export_snapshot(&mut self) -> String {
         let pin = Arc::clone(self.pinned());
-        pin.share();
         let mut exports = self.system.exports.0.lock();
         exports.retain(|other| other.pin.strong_count() > 0);
         // The identifier uses the same characters as PostgreSQL's.
         let name = format!("{:016X}-{:X}", self.visible_lsn.max(pin.lsn).0, self.owner.0);
+        pin.share(&name);
         exports.push(Exported { name: name.clone(), pin: Arc::downgrade(&pin), behind: self.visible_lsn });
         drop(exports);
         self.exported.push(pin);
@@ -47,7 +47,8 @@ impl Transaction {
             exported.and_then(|exported| Some((exported.pin.upgrade()?, exported.behind)))
         };
         let Some((pin, behind)) = found else { return false };
-        (self.pin, self.visible_lsn) = (Some(pin), behind);
+        let own = pin.copy_for(self.system.number, self.snapshot_holder());
+        (self.pin, self.visible_lsn) = (Some(own), behind);
         self.record_read_dependency(behind);
         true
     }

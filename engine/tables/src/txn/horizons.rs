@@ -16,8 +16,16 @@ pub(crate) struct SessionKey(usize);
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct SnapshotHolder {
     pub(super) session: Option<SessionKey>,
-    /// The session for which [`Transaction::wait_for_older_snapshots`] waits, unless it ignores the snapshot.
-    pub(super) awaited_as: Option<LockOwner>,
+    /// The identity under which others see the session.
+    pub(super) owner: Option<LockOwner>,
+    pub(super) is_awaited: bool,
+}
+
+impl SnapshotHolder {
+    /// Returns the session for which [`Transaction::wait_for_older_snapshots`] waits, unless it ignores the snapshot.
+    pub(super) fn awaited_as(self) -> Option<LockOwner> {
+        self.owner.filter(|_| self.is_awaited)
+    }
 }
 
 /// A set of snapshots.
@@ -73,8 +81,8 @@ impl TreeOwner {
 
 impl Transaction {
     pub(super) fn snapshot_holder(&self) -> SnapshotHolder {
-        let awaited_as = (!self.is_exempt_from_snapshot_waits).then_some(self.session_owner());
-        SnapshotHolder { session: self.session_key(), awaited_as }
+        let is_awaited = !self.is_exempt_from_snapshot_waits;
+        SnapshotHolder { session: self.session_key(), owner: Some(self.session_owner()), is_awaited }
     }
 
     pub(super) fn session_key(&self) -> Option<SessionKey> {
@@ -97,9 +105,13 @@ impl TransactionSystem {
         }
     }
 
-    /// Whether a commit is at or below [`TransactionSystem::horizon_of`] a tree. An old commit needs no lock.
+    /// Whether a walk along a row's versions must end at this commit, because older versions may be gone. That is so at or
+    /// below [`TransactionSystem::horizon_of`] the tree and, while that is unknown, for the commits of earlier writers.
+    /// An old commit needs no lock.
     pub(super) fn is_within_horizon(&self, commit: Lsn, tree: &Tree) -> bool {
-        commit.0 <= self.known_horizon.load(Ordering::Acquire) || commit <= self.horizon_of(tree)
+        commit.0 <= self.known_horizon.load(Ordering::Acquire)
+            || self.replica_registry().unknown_up_to().is_some_and(|opened| commit <= opened)
+            || commit <= self.horizon_of(tree)
     }
 
     /// Returns the horizon for the snapshots that can read a table's tree.

@@ -79,7 +79,7 @@ impl Metrics {
             ),
             oldest_snapshot_age: register_gauge!(
                 "sextant_engine_oldest_snapshot_age_seconds",
-                "Age in seconds of the oldest snapshot in use, as sampled by background passes; 0 if there is none"
+                "Age in seconds of the oldest snapshot in use here or on a replica of this writer; 0 if there is none"
             )
             .expect("each metric is registered once"),
             vacuumed_rows: counter("sextant_engine_vacuumed_rows_total", "Dead rows removed"),

@@ -9,7 +9,8 @@
 //! | `id`, `error` | transaction ids, isolation levels, errors |
 //! | `states`, `active`, `lookaside`, `commit_table` | transaction outcomes: recent ones in memory, older ones in pages, the oldest as a set of aborted ids |
 //! | `system_tree` | small trees of unversioned facts |
-//! | `snapshot`, `horizons`, `ages` | snapshots in use, and the horizon below which no snapshot reads |
+//! | `snapshot`, `horizons` | snapshots in use, and the horizon below which no snapshot reads |
+//! | `holders`, `stalls` | what holds purge back, and purge that makes no progress although nothing does |
 //! | `exported` | exporting and importing snapshots |
 //! | `running` | the transactions that a snapshot does not see |
 //! | [`version`] | the header of every stored row version |
@@ -54,6 +55,7 @@ pub(crate) mod drops;
 mod error;
 mod exported;
 mod followers;
+mod holders;
 mod horizons;
 mod id;
 mod in_flight;
@@ -73,6 +75,7 @@ mod savepoint;
 mod sizes;
 mod snapshot;
 mod ssi;
+mod stalls;
 mod states;
 mod system;
 mod system_tree;
@@ -87,7 +90,8 @@ pub use active::CommitLogStatus;
 pub use advisory::{AdvisoryLockRequest, Scope, SessionLocks};
 pub use attached::TransactionAttachment;
 pub use error::TxnError;
-pub use followers::{ReplicaRegistration, ReplicaRegistry};
+pub use followers::{ReplicaIdentity, ReplicaRegistration, ReplicaRegistry};
+pub use holders::{HolderKind, PurgeHolder};
 pub(crate) use horizons::{Readers, TreeOwner};
 pub use id::{FIRST_USER_OID, Isolation, LockOwner, TxId};
 pub use in_flight::poll_with_commit_lsn;
@@ -101,8 +105,9 @@ pub use receipt::Receipt;
 pub(crate) use row_locks::VersionLocks;
 pub use running::RunningTransactions;
 pub(crate) use snapshot::Pin;
-pub use snapshot::Snapshot;
+pub use snapshot::{CursorLabel, Snapshot};
 pub(crate) use ssi::{KeyPredicate, KeyRange, SsiHandle};
+pub use stalls::PurgeStall;
 pub use states::Outcome;
 pub use system::TransactionSystem;
 pub(crate) use system_tree::SystemTree;

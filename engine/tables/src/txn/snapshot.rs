@@ -7,16 +7,19 @@
 //! minimum of that VDL and of what it finds. For any snapshot, one of the two held that stripe's mutex earlier:
 //! - If the snapshot did, the horizon finds it, unless it has ended.
 //! - If the horizon did, the snapshot read the VDL after the horizon had, and the VDL never decreases.
+//!
+//! A copy of a snapshot is registered in the original's stripe while the original is in use, so a horizon finds one of them.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Instant;
 
 use sextant_redo::Lsn;
 use sextant_resources::sync::Mutex;
 use sextant_volume_interface::LogStore;
 use tokio::sync::watch;
 
+use super::holders::HolderKind;
 use super::horizons::SnapshotHolder;
 use super::lock::Release;
 use super::{DatabaseNumber, LockOwner, OwnTxIds, Readers, SsiHandle};
@@ -44,13 +47,55 @@ impl Snapshot {
     pub fn is_tracked(&self) -> bool {
         self.tracked.is_some()
     }
+
+    /// Lists the cursor `name` as a holder of this snapshot, until the result is dropped.
+    #[must_use]
+    pub fn label_as_cursor(&self, name: &str) -> CursorLabel {
+        let pin = &self._pin;
+        pin.owner.change(pin.key(), |one| one.labels.push((HolderKind::Cursor, name.into())));
+        CursorLabel { stripe: pin.owner.clone(), key: pin.key(), name: name.into() }
+    }
+}
+
+/// A guard that names a cursor in the registry of what holds purge back. It does not keep the snapshot.
+#[derive(Debug)]
+pub struct CursorLabel {
+    stripe: Arc<Stripe>,
+    key: Key,
+    name: Arc<str>,
+}
+
+impl Drop for CursorLabel {
+    fn drop(&mut self) {
+        self.stripe.change(self.key, |one| {
+            let is_own = |(kind, name): &Label| *kind == HolderKind::Cursor && *name == self.name;
+            if let Some(at) = one.labels.iter().rposition(is_own) {
+                one.labels.swap_remove(at);
+            }
+        });
+    }
+}
+
+/// A snapshot's LSN, and a number that is unique in its stripe.
+type Key = (Lsn, u64);
+/// A cursor or an export that uses a snapshot, with its name.
+type Label = (HolderKind, Arc<str>);
+
+/// What the registry says about a snapshot in use.
+pub(super) struct SnapshotInUse {
+    pub(super) lsn: Lsn,
+    pub(super) database: DatabaseNumber,
+    pub(super) session: Option<LockOwner>,
+    pub(super) since: Instant,
+    pub(super) labels: Vec<Label>,
 }
 
 #[derive(Debug)]
 struct Registration {
     lsn: Lsn,
-    /// The period in which the snapshot was taken.
-    period: u64,
+    /// When the snapshot was first listed. Taking a snapshot does not read the clock.
+    first_seen: Option<Instant>,
+    labels: Vec<Label>,
     database: DatabaseNumber,
     holder: SnapshotHolder,
     /// A channel that closes with the registration, once another session has waited for that.
@@ -60,8 +105,7 @@ struct Registration {
 #[derive(Debug, Default)]
 struct Registered {
     next: u64,
-    /// The registrations by number. Their LSNs and periods are read under the mutex, so they ascend too.
-    in_use: BTreeMap<u64, Registration>,
+    in_use: BTreeMap<Key, Registration>,
 }
 
 /// The snapshots of some threads. The alignment also gives the counts of its `Arc` a cache line of their own.
@@ -71,13 +115,33 @@ struct Stripe {
     registered: Mutex<Registered>,
 }
 
+impl Stripe {
+    /// Registers a snapshot at the LSN that `at` returns under the mutex.
+    fn register(
+        self: &Arc<Self>,
+        at: impl FnOnce() -> Lsn,
+        database: DatabaseNumber,
+        holder: SnapshotHolder,
+    ) -> Arc<Pin> {
+        let mut registered = self.registered.lock();
+        let (lsn, number) = (at(), registered.next);
+        registered.next += 1;
+        let new = Registration { lsn, first_seen: None, labels: Vec::new(), database, holder, watched: None };
+        registered.in_use.insert((lsn, number), new);
+        drop(registered);
+        Arc::new(Pin { lsn, number, owner: self.clone() })
+    }
+
+    fn change(&self, key: Key, change: impl FnOnce(&mut Registration)) {
+        self.registered.lock().in_use.get_mut(&key).map(change);
+    }
+}
+
 /// The registry of snapshots in use.
 #[derive(Debug)]
 pub(crate) struct Snapshots {
     /// All stripes exist from the start, because the invariant needs a horizon to lock each of them.
     stripes: Vec<Arc<Stripe>>,
-    /// A coarse clock for the ages of snapshots, which only [`Snapshots::begin_period`] writes.
-    period: AtomicU64,
 }
 
 impl Default for Snapshots {
@@ -85,7 +149,7 @@ impl Default for Snapshots {
         // A small machine gets fewer stripes, so that its horizons cost less.
         let processors = std::thread::available_parallelism().map_or(1, usize::from);
         let stripes = (0..STRIPES.min(4 * processors)).map(|_| Arc::default()).collect();
-        Snapshots { stripes, period: AtomicU64::new(0) }
+        Snapshots { stripes }
     }
 }
 
@@ -98,17 +162,30 @@ pub(crate) struct Pin {
 }
 
 impl Pin {
-    /// Makes the snapshot count for the temporary tables of all sessions.
-    pub(super) fn share(&self) {
-        if let Some(registration) = self.owner.registered.lock().in_use.get_mut(&self.number) {
-            registration.holder.session = None;
-        }
+    fn key(&self) -> Key {
+        (self.lsn, self.number)
+    }
+
+    /// Records that the snapshot is exported as `name`, which makes it count for the temporary tables of all sessions.
+    pub(super) fn share(&self, name: &str) {
+        self.owner.change(self.key(), |one| {
+            one.holder.session = None;
+            let label = (HolderKind::ExportedSnapshot, name.into());
+            if !one.labels.contains(&label) {
+                one.labels.push(label);
+            }
+        });
+    }
+
+    /// Registers the same snapshot for another holder.
+    pub(super) fn copy_for(&self, database: DatabaseNumber, holder: SnapshotHolder) -> Arc<Pin> {
+        self.owner.register(|| self.lsn, database, holder)
     }
 }
 
 impl Drop for Pin {
     fn drop(&mut self) {
-        self.owner.registered.lock().in_use.remove(&self.number);
+        self.owner.registered.lock().in_use.remove(&self.key());
     }
 }
 
@@ -120,14 +197,7 @@ impl Snapshots {
         database: DatabaseNumber,
         holder: SnapshotHolder,
     ) -> Arc<Pin> {
-        let stripe = &self.stripes[own_stripe() % self.stripes.len()];
-        let mut registered = stripe.registered.lock();
-        let (lsn, period) = (store.vdl(), self.period.load(Ordering::Relaxed));
-        let number = registered.next;
-        registered.next += 1;
-        registered.in_use.insert(number, Registration { lsn, period, database, holder, watched: None });
-        drop(registered);
-        Arc::new(Pin { lsn, number, owner: stripe.clone() })
+        self.stripes[own_stripe() % self.stripes.len()].register(|| store.vdl(), database, holder)
     }
 
     /// Returns the least value that `of` gives for a registration. The values must ascend within a stripe.
@@ -150,7 +220,7 @@ impl Snapshots {
         for stripe in &self.stripes {
             for one in stripe.registered.lock().in_use.values_mut().take_while(|one| one.lsn < lsn) {
                 if let Some(session) =
-                    one.holder.awaited_as.filter(|session| *session != asker && one.database == database)
+                    one.holder.awaited_as().filter(|session| *session != asker && one.database == database)
                 {
                     let channel = one.watched.get_or_insert_with(|| watch::Sender::new(())).subscribe();
                     releases.push(Release { session, channel });
@@ -172,21 +242,34 @@ impl Snapshots {
         let mut held = Vec::new();
         for stripe in &self.stripes {
             let registered = stripe.registered.lock();
-            held.extend(registered.in_use.values().filter_map(|one| Some((one.lsn, one.holder.awaited_as?))));
+            held.extend(
+                registered.in_use.values().filter_map(|one| Some((one.lsn, one.holder.awaited_as()?))),
+            );
         }
         held.sort_unstable_by_key(|(lsn, _)| *lsn);
         held
     }
 
-    /// Begins a new period. Returns the period of the oldest snapshot in use, and the new one.
-    pub(crate) fn begin_period(&self) -> (Option<u64>, u64) {
-        let next = self.period.fetch_add(1, Ordering::Relaxed) + 1;
-        (self.least(|one| Some(one.period)), next)
+    /// Lists the snapshots in use. The age of each counts from the first call that has found it.
+    pub(super) fn list(&self, now: Instant) -> Vec<SnapshotInUse> {
+        let mut all = Vec::new();
+        for stripe in &self.stripes {
+            all.extend(stripe.registered.lock().in_use.values_mut().map(|one| SnapshotInUse {
+                lsn: one.lsn,
+                database: one.database,
+                session: one.holder.owner,
+                since: *one.first_seen.get_or_insert(now),
+                labels: one.labels.clone(),
+            }));
+        }
+        all
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::sync::atomic::{AtomicU64, Ordering};
+
     use sextant_redo::PageId;
     use sextant_volume_interface::memory::MemoryStore;
 
@@ -230,21 +313,23 @@ mod tests {
     #[test]
     fn the_snapshots_of_other_threads_are_found() {
         let (store, snapshots) = (MemoryStore::new(), Snapshots::default());
-        let holder = SnapshotHolder { session: None, awaited_as: Some(LockOwner(1)) };
+        let holder = SnapshotHolder { session: None, owner: Some(LockOwner(1)), is_awaited: true };
         let take = || snapshots.take(&*store, DatabaseNumber::FIRST, holder);
         let before = append(&store);
         let own = take();
         let other = std::thread::scope(|scope| scope.spawn(take).join().expect("it does not panic"));
-        assert_eq!(snapshots.begin_period(), (Some(0), 1));
+        let (first, later) = (Instant::now(), Instant::now() + std::time::Duration::from_secs(9));
+        let oldest = |now| snapshots.list(now).into_iter().map(|one| (one.lsn, one.since)).min();
+        assert_eq!(oldest(first), Some((before, first)));
         let after = append(&store);
         let newer = take();
         assert_eq!(snapshots.watch_older(after, DatabaseNumber::FIRST, LockOwner(2)).len(), 2);
         drop(own);
-        assert_eq!((snapshots.oldest(&*store), snapshots.begin_period()), (Some(before), (Some(0), 2)));
+        assert_eq!((snapshots.oldest(&*store), oldest(later)), (Some(before), Some((before, first))));
         drop(other);
-        assert_eq!((snapshots.oldest(&*store), snapshots.begin_period()), (Some(after), (Some(1), 3)));
+        assert_eq!((snapshots.oldest(&*store), oldest(later)), (Some(after), Some((after, later))));
         drop(newer);
-        assert_eq!((snapshots.oldest(&*store), snapshots.begin_period()), (None, (None, 4)));
+        assert_eq!((snapshots.oldest(&*store), oldest(later)), (None, None));
     }
 
     #[test]

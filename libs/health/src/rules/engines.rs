@@ -1,19 +1,17 @@
 //! Finds the problems of an engine's databases and sessions.
 
-use super::Limits;
 use crate::report::{Admission, Report, Volume};
 use crate::{Kind, Problem, STALLED_AFTER_S};
 
 /// A replica that lags by this many seconds is reported.
 const REPLICA_LAG_MAX_S: u64 = 30;
 
-pub(super) fn find(report: &Report, limits: Limits) -> Vec<Problem> {
+pub(super) fn find(report: &Report) -> Vec<Problem> {
     let open = report.volumes.iter().filter_map(open_to_all);
-    let transactions = report.volumes.iter().filter_map(|volume| old_transaction(volume, limits));
     let definitions = report.volumes.iter().flat_map(broken_definitions);
     let admissions = report.volumes.iter().filter_map(admission);
     let replicas = report.observations.replica_lags_s.iter().filter_map(|(who, lag_s)| replica(who, *lag_s));
-    open.chain(transactions).chain(definitions).chain(admissions).chain(replicas).collect()
+    open.chain(definitions).chain(admissions).chain(replicas).collect()
 }
 
 fn replica(who: &str, lag_s: u64) -> Option<Problem> {
@@ -68,63 +66,10 @@ fn broken_definitions(volume: &Volume) -> impl Iterator<Item = Problem> {
     })
 }
 
-/// Reports the writer's oldest transaction if it exceeds the age limit.
-fn old_transaction(volume: &Volume, limits: Limits) -> Option<Problem> {
-    let oldest = volume.writer.as_ref()?.oldest_transaction.as_ref()?;
-    let is_old = oldest.transaction_s >= limits.transaction_s as f64;
-    is_old.then(|| {
-        let user = oldest.user.as_ref().map(|user| format!(" of user {user}")).unwrap_or_default();
-        let who = format!("volume \"{}\", session {}{user}", volume.name, oldest.pid);
-        let from = oldest.client.as_ref().map(|client| format!(" from {client}")).unwrap_or_default();
-        let what = match oldest.locks {
-            0 => format!("a transaction{from} is still open, now {}", oldest.state),
-            locks => {
-                format!("a transaction{from} is still open, now {}, and holds {locks} locks", oldest.state)
-            }
-        };
-        let writes =
-            "Statements that need its locks wait. It prevents the cleanup of old row versions, so tables grow";
-        let todo = format!(
-            "End it in its client, or stop the client. `sextant top` shows what it ran last (session {})",
-            oldest.pid
-        );
-        let problem = Kind::OLD_TRANSACTION.warning(who, what, [writes, "Nothing is lost", &todo]);
-        Problem { for_s: Some(oldest.transaction_s as u64), ..problem }
-    })
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::report::OldestTransaction;
     use crate::{Severity, samples};
-
-    const LIMITS: Limits = Limits { transaction_s: 60, disk_free_percent: 10 };
-
-    #[test]
-    fn an_old_transaction_is_named_with_its_session() {
-        let with = |transaction_s| {
-            let mut report = samples::report();
-            let writer = report.volumes[0].writer.as_mut().expect("a writer");
-            writer.oldest_transaction = Some(OldestTransaction {
-                pid: 7,
-                user: Some("ann".to_owned()),
-                client: Some("10.0.0.9:4000".to_owned()),
-                state: "idle in transaction".to_owned(),
-                transaction_s,
-                locks: 3,
-            });
-            find(&report, LIMITS)
-        };
-        assert_eq!(with(59.0), []);
-        let problem = with(90.5).remove(0);
-        assert_eq!(problem.for_s, Some(90));
-        assert!(problem.who.contains("session 7 of user ann"), "{problem:?}");
-        assert!(
-            problem.what.contains("from 10.0.0.9:4000") && problem.what.contains("3 locks"),
-            "{problem:?}"
-        );
-    }
 
     #[test]
     fn missing_authentication_is_reported_with_a_remedy() {

@@ -3,7 +3,8 @@
 //! | module | finds |
 //! | --- | --- |
 //! | `volumes` | groups without a quorum, commits that wait, volumes without SQL, regions that lag |
-//! | `engines` | lagging replicas, old transactions, broken definitions, missing authentication |
+//! | `engines` | lagging replicas, broken definitions, missing authentication |
+//! | `purge` | old transactions and whatever else holds purge back, slots, purge without progress |
 //! | `nodes` | silent storage nodes, full disks, damage, copies that do not advance |
 //! | `metadata` | silent and lagging members, and a group without a leader |
 //! | `processes` | processes that do not answer, wrong clocks, a missing controller |
@@ -21,6 +22,7 @@ mod failovers;
 mod metadata;
 mod nodes;
 mod processes;
+mod purge;
 mod volumes;
 
 pub use metadata::without_metadata;
@@ -66,7 +68,8 @@ impl Report {
         found.extend(metadata::find(&self, limits));
         found.extend(processes::find(&self.observations));
         found.extend(absences::find(&self.observations.absences));
-        found.extend(engines::find(&self, limits));
+        found.extend(engines::find(&self));
+        found.extend(purge::find(&self, limits));
         found.extend(archive::find(&self));
         found.extend(failovers::find(&self.observations.failovers));
         found.extend(certificates::find(&self.observations));

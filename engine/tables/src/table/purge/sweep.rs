@@ -93,6 +93,10 @@ impl<'a> Sweep<'a> {
         expected: Option<&'a [Index]>,
         is_exclusive: bool,
     ) -> Result<Sweep<'a>, TxnError> {
+        // Until its replicas have reported, a new writer cannot tell which versions are needed.
+        if table.system.replica_registry().awaits_replicas() {
+            return Err(TxnError::LockNotAvailable);
+        }
         let (horizon, steps) = (table.system.horizon_of(&table.tree), AtomicUsize::new(0));
         let sweep = Sweep { table, horizon, expected, is_exclusive, turn: Mutex::new(None), steps };
         sweep.next_turn().await?;

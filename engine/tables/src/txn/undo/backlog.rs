@@ -14,6 +14,7 @@ use super::reclaim::Retained;
 use super::space::UndoPage;
 use super::survey::Survey;
 use super::throttle::Throttle;
+use super::unfinished::{Unfinished, UnfinishedMark};
 use crate::txn::TxId;
 
 /// The most tasks in a batch.
@@ -30,6 +31,8 @@ pub(super) struct Task {
     pub(super) dead_rows: u64,
     /// Present if the transactions aborted.
     pub(super) aborted: Option<Arc<AbortedMark>>,
+    /// Set by [`Queue::push`].
+    pub(super) unfinished: Option<Arc<UnfinishedMark>>,
 }
 
 type AbortedCounts = Arc<Mutex<BTreeMap<TxId, usize>>>;
@@ -113,6 +116,7 @@ struct QueueState {
     /// The number of consecutive failed batches, and the time of the next attempt.
     failures: Option<(u32, Instant)>,
     throttle: Throttle,
+    unfinished: Unfinished,
 }
 
 impl QueueState {
@@ -128,8 +132,9 @@ impl Queue {
         state.tasks.is_empty() && state.repairs.is_empty()
     }
 
-    pub(super) fn push(&self, due: Lsn, task: Task) {
+    pub(super) fn push(&self, due: Lsn, mut task: Task) {
         let mut state = self.state.lock();
+        task.unfinished = Some(state.unfinished.add(due));
         state.dead_rows += task.dead_rows;
         state.insert(due, task);
     }
@@ -145,6 +150,11 @@ impl Queue {
 
     pub(super) fn remove_repairs(&self, count: usize) {
         self.state.lock().repairs.drain(..count);
+    }
+
+    /// Returns the horizon at which the oldest unfinished task is due, and a number that identifies the task.
+    pub(crate) fn oldest_unfinished(&self) -> Option<(Lsn, u64)> {
+        self.state.lock().unfinished.oldest()
     }
 
     pub(crate) fn dead_rows(&self) -> u64 {

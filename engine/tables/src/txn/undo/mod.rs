@@ -6,6 +6,7 @@
 //! | `space`, `writer` | the pages, and how a transaction appends to them |
 //! | `survey` | turns the records of ended transactions into tasks |
 //! | `backlog`, `throttle` | the tasks of each table, and back-pressure on its writers |
+//! | `unfinished` | the oldest task of a table that is waiting, running or has failed |
 //! | `repair` | restores the versions that a rollback left hidden |
 //! | `reclaim` | the background pass, which ends by reusing pages |
 //!
@@ -21,6 +22,7 @@ mod repair;
 mod space;
 mod survey;
 mod throttle;
+mod unfinished;
 mod writer;
 
 pub(crate) use backlog::{Backlog, Batch, Queue};

@@ -158,6 +158,7 @@ impl TransactionSystem {
                 bytes: run.bytes.clone(),
                 dead_rows,
                 aborted,
+                unfinished: None,
             };
             let aborted = needs.oldest_aborted.map(|id| self.backlog.mark_aborted(id));
             if let Some(until) = needs.retain_until {

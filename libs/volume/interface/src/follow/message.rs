@@ -12,6 +12,7 @@
 //! | 74 | [`ToReplica::Void`] | u64 |
 //! | 76 | [`WriterState`] | JSON |
 //! | 77 | [`FetchReport`] | four u64 |
+//! | 78 to 80 | the leases on a replica's snapshots | see `engine/src/replica/lease.rs` |
 //!
 //! Numbers are little-endian. Infrequent messages use JSON, and unknown fields are ignored.
 
