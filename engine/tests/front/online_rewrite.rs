@@ -310,7 +310,7 @@ async fn a_conversion_that_reads_other_data_is_refused() {
         create function rolled_back(v int) returns int stable language plpgsql as $$ declare r int; begin
             execute 'select new from codes where n = $1' into r using v; raise division_by_zero;
             exception when others then return r; end $$;
-        create function rank_of(v int) returns int stable return (select count(*) from t where n <= v);
+        create function rank_of(v int) returns int stable language sql as 'select count(*)::int from t where n <= v';
         create domain known as bigint check (by_sql(value::int) is not null);
         create type pair as (v int);
         create function to_pair(v int) returns pair stable return row(by_sql(v));

@@ -1,4 +1,5 @@
 -- A saved ctid matches its row until the row changes.
+-- Not run in mode dumped: a restore changes the values of `ctid` that a table has saved.
 create table t (id int primary key, n int);
 --> CREATE TABLE
 
