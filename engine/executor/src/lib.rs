@@ -99,6 +99,7 @@ use sextant_expr::rel::Cte;
 use sextant_expr::{EvalCx, SubplanResults, SubquerySlot};
 use sextant_planner::{NodeCounter, NodeStatistics};
 use sextant_query::bind::{Binder, LateBound};
+use sextant_session::session::fast_paths::FastPath;
 use sextant_session::{OpenDatabase, SessionContext};
 use sextant_tables::spill::Spill;
 use sextant_tables::table::RowId;
@@ -160,6 +161,7 @@ impl<'a> ExecCx<'a> {
         routines: &'static dyn Routines,
     ) -> ExecCx<'a> {
         txn.set_default_compression(ctx.default_compression());
+        snapshot.allow_version_shortcuts(ctx.allows_fast_path(FastPath::VersionShortcuts));
         ExecCx {
             db,
             ctx,

@@ -148,7 +148,11 @@ impl BufferPool {
     ) -> Result<(), StorageError> {
         match stop {
             StepInterruption::Missing(page) => self.fetch_for(page, pins).await,
-            StepInterruption::Contended(_) => {
+            StepInterruption::Advanced(Some(page)) => {
+                pins.clear();
+                self.fetch_for(page, pins).await
+            }
+            StepInterruption::Advanced(None) | StepInterruption::Contended(_) => {
                 yield_now().await;
                 Ok(())
             }

@@ -4,7 +4,7 @@ use sextant_redo::PageId;
 
 use super::StorageError;
 
-/// The reason why a step did not finish. Nothing was changed, and the step is rerun from its start once the cause is resolved.
+/// The reason why a step did not finish. No page was changed, and the step is run again once the cause is resolved.
 /// [`super::BufferPool::run`] and [`super::BufferPool::write`] handle this, so a step only propagates it with `?`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
@@ -22,6 +22,20 @@ pub enum StepInterruption {
     NeedLog(u64),
     /// The step failed and is not retried.
     Failed(StorageError),
+    /// The step has saved its progress, and no longer needs the pages that were fetched for it. It continues when this page has
+    /// been fetched, or else when other tasks have run. A step that can read more pages than a B+tree has levels must use this.
+    Advanced(Option<PageId>),
+}
+
+impl StepInterruption {
+    /// Turns a missing page into [`StepInterruption::Advanced`] if the attempt has made progress that its step has saved.
+    #[must_use]
+    pub fn after_progress(self, has_advanced: bool) -> StepInterruption {
+        match self {
+            StepInterruption::Missing(page) if has_advanced => StepInterruption::Advanced(Some(page)),
+            other => other,
+        }
+    }
 }
 
 impl From<StorageError> for StepInterruption {

@@ -26,6 +26,8 @@ pub enum FastPath {
     InsertSeries,
     PlainInsert,
     RecursiveInline,
+    /// The jumps of `sextant_tables` over row versions that an earlier read has walked along.
+    VersionShortcuts,
 }
 
 thread_local! {
@@ -45,6 +47,7 @@ impl FastPath {
         (FastPath::InsertSeries, "insert_series"),
         (FastPath::PlainInsert, "plain_insert"),
         (FastPath::RecursiveInline, "recursive_inline"),
+        (FastPath::VersionShortcuts, "version_shortcuts"),
     ];
 
     /// Counts a use. Call it where the path does its work, so that a test notices a caller that ignores the setting.
@@ -56,7 +59,10 @@ impl FastPath {
     /// Returns the number of uses by the current thread.
     #[must_use]
     pub fn use_count(self) -> u64 {
-        USES.with(|uses| uses[self as usize].get())
+        match self {
+            FastPath::VersionShortcuts => sextant_tables::txn::version_shortcut_use_count(),
+            _ => USES.with(|uses| uses[self as usize].get()),
+        }
     }
 
     /// Whether `list` is a valid value of [`SKIP_FAST_PATHS_SETTING`].

@@ -2,7 +2,7 @@
 
 use super::*;
 
-const SCHEMA: [&str; 10] = [
+const SCHEMA: [&str; 11] = [
     "set work_mem = '64kB'",
     "create table t (id int primary key, k int, s text)",
     "insert into t select n, n % 5, 'row ' || n from generate_series(1, 200) n",
@@ -14,6 +14,8 @@ const SCHEMA: [&str; 10] = [
     "create index on tagged using gin (tags)",
     "create function sum_of_squares(top int) returns int8 language plpgsql as $$
      declare total int8 := 0; begin for n in 1..top loop total := total + n * n; end loop; return total; end $$",
+    "create function changed_while_read(step int) returns int language plpgsql as $$
+     begin for n in 1..30 loop update t set k = k + step where id = 1; end loop; return step; end $$",
 ];
 
 const CONTENTS: &str = "select t::text from t union all select child::text from child
@@ -23,7 +25,7 @@ const CONTENTS: &str = "select t::text from t union all select child::text from 
 const COPY: &str = "copy log (n) from stdin";
 
 /// The statements that must reach each path, one for each way into it.
-const CASES: [(&str, &[&str]); 10] = [
+const CASES: [(&str, &[&str]); 11] = [
     (
         "bulk_change",
         &[
@@ -67,6 +69,12 @@ const CASES: [(&str, &[&str]); 10] = [
         "recursive_inline",
         &[
             "with recursive r(n) as (select 1 union all select n + 1 from r where n < 50) select sum(n) from r",
+        ],
+    ),
+    (
+        "version_shortcuts",
+        &[
+            "select changed_while_read(n) + (select k from t where id = n / 9 + 1) from generate_series(1, 4) n",
         ],
     ),
 ];

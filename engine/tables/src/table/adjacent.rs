@@ -11,7 +11,8 @@ use crate::stats::RelationCounter;
 use crate::txn::undo::{NewerVersion, UndoSlot, append, encode, end_location};
 use crate::txn::version::{FLAG_MOVED, HEADER_SIZE, Header, UndoRef};
 use crate::txn::{
-    KeyRange, Outcome, OwnTxIds, Snapshot, Transaction, TransactionSystem, TxId, TxnError, VersionLocks,
+    KeyRange, Outcome, OwnTxIds, SavedWalk, Snapshot, Transaction, TransactionSystem, TxId, TxnError,
+    VersionLocks,
 };
 use crate::yielding;
 
@@ -160,7 +161,8 @@ impl Table {
         let id = txn.id_for_write().await?;
         let writer = Writer { id, own: txn.own_ids().clone(), command: txn.command_id(), unlocked, is_move };
         let slot = txn.undo_slot(self).await?;
-        let step = |mtr: &mut MiniTxn<'_>| self.change_in_leaf(mtr, &writer, rows, slot);
+        let mut walk = None;
+        let step = |mtr: &mut MiniTxn<'_>| self.change_in_leaf(mtr, &writer, rows, slot, &mut walk);
         let (count, is_undo_full) = self.system.pool().write_with_reservation(LEAF_LOG_BYTES, step).await?.0;
         if is_undo_full {
             txn.seal_undo(self);
@@ -198,6 +200,7 @@ impl Table {
         writer: &Writer,
         rows: &[R],
         slot: &UndoSlot,
+        first_walk: &mut SavedWalk,
     ) -> Step<(usize, bool)> {
         let entries = rows
             .iter()
@@ -207,7 +210,9 @@ impl Table {
         let mut is_undo_full = false;
         let count = self.tree.replace_in_leaf(mtr, entries, |n, value, new, _| {
             let ((row, bytes), start) = (rows[n].parts(), undo.len());
-            let old = match self.system.current(&self.tree, row.0, value) {
+            // An interruption at a later row only ends the step early.
+            let walk = if n == 0 { &mut *first_walk } else { &mut None };
+            let old = match self.system.current(&self.tree, row.0, value, walk) {
                 Ok(Some(old)) if self.may_replace(writer, row, &old.header, old.outcome) => old,
                 Err(interruption) if n == 0 => return Err(interruption),
                 _ => return Ok(false),

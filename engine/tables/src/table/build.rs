@@ -12,7 +12,7 @@ use super::method::{BuildOptions, IndexStorage};
 use super::prefetch::TreePrefetch;
 use super::run::put_run;
 use super::scan::row_of;
-use super::values::is_value;
+use super::values::{FetchedValues, is_value};
 use super::{Index, IndexKey, KeyBuffer, KeyExtractor, PostingBuffer, RowId, Table, paced};
 use crate::spill::{Budget, Payload, SortedReader, Sorter};
 use crate::stats::progress::{self, Command};
@@ -313,37 +313,29 @@ impl Index {
     ) -> Result<Option<TxId>, TxnError> {
         yielding::yield_if_due().await;
         let horizon = table.system.horizon();
-        let (found, writer) = table
-            .system
-            .pool()
-            .run(|| {
-                let mut found: Vec<Entry> = Vec::new();
-                let (mut newest, mut writer) = (true, None);
-                table.system.each_version(&table.tree, row.0, value, |header, outcome, bytes| {
-                    let keys = match header.deleted {
-                        true => Vec::new(),
-                        false => self.keys_to_write(table, row, header, bytes)?,
-                    };
-                    let is_known = |(n, key): (usize, &IndexKey)| {
-                        found
-                            .get(n)
-                            .is_some_and(|known| split_entry(&known.key) == Some((&key.bytes[..], row)))
-                    };
-                    if !newest && !keys.iter().enumerate().all(is_known) {
-                        table.shared.old_keys_indexed.fetch_add(1, Ordering::Relaxed);
-                    }
-                    for key in keys {
-                        let (mut entry, claims) = (key.bytes, newest && key.distinct);
-                        entry.extend_from_slice(&row.0.to_be_bytes());
-                        found.push(Entry { key: entry, claims });
-                    }
-                    writer = writer.or(Some(header.txid));
-                    newest = false;
-                    Ok(!matches!(outcome, Outcome::Committed(lsn) if lsn <= horizon))
-                })?;
-                Ok((found, writer))
-            })
-            .await?;
+        let (mut found, mut fetched) = (Vec::<Entry>::new(), FetchedValues::default());
+        let (mut newest, mut writer) = (true, None);
+        let visit = |header: &Header, outcome, bytes: &[u8]| {
+            let keys = match header.deleted {
+                true => Vec::new(),
+                false => self.keys_to_write(table, row, header, bytes, &mut fetched)?,
+            };
+            let is_known = |(n, key): (usize, &IndexKey)| {
+                found.get(n).is_some_and(|known| split_entry(&known.key) == Some((&key.bytes[..], row)))
+            };
+            if !newest && !keys.iter().enumerate().all(is_known) {
+                table.shared.old_keys_indexed.fetch_add(1, Ordering::Relaxed);
+            }
+            for key in keys {
+                let (mut entry, claims) = (key.bytes, newest && key.distinct);
+                entry.extend_from_slice(&row.0.to_be_bytes());
+                found.push(Entry { key: entry, claims });
+            }
+            writer = writer.or(Some(header.txid));
+            newest = false;
+            Ok(!matches!(outcome, Outcome::Committed(lsn) if lsn <= horizon))
+        };
+        table.system.each_version(&table.tree, row.0, value, visit).await?;
         out.extend(found);
         Ok(writer)
     }

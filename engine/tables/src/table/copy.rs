@@ -149,15 +149,12 @@ impl Table {
     async fn history(&self, row: RowId, value: &[u8]) -> Result<Option<RowVersions>, TxnError> {
         yielding::yield_if_due_amortized().await;
         let horizon = self.system.horizon();
-        let step = || {
-            let mut versions = Vec::new();
-            self.system.each_version(&self.tree, row.0, value, |header, outcome, bytes| {
-                versions.push((*header, bytes.to_vec()));
-                Ok(!matches!(outcome, Outcome::Committed(lsn) if lsn <= horizon))
-            })?;
-            Ok(versions)
+        let mut versions = Vec::new();
+        let visit = |header: &Header, outcome, bytes: &[u8]| {
+            versions.push((*header, bytes.to_vec()));
+            Ok(!matches!(outcome, Outcome::Committed(lsn) if lsn <= horizon))
         };
-        let mut versions = self.system.pool().run(step).await?;
+        self.system.each_version(&self.tree, row.0, value, visit).await?;
         versions.pop_if(|(oldest, _)| oldest.deleted);
         versions.reverse();
         Ok((!versions.is_empty()).then_some(RowVersions { row_id: row, versions }))

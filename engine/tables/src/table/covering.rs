@@ -10,6 +10,7 @@ use sextant_pages::mtr::MiniTxn;
 
 use super::index::split_entry;
 use super::purge::{LeafWalk, Sweep};
+use super::values::FetchedValues;
 use super::{Index, RowId, Table, VacuumReport};
 use crate::txn::visibility::split;
 use crate::txn::{Outcome, TxnError};
@@ -68,12 +69,15 @@ impl Sweep<'_> {
         row: RowId,
     ) -> Result<Option<Vec<u8>>, TxnError> {
         let Some(stored) = self.table.stored(row).await? else { return Ok(None) };
+        let mut fetched = FetchedValues::default();
         let step = || {
             let (header, bytes) = split(&self.table.tree, &stored)?;
             let outcome = self.table.system.outcome(header.txid)?;
             if header.deleted
                 || !matches!(outcome, Outcome::Committed(lsn) if lsn <= self.horizon)
-                || index.key(self.table, row, &header, bytes)?.is_none_or(|own| own.bytes != key)
+                || index
+                    .key(self.table, row, &header, bytes, &mut fetched)?
+                    .is_none_or(|own| own.bytes != key)
             {
                 return Ok(None);
             }

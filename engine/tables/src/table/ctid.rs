@@ -5,8 +5,6 @@
 //! - A version keeps its transaction, command and undo pointer for as long as it is in its tree or in an undo record.
 //! - The stamp of an update differs from that of the version which it replaces ([`pad_undo`]).
 
-use std::ops::ControlFlow::{Break, Continue};
-
 use sextant_pages::btree::PositionHint;
 use sextant_pages::buffer::Step;
 use sextant_values::tid;
@@ -118,11 +116,8 @@ impl Table {
         row: RowId,
         is_wanted: impl Fn(&Header, Outcome) -> bool + Send + Sync,
     ) -> Result<i64, TxnError> {
-        let found = self.newest_version(row, |header, outcome, _| match is_wanted(header, outcome) {
-            true => Break(*header),
-            false => Continue(()),
-        });
-        Ok(ctid(row, found.await?))
+        let found = self.newest_version(row, |header, outcome| !is_wanted(header, outcome)).await?;
+        Ok(ctid(row, found.map(|found| found.header)))
     }
 
     /// Returns the number of blocks up to the last `ctid` that any snapshot may see.

@@ -10,6 +10,7 @@ use tokio::sync::MutexGuard;
 use super::long_key::{shorten_in_place, stored_key};
 use super::method::{Gin, IndexMethod, IndexStorage};
 use super::unique::Conflict;
+use super::values::FetchedValues;
 use super::{RowId, Table};
 use crate::txn::bulk_inserts::BulkInsertMark;
 use crate::txn::version::Header;
@@ -134,8 +135,9 @@ impl Index {
         row: RowId,
         header: &Header,
         bytes: &[u8],
+        fetched: &mut FetchedValues,
     ) -> Step<Option<IndexKey>> {
-        let Some(mut key) = self.whole_key(table, row, header, bytes)? else { return Ok(None) };
+        let Some(mut key) = self.whole_key(table, row, header, bytes, fetched)? else { return Ok(None) };
         shorten_in_place(&mut key.bytes, 0);
         Ok(Some(key))
     }
@@ -147,22 +149,32 @@ impl Index {
         row: RowId,
         header: &Header,
         bytes: &[u8],
+        fetched: &mut FetchedValues,
     ) -> Step<Vec<IndexKey>> {
         if self.method().is_some() {
-            return self.keys(table, row, header, bytes);
+            return self.keys(table, row, header, bytes, fetched);
         }
-        let Some(mut key) = self.whole_key(table, row, header, bytes)? else { return Ok(Vec::new()) };
+        let Some(mut key) = self.whole_key(table, row, header, bytes, fetched)? else {
+            return Ok(Vec::new());
+        };
         table.check_key_length(key.bytes.len())?;
         shorten_in_place(&mut key.bytes, 0);
         Ok(vec![key])
     }
 
-    fn whole_key(&self, table: &Table, row: RowId, header: &Header, bytes: &[u8]) -> Step<Option<IndexKey>> {
+    fn whole_key(
+        &self,
+        table: &Table,
+        row: RowId,
+        header: &Header,
+        bytes: &[u8],
+        fetched: &mut FetchedValues,
+    ) -> Step<Option<IndexKey>> {
         let KeyExtractor::One(key_of) = &self.key_of else { return Ok(None) };
         if !header.large {
             return Ok(key_of(bytes));
         }
-        Ok(key_of(&table.with_key_values(row, bytes, self)?))
+        Ok(key_of(&table.with_key_values(row, bytes, self, fetched)?))
     }
 
     /// Returns all stored keys of a row version.
@@ -172,11 +184,12 @@ impl Index {
         row: RowId,
         header: &Header,
         bytes: &[u8],
+        fetched: &mut FetchedValues,
     ) -> Step<Vec<IndexKey>> {
         match &self.key_of {
-            KeyExtractor::One(_) => Ok(self.key(table, row, header, bytes)?.into_iter().collect()),
+            KeyExtractor::One(_) => Ok(self.key(table, row, header, bytes, fetched)?.into_iter().collect()),
             KeyExtractor::Several(keys_of) | KeyExtractor::Method(keys_of, _) => {
-                let keys = keys_of(self.whole(table, row, header, bytes)?.as_deref());
+                let keys = keys_of(self.whole(table, row, header, bytes, fetched)?.as_deref());
                 Ok(keys.into_iter().map(|bytes| IndexKey { bytes, distinct: false }).collect())
             }
         }
@@ -418,7 +431,7 @@ impl Index {
         row: RowId,
     ) -> Result<(), TxnError> {
         let Some(value) = table.stored(row).await? else { return Ok(()) };
-        let own = txn.own_ids();
+        let (own, mut fetched) = (txn.own_ids(), FetchedValues::default());
         let previous_key = || {
             let (header, bytes) = split(&table.tree, &value)?;
             if !own.contains(header.txid) {
@@ -426,7 +439,7 @@ impl Index {
             }
             let mut before = bytes.to_vec();
             let older = table.system.previous_version(&table.tree, row.0, &header, &mut before)?;
-            older.map(|older| self.key(table, row, &older, &before)).transpose()
+            older.map(|older| self.key(table, row, &older, &before, &mut fetched)).transpose()
         };
         let Some(had) = table.system.pool().run(previous_key).await? else { return Ok(()) };
         txn.write_notes(table, |notes| {

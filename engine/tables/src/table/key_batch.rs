@@ -306,8 +306,9 @@ impl Table {
                 at += out.len() - before;
                 continue;
             }
+            let mut walk = None;
             let step = || {
-                let seen = self.read_visible(snapshot, rows[at], &mut near, &mut version);
+                let seen = self.read_visible(snapshot, rows[at], &mut near, &mut walk, &mut version);
                 misses += u64::from(seen.is_err());
                 prefetch.on_miss(seen, &keys[at..])
             };

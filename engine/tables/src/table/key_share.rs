@@ -1,10 +1,48 @@
 //! FOR KEY SHARE, which prevents changes to a row's keys but does not conflict with updates of its other columns.
 
-use sextant_pages::buffer::Step;
+use std::collections::BTreeMap;
 
+use sextant_pages::buffer::Step;
+use sextant_redo::{Lsn, PageId};
+
+use super::values::FetchedValues;
 use super::{Index, LockOutcome, RowId, Table};
 use crate::txn::version::Header;
-use crate::txn::{LockWait, RowLock, Transaction, TransactionSystem, TxnError};
+use crate::txn::{LockWait, Outcome, RowLock, Transaction, TransactionSystem, TxnError, VersionWalk};
+
+/// The number of versions from which on a comparison is remembered.
+const REMEMBERED_VERSIONS_MIN: usize = 16;
+const REMEMBERED_ROWS_MAX: usize = 4096;
+
+/// The root of a table, one of its rows, and the LSN of a snapshot.
+type Place = (PageId, u64, Lsn);
+
+/// The rows with many versions since a snapshot, and the commit up to which they all have the keys that the snapshot sees. A load
+/// of child rows checks the same parent again and again, and then compares only its new versions.
+#[derive(Debug, Default)]
+pub(crate) struct UnchangedKeys(BTreeMap<Place, Lsn>);
+
+impl UnchangedKeys {
+    fn newest_commit(&self, place: Place) -> Option<Lsn> {
+        self.0.get(&place).copied()
+    }
+
+    fn remember(&mut self, place: Place, commit: Lsn) {
+        if self.0.len() == REMEMBERED_ROWS_MAX {
+            self.0.clear();
+        }
+        self.0.insert(place, commit);
+    }
+}
+
+/// The result of comparing the keys of a row's versions.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Found {
+    Changed,
+    Unchanged,
+    /// The keys are unchanged down to a version that an earlier comparison has covered.
+    UnchangedBefore,
+}
 
 impl Table {
     /// Like [`Table::lock_row`] with [`RowLock::KeyShare`]. If no version newer than the snapshot has changed the keys of the
@@ -37,41 +75,56 @@ impl Table {
     ) -> Result<bool, TxnError> {
         let snapshot = txn.snapshot();
         let Some(value) = self.stored(row).await? else { return Ok(false) };
-        let keys_of = |header: &Header, bytes: &[u8]| {
-            let key = |index: &&Index| index.key(self, row, header, bytes);
-            keys.iter().map(key).collect::<Step<Vec<_>>>()
+        let mut fetched: Vec<FetchedValues> = Vec::new();
+        let mut keys_of = |header: &Header, bytes: &[u8]| {
+            fetched.resize_with(keys.len(), FetchedValues::default);
+            let key = |(index, fetched): (&&Index, _)| index.key(self, row, header, bytes, fetched);
+            keys.iter().zip(&mut fetched).map(key).collect::<Step<Vec<_>>>()
         };
-        let stand = self
-            .system
-            .pool()
-            .run(|| {
-                let mut newer: Option<Vec<_>> = None;
-                let mut stand = false;
-                self.system.each_version(&self.tree, row.0, &value, |header, outcome, bytes| {
-                    if header.deleted {
-                        return Ok(false);
-                    }
-                    let is_seen = TransactionSystem::is_visible(&snapshot, header, outcome);
-                    if is_seen && newer.is_none() {
-                        stand = true;
-                    } else {
-                        let keys = keys_of(header, bytes)?;
-                        let has_them = newer.as_ref().is_none_or(|newer| *newer == keys);
-                        if !is_seen {
-                            newer.get_or_insert(keys);
-                            // Return false if this transaction itself changed the row after the snapshot, because the caller must
-                            // learn of that change.
-                            return Ok(has_them && !snapshot.own.contains(header.txid));
-                        }
-                        stand = has_them;
-                    }
-                    out.clear();
-                    out.extend_from_slice(bytes);
-                    Ok(false)
-                })?;
-                Ok(stand)
-            })
-            .await?;
-        Ok(stand)
+        let place = (self.tree.root, row.0, snapshot.lsn);
+        let compared_up_to = txn.unchanged_keys.newest_commit(place);
+        let (mut newer, mut newest_commit, mut count) = (None::<Vec<_>>, None, 0);
+        let mut found = Found::Changed;
+        let visit = |header: &Header, outcome, bytes: &[u8]| {
+            let is_seen = TransactionSystem::is_visible(&snapshot, header, outcome);
+            // The caller must learn of a change that this transaction has made since the snapshot.
+            if header.deleted || (!is_seen && snapshot.own.contains(header.txid)) {
+                return Ok(false);
+            }
+            if !is_seen || newer.is_some() {
+                let keys = keys_of(header, bytes)?;
+                if newer.as_ref().is_some_and(|newer| *newer != keys) {
+                    return Ok(false);
+                }
+                newer = Some(keys);
+            }
+            if is_seen {
+                bytes.clone_into(out);
+                found = Found::Unchanged;
+                return Ok(false);
+            }
+            count += 1;
+            let Outcome::Committed(commit) = outcome else { return Ok(true) };
+            newest_commit.get_or_insert(commit);
+            if compared_up_to.is_some_and(|compared| commit <= compared) {
+                found = Found::UnchangedBefore;
+            }
+            Ok(found == Found::Changed)
+        };
+        self.system.each_version(&self.tree, row.0, &value, visit).await?;
+        if found == Found::Changed {
+            return Ok(false);
+        }
+        if let Some(commit) =
+            newest_commit.filter(|_| count >= REMEMBERED_VERSIONS_MIN || compared_up_to.is_some())
+        {
+            txn.unchanged_keys.remember(place, commit);
+        }
+        if found == Found::UnchangedBefore {
+            let mut walk = VersionWalk::new(&self.tree, row.0, &value)?;
+            self.system.pool().run(|| self.system.visible(&snapshot, &mut walk)).await?;
+            *out = walk.bytes;
+        }
+        Ok(true)
     }
 }

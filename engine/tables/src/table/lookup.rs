@@ -66,7 +66,7 @@ impl Index {
                 near = PositionHint::default();
             }
             previous = *row;
-            if table.read_visible(snapshot, *row, &mut near, &mut bytes).ok()?.visible.is_some() {
+            if table.read_visible(snapshot, *row, &mut near, &mut None, &mut bytes).ok()?.visible.is_some() {
                 fetched += 1;
                 visit(*row, &bytes)?;
             }

@@ -68,6 +68,7 @@ pub use exclusion_waits::{OvertakenRows, UndecidedCheck};
 pub use index::{Index, IndexKey, KeyChange, KeyExtractor};
 pub use index_scan::{EntryValues, IndexScan};
 pub use key_batch::{EntryRow, KeyBatchOptions, KeyBatchRefusal, KeyMatches};
+pub(crate) use key_share::UnchangedKeys;
 pub use mirror::{Mirror, RowConverter, WriteThrottle};
 pub use modify::LockOutcome;
 pub use pacing::paced;

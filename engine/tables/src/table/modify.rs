@@ -1,11 +1,9 @@
 //! Locking, updating and deleting rows.
 
-use std::ops::ControlFlow;
-use std::ops::ControlFlow::{Break, Continue};
 use std::sync::atomic::Ordering;
 
 use sextant_pages::btree::Edit;
-use sextant_pages::buffer::{Step, StorageError};
+use sextant_pages::buffer::Step;
 use sextant_pages::mtr::MiniTxn;
 use sextant_redo::Lsn;
 
@@ -14,7 +12,7 @@ use super::{RowBytes, RowId, Table, row_key};
 use crate::stats::RelationCounter;
 use crate::txn::undo::{NewerVersion, UndoSlot, append, encode, end_location};
 use crate::txn::version::{FLAG_MOVED, Header, UndoRef};
-use crate::txn::{LockWait, Outcome, OwnTxIds, RowLock, Transaction, TxId, TxnError};
+use crate::txn::{LockWait, Outcome, OwnTxIds, RowLock, SavedWalk, Transaction, TxId, TxnError, VersionWalk};
 use crate::yielding;
 
 /// The state in which [`Table::lock_row`] found a row.
@@ -37,6 +35,15 @@ enum Head {
     Busy(TxId),
     Own { command: u32, deleted: bool },
     Committed { by: TxId, lsn: Lsn, deleted: bool },
+}
+
+/// The result of [`Table::newest_version`].
+pub(super) struct FoundVersion {
+    pub(super) header: Header,
+    outcome: Outcome,
+    pub(super) bytes: Vec<u8>,
+    /// The flags of the version in the row's leaf.
+    flags: u8,
 }
 
 /// The result of one attempt to write a new row version.
@@ -114,11 +121,8 @@ impl Table {
     /// Whether another transaction changed the row and committed after this transaction's snapshot was taken.
     async fn changed_since(&self, txn: &mut Transaction, row: RowId) -> Result<bool, TxnError> {
         let seen = txn.snapshot_lsn();
-        let changed = self.newest_version(row, |_, outcome, _| match outcome {
-            Outcome::InProgress => Continue(()),
-            outcome => Break(matches!(outcome, Outcome::Committed(lsn) if lsn > seen)),
-        });
-        Ok(changed.await?.unwrap_or_default())
+        let newest = self.newest_version(row, |_, outcome| outcome == Outcome::InProgress).await?;
+        Ok(newest.is_some_and(|newest| matches!(newest.outcome, Outcome::Committed(lsn) if lsn > seen)))
     }
 
     /// Determines the [`LockOutcome`] of a row that was just locked. `mark` is the number of locks that the transaction held
@@ -203,16 +207,10 @@ impl Table {
         // FOR KEY SHARE skips other transactions' uncommitted versions. A writer whose lock is compatible
         // with FOR KEY SHARE cannot have changed the keys, so only committed versions matter.
         let passes_over = |txid| lock == RowLock::KeyShare && !own.contains(txid);
-        let head = self.newest_version_and_flags(row, |header, outcome, bytes| {
-            if outcome == Outcome::InProgress && passes_over(header.txid) {
-                return Continue(());
-            }
-            out.clear();
-            out.extend_from_slice(bytes);
-            Break(Head::of(header, outcome, own))
-        });
-        let (head, flags) = head.await?;
-        Ok((head.unwrap_or(Head::None), flags))
+        let skips = |header: &Header, outcome| outcome == Outcome::InProgress && passes_over(header.txid);
+        let Some(newest) = self.newest_version(row, skips).await? else { return Ok((Head::None, 0)) };
+        *out = newest.bytes;
+        Ok((Head::of(&newest.header, newest.outcome, own), newest.flags))
     }
 
     /// Waits for another in-progress transaction that has updated or deleted the row, and returns true if there was one. Before
@@ -223,49 +221,32 @@ impl Table {
         row: RowId,
         mark: usize,
     ) -> Result<bool, TxnError> {
-        let own = txn.own_ids();
-        let head =
-            self.newest_version(row, |header, outcome, _| Break(Head::of(header, outcome, own))).await?;
+        txn.pinned();
+        let newest = self.newest_version(row, |_, _| false).await?;
+        let head = newest.map(|newest| Head::of(&newest.header, newest.outcome, txn.own_ids()));
         let Some(Head::Busy(writer)) = head else { return Ok(false) };
         txn.release_locks_since(mark);
         txn.wait_for(writer, LockWait::Block).await?;
         Ok(true)
     }
 
-    /// Calls `f` on the versions of a row, newest first, until it breaks with a result. If a page must be fetched, the calls
-    /// restart from the newest version.
-    pub(super) async fn newest_version<T: Send>(
+    /// Returns the newest version of a row that is neither rolled back nor skipped. `skips` must be as for
+    /// [`VersionWalk::skip_while`], and the caller must hold a snapshot that does not see the skipped versions.
+    pub(super) async fn newest_version(
         &self,
         row: RowId,
-        f: impl FnMut(&Header, Outcome, &[u8]) -> ControlFlow<T> + Send,
-    ) -> Result<Option<T>, StorageError> {
-        Ok(self.newest_version_and_flags(row, f).await?.0)
-    }
-
-    /// Like [`Table::newest_version`], and also returns the flags of the version in the row's leaf.
-    async fn newest_version_and_flags<T: Send>(
-        &self,
-        row: RowId,
-        mut f: impl FnMut(&Header, Outcome, &[u8]) -> ControlFlow<T> + Send,
-    ) -> Result<(Option<T>, u8), StorageError> {
-        let key = row_key(row.0);
-        let mut value = Vec::new();
-        let step = || {
-            let found = self.tree.lookup(self.system.pool(), &key, |found| {
-                value.clear();
-                value.extend_from_slice(found?);
-                Some(())
-            })?;
-            let mut answer = None;
-            if found.is_some() {
-                self.system.each_version(&self.tree, row.0, &value, |header, outcome, bytes| {
-                    answer = f(header, outcome, bytes).break_value();
-                    Ok(answer.is_none())
-                })?;
-            }
-            Ok((answer, value.first().copied().unwrap_or_default()))
-        };
-        self.system.pool().run(step).await
+        skips: impl Fn(&Header, Outcome) -> bool + Send + Sync,
+    ) -> Result<Option<FoundVersion>, TxnError> {
+        let Some(value) = self.stored(row).await? else { return Ok(None) };
+        let mut walk = VersionWalk::new(&self.tree, row.0, &value)?;
+        let skips = |header: &Header, outcome| outcome == Outcome::Aborted || skips(header, outcome);
+        let found = self.system.pool().run(|| walk.skip_while(&self.system, skips)).await?;
+        Ok(found.map(|outcome| FoundVersion {
+            header: walk.header,
+            outcome,
+            bytes: walk.bytes,
+            flags: value[0],
+        }))
     }
 
     /// Updates a row in place, and saves the old version in an undo page. The transaction must hold the row's lock.
@@ -313,11 +294,14 @@ impl Table {
         let Change { row, new, .. } = change;
         txn.on_row_change(&self.tree, row.0);
         yielding::yield_if_due_amortized().await;
-        let mut undo = Vec::with_capacity(128);
+        let (mut undo, mut walk) = (Vec::with_capacity(128), None);
         loop {
             let slot = txn.undo_slot(self).await?;
-            let (changed, _) =
-                self.system.pool().write(|mtr| self.change_step(mtr, &change, slot, &mut undo)).await?;
+            let (changed, _) = self
+                .system
+                .pool()
+                .write(|mtr| self.change_step(mtr, &change, slot, &mut undo, &mut walk))
+                .await?;
             self.remove_from_visibility_maps(row).await?;
             match changed {
                 Changed::Done { replaced } => {
@@ -352,12 +336,13 @@ impl Table {
         change: &Change<'_>,
         slot: &UndoSlot,
         undo: &mut Vec<u8>,
+        walk: &mut SavedWalk,
     ) -> Step<Changed> {
         self.tree.edit(mtr, &row_key(change.row.0), |value, mtr| {
             let Some(value) = value else {
                 return Ok((Edit::Keep, Changed::Gone));
             };
-            let Some(current) = self.system.current(&self.tree, change.row.0, value)? else {
+            let Some(current) = self.system.current(&self.tree, change.row.0, value, walk)? else {
                 return Ok((Edit::Keep, Changed::Gone));
             };
             if current.outcome == Outcome::InProgress && !change.own.contains(current.header.txid) {

@@ -4,7 +4,6 @@
 
 use std::borrow::Cow;
 
-use sextant_pages::btree::PositionHint;
 use sextant_pages::buffer::{Step, StepInterruption, StorageError};
 
 use super::build::{BuildError, NeedsUniqueCheck};
@@ -12,6 +11,7 @@ use super::index::{entry_key, split_entry};
 use super::method::IndexStorage;
 use super::purge::{LeafWalk, Sweep};
 use super::scan::row_of;
+use super::values::FetchedValues;
 use super::{Index, RowId, Table, VacuumReport};
 use crate::spill::{Budget, SortedReader, Sorter};
 use crate::txn::version::Header;
@@ -30,11 +30,12 @@ impl Index {
         row: RowId,
         header: &Header,
         bytes: &'b [u8],
+        fetched: &mut FetchedValues,
     ) -> Step<Option<Cow<'b, [u8]>>> {
         if !header.large {
             return Ok(Some(bytes.into()));
         }
-        match table.with_key_values(row, bytes, self) {
+        match table.with_key_values(row, bytes, self, fetched) {
             Err(StepInterruption::Failed(StorageError::KeySourceTooLarge { .. })) => Ok(None),
             whole => whole.map(Some),
         }
@@ -73,10 +74,8 @@ impl Index {
             if !txn.is_newly_inserted(&table.tree, row.0)
                 && let Some(value) = table.stored(row).await?
             {
-                let step = || {
-                    let (header, bytes) = split(&table.tree, &value)?;
-                    self.keys(table, row, &header, bytes)
-                };
+                let ((header, bytes), mut fetched) = (split(&table.tree, &value)?, FetchedValues::default());
+                let step = || self.keys(table, row, &header, bytes, &mut fetched);
                 let current = table.system.pool().run(step).await?;
                 all.extend(current.into_iter().map(|key| key.bytes));
             }
@@ -100,16 +99,25 @@ impl Index {
 }
 
 impl Sweep<'_> {
-    /// Returns the sorted entries that the rows need.
+    /// Returns the sorted entries that the current versions of the rows need.
     async fn required_entries(&self, index: &Index) -> Result<SortedReader<NeedsUniqueCheck>, BuildError> {
         let mut sorter = Sorter::new(Budget::new(&self.table.system.spill, MEMORY), usize::MAX);
-        let (mut walk, mut near) = (LeafWalk::new(self.table.tree), PositionHint::default());
+        let mut walk = LeafWalk::new(self.table.tree);
         while let Some(rows) = walk.next(self).await? {
-            for (key, _) in rows {
+            for (key, value) in rows {
                 let Some(row) = row_of(&key) else { continue };
                 yielding::yield_if_due().await;
-                let needed = self.pool().run(|| self.needed_keys(index, row, &mut near)).await;
-                for key in needed.map_err(TxnError::from)?.unwrap_or_default() {
+                // Each entry that is missing here is checked on its own later, so the newest version is enough.
+                let (mut keys, mut fetched) = (None, FetchedValues::default());
+                let newest = |header: &Header, _, bytes: &[u8]| {
+                    if !header.deleted {
+                        keys = self.keys(index, row, header, bytes, &mut fetched)?;
+                    }
+                    Ok(false)
+                };
+                let system = &self.table.system;
+                system.each_version(&self.table.tree, row.0, &value, newest).await.map_err(TxnError::from)?;
+                for key in keys.unwrap_or_default() {
                     if sorter.push(entry_key(&key, row), NeedsUniqueCheck(false)) {
                         sorter.prune_or_spill().await?;
                     }

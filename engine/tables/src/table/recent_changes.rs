@@ -1,6 +1,7 @@
 //! Summarizes what has happened to a row since a statement's snapshot, for the errors of UPDATE and DELETE.
 
 use super::{RowId, Table};
+use crate::txn::version::Header;
 use crate::txn::{Outcome, Transaction, TxnError};
 
 /// The versions of a row that the current statement does not see.
@@ -20,20 +21,18 @@ impl Table {
     pub async fn recent_changes(&self, txn: &mut Transaction, row: RowId) -> Result<RecentChanges, TxnError> {
         let (seen, statement, own) = (txn.snapshot_lsn(), txn.statement(), txn.own_ids().clone());
         let Some(value) = self.stored(row).await? else { return Ok(RecentChanges::default()) };
-        let step = || {
-            let mut changes = RecentChanges::default();
-            self.system.each_version(&self.tree, row.0, &value, |header, outcome, _| {
-                match outcome {
-                    Outcome::Committed(lsn) if lsn > seen => changes.others += 1,
-                    Outcome::InProgress if !own.contains(header.txid) => return Ok(true),
-                    Outcome::InProgress if header.command >= statement => changes.own += 1,
-                    _ => return Ok(false),
-                }
-                changes.is_deleted |= header.deleted && !self.is_move(row, header.txid, value[0]);
-                Ok(true)
-            })?;
-            Ok(changes)
+        let mut changes = RecentChanges::default();
+        let visit = |header: &Header, outcome, _: &[u8]| {
+            match outcome {
+                Outcome::Committed(lsn) if lsn > seen => changes.others += 1,
+                Outcome::InProgress if !own.contains(header.txid) => return Ok(true),
+                Outcome::InProgress if header.command >= statement => changes.own += 1,
+                _ => return Ok(false),
+            }
+            changes.is_deleted |= header.deleted && !self.is_move(row, header.txid, value[0]);
+            Ok(true)
         };
-        Ok(self.system.pool().run(step).await?)
+        self.system.each_version(&self.tree, row.0, &value, visit).await?;
+        Ok(changes)
     }
 }

@@ -1,8 +1,9 @@
 //! Row ids, which are allocated sequentially from an in-memory counter that starts after the table's last row.
 
+use std::ops::{Bound, ControlFlow};
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use sextant_pages::btree::Tree;
+use sextant_pages::btree::{Direction, Resume, Tree};
 use sextant_pages::buffer::{BufferPool, StorageError};
 
 use super::values::end_of_rows;
@@ -54,6 +55,15 @@ impl RowIds {
 
 /// Returns the highest row id in a table's tree, or 0 if the table is empty.
 pub(super) async fn last_row_id(pool: &BufferPool, tree: &Tree) -> Result<u64, StorageError> {
-    let last = pool.run(|| tree.last_key_below(pool, &end_of_rows())).await?;
+    let (mut last, mut resume) = (None, Resume::Continue(Bound::Excluded(end_of_rows().to_vec())));
+    // Older formats did not merge empty leaves, so there may be more of them than the cache holds.
+    while let Resume::Continue(from) = resume {
+        let mut keep = |key: &[u8], _: &[u8]| {
+            last = Some(key.to_vec());
+            ControlFlow::Break(())
+        };
+        let from = from.as_ref().map(Vec::as_slice);
+        resume = pool.run(|| tree.scan_leaf(pool, from, Direction::Backward, &mut keep)).await?;
+    }
     Ok(last.and_then(|key| key.try_into().ok()).map_or(0, u64::from_be_bytes))
 }

@@ -1,6 +1,5 @@
 //! Inserts rows, and fetches single rows by id.
 
-use std::ops::ControlFlow::{Break, Continue};
 use std::ops::Range;
 
 use sextant_pages::btree::{Edit, PositionHint, RunEntry};
@@ -13,7 +12,7 @@ use crate::stats::RelationCounter;
 use crate::txn::undo::{Notes, append};
 use crate::txn::version::{HEADER_SIZE, Header};
 use crate::txn::visibility::VisibilityResult;
-use crate::txn::{KeyRange, Outcome, Snapshot, Transaction, TxId, TxnError};
+use crate::txn::{KeyRange, Outcome, SavedWalk, Snapshot, Transaction, TxId, TxnError, VersionWalk};
 use crate::yielding;
 
 impl Table {
@@ -155,10 +154,10 @@ impl Table {
         if let Some(tracked) = &snapshot.tracked {
             tracked.reads(self.oid, &KeyRange::numbers(row.0..row.0 + 1))?;
         }
-        let mut attempts = 0;
+        let (mut attempts, mut walk) = (0, None);
         let step = || {
             attempts += 1;
-            self.read_visible(snapshot, row, near, out)
+            self.read_visible(snapshot, row, near, &mut walk, out)
         };
         let found = self.system.pool().run(step).await?;
         self.stats.table.count_block(attempts == 1);
@@ -168,14 +167,23 @@ impl Table {
         Ok(found.visible.is_some())
     }
 
-    /// Puts the version of a row that the snapshot sees in `out`, using only cached pages.
+    /// Puts the version of a row that the snapshot sees in `out`, using only cached pages. `walk` must be `None` at the
+    /// first attempt.
     pub(super) fn read_visible(
         &self,
         snapshot: &Snapshot,
         row: RowId,
         near: &mut PositionHint,
+        walk: &mut SavedWalk,
         out: &mut Vec<u8>,
     ) -> Step<VisibilityResult> {
+        let follow = |walk: &mut VersionWalk, out: &mut Vec<u8>| {
+            self.system.visible(snapshot, walk).inspect(|_| walk.bytes.clone_into(out))
+        };
+        // The row is not read again, because its writers could add versions faster than the walk passes them.
+        if let Some(walk) = walk {
+            return follow(walk, out);
+        }
         let (key, mut value) = (row_key(row.0), Vec::new());
         // Visibility can usually be decided under the latch, so that the row is copied only once.
         let at_once = self.tree.lookup_near(self.system.pool(), &key, near, |found| {
@@ -197,7 +205,7 @@ impl Table {
         match at_once {
             None => Ok(VisibilityResult { visible: None, skipped_writer: None }),
             Some(Some(seen)) => Ok(VisibilityResult { visible: seen, skipped_writer: None }),
-            Some(None) => self.system.visible(snapshot, &self.tree, row.0, &value, out),
+            Some(None) => follow(VersionWalk::resume(walk, &self.tree, row.0, &value)?, out),
         }
     }
 
@@ -220,24 +228,16 @@ impl Table {
         row: RowId,
     ) -> Result<Option<Header>, TxnError> {
         let own = txn.own_ids();
-        let writer = self.newest_version(row, |header, outcome, _| {
-            let is_it = match outcome {
-                Outcome::Committed(lsn) => lsn <= snapshot.lsn || txn.has_row_lock(self.oid, row.0),
-                _ => own.contains(header.txid),
-            };
-            if is_it { Break(*header) } else { Continue(()) }
-        });
-        Ok(writer.await?)
+        let skips = |header: &Header, outcome| match outcome {
+            Outcome::Committed(lsn) => lsn > snapshot.lsn && !txn.has_row_lock(self.oid, row.0),
+            _ => !own.contains(header.txid),
+        };
+        Ok(self.newest_version(row, skips).await?.map(|found| found.header))
     }
 
     /// Returns the bytes of a row's newest version that is not rolled back. The caller must hold the row's lock.
     pub async fn read_newest_version(&self, row: RowId) -> Result<Option<Vec<u8>>, TxnError> {
-        let Some(value) = self.stored(row).await? else {
-            return Ok(None);
-        };
-        let step =
-            || Ok(self.system.current(&self.tree, row.0, &value)?.map(|current| current.row.into_owned()));
-        Ok(self.system.pool().run(step).await?)
+        Ok(self.newest_version(row, |_, _| false).await?.map(|found| found.bytes))
     }
 
     /// Prefetches scattered rows into the CPU cache for [`Table::get_with_hint`], in two stages. Pass each

@@ -15,7 +15,7 @@ use super::values::is_value;
 use super::{RowBatch, RowId, Table, row_key};
 use crate::stats::RelationCounter;
 use crate::txn::version::Header;
-use crate::txn::{KeyRange, Outcome, Snapshot, TransactionSystem, TxId, TxnError};
+use crate::txn::{KeyRange, Outcome, Snapshot, TransactionSystem, TxId, TxnError, VersionWalk};
 use crate::yielding;
 
 /// A sequential scan in row id order. It returns exactly the rows visible to its snapshot, regardless of concurrent changes.
@@ -333,19 +333,16 @@ impl TableScan {
     /// point.
     async fn resolve_visibility(&mut self, table: &Table, out: &mut RowBatch) -> Result<(), TxnError> {
         let mut gone = Vec::new();
-        let mut version = Vec::new();
         for at in self.unsettled.drain(..) {
             let (row, value) = out.get(at);
-            let dml_scope = table
-                .system
-                .pool()
-                .run(|| table.system.visible(&self.snapshot, &table.tree, row.0, value, &mut version))
-                .await?;
-            if let (Some(tracked), Some(by)) = (&self.snapshot.tracked, dml_scope.skipped_writer) {
+            let mut walk = VersionWalk::new(&table.tree, row.0, value)?;
+            let found = table.system.pool().run(|| table.system.visible(&self.snapshot, &mut walk)).await?;
+            if let (Some(tracked), Some(by)) = (&self.snapshot.tracked, found.skipped_writer) {
                 tracked.skipped_version(table.oid, by)?;
             }
-            if dml_scope.visible.is_some() {
-                out.replace(at, &version);
+            yielding::yield_if_due_amortized().await;
+            if found.visible.is_some() {
+                out.replace(at, &walk.bytes);
             } else {
                 gone.push(at);
             }

@@ -6,7 +6,7 @@ use sextant_resources::sync::Mutex;
 
 use super::exclusion_waits::ExclusionWaits;
 use super::mirror::ChangedRows;
-use super::purge::{Claims, Gate};
+use super::purge::{Claims, Gate, KeptReferences};
 use super::visibility_map::VisibilityMaps;
 use super::{RowIds, Table};
 use crate::txn::{Transaction, TreeOwner, TxId};
@@ -17,6 +17,7 @@ pub(crate) struct Shared {
     pub(crate) row_ids: RowIds,
     pub(super) gate: Gate,
     pub(super) claims: Claims,
+    pub(super) references: KeptReferences,
     pub(super) exclusion_waits: ExclusionWaits,
     pub(super) changed_rows: ChangedRows,
     pub(super) visibility: VisibilityMaps,

@@ -7,6 +7,7 @@ use super::index::entry_key;
 use super::long_key::{ROW_ID_BYTES, stored_key};
 use super::run::StepSize;
 use super::unique::Conflict;
+use super::values::FetchedValues;
 use super::{Index, RowId, Table, row_key};
 use crate::txn::version::Header;
 use crate::txn::{KeyRange, Outcome, Transaction, TxnError};
@@ -72,7 +73,7 @@ impl Index {
             _ if txn.own_ids().contains(header.txid) => {}
             _ => return None,
         }
-        let own = self.key(table, row, &header, bytes).ok()??;
+        let own = self.key(table, row, &header, bytes, &mut FetchedValues::default()).ok()??;
         (own.bytes == key).then_some(KeyState::Live(row))
     }
 

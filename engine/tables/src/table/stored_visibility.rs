@@ -18,6 +18,7 @@ use sextant_redo::{Lsn, PageId};
 use sextant_resources::sync::RwLock;
 
 use super::index::entry_key;
+use super::values::FetchedValues;
 use super::visibility_map::{CHUNK_WORDS, IndexId, RowSet};
 use super::{CoveringIndex, RowBatch, RowId, Table};
 use crate::txn::visibility::split;
@@ -217,12 +218,13 @@ impl Table {
         // The row is read before the map, which a change leaves before it commits.
         let Some(stored) = self.stored(row).await? else { return Ok(false) };
         let (pool, (chunk, word, bit)) = (self.system.pool(), RowSet::position(row));
+        let mut fetched = FetchedValues::default();
         let step = || {
             let (header, bytes) = split(&self.tree, &stored)?;
             let Outcome::Committed(commit) = self.system.outcome(header.txid)? else { return Ok(false) };
             let mut differs = false;
             if let Some(value) = included_values.as_ref().and_then(|encode| encode(bytes))
-                && let Some(key) = index.key(self, row, &header, bytes)?
+                && let Some(key) = index.key(self, row, &header, bytes, &mut fetched)?
             {
                 let entry = entry_key(&key.bytes, row);
                 let is_other = |found: &[u8]| found != value && reencode(found).as_ref() != Some(&value);

@@ -68,28 +68,20 @@ impl Table {
         loop {
             let durable = self.system.pool().store().vdl();
             let Some(value) = self.stored(row).await? else { return Ok(none()) };
-            let step = || {
-                let (mut found, mut newer) = (none(), None);
-                self.system.each_version(&self.tree, row.0, &value, |header, outcome, bytes| {
-                    let commit = if let Outcome::Committed(lsn) = outcome { Some(lsn) } else { None };
-                    let is_pending = commit.is_none() && !snapshot.own.contains(header.txid);
-                    // No rollback brings back a version that its own subtransaction has overwritten.
-                    if newer.replace(header.txid) != Some(header.txid) && !header.deleted {
-                        let (command, writer) = (header.command, header.txid);
-                        found.versions.push(PossibleVersion {
-                            bytes: bytes.to_vec(),
-                            command,
-                            commit,
-                            writer,
-                        });
-                    }
-                    found.commit = commit.unwrap_or(Lsn::ZERO);
-                    found.pending = found.pending.or(is_pending.then_some(*header));
-                    Ok(is_pending)
-                })?;
-                Ok(found)
+            let (mut found, mut newer) = (none(), None);
+            let visit = |header: &Header, outcome, bytes: &[u8]| {
+                let commit = if let Outcome::Committed(lsn) = outcome { Some(lsn) } else { None };
+                let is_pending = commit.is_none() && !snapshot.own.contains(header.txid);
+                // No rollback brings back a version that its own subtransaction has overwritten.
+                if newer.replace(header.txid) != Some(header.txid) && !header.deleted {
+                    let (command, writer) = (header.command, header.txid);
+                    found.versions.push(PossibleVersion { bytes: bytes.to_vec(), command, commit, writer });
+                }
+                found.commit = commit.unwrap_or(Lsn::ZERO);
+                found.pending = found.pending.or(is_pending.then_some(*header));
+                Ok(is_pending)
             };
-            let found = self.system.pool().run(step).await?;
+            self.system.each_version(&self.tree, row.0, &value, visit).await?;
             // A writer that committed after the row was copied may have changed it again in between.
             if found.commit <= durable || self.stored(row).await?.as_ref() == Some(&value) {
                 return Ok(found);

@@ -6,8 +6,10 @@ use sextant_pages::btree::{Direction, Resume};
 use sextant_redo::Lsn;
 
 use super::index::split_entry;
+use super::values::FetchedValues;
 use super::{Index, RowId, Table};
-use crate::txn::{Outcome, OwnTxIds, Snapshot, Transaction, TxId, TxnError};
+use crate::txn::version::Header;
+use crate::txn::{Outcome, OwnTxIds, Snapshot, Transaction, TxId, TxnError, VersionWalk};
 
 /// A conflict with another row that has the same unique key.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -73,16 +75,13 @@ async fn has_serializable_change(
     value: &[u8],
 ) -> Result<bool, TxnError> {
     let seen = txn.snapshot_lsn();
-    let step = || {
-        let mut writers = Vec::new();
-        table.system.each_version(&table.tree, row.0, value, |header, outcome, _| {
-            let Outcome::Committed(lsn) = outcome else { return Ok(true) };
-            writers.extend((lsn > seen).then_some(header.txid));
-            Ok(lsn > seen)
-        })?;
-        Ok(writers)
+    let mut writers = Vec::new();
+    let visit = |header: &Header, outcome, _: &[u8]| {
+        let Outcome::Committed(lsn) = outcome else { return Ok(true) };
+        writers.extend((lsn > seen).then_some(header.txid));
+        Ok(lsn > seen)
     };
-    let writers = table.system.pool().run(step).await?;
+    table.system.each_version(&table.tree, row.0, value, visit).await?;
     Ok(txn.ssi().is_some_and(|ssi| ssi.tracks_any(&writers)))
 }
 
@@ -122,22 +121,16 @@ impl Index {
                 continue;
             };
             let own = txn.own_ids();
-            let verdict = table
-                .system
-                .pool()
-                .run(|| {
-                    let mut verdict = Verdict::default();
-                    table.system.each_version(&table.tree, other.0, &value, |header, outcome, bytes| {
-                        let has_key = !header.deleted && {
-                            let had = self.key(table, other, header, bytes)?;
-                            had.is_some_and(|had| had.bytes == key)
-                        };
-                        verdict.see(header.txid, outcome, has_key, own);
-                        Ok(!verdict.decided)
-                    })?;
-                    Ok(verdict)
-                })
-                .await?;
+            let (mut verdict, mut fetched) = (Verdict::default(), FetchedValues::default());
+            let visit = |header: &Header, outcome, bytes: &[u8]| {
+                let has_key = !header.deleted
+                    && self
+                        .key(table, other, header, bytes, &mut fetched)?
+                        .is_some_and(|had| had.bytes == key);
+                verdict.see(header.txid, outcome, has_key, own);
+                Ok(!verdict.decided)
+            };
+            table.system.each_version(&table.tree, other.0, &value, visit).await?;
             match verdict.conflict {
                 None if txn.is_tracked()
                     && self.sees_key(&txn.snapshot(), table, other, &value, key).await?
@@ -167,9 +160,10 @@ impl Index {
     ) -> Result<bool, TxnError> {
         let mut snapshot = snapshot.clone();
         snapshot.command = u32::MAX;
-        let mut bytes = Vec::new();
-        let step = || match table.system.visible(&snapshot, &table.tree, row.0, value, &mut bytes)?.visible {
-            Some(header) => self.key(table, row, &header, &bytes),
+        let (mut walk, mut fetched) =
+            (VersionWalk::new(&table.tree, row.0, value)?, FetchedValues::default());
+        let step = || match table.system.visible(&snapshot, &mut walk)?.visible {
+            Some(header) => self.key(table, row, &header, &walk.bytes, &mut fetched),
             None => Ok(None),
         };
         Ok(table.system.pool().run(step).await?.is_some_and(|had| had.bytes == key))

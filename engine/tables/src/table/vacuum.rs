@@ -176,7 +176,7 @@ impl Sweep<'_> {
     pub(super) async fn all_values(&self, report: &mut VacuumReport) -> Result<(), TxnError> {
         let mut from = Bound::Included(end_of_rows().to_vec());
         while let Some(row) = self.table.next_with_values(from).await? {
-            report.values_removed += self.values(row).await?;
+            report.values_removed += self.values(row, None).await?;
             let last = last_of_row(row);
             self.table.tree.merge_sparse(self.pool(), &last, &last).await?;
             from = Bound::Excluded(last);

@@ -5,8 +5,10 @@ use std::ops::Bound;
 use super::index::split_entry;
 use super::leaves::copy_leaf;
 use super::prefetch::TreePrefetch;
+use super::values::FetchedValues;
 use super::{Index, RowId, Table};
 use crate::stats::progress;
+use crate::txn::version::Header;
 use crate::txn::{Snapshot, Transaction, TxnError};
 use crate::yielding;
 
@@ -49,17 +51,15 @@ impl Index {
     /// Returns false for a key that a NULL exempts, and `None` if no version of the row has the key any more.
     async fn must_be_unique(&self, table: &Table, key: &[u8], row: RowId) -> Result<Option<bool>, TxnError> {
         let Some(value) = table.stored(row).await? else { return Ok(None) };
-        let step = || {
-            let mut found = None;
-            table.system.each_version(&table.tree, row.0, &value, |header, _, bytes| {
-                if !header.deleted {
-                    found = self.key(table, row, header, bytes)?.filter(|had| had.bytes == key);
-                }
-                Ok(found.is_none())
-            })?;
-            Ok(found.map(|had| had.distinct))
+        let (mut found, mut fetched) = (None, FetchedValues::default());
+        let visit = |header: &Header, _, bytes: &[u8]| {
+            if !header.deleted {
+                found = self.key(table, row, header, bytes, &mut fetched)?.filter(|had| had.bytes == key);
+            }
+            Ok(found.is_none())
         };
-        Ok(table.system.pool().run(step).await?)
+        table.system.each_version(&table.tree, row.0, &value, visit).await?;
+        Ok(found.map(|had| had.distinct))
     }
 
     /// Fails if two rows have the key at the same time. Waits for the transactions that decide it.

@@ -16,30 +16,34 @@
 //!   rollback nor a crash needs to undo anything.
 
 mod chunks;
+mod fetched;
 mod packed;
 mod reader;
 mod wide_row;
 
 use std::borrow::Cow;
 use std::collections::HashSet;
-use std::ops::{Bound, ControlFlow};
+use std::ops::{Bound, ControlFlow, RangeInclusive};
 
 use sextant_pages::btree::{Direction, Resume, Tree};
 use sextant_pages::buffer::{Step, StorageError};
 use sextant_values::large;
 use sextant_values::large::{DeferredValue, LargeRef, LargeValueInliner};
 
-use self::chunks::{CHUNKS_AT_ONCE, ChunkRead, PACKED_CHUNK_BYTES, chunk_bytes};
+use self::chunks::{CHUNKS_AT_ONCE, PACKED_CHUNK_BYTES, chunk_bytes};
+pub(super) use self::fetched::FetchedValues;
+use self::packed::Header;
 pub use self::packed::PackedValue;
-use self::packed::{HEADER_BYTES, Header};
 pub use self::reader::ValueReader;
 use super::{Index, RowId, Table};
 use crate::txn::{Transaction, TxId, TxnError};
+use crate::yielding;
 
 /// The first key of the large values in a table's tree. All smaller keys belong to rows.
 const FIRST: u64 = sextant_redo::excerpt::ROWS_END;
 /// The maximum size, in bytes, of a value from which an index method computes keys.
 pub const MAX_INDEXED_VALUE_BYTES: usize = 256 << 10;
+pub(super) const ALL_WRITERS: RangeInclusive<TxId> = TxId(0)..=TxId(u64::MAX);
 /// The maximum number of bytes preallocated for a value before any of it is read.
 const SET_ASIDE: usize = 1 << 20;
 
@@ -217,23 +221,6 @@ impl Table {
             .await
     }
 
-    /// The synchronous form of [`Table::read_value`].
-    fn read_value_step(&self, (row, bytes): (RowId, &[u8]), at: LargeRef, into: &mut Vec<u8>) -> Step<()> {
-        let len = at.len as usize;
-        if !at.is_packed() {
-            return ChunkRead::new(self.tree, row, at, 0..len).finish(self, into);
-        }
-        let mut stored = at.inline_bytes(bytes).to_vec();
-        if !at.is_inline() {
-            ChunkRead::new(self.tree, row, at, 0..HEADER_BYTES).finish(self, &mut stored)?;
-            let end = Header::decode(&stored, len).ok_or(damaged_value(&self.tree))?.stored_len();
-            if stored.len() < end {
-                ChunkRead::new(self.tree, row, at, PACKED_CHUNK_BYTES..end).finish(self, &mut stored)?;
-            }
-        }
-        Ok(packed::unpack(&stored, len, into).ok_or(damaged_value(&self.tree))?)
-    }
-
     /// The synchronous form of [`Table::inline_large_values`], used to compute index keys in code that cannot
     /// await.
     pub(super) fn with_key_values<'b>(
@@ -241,16 +228,18 @@ impl Table {
         row: RowId,
         bytes: &'b [u8],
         index: &Index,
+        fetched: &mut FetchedValues,
     ) -> Step<Cow<'b, [u8]>> {
-        let resolved = self.resolve_stub_step(row, bytes)?;
+        let resolved = self.resolve_stub_step(row, bytes, fetched)?;
         let bytes = &*resolved;
         let mut filling = LargeValueInliner::new(bytes).ok_or_else(|| damaged_list(&self.tree))?;
         let mut missing = filling.unfetched_columns();
         missing.retain(|(column, _)| index.reads.contains(column));
         if missing.is_empty() {
+            fetched.end_version();
             return Ok(resolved);
         }
-        // A B-tree has no key that stands for a value too long to read. Its limit only ensures that the step's pages fit in the cache.
+        // A B-tree has no key that stands for a value too long to read. Its limit only keeps the memory in proportion to the cache.
         let limit = match index.method() {
             Some(_) => MAX_INDEXED_VALUE_BYTES,
             None => MAX_INDEXED_VALUE_BYTES.max(self.system.pool().size_bytes() / 4 / missing.len()),
@@ -262,20 +251,27 @@ impl Table {
             }
             let into = filling.buffer_mut();
             let start = into.len();
-            self.read_value_step((row, bytes), at, into)?;
+            fetched.read(self, (row, bytes), at, into)?;
             filling.record_fetched(column, start);
         }
+        fetched.end_version();
         Ok(filling.finish().into())
     }
 
-    /// Returns the writer and number of each large value stored for a row.
-    pub(super) async fn values_of(&self, row: RowId) -> Result<Vec<(TxId, u32)>, TxnError> {
+    /// Returns the writer and number of each large value that one of `writers` has stored for a row.
+    pub(super) async fn values_of(
+        &self,
+        row: RowId,
+        writers: RangeInclusive<TxId>,
+    ) -> Result<Vec<(TxId, u32)>, TxnError> {
         let mut found = Vec::new();
-        let mut from = Bound::Included(chunk_key(row, 0, 0, 0).to_vec());
+        let mut from = Bound::Included(chunk_key(row, writers.start().0, 0, 0).to_vec());
         while let Some(key) = self.first_behind(from).await? {
-            let (true, Some((writer, number))) = (row_of_value(&key) == Some(row), value_id_of(&key)) else {
+            let id = value_id_of(&key).filter(|(writer, _)| *writer <= writers.end().0);
+            let (true, Some((writer, number))) = (row_of_value(&key) == Some(row), id) else {
                 break;
             };
+            yielding::yield_if_due_amortized().await;
             found.push((TxId(writer), number));
             from = Bound::Excluded(chunk_key(row, writer, number, u32::MAX).to_vec());
         }

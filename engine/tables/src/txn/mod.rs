@@ -16,7 +16,7 @@
 //! | [`version`] | the header of every stored row version |
 //! | `undo` | the undo log: older versions, and the backlog of purge |
 //! | `followers` | what the replicas of this writer may still read |
-//! | `visibility` | which version a reader sees |
+//! | `visibility`, `version_walk`, `shortcuts` | which version a reader sees, and how it gets there |
 //! | `ssi` | serializable snapshot isolation |
 //! | `lock`, `row_locks`, `lock_status` | row and table locks, deadlock detection, lock status |
 //! | `bulk_inserts` | coordination of unique checks with bulk index insertions |
@@ -72,6 +72,7 @@ mod redefined;
 mod row_locks;
 mod running;
 mod savepoint;
+mod shortcuts;
 mod sizes;
 mod snapshot;
 mod ssi;
@@ -82,6 +83,7 @@ mod system_tree;
 mod transaction;
 pub(crate) mod undo;
 pub mod version;
+mod version_walk;
 pub(crate) mod visibility;
 mod wait_reports;
 mod waits;
@@ -104,6 +106,7 @@ pub use prepared::{PREPARED_TRANSACTIONS_MAX, PreparedInfo, PreparedState, Prepa
 pub use receipt::Receipt;
 pub(crate) use row_locks::VersionLocks;
 pub use running::RunningTransactions;
+pub use shortcuts::version_shortcut_use_count;
 pub(crate) use snapshot::Pin;
 pub use snapshot::{CursorLabel, Snapshot};
 pub(crate) use ssi::{KeyPredicate, KeyRange, SsiHandle};
@@ -112,6 +115,7 @@ pub use states::Outcome;
 pub use system::TransactionSystem;
 pub(crate) use system_tree::SystemTree;
 pub use transaction::{SuspendedStatement, Transaction};
+pub(crate) use version_walk::{SavedWalk, VersionWalk};
 pub use wait_reports::LockWaitReporter;
 
 // Names that release 0.2.0 exported.

@@ -176,14 +176,14 @@ impl TransactionSystem {
         root: PageId,
         row: u64,
     ) -> Result<Option<(TxId, Mode)>, TxnError> {
-        let tree = Tree { root };
-        let newest = || {
+        let (tree, mut walk) = (Tree { root }, None);
+        let mut newest = || {
             let value = tree.lookup(self.pool(), &row.to_be_bytes(), |found| found.map(<[u8]>::to_vec))?;
             let Some(value) = value else { return Ok(None) };
-            Ok(self.current(&tree, row, &value)?.map(|current| (current.header, current.outcome)))
+            Ok(self.current(&tree, row, &value, &mut walk)?.map(|current| (current.header, current.outcome)))
         };
         loop {
-            let Some((header, outcome)) = self.pool().run(newest).await? else { return Ok(None) };
+            let Some((header, outcome)) = self.pool().run(&mut newest).await? else { return Ok(None) };
             match self.owner_of(header.txid) {
                 Some(writer) if writer == owner => {
                     return Ok(Some((header.txid, lock_of_version(header.deleted))));

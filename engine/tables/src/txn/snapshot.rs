@@ -12,6 +12,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
 
 use sextant_redo::Lsn;
@@ -46,6 +47,20 @@ impl Snapshot {
     #[must_use]
     pub fn is_tracked(&self) -> bool {
         self.tracked.is_some()
+    }
+
+    /// Sets whether reads may jump over the row versions that earlier reads have walked along. Tests turn that off. It applies
+    /// to all snapshots with the same registration.
+    #[inline]
+    pub fn allow_version_shortcuts(&self, is_allowed: bool) {
+        if self.takes_shortcuts() != is_allowed {
+            self._pin.takes_shortcuts.store(is_allowed, Ordering::Relaxed);
+        }
+    }
+
+    #[inline]
+    pub(crate) fn takes_shortcuts(&self) -> bool {
+        self._pin.takes_shortcuts.load(Ordering::Relaxed)
     }
 
     /// Lists the cursor `name` as a holder of this snapshot, until the result is dropped.
@@ -129,7 +144,7 @@ impl Stripe {
         let new = Registration { lsn, first_seen: None, labels: Vec::new(), database, holder, watched: None };
         registered.in_use.insert((lsn, number), new);
         drop(registered);
-        Arc::new(Pin { lsn, number, owner: self.clone() })
+        Arc::new(Pin { lsn, number, owner: self.clone(), takes_shortcuts: AtomicBool::new(true) })
     }
 
     fn change(&self, key: Key, change: impl FnOnce(&mut Registration)) {
@@ -159,6 +174,7 @@ pub(crate) struct Pin {
     pub(crate) lsn: Lsn,
     number: u64,
     owner: Arc<Stripe>,
+    takes_shortcuts: AtomicBool,
 }
 
 impl Pin {
@@ -268,7 +284,7 @@ impl Snapshots {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::atomic::{AtomicU64, Ordering};
+    use std::sync::atomic::AtomicU64;
 
     use sextant_redo::PageId;
     use sextant_volume_interface::memory::MemoryStore;

@@ -25,6 +25,7 @@ use super::moves::Moves;
 use super::prepared::PreparedTransactions;
 use super::redefined::RedefinedRelations;
 use super::running::XminHistory;
+use super::shortcuts::Shortcuts;
 use super::snapshot::{Pin, Snapshots};
 use super::ssi::{SsiHandle, SsiManager};
 use super::undo::{Backlog, UndoSpace};
@@ -60,6 +61,7 @@ pub struct SharedTxnState {
     pub(crate) commits: CommitTable,
     pub(crate) locks: LockManager,
     pub(crate) undo: UndoSpace,
+    pub(super) shortcuts: Shortcuts,
     pub(crate) backlog: Backlog,
     pub(crate) purge: Purge,
     pub(crate) visitors: Visitors,
@@ -120,11 +122,19 @@ impl TransactionSystem {
         pool: Arc<BufferPool>,
         spill: Arc<Spill>,
     ) -> Result<Arc<TransactionSystem>, TxnError> {
+        let system = TransactionSystem::open_without_background_tasks(pool, spill).await?;
+        super::background::spawn(&system);
+        Ok(system)
+    }
+
+    pub(crate) async fn open_without_background_tasks(
+        pool: Arc<BufferPool>,
+        spill: Arc<Spill>,
+    ) -> Result<Arc<TransactionSystem>, TxnError> {
         let commits = CommitTable::open(&pool).await?;
         let system = TransactionSystem::with(pool, spill, commits, false).await?;
         system.pool.attach_local_page_file(Box::new(PageFile::new(&system.spill))).await?;
         Purge::open(&system).await?;
-        super::background::spawn(&system);
         Ok(system)
     }
 
@@ -162,6 +172,7 @@ impl TransactionSystem {
             commits,
             locks: LockManager::new(),
             undo,
+            shortcuts: Shortcuts::default(),
             backlog: Backlog::default(),
             purge: Purge::default(),
             visitors: Visitors::default(),
@@ -333,7 +344,9 @@ impl TransactionSystem {
     /// Discards the shared state of a tree's handles. Call this before freeing its root, because a new tree on that page needs its
     /// own row ids.
     pub(super) fn forget_table(&self, tree: Tree) {
-        self.tables.lock().remove(&tree.root);
+        if self.tables.lock().remove(&tree.root).is_some() {
+            self.shortcuts.forget(tree.root);
+        }
         self.backlog.forget(tree.root);
     }
 

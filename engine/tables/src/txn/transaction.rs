@@ -22,6 +22,7 @@ use super::{
     Isolation, KeyRange, LockKey, LockOwner, LockWait, METRICS, OwnTxIds, Receipt, SessionLocks, Snapshot,
     SsiHandle, TableLock, TransactionAttachment, TransactionSystem, TxId, TxnError,
 };
+use crate::table::UnchangedKeys;
 
 /// A transaction of one session. Dropping it rolls it back.
 ///
@@ -72,6 +73,7 @@ pub struct Transaction {
     pub(super) is_exempt_from_snapshot_waits: bool,
     /// The most recently inserted range of rows, all in one table.
     pub(super) fresh: Option<(Tree, Range<u64>)>,
+    pub(crate) unchanged_keys: UnchangedKeys,
     /// The attached state in attachment order, with at most one value of each type.
     pub(super) attached: Vec<Box<dyn TransactionAttachment>>,
     /// The number of large values written so far.
@@ -126,6 +128,7 @@ impl Transaction {
             yields_in_deadlocks: false,
             is_exempt_from_snapshot_waits: false,
             fresh: None,
+            unchanged_keys: UnchangedKeys::default(),
             attached: Vec::new(),
             values: 0,
             default_compression: Compression::default(),

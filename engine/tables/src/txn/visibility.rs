@@ -6,11 +6,11 @@
 use std::borrow::Cow;
 
 use sextant_pages::btree::Tree;
-use sextant_pages::buffer::{Step, StepInterruption, StorageError};
+use sextant_pages::buffer::{Step, StorageError};
 
 use super::undo::read_record;
 use super::version::Header;
-use super::{Outcome, Snapshot, TransactionSystem, TxId};
+use super::{Outcome, SavedWalk, Snapshot, TransactionSystem, TxId, VersionWalk};
 
 /// The newest version of a row that is not rolled back.
 #[derive(Debug)]
@@ -81,35 +81,14 @@ impl TransactionSystem {
         })
     }
 
-    /// Finds the version that the snapshot sees, and puts its bytes in `out`.
-    pub(crate) fn visible(
-        &self,
-        snapshot: &Snapshot,
-        tree: &Tree,
-        row_id: u64,
-        value: &[u8],
-        out: &mut Vec<u8>,
-    ) -> Step<VisibilityResult> {
-        let (mut header, row) = split(tree, value)?;
-        out.clear();
-        out.extend_from_slice(row);
-        let mut missed = None;
-        loop {
-            let outcome = self.outcome(header.txid)?;
-            if Self::is_visible(snapshot, &header, outcome) {
-                return Ok(VisibilityResult {
-                    visible: (!header.deleted).then_some(header),
-                    skipped_writer: missed,
-                });
-            }
-            if outcome != Outcome::Aborted && !snapshot.own.contains(header.txid) {
-                missed = Some(header.txid);
-            }
-            match self.previous_version(tree, row_id, &header, out)? {
-                Some(older) => header = older,
-                None => return Ok(VisibilityResult { visible: None, skipped_writer: missed }),
-            }
-        }
+    /// Moves a walk to the version that the snapshot sees.
+    pub(crate) fn visible(&self, snapshot: &Snapshot, walk: &mut VersionWalk) -> Step<VisibilityResult> {
+        walk.takes_shortcuts = snapshot.takes_shortcuts();
+        let found = walk.skip_while(self, |header, outcome| !Self::is_visible(snapshot, header, outcome))?;
+        Ok(VisibilityResult {
+            visible: found.map(|_| walk.header).filter(|header| !header.deleted),
+            skipped_writer: walk.skipped_writer.filter(|writer| !snapshot.own.contains(*writer)),
+        })
     }
 
     /// Returns the newest version that is not rolled back, or `None` if the row's insertion was rolled back.
@@ -118,55 +97,37 @@ impl TransactionSystem {
         tree: &Tree,
         row_id: u64,
         value: &'a [u8],
+        saved: &mut SavedWalk,
     ) -> Step<Option<CurrentVersion<'a>>> {
-        let (mut header, bytes) = split(tree, value)?;
-        let mut row = Cow::Borrowed(bytes);
-        loop {
-            let outcome = self.outcome(header.txid)?;
-            if outcome != Outcome::Aborted {
-                return Ok(Some(CurrentVersion { header, outcome, row }));
-            }
-            match self.previous_version(tree, row_id, &header, row.to_mut())? {
-                Some(older) => header = older,
-                None => return Ok(None),
-            }
+        let (header, bytes) = split(tree, value)?;
+        let outcome = self.outcome(header.txid)?;
+        if outcome != Outcome::Aborted {
+            return Ok(Some(CurrentVersion { header, outcome, row: Cow::Borrowed(bytes) }));
         }
+        let walk = VersionWalk::resume(saved, tree, row_id, value)?;
+        let found = walk.skip_aborted(self)?;
+        Ok(found.map(|outcome| CurrentVersion {
+            header: walk.header,
+            outcome,
+            row: walk.bytes.clone().into(),
+        }))
     }
 
-    /// Calls `f` on each version that is not rolled back, newest first, until `f` returns false. The caller must hold a registered
-    /// snapshot. The walk ends at the first version that every snapshot sees (committed at or below the horizon).
-    pub(crate) fn each_version(
+    /// Runs [`VersionWalk::visit`] on a row's stored `value`. The caller must hold a registered snapshot.
+    pub(crate) async fn each_version(
         &self,
         tree: &Tree,
         row_id: u64,
         value: &[u8],
-        mut f: impl FnMut(&Header, Outcome, &[u8]) -> Step<bool>,
-    ) -> Step<()> {
-        let (mut header, bytes) = split(tree, value)?;
-        let mut row = bytes.to_vec();
-        loop {
-            let outcome = self.outcome(header.txid)?;
-            if outcome != Outcome::Aborted && !f(&header, outcome, &row)? {
-                return Ok(());
-            }
-            let previous = self.previous_version(tree, row_id, &header, &mut row);
-            // The horizon may have advanced since the caller read it, and the undo page may then have been reused. So what was read
-            // counts only if the horizon is still below this version afterwards.
-            if matches!(outcome, Outcome::Committed(lsn) if self.is_within_horizon(lsn, tree)) {
-                return Ok(());
-            }
-            match previous? {
-                Some(older) => header = older,
-                None => return Ok(()),
-            }
-        }
+        mut visit: impl FnMut(&Header, Outcome, &[u8]) -> Step<bool> + Send,
+    ) -> Result<(), StorageError> {
+        let mut walk = VersionWalk::new(tree, row_id, value)?;
+        self.pool().run(|| walk.visit(self, &mut visit)).await
     }
 }
 
 /// Splits a stored value into its version header and row bytes, or fails with a corruption error.
-pub(crate) fn split<'a>(tree: &Tree, value: &'a [u8]) -> Step<(Header, &'a [u8])> {
-    Header::split(value).ok_or(StepInterruption::Failed(StorageError::Corrupt {
-        page: tree.root,
-        what: "a row is shorter than its version header",
-    }))
+pub(crate) fn split<'a>(tree: &Tree, value: &'a [u8]) -> Result<(Header, &'a [u8]), StorageError> {
+    Header::split(value)
+        .ok_or(StorageError::Corrupt { page: tree.root, what: "a row is shorter than its version header" })
 }

@@ -19,7 +19,7 @@ mod gist;
 mod hnsw;
 mod ivfflat;
 mod parallel;
-mod points;
+pub(super) mod points;
 mod storage;
 
 use sextant_values::{Datum, SqlResult};

@@ -23,7 +23,7 @@ use crate::table::RowId;
 use crate::txn::TxnError;
 
 const PART_BYTES: usize = 3900;
-const TAG_BYTES: usize = 3;
+pub(in crate::table) const TAG_BYTES: usize = 3;
 const TAG_BITS: u32 = 24;
 /// The share by which a row may be farther than all candidates.
 const HORIZON_MARGIN: f64 = 0.01;

@@ -16,6 +16,7 @@ use crate::table::method::IndexStorage;
 use crate::table::prefetch::TreePrefetch;
 use crate::table::run::put_run;
 use crate::table::unique::Conflict;
+use crate::table::values::FetchedValues;
 use crate::table::{Index, IndexKey, RowId, Table};
 use crate::txn::{Transaction, TxnError};
 use crate::yielding;
@@ -45,11 +46,9 @@ impl MirrorIndex {
         version: Option<&Version>,
     ) -> Result<Vec<IndexKey>, TxnError> {
         let Some(version) = version.filter(|version| !version.header.deleted) else { return Ok(Vec::new()) };
-        Ok(table
-            .system
-            .pool()
-            .run(|| self.index.keys_to_write(table, row, &version.header, &version.bytes))
-            .await?)
+        let mut fetched = FetchedValues::default();
+        let step = || self.index.keys_to_write(table, row, &version.header, &version.bytes, &mut fetched);
+        Ok(table.system.pool().run(step).await?)
     }
 
     /// Buffers the keys that a row gains and loses with a new version.

@@ -107,9 +107,9 @@ impl Mirror {
         known: Option<TxId>,
     ) -> Result<Vec<(Lsn, Version)>, TxnError> {
         let (system, tree) = (&self.source.system, &self.source.tree);
-        let step = || {
-            let (mut versions, mut is_undecided) = (Vec::<(Lsn, Version)>::new(), false);
-            system.each_version(tree, row.0, value, |header, outcome, bytes| match outcome {
+        let (mut versions, mut is_undecided) = (Vec::<(Lsn, Version)>::new(), false);
+        system
+            .each_version(tree, row.0, value, |header, outcome, bytes| match outcome {
                 _ if Some(header.txid) == known => Ok(false),
                 Outcome::Committed(lsn) if lsn <= pass.cutoff => {
                     if versions.last().is_none_or(|(newer, _)| *newer != lsn) {
@@ -121,10 +121,8 @@ impl Mirror {
                     is_undecided = true;
                     Ok(true)
                 }
-            })?;
-            Ok((versions, is_undecided))
-        };
-        let (versions, is_undecided) = system.pool().run(step).await?;
+            })
+            .await?;
         if is_undecided {
             self.undecided.insert(row.0);
         }

@@ -1,15 +1,17 @@
 //! Purges what a batch of undo records names.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use foldhash::{HashMap, HashSet};
+use sextant_pages::buffer::StorageError;
 use sextant_redo::PageId;
 
+use super::sweep::DamagedRows;
 use super::{LeafWalk, Sweep};
 use crate::table::{Index, RowId, SortedPrefetch, VacuumReport, row_key};
-use crate::txn::TxnError;
 use crate::txn::undo::{Batch, Garbage};
+use crate::txn::{TxId, TxnError};
 
 /// The most rows that are examined together.
 const ROWS_AT_ONCE: usize = 16_384;
@@ -18,7 +20,8 @@ const ROWS_AT_ONCE: usize = 16_384;
 #[derive(Default)]
 struct Suspects {
     rows: Vec<Range<u64>>,
-    values: BTreeSet<RowId>,
+    /// The rows that may have unreferenced large values, each with the aborted writers of some.
+    values: BTreeMap<RowId, BTreeSet<TxId>>,
     /// The rows that may have become shorter.
     shrunk: BTreeSet<RowId>,
     entries: HashMap<PageId, Vec<(RowId, Vec<u8>)>>,
@@ -26,10 +29,10 @@ struct Suspects {
 }
 
 impl Suspects {
-    fn add(&mut self, row: u64, garbage: Garbage<'_>) {
+    fn add(&mut self, row: u64, garbage: Garbage<'_>, aborted: Option<TxId>) {
         match garbage {
             Garbage::Rows(count) => self.rows.push(row..row.saturating_add(count)),
-            Garbage::Values => _ = self.values.insert(RowId(row)),
+            Garbage::Values => self.values.entry(RowId(row)).or_default().extend(aborted),
             Garbage::Leaf => _ = self.shrunk.insert(RowId(row)),
             Garbage::Keys(index, keys) => {
                 self.entries
@@ -61,31 +64,49 @@ impl Sweep<'_> {
         Ok(())
     }
 
+    /// Purges a batch. The tasks of damaged rows are kept for later, and their error is returned if they had failed before.
     pub(super) async fn batch(
         &self,
         batch: Batch,
         indexes: &[Index],
         report: &mut VacuumReport,
+    ) -> Result<Option<StorageError>, TxnError> {
+        *self.damaged.lock() = Some(DamagedRows::default());
+        let result = self.remove_garbage(&batch, indexes, report).await;
+        let DamagedRows { rows, error } = self.damaged.lock().take().unwrap_or_default();
+        result?;
+        let has_failed_again = self.table.system.finish_batch(batch, &rows).await?;
+        Ok(error.filter(|_| has_failed_again))
+    }
+
+    async fn remove_garbage(
+        &self,
+        batch: &Batch,
+        indexes: &[Index],
+        report: &mut VacuumReport,
     ) -> Result<(), TxnError> {
         let mut suspects = Suspects::default();
-        self.table.system.visit_garbage(&batch, |row, garbage| suspects.add(row, garbage)).await?;
+        self.table
+            .system
+            .visit_garbage(batch, |row, garbage, aborted| suspects.add(row, garbage, aborted))
+            .await?;
         for index in indexes {
             let entries = suspects.entries.remove(&index.tree.root).unwrap_or_default();
             report.entries_removed += self.entries(index, entries).await?;
         }
         self.row_ranges(suspects.rows, indexes, report).await?;
-        let shrunk: Vec<[u8; 8]> =
-            suspects.shrunk.union(&suspects.values).map(|row| row_key(row.0)).collect();
+        suspects.shrunk.extend(suspects.values.keys());
+        let shrunk: Vec<[u8; 8]> = suspects.shrunk.iter().map(|row| row_key(row.0)).collect();
         self.merge_at(&shrunk).await?;
-        for row in suspects.values {
-            report.values_removed += self.values(row).await?;
+        for (row, aborted) in suspects.values {
+            let removed = self.values(row, Some(&aborted)).await;
+            report.values_removed += self.unless_damaged(row, removed)?.unwrap_or_default();
         }
         for index in indexes {
             if suspects.indexes.contains(&index.tree.root) {
                 Box::pin(self.index(index, LeafWalk::new(index.tree), None, report)).await?;
             }
         }
-        batch.finish();
         Ok(())
     }
 

@@ -1,16 +1,21 @@
 //! Removes index entries whose key no possibly visible version of their row has.
 
 use std::cell::Cell;
+use std::hash::BuildHasher;
 
+use foldhash::quality::FixedState;
 use sextant_pages::btree::PositionHint;
 use sextant_pages::buffer::{Step, StepInterruption, StorageError};
 
 use super::Sweep;
 use super::claims::Claim;
+use super::references::{Item, References};
 use crate::table::method::IndexStorage;
+use crate::table::method::points::TAG_BYTES;
+use crate::table::values::FetchedValues;
 use crate::table::{Index, KeyBuffer, RowId, SortedPrefetch, row_key};
+use crate::txn::TxnError;
 use crate::txn::version::Header;
-use crate::txn::{Outcome, TxnError};
 use crate::yielding;
 
 /// The most entries in one claim.
@@ -25,77 +30,83 @@ pub fn report_key_failure() {
     HAS_KEY_FAILED.set(true);
 }
 
-/// Sorted keys, or `None` if they cannot be computed.
-type Keys = Option<Vec<Vec<u8>>>;
+/// Stands for the keys of a version if they cannot be computed. It is no hash.
+const UNKNOWN_KEYS: Item = Item::MAX;
 
-/// Whether one of the keys may begin with `prefix`.
-fn may_have(keys: &Keys, prefix: &[u8]) -> bool {
-    keys.as_ref().is_none_or(|keys| {
-        keys.get(keys.partition_point(|key| key.as_slice() < prefix))
-            .is_some_and(|key| key.starts_with(prefix))
-    })
+/// Hashes a key. A collision only keeps an entry.
+fn item_of(key: &[u8]) -> Item {
+    FixedState::default().hash_one(key).into()
 }
 
-/// Whether `key` may be one of the keys.
-fn may_contain(keys: &Keys, key: &[u8]) -> bool {
-    keys.as_ref().is_none_or(|keys| keys.binary_search_by(|own| own.as_slice().cmp(key)).is_ok())
+/// Whether a version may have this key, or a vector with this tag.
+fn may_have(references: &References, key: &[u8]) -> bool {
+    references.contains(item_of(key)) || references.contains(UNKNOWN_KEYS)
 }
 
 impl Sweep<'_> {
-    /// Returns the keys of a row version.
-    pub(super) fn keys(&self, index: &Index, row: RowId, header: &Header, bytes: &[u8]) -> Step<Keys> {
+    /// Returns the keys of a row version, or `None` if they cannot be computed.
+    pub(in crate::table) fn keys(
+        &self,
+        index: &Index,
+        row: RowId,
+        header: &Header,
+        bytes: &[u8],
+        fetched: &mut FetchedValues,
+    ) -> Step<Option<Vec<Vec<u8>>>> {
         HAS_KEY_FAILED.set(false);
-        let keys = match index.keys(self.table, row, header, bytes) {
+        let keys = match index.keys(self.table, row, header, bytes, fetched) {
             Err(StepInterruption::Failed(StorageError::KeySourceTooLarge { .. })) => return Ok(None),
             keys => keys?,
         };
         Ok((!HAS_KEY_FAILED.get()).then(|| keys.into_iter().map(|key| key.bytes).collect()))
     }
 
-    /// Returns the keys of all versions of a row that a snapshot may still see.
-    pub(in crate::table) fn needed_keys(
+    /// Passes `decide` the keys of the versions that a snapshot may still see, given the row's stored `value`.
+    async fn with_needed_keys<T>(
         &self,
         index: &Index,
-        row: RowId,
-        near: &mut PositionHint,
-    ) -> Step<Keys> {
-        let (tree, mut needed, mut is_known) = (&self.table.tree, Vec::new(), true);
-        if let Some(value) =
-            tree.lookup_near(self.pool(), &row_key(row.0), near, |found| found.map(<[u8]>::to_vec))?
-        {
-            self.table.system.each_version(tree, row.0, &value, |header, outcome, bytes| {
-                if !header.deleted {
-                    let keys = self.keys(index, row, header, bytes)?;
-                    is_known &= keys.is_some();
-                    needed.extend(keys.unwrap_or_default());
-                }
-                Ok(!matches!(outcome, Outcome::Committed(lsn) if lsn <= self.horizon))
-            })?;
-        }
-        needed.sort_unstable();
-        Ok(is_known.then_some(needed))
+        (row, value): (RowId, Option<&[u8]>),
+        decide: impl FnOnce(&References) -> T,
+    ) -> Result<T, TxnError> {
+        let (mut fetched, has_tags) = (FetchedValues::default(), !index.has_plain_entries());
+        let items_of = |header: &Header, bytes: &[u8]| {
+            if header.deleted {
+                return Ok(Vec::new());
+            }
+            let Some(keys) = self.keys(index, row, header, bytes, &mut fetched)? else {
+                return Ok(vec![UNKNOWN_KEYS]);
+            };
+            let tags = keys.iter().filter_map(|key| key.get(..TAG_BYTES).filter(|_| has_tags));
+            Ok(keys.iter().map(Vec::as_slice).chain(tags).map(item_of).collect())
+        };
+        let kept = &self.table.shared.references;
+        let mut references = kept.take(row, Some(index));
+        self.update_references(&mut references, (row, value), items_of).await?;
+        let decision = decide(&references);
+        kept.put(row, Some(index), references, self.horizon);
+        Ok(decision)
     }
 
-    /// Whether a version of the row that a snapshot may still see has a key that begins with `prefix`.
+    /// Whether a version of the row that a snapshot may still see has this key, or a vector with this tag.
     pub(in crate::table) async fn is_entry_needed(
         &self,
         index: &Index,
-        prefix: &[u8],
+        key: &[u8],
         row: RowId,
     ) -> Result<bool, TxnError> {
-        let keys = self.pool().run(|| self.needed_keys(index, row, &mut PositionHint::default())).await?;
-        Ok(may_have(&keys, prefix))
+        let value = self.table.stored(row).await?;
+        self.with_needed_keys(index, (row, value.as_deref()), |needed| may_have(needed, key)).await
     }
 
     /// Claims an entry for removal by the caller, unless it is needed.
     pub(in crate::table) async fn claim_if_obsolete(
         &self,
         index: &Index,
-        prefix: &[u8],
+        key: &[u8],
         row: RowId,
     ) -> Result<Option<Claim<'_>>, TxnError> {
-        let claim = self.table.shared.claims.claim(index, &[(row, prefix.to_vec())]);
-        Ok((!self.is_entry_needed(index, prefix, row).await?).then_some(claim))
+        let claim = self.table.shared.claims.claim(index, &[(row, key.to_vec())]);
+        Ok((!self.is_entry_needed(index, key, row).await?).then_some(claim))
     }
 
     /// Removes those of the entries that are not needed, and returns their number. It may start new turns.
@@ -112,17 +123,23 @@ impl Sweep<'_> {
         for some in entries.chunks(if index.has_plain_entries() { CLAIMED_MAX } else { 1 }) {
             self.step().await?;
             let _claim = self.table.shared.claims.claim(index, some);
-            let (mut obsolete, mut examined, mut needed) = (Vec::new(), None, None);
-            for (row, key) in some {
-                if examined.replace(*row) != Some(*row) {
-                    yielding::yield_if_due_amortized().await;
-                    let step = || prefetch.on_miss(self.needed_keys(index, *row, &mut near), &rows[at..]);
-                    needed = self.pool().run(step).await?;
-                }
-                if !may_contain(&needed, key) {
-                    obsolete.push((*row, key.clone()));
-                }
-                at += 1;
+            let mut obsolete = Vec::new();
+            for of_row in some.chunk_by(|a, b| a.0 == b.0) {
+                yielding::yield_if_due_amortized().await;
+                let copy = |found: Option<&[u8]>| found.map(<[u8]>::to_vec);
+                let step = || {
+                    prefetch.on_miss(
+                        self.table.tree.lookup_near(self.pool(), &rows[at], &mut near, copy),
+                        &rows[at..],
+                    )
+                };
+                let (row, value) = (of_row[0].0, self.pool().run(step).await?);
+                let collect = |needed: &References| {
+                    obsolete.extend(of_row.iter().filter(|(_, key)| !may_have(needed, key)).cloned());
+                };
+                let examined = self.with_needed_keys(index, (row, value.as_deref()), collect).await;
+                self.unless_damaged(row, examined)?;
+                at += of_row.len();
             }
             removed += self.remove_entries(index, &obsolete).await?;
         }

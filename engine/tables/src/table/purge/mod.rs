@@ -7,6 +7,7 @@
 //! | `batch` | the purge of some undo records |
 //! | `sweep`, `walk` | access to a table under short snapshots, and passes over whole trees |
 //! | `rows`, `entries`, `values` | the three kinds of removal |
+//! | `references` | which keys and values the versions of a row still need |
 //! | `claims` | the ordering of an entry's removal with its insertion |
 //! | `old_garbage` | the single pass over a volume of an earlier format |
 //!
@@ -18,6 +19,7 @@ mod batch;
 mod claims;
 mod entries;
 mod old_garbage;
+mod references;
 mod rows;
 mod sweep;
 mod values;
@@ -33,6 +35,7 @@ use sextant_resources::sync::Mutex;
 
 pub(super) use self::claims::Claims;
 pub use self::entries::report_key_failure;
+pub(super) use self::references::KeptReferences;
 pub(super) use self::sweep::{Gate, PurgePause, Sweep};
 pub(super) use self::walk::LeafWalk;
 use super::{Index, Table};

@@ -3,6 +3,7 @@
 //! The pass starts when no such build can write again and all their transactions have ended. It visits the tables, and the indexes
 //! of each, in the order of their roots, and keeps its position in the control page.
 
+use std::collections::BTreeSet;
 use std::sync::Weak;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -10,6 +11,7 @@ use std::time::Duration;
 use sextant_pages::buffer::{BufferPool, Step, StorageError, using_reserve};
 use sextant_pages::mtr::MiniTxn;
 use sextant_pages::space::{RootSlots, is_local};
+use sextant_redo::PageId;
 
 use super::{CleanupTarget, LeafWalk, Purge, Sweep, TableLookup};
 use crate::table::{Index, VacuumReport};
@@ -64,7 +66,7 @@ impl Purge {
 
 /// Runs until the pass is complete. `first_id` is the first transaction id of this engine.
 pub(super) async fn run(system: Weak<TransactionSystem>, first_id: u64) {
-    let (mut pause, mut ended_at) = (INTERVAL, None);
+    let (mut pause, mut ended_at, mut swept) = (INTERVAL, None, BTreeSet::new());
     loop {
         tokio::time::sleep(std::mem::replace(&mut pause, INTERVAL)).await;
         let Some(system) = system.upgrade().filter(|system| !system.purge.has_swept_old_garbage()) else {
@@ -76,7 +78,7 @@ pub(super) async fn run(system: Weak<TransactionSystem>, first_id: u64) {
         {
             continue;
         }
-        match using_reserve(sweep_tables(&system)).await {
+        match using_reserve(sweep_tables(&system, &mut swept)).await {
             Ok(()) | Err(TxnError::LockNotAvailable) => {}
             Err(TxnError::Storage(StorageError::Volume(error))) if !error.is_retryable() => return,
             Err(error) => {
@@ -88,42 +90,57 @@ pub(super) async fn run(system: Weak<TransactionSystem>, first_id: u64) {
     }
 }
 
-async fn sweep_tables(system: &TransactionSystem) -> Result<(), TxnError> {
+/// Sweeps the remaining tables. The stored position stays at the first one that fails, and the later ones are noted in `swept`.
+async fn sweep_tables(system: &TransactionSystem, swept: &mut BTreeSet<PageId>) -> Result<(), TxnError> {
     let pool = system.pool();
     let start = pool.run(|| Position::load(pool)).await?;
     let mut roots = system.table_roots();
-    roots.retain(|root| root.0 >= start.table && !is_local(*root));
+    roots.retain(|root| root.0 >= start.table && !is_local(*root) && !swept.contains(root));
     roots.sort_unstable();
     METRICS.tables_to_sweep.set(roots.len() as i64);
+    let mut result = Ok(());
     for root in roots {
-        match system.find_table(root) {
-            TableLookup::Found(target) => sweep_table(&target, start).await?,
+        let done = match system.find_table(root) {
+            TableLookup::Found(target) => sweep_table(&target, start, result.is_ok()).await,
             // The table has been dropped, or this engine has created it.
-            TableLookup::Absent => {}
-            TableLookup::Unknown => return Err(TxnError::LockNotAvailable),
+            TableLookup::Absent => Ok(()),
+            TableLookup::Unknown => Err(TxnError::LockNotAvailable),
+        };
+        match (done, &result) {
+            (Ok(()), Ok(())) => Position { table: root.0 + 1, part: 0, key: 0 }.store(pool).await?,
+            (Ok(()), Err(_)) => _ = swept.insert(root),
+            (Err(error @ TxnError::Storage(StorageError::Volume(_))), _) => return Err(error),
+            (Err(TxnError::LockNotAvailable), Err(_)) => continue,
+            (Err(error), _) => {
+                result = Err(error);
+                continue;
+            }
         }
-        Position { table: root.0 + 1, part: 0, key: 0 }.store(pool).await?;
         METRICS.tables_to_sweep.dec();
     }
+    result?;
     END.store(pool).await?;
     system.purge.has_swept_old_garbage.store(true, Ordering::Release);
     Ok(())
 }
 
-async fn sweep_table(target: &CleanupTarget, start: Position) -> Result<(), TxnError> {
+async fn sweep_table(target: &CleanupTarget, start: Position, stores_position: bool) -> Result<(), TxnError> {
     let (sweep, tree) = (Sweep::in_background(target, true).await?, target.table.tree);
     let position = |part: u64| Position { table: tree.root.0, part, key: 0 }.max(start);
+    let walk = |tree, at| if stores_position { LeafWalk::resumed(tree, at) } else { LeafWalk::new(tree) };
     let mut indexes: Vec<&Index> = target.indexes.iter().collect();
     indexes.sort_unstable_by_key(|index| index.tree.root);
     let mut report = VacuumReport::default();
     for index in indexes {
         let at = position(index.tree.root.0);
         if at.part == index.tree.root.0 {
-            sweep.index(index, LeafWalk::resumed(index.tree, at), None, &mut report).await?;
-            position(at.part + 1).store(sweep.pool()).await?;
+            sweep.index(index, walk(index.tree, at), None, &mut report).await?;
+            if stores_position {
+                position(at.part + 1).store(sweep.pool()).await?;
+            }
         }
     }
-    sweep.all_rows(LeafWalk::resumed(tree, position(ROWS)), &target.indexes, &mut report).await?;
+    sweep.all_rows(walk(tree, position(ROWS)), &target.indexes, &mut report).await?;
     sweep.all_values(&mut report).await?;
     report.count();
     target.table.stats.record_vacuum(true);

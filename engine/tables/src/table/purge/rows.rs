@@ -4,10 +4,10 @@ use sextant_pages::btree::PositionHint;
 use sextant_pages::buffer::{Step, StepInterruption, StorageError};
 
 use super::Sweep;
+use crate::table::values::{ALL_WRITERS, FetchedValues};
 use crate::table::{Index, RowId, SortedPrefetch, VacuumReport, row_key};
-use crate::txn::version::{HEADER_SIZE, Header};
-use crate::txn::visibility::split;
-use crate::txn::{Outcome, TxnError};
+use crate::txn::version::Header;
+use crate::txn::{Outcome, SavedWalk, TxnError, VersionWalk};
 use crate::yielding;
 
 /// The memory for the keys of dead rows, in bytes. The more are sorted together, the more share a leaf.
@@ -50,16 +50,24 @@ impl Sweep<'_> {
         report: &mut VacuumReport,
     ) -> Result<(), TxnError> {
         let mut prefetch = SortedPrefetch::new(&self.table.system, self.table.tree);
-        let (mut dead, mut near, mut bytes) = (DeadRows::new(indexes), PositionHint::default(), Vec::new());
+        let (mut dead, mut near) = (DeadRows::new(indexes), PositionHint::default());
         for (at, key) in keys.iter().enumerate() {
             if at % ROWS_PER_STEP == 0 {
                 self.step().await?;
             }
-            let row = RowId(u64::from_be_bytes(*key));
-            let step = || prefetch.on_miss(self.version_if_dead(row, &mut near, &mut bytes), &keys[at..]);
-            let Some(header) = self.pool().run(step).await? else { continue };
+            let (row, mut walk) = (RowId(u64::from_be_bytes(*key)), None);
+            let step = || prefetch.on_miss(self.is_dead(row, &mut near, &mut walk), &keys[at..]);
+            let is_dead = self.unless_damaged(row, self.pool().run(step).await.map_err(TxnError::from))?;
+            let Some(VersionWalk { header, bytes, .. }) =
+                walk.filter(|_| is_dead == Some(true)).map(|walk| *walk)
+            else {
+                continue;
+            };
             for (index, entries) in indexes.iter().zip(&mut dead.entries) {
-                for key in self.pool().run(|| self.last_keys(index, row, &header, &bytes)).await? {
+                let mut fetched = FetchedValues::default();
+                for key in
+                    self.pool().run(|| self.last_keys(index, row, &header, &bytes, &mut fetched)).await?
+                {
                     dead.key_bytes += key.len() + size_of::<(RowId, Vec<u8>)>();
                     entries.push((row, key));
                 }
@@ -75,34 +83,31 @@ impl Sweep<'_> {
         self.remove_dead(dead, indexes, report).await
     }
 
-    /// Reads the version of a dead row whose keys no purge note names: the last of a deleted row, or the first of a rolled-back one.
-    fn version_if_dead(
-        &self,
-        row: RowId,
-        near: &mut PositionHint,
-        bytes: &mut Vec<u8>,
-    ) -> Step<Option<Header>> {
-        let (system, tree) = (&self.table.system, &self.table.tree);
-        let found = tree.lookup_near(self.pool(), &row_key(row.0), near, |found| {
-            found?.clone_into(bytes);
-            Some(())
-        })?;
-        if found.is_none() {
-            return Ok(None);
+    /// Whether no snapshot sees a row. If so, `saved` stands at the version whose keys no purge note names: the last of a deleted
+    /// row, or the first of a rolled-back one.
+    fn is_dead(&self, row: RowId, near: &mut PositionHint, saved: &mut SavedWalk) -> Step<bool> {
+        let tree = &self.table.tree;
+        if saved.is_none() {
+            let start = |found: Option<&[u8]>| found.map(|value| VersionWalk::new(tree, row.0, value));
+            *saved = tree.lookup_near(self.pool(), &row_key(row.0), near, start)?.transpose()?.map(Box::new);
         }
-        let (head, _) = split(tree, bytes)?;
-        bytes.drain(..HEADER_SIZE);
-        let header = system.unhide(tree, row.0, head, bytes)?;
-        let is_dead = match system.outcome(header.txid)? {
-            Outcome::Committed(lsn) => header.deleted && lsn <= self.horizon,
-            Outcome::Aborted => header.undo.is_none(),
-            Outcome::InProgress => false,
-        };
-        Ok(is_dead.then_some(header))
+        let Some(walk) = saved else { return Ok(false) };
+        Ok(match walk.skip_aborted(&self.table.system)? {
+            Some(Outcome::Committed(lsn)) => walk.header.deleted && lsn <= self.horizon,
+            Some(_) => false,
+            None => true,
+        })
     }
 
-    fn last_keys(&self, index: &Index, row: RowId, header: &Header, bytes: &[u8]) -> Step<Vec<Vec<u8>>> {
-        match self.keys(index, row, header, bytes) {
+    fn last_keys(
+        &self,
+        index: &Index,
+        row: RowId,
+        header: &Header,
+        bytes: &[u8],
+        fetched: &mut FetchedValues,
+    ) -> Step<Vec<Vec<u8>>> {
+        match self.keys(index, row, header, bytes, fetched) {
             // If the row's large values are missing, an earlier attempt removed them, and the index entries before them.
             Err(StepInterruption::Failed(StorageError::Corrupt { .. })) if header.large => Ok(Vec::new()),
             keys => Ok(keys?.unwrap_or_default()),
@@ -122,7 +127,8 @@ impl Sweep<'_> {
             }
         }
         for row in dead.with_values {
-            report.values_removed += self.remove_values(row, self.table.values_of(row).await?).await?;
+            report.values_removed +=
+                self.remove_values(row, self.table.values_of(row, ALL_WRITERS).await?).await?;
         }
         report.rows_removed += self.remove_sorted(self.table.tree, &dead.keys).await?;
         Ok(())

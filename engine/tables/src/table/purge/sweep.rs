@@ -1,17 +1,18 @@
 //! Access to a table for purge and vacuum, in short turns that each have a snapshot of their own.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use sextant_pages::btree::Tree;
-use sextant_pages::buffer::BufferPool;
+use sextant_pages::buffer::{BufferPool, StorageError};
 use sextant_pages::mtr::MiniTxn;
 use sextant_redo::{Lsn, PAGE_SIZE};
 use sextant_resources::sync::Mutex;
 use tokio::sync::{OwnedRwLockReadGuard, OwnedRwLockWriteGuard, RwLock};
 
 use super::{CleanupTarget, TableLookup};
-use crate::table::{Index, Shared, SortedPrefetch, Table};
+use crate::table::{Index, RowId, Shared, SortedPrefetch, Table};
 use crate::txn::drops::Visit;
 use crate::txn::{Pin, TxnError};
 use crate::yielding;
@@ -71,6 +72,21 @@ pub(in crate::table) struct Sweep<'a> {
     is_exclusive: bool,
     turn: Mutex<Option<Turn>>,
     steps: AtomicUsize,
+    /// While a batch runs, the rows that it has left out.
+    pub(super) damaged: Mutex<Option<DamagedRows>>,
+}
+
+/// Rows whose versions or large values could not be read.
+#[derive(Default)]
+pub(super) struct DamagedRows {
+    pub(super) rows: BTreeSet<u64>,
+    pub(super) error: Option<StorageError>,
+}
+
+impl Drop for Sweep<'_> {
+    fn drop(&mut self) {
+        self.table.shared.references.release(self.horizon);
+    }
 }
 
 impl<'a> Sweep<'a> {
@@ -98,7 +114,15 @@ impl<'a> Sweep<'a> {
             return Err(TxnError::LockNotAvailable);
         }
         let (horizon, steps) = (table.system.horizon_of(&table.tree), AtomicUsize::new(0));
-        let sweep = Sweep { table, horizon, expected, is_exclusive, turn: Mutex::new(None), steps };
+        let sweep = Sweep {
+            table,
+            horizon,
+            expected,
+            is_exclusive,
+            turn: Mutex::new(None),
+            steps,
+            damaged: Mutex::new(None),
+        };
         sweep.next_turn().await?;
         // Once the counter is set, the id of a row that this engine removes is not used again.
         table.shared.row_ids.seed(sweep.pool(), &table.tree).await?;
@@ -107,6 +131,22 @@ impl<'a> Sweep<'a> {
 
     pub(in crate::table) fn pool(&self) -> &BufferPool {
         self.table.system.pool()
+    }
+
+    /// Passes on the result of the work on one row. Within a batch, damage yields `None`, so that the other rows are still purged.
+    pub(super) fn unless_damaged<T>(
+        &self,
+        row: RowId,
+        result: Result<T, TxnError>,
+    ) -> Result<Option<T>, TxnError> {
+        if let Err(TxnError::Storage(error @ StorageError::Corrupt { .. })) = &result
+            && let Some(damaged) = &mut *self.damaged.lock()
+        {
+            damaged.rows.insert(row.0);
+            damaged.error = Some(error.clone());
+            return Ok(None);
+        }
+        result.map(Some)
     }
 
     /// Ends the turn. Nothing may be read until the next one.

@@ -104,17 +104,23 @@ async fn work(target: CleanupTarget, batch: Batch, horizon: Lsn) -> Option<Due> 
     if report != VacuumReport::default() {
         target.table.stats.record_vacuum(true);
     }
+    let report_failure = |error: TxnError| {
+        METRICS.purge_failures.inc();
+        let (database, table) = (target.table.system.database_oid(), target.table.oid);
+        tracing::warn!(%error, database, table, "could not purge some dead rows of a table, which keep their space; will retry");
+    };
     match result {
-        Ok(()) => return Some((queue, horizon)),
+        Ok(damage) => {
+            damage.into_iter().for_each(|error| report_failure(error.into()));
+            return Some((queue, horizon));
+        }
         Err(TxnError::LockNotAvailable) => {}
         // The engine reports the loss of its volume elsewhere.
         Err(TxnError::Storage(StorageError::Volume(_))) => _ = queue.record_failure(),
         Err(error) => {
             // A single failure may be a race with another worker, or with the drop of a temporary table.
             if queue.record_failure() > 1 {
-                METRICS.purge_failures.inc();
-                let (database, table) = (target.table.system.database_oid(), target.table.oid);
-                tracing::warn!(%error, database, table, "could not purge a table, whose dead rows keep their space; will retry");
+                report_failure(error);
             }
         }
     }

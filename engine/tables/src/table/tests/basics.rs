@@ -30,17 +30,17 @@ async fn a_walk_over_versions_ends_at_the_current_horizon() {
     bed.update(&mut txn, id, b"new").await.unwrap();
     txn.commit().await.unwrap();
     let (_own, value) = (bed.now(), bed.table.stored(id).await.unwrap().unwrap());
-    let versions = || {
+    let versions = async || {
         let mut count = 0;
         let walked = bed.system.each_version(&bed.table.tree, id.0, &value, |_, _, _| {
             count += 1;
             Ok(true)
         });
-        walked.ok().map(|()| count)
+        walked.await.ok().map(|()| count)
     };
-    assert_eq!(versions(), Some(2));
+    assert_eq!(versions().await, Some(2));
     drop(older);
-    assert_eq!(versions(), Some(1));
+    assert_eq!(versions().await, Some(1));
 }
 
 #[tokio::test]

@@ -6,6 +6,7 @@ use sextant_values::{Datum, SqlType, large};
 
 use super::*;
 use crate::table::CleanupTarget;
+use crate::table::values::ALL_WRITERS;
 
 /// Values longer than this many bytes are stored out of line.
 const INSIDE: usize = 100;
@@ -22,6 +23,14 @@ fn bytes_of(number: i64, value: Datum) -> Vec<u8> {
 
 fn number_of(value: &[u8]) -> i64 {
     i64::from_le_bytes(*value.first_chunk().unwrap())
+}
+
+/// Returns the number of an encoded row.
+pub(super) fn number_in(row: &[u8]) -> i64 {
+    match layout().read(row).unwrap().get(0).unwrap() {
+        Datum::Int8(number) => number,
+        other => panic!("{other:?}"),
+    }
 }
 
 /// Encodes a row whose first eight bytes are the number and whose remaining bytes are the value.
@@ -90,7 +99,7 @@ async fn values(bed: &Bed) -> Vec<(RowId, usize)> {
     use std::ops::Bound;
     let (mut found, mut from) = (Vec::new(), Bound::Included(crate::table::values::end_of_rows().to_vec()));
     while let Some(id) = bed.table.next_with_values(from).await.unwrap() {
-        found.push((id, bed.table.values_of(id).await.unwrap().len()));
+        found.push((id, bed.table.values_of(id, ALL_WRITERS).await.unwrap().len()));
         from = Bound::Excluded(crate::table::values::last_of_row(id));
     }
     found
@@ -230,7 +239,7 @@ async fn a_value_that_lacks_a_part_is_damage_and_no_shorter_value() {
     let id = insert(&bed, &mut txn, &long(1, 20_000)).await;
     txn.commit().await.unwrap();
     let bytes = bed.get(&bed.now(), id).await.unwrap();
-    let name = bed.table.values_of(id).await.unwrap()[0];
+    let name = bed.table.values_of(id, ALL_WRITERS).await.unwrap()[0];
     let key = bed.table.some_chunks(id, name).await.unwrap().pop().unwrap();
     let remove = |mtr: &mut sextant_pages::mtr::MiniTxn<'_>| {
         bed.table.tree.edit(mtr, &key, |_, _| Ok((sextant_pages::btree::Edit::Remove, ())))

@@ -5,6 +5,7 @@ mod churn;
 mod crash;
 mod drop_pace;
 mod drops;
+mod histories;
 mod indexes;
 mod large;
 mod large_failing;
@@ -60,7 +61,20 @@ impl Bed {
     async fn over(store: Arc<MemoryStore>, log: Arc<dyn LogStore>, bytes: usize) -> Bed {
         let pool = BufferPool::new(log, bytes).unwrap();
         let new = format_if_new(&pool).await.unwrap();
-        let system = TransactionSystem::open(pool.clone()).await.unwrap();
+        Bed::on(store, TransactionSystem::open(pool).await.unwrap(), new).await
+    }
+
+    /// Opens a database in which only the test purges and repairs.
+    async fn without_background_tasks(store: Arc<MemoryStore>, bytes: usize) -> Bed {
+        let pool = BufferPool::new(store.clone(), bytes).unwrap();
+        let (new, spill) =
+            (format_if_new(&pool).await.unwrap(), crate::spill::Spill::new(std::env::temp_dir()));
+        Bed::on(store, TransactionSystem::open_without_background_tasks(pool, spill).await.unwrap(), new)
+            .await
+    }
+
+    async fn on(store: Arc<MemoryStore>, system: Arc<TransactionSystem>, new: bool) -> Bed {
+        let pool = system.shared_pool();
         let tree = if new {
             let tree = new_tree(&system).await;
             let set = pool.write(|mtr| RootSlots::set(mtr, RootSlots::CATALOG, tree.root.0)).await;

@@ -46,15 +46,16 @@ impl ChunkRead {
         self.offset >= self.end
     }
 
-    /// Appends all chunks in one step. If a leaf is not cached, it starts to read the later ones too, so that the step is not
-    /// repeated for each.
-    pub(super) fn finish(mut self, table: &Table, into: &mut Vec<u8>) -> Step<()> {
+    /// Appends the remaining chunks. If a leaf is not cached, it starts to read the later ones too.
+    pub(super) fn finish(&mut self, table: &Table, into: &mut Vec<u8>) -> Step<()> {
+        let start = self.offset;
         while !self.is_done() {
-            self.step(table.system.pool(), into).inspect_err(|_| {
+            self.step(table.system.pool(), into).map_err(|stop| {
                 let from = Bound::Included(self.from.clone());
                 let end = chunk_key(self.row, self.at.writer, self.at.number, u32::MAX);
                 let leaves = leaves_from(&table.system, &self.tree, (&from, Some(&end)), usize::MAX);
                 table.system.shared_pool().prefetch(&leaves.pages, 0);
+                stop.after_progress(self.offset > start)
             })?;
         }
         Ok(())

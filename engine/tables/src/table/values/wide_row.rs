@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use sextant_pages::buffer::Step;
 use sextant_values::large::{Compression, LargeRef, LargeValueInliner, stub};
 
-use super::{PackedValue, damaged_list};
+use super::{FetchedValues, PackedValue, damaged_list};
 use crate::table::{MAX_ROW, RowId, Table};
 use crate::txn::{Transaction, TxnError};
 
@@ -48,12 +48,17 @@ impl Table {
     }
 
     /// The synchronous form of [`Table::resolve_stub`].
-    pub(super) fn resolve_stub_step<'b>(&self, row: RowId, bytes: &'b [u8]) -> Step<Cow<'b, [u8]>> {
+    pub(super) fn resolve_stub_step<'b>(
+        &self,
+        row: RowId,
+        bytes: &'b [u8],
+        fetched: &mut FetchedValues,
+    ) -> Step<Cow<'b, [u8]>> {
         if !stub::is_stub(bytes) {
             return Ok(bytes.into());
         }
         let (at, mut body) = (stub::body_pointer(bytes).ok_or_else(|| damaged_list(&self.tree))?, Vec::new());
-        self.read_value_step((row, bytes), at, &mut body)?;
+        fetched.read(self, (row, bytes), at, &mut body)?;
         Ok(body.into())
     }
 }

@@ -15,7 +15,7 @@ use super::space::UndoPage;
 use super::survey::Survey;
 use super::throttle::Throttle;
 use super::unfinished::{Unfinished, UnfinishedMark};
-use crate::txn::TxId;
+use crate::txn::{SavedWalk, TxId};
 
 /// The most tasks in a batch.
 pub(super) const BATCH_TASKS: usize = 64;
@@ -31,8 +31,21 @@ pub(super) struct Task {
     pub(super) dead_rows: u64,
     /// Present if the transactions aborted.
     pub(super) aborted: Option<Arc<AbortedMark>>,
-    /// Set by [`Queue::push`].
+    /// Set when the task is queued.
     pub(super) unfinished: Option<Arc<UnfinishedMark>>,
+    /// The number of times that one of its rows has failed.
+    pub(super) failures: u32,
+}
+
+fn retry_time(earlier_failures: u32) -> Instant {
+    Instant::now() + RETRY_PAUSE * (1_u32 << earlier_failures.min(RETRY_DOUBLINGS_MAX))
+}
+
+/// A task with a row that has failed. It waits apart, so that the other tasks of its table go on.
+struct Postponed {
+    task: Task,
+    is_repair: bool,
+    until: Instant,
 }
 
 type AbortedCounts = Arc<Mutex<BTreeMap<TxId, usize>>>;
@@ -110,6 +123,9 @@ struct QueueState {
     tasks: BTreeMap<(Lsn, u64), Task>,
     serial: u64,
     repairs: VecDeque<Task>,
+    /// The walk of a repair that has used up its turn.
+    unfinished_repair: SavedWalk,
+    postponed: Vec<Postponed>,
     /// The sum over `tasks` and the running batches.
     dead_rows: u64,
     running: usize,
@@ -124,12 +140,18 @@ impl QueueState {
         self.serial += 1;
         self.tasks.insert((due, self.serial), task);
     }
+
+    fn postpone(&mut self, mut task: Task, is_repair: bool) {
+        let until = retry_time(task.failures);
+        task.failures += 1;
+        self.postponed.push(Postponed { task, is_repair, until });
+    }
 }
 
 impl Queue {
     fn is_empty(&self) -> bool {
         let state = self.state.lock();
-        state.tasks.is_empty() && state.repairs.is_empty()
+        state.tasks.is_empty() && state.repairs.is_empty() && state.postponed.is_empty()
     }
 
     pub(super) fn push(&self, due: Lsn, mut task: Task) {
@@ -139,8 +161,10 @@ impl Queue {
         state.insert(due, task);
     }
 
-    pub(super) fn push_repair(&self, task: Task) {
-        self.state.lock().repairs.push_back(task);
+    pub(super) fn push_repair(&self, mut task: Task) {
+        let mut state = self.state.lock();
+        task.unfinished = Some(state.unfinished.add(Lsn::ZERO));
+        state.repairs.push_back(task);
     }
 
     /// Returns the oldest repairs, which stay queued until [`Queue::remove_repairs`].
@@ -148,8 +172,28 @@ impl Queue {
         self.state.lock().repairs.iter().take(BATCH_TASKS).cloned().collect()
     }
 
-    pub(super) fn remove_repairs(&self, count: usize) {
-        self.state.lock().repairs.drain(..count);
+    /// Removes the oldest repairs, and postpones those for which `has_failed` is true.
+    pub(super) fn remove_repairs(&self, has_failed: &[bool]) {
+        let mut state = self.state.lock();
+        for has_failed in has_failed {
+            if let Some(task) = state.repairs.pop_front().filter(|_| *has_failed) {
+                state.postpone(task, true);
+            }
+        }
+    }
+
+    /// Exchanges the saved walk of the oldest repairs.
+    pub(super) fn replace_unfinished_repair(&self, walk: SavedWalk) -> SavedWalk {
+        std::mem::replace(&mut self.state.lock().unfinished_repair, walk)
+    }
+
+    /// Queues the postponed tasks whose pause is over.
+    pub(super) fn resume_postponed(&self) {
+        let (mut state, now) = (self.state.lock(), Instant::now());
+        let due: Vec<Postponed> = state.postponed.extract_if(.., |one| one.until <= now).collect();
+        for Postponed { task, is_repair, .. } in due {
+            if is_repair { state.repairs.push_back(task) } else { state.insert(Lsn::ZERO, task) }
+        }
     }
 
     /// Returns the horizon at which the oldest unfinished task is due, and a number that identifies the task.
@@ -197,8 +241,7 @@ impl Queue {
     pub(crate) fn record_failure(&self) -> u32 {
         let mut state = self.state.lock();
         let before = state.failures.map_or(0, |(count, _)| count);
-        let pause = RETRY_PAUSE * (1_u32 << before.min(RETRY_DOUBLINGS_MAX));
-        state.failures = Some((before + 1, Instant::now() + pause));
+        state.failures = Some((before + 1, retry_time(before)));
         before + 1
     }
 
@@ -224,11 +267,19 @@ pub(crate) struct Batch {
 }
 
 impl Batch {
-    pub(crate) fn finish(mut self) {
-        let dead_rows: u64 = self.tasks.drain(..).map(|task| task.dead_rows).sum();
-        let mut state = self.queue.state.lock();
-        state.dead_rows -= dead_rows;
+    /// Ends the batch, and postpones the tasks for which `has_failed` is true. Returns whether one of them had failed before.
+    pub(super) fn finish(mut self, has_failed: &[bool]) -> bool {
+        let (mut state, mut has_failed_again) = (self.queue.state.lock(), false);
+        for (task, has_failed) in self.tasks.drain(..).zip(has_failed) {
+            if *has_failed {
+                has_failed_again |= task.failures > 0;
+                state.postpone(task, false);
+            } else {
+                state.dead_rows -= task.dead_rows;
+            }
+        }
         state.failures = None;
+        has_failed_again
     }
 }
 

@@ -9,6 +9,7 @@ use sextant_pages::buffer::StorageError;
 use sextant_redo::{Lsn, PageId};
 
 use super::Queue;
+use super::repair::RepairTurn;
 use super::space::UndoPage;
 use crate::txn::{Readers, TransactionSystem, TxId};
 
@@ -73,9 +74,13 @@ impl TransactionSystem {
                 self.backlog.forget(queue.root);
             }
         }
+        queue.resume_postponed();
         for _ in 0..REPAIR_BATCHES {
-            let Some(repaired) = self.repair_some(queue).await? else { return Ok(()) };
-            report.repaired += repaired;
+            match self.repair_some(queue, &mut report.repaired).await? {
+                RepairTurn::Idle => return Ok(()),
+                RepairTurn::Finished => {}
+                RepairTurn::Unfinished => break,
+            }
         }
         report.has_more = true;
         Ok(())

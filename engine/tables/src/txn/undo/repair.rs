@@ -4,6 +4,8 @@
 //! That head may have another id, such as a subtransaction's version on top of its transaction's. A transaction ends after its
 //! subtransactions, so once a version's writer has ended, no head above it is still in progress.
 
+use std::collections::BTreeSet;
+
 use sextant_pages::btree::{Edit, PositionHint, Tree};
 use sextant_pages::buffer::{Step, StorageError};
 use sextant_pages::mtr::MiniTxn;
@@ -13,13 +15,22 @@ use super::Queue;
 use super::backlog::Task;
 use super::record::UndoRecord;
 use crate::table::{SortedPrefetch, row_key};
-use crate::txn::version::Header;
 use crate::txn::visibility::split;
-use crate::txn::{Outcome, TransactionSystem};
+use crate::txn::{Outcome, SavedWalk, TransactionSystem, VersionWalk};
 use crate::yielding;
 
 /// The number of rows that are read before their repairs are written.
 const ROWS_AT_ONCE: usize = 256;
+/// The number of attempts after which the walk along one row's versions lets the other tables have their turn.
+const ATTEMPTS_PER_TURN: usize = 256;
+
+/// The result of a table's turn.
+pub(super) enum RepairTurn {
+    Idle,
+    Finished,
+    /// The turn ended within a long history, and the next one continues there.
+    Unfinished,
+}
 
 struct Repair {
     key: [u8; 8],
@@ -28,14 +39,20 @@ struct Repair {
 }
 
 impl TransactionSystem {
-    /// Does the oldest repairs of a table. Returns the number of restored rows, or `None` if there was nothing to do.
-    pub(super) async fn repair_some(&self, queue: &Queue) -> Result<Option<usize>, StorageError> {
+    /// Does the oldest repairs of a table, and counts the restored rows in `repaired`. A damaged row is reported after the others
+    /// have been repaired.
+    pub(super) async fn repair_some(
+        &self,
+        queue: &Queue,
+        repaired: &mut usize,
+    ) -> Result<RepairTurn, StorageError> {
         let (tree, tasks) = (Tree { root: queue.root }, queue.oldest_repairs());
         if tasks.is_empty() {
-            return Ok(None);
+            return Ok(RepairTurn::Idle);
         }
         let _visit = self.visitors.enter().await;
-        let Some(owner) = self.tree_owner(tree.root) else { return Ok(None) };
+        let Some(owner) = self.tree_owner(tree.root) else { return Ok(RepairTurn::Idle) };
+        let mut saved = queue.replace_unfinished_repair(None);
         let mut keys = Vec::new();
         let collect = |record: &UndoRecord<'_>, _: &Task| {
             keys.extend(record.note().is_none().then(|| row_key(record.row)));
@@ -44,46 +61,67 @@ impl TransactionSystem {
         self.visit_tasks(tree.root, &tasks, collect).await?;
         keys.sort_unstable();
         keys.dedup();
-        let repaired = self.repair_rows(tree, &keys).await?;
-        // Any existing snapshot may have read a rolled-back head. The repair of a local tree has no LSN that sets those apart.
-        let until = Lsn(self.pool().store().last().0 + u64::from(tree.is_local()));
-        tasks.iter().for_each(|task| self.backlog.retained.lock().add(owner.readers(), until, &task.page));
-        queue.remove_repairs(tasks.len());
-        Ok(Some(repaired))
-    }
-
-    async fn repair_rows(&self, tree: Tree, keys: &[[u8; 8]]) -> Result<usize, StorageError> {
         let (mut prefetch, mut near) = (SortedPrefetch::new(self, tree), PositionHint::default());
-        let (mut repairs, mut count) = (Vec::new(), 0);
+        let (mut repairs, mut damaged, mut damage) = (Vec::new(), BTreeSet::new(), Ok(RepairTurn::Finished));
         for (at, key) in keys.iter().enumerate() {
-            let step = || prefetch.on_miss(self.plan_repair(tree, *key, &mut near), &keys[at..]);
-            repairs.extend(self.pool().run(step).await?);
+            let (row, mut attempts) = (u64::from_be_bytes(*key), 0);
+            let mut walk = saved.take_if(|walk| walk.row() == row);
+            let step = || {
+                attempts += 1;
+                if attempts > ATTEMPTS_PER_TURN && walk.is_some() {
+                    return Ok(None);
+                }
+                prefetch.on_miss(self.plan_repair(tree, *key, &mut near, &mut walk), &keys[at..]).map(Some)
+            };
+            match self.pool().run(step).await {
+                Ok(Some(repair)) => repairs.extend(repair),
+                Ok(None) => {
+                    queue.replace_unfinished_repair(walk);
+                    *repaired += self.write_repairs(tree, &repairs).await?;
+                    return Ok(RepairTurn::Unfinished);
+                }
+                Err(error @ StorageError::Corrupt { .. }) => {
+                    damaged.insert(row);
+                    damage = Err(error);
+                }
+                Err(error) => return Err(error),
+            }
             if repairs.len() == ROWS_AT_ONCE || at + 1 == keys.len() {
-                self.write_repairs(tree, &repairs).await?;
-                count += repairs.len();
-                repairs.clear();
+                *repaired += self.write_repairs(tree, &std::mem::take(&mut repairs)).await?;
             }
             yielding::yield_if_due_amortized().await;
         }
-        Ok(count)
+        // Any existing snapshot may have read a rolled-back head. The repair of a local tree has no LSN that sets those apart.
+        let until = Lsn(self.pool().store().last().0 + u64::from(tree.is_local()));
+        tasks.iter().for_each(|task| self.backlog.retained.lock().add(owner.readers(), until, &task.page));
+        queue.remove_repairs(&self.tasks_with_rows(tree.root, &tasks, &damaged).await?);
+        damage
     }
 
-    fn plan_repair(&self, tree: Tree, key: [u8; 8], near: &mut PositionHint) -> Step<Option<Repair>> {
+    /// While a row's head stays, the queued tasks retain the undo records below it, so the walk needs no snapshot.
+    fn plan_repair(
+        &self,
+        tree: Tree,
+        key: [u8; 8],
+        near: &mut PositionHint,
+        saved: &mut SavedWalk,
+    ) -> Step<Option<Repair>> {
         let Some(head) = tree.lookup_near(self.pool(), &key, near, |found| found.map(<[u8]>::to_vec))? else {
             return Ok(None);
         };
-        let (header, bytes) = split(&tree, &head)?;
+        let (header, _) = split(&tree, &head)?;
         // A rolled-back insert has no older version to restore. Purge removes such rows.
         if header.undo.is_none() || self.outcome(header.txid)? != Outcome::Aborted {
             return Ok(None);
         }
-        let mut row = bytes.to_vec();
-        let header = self.unhide(&tree, u64::from_be_bytes(key), header, &mut row)?;
-        Ok(Some(Repair { key, head, restored: header.encode_with_row(&row) }))
+        let walk = VersionWalk::resume(saved, &tree, u64::from_be_bytes(key), &head)?;
+        walk.skip_aborted(self)?;
+        Ok(Some(Repair { key, head, restored: walk.header.encode_with_row(&walk.bytes) }))
     }
 
-    /// Writes repairs leaf by leaf, except to rows that have changed meanwhile.
-    async fn write_repairs(&self, tree: Tree, mut rest: &[Repair]) -> Result<(), StorageError> {
+    /// Writes repairs leaf by leaf, except to rows that have changed meanwhile. Returns their number.
+    async fn write_repairs(&self, tree: Tree, repairs: &[Repair]) -> Result<usize, StorageError> {
+        let mut rest = repairs;
         self.exclude_from_map_builds(tree.root, rest.iter().map(|repair| u64::from_be_bytes(repair.key)));
         while let Some(first) = rest.first() {
             let in_place = |mtr: &mut MiniTxn<'_>| {
@@ -108,18 +146,6 @@ impl TransactionSystem {
             }
             rest = &rest[done.max(1)..];
         }
-        Ok(())
-    }
-
-    /// Follows the undo chain to the first version that is not rolled back, or else to the oldest version.
-    pub(crate) fn unhide(&self, tree: &Tree, row: u64, head: Header, bytes: &mut Vec<u8>) -> Step<Header> {
-        let mut header = head;
-        while self.outcome(header.txid)? == Outcome::Aborted {
-            match self.previous_version(tree, row, &header, bytes)? {
-                Some(older) => header = older,
-                None => break,
-            }
-        }
-        Ok(header)
+        Ok(repairs.len())
     }
 }

@@ -1,6 +1,6 @@
 //! Reads new undo records, and files what their transactions' outcomes require: retention for snapshots, repair or purge.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -159,6 +159,7 @@ impl TransactionSystem {
                 dead_rows,
                 aborted,
                 unfinished: None,
+                failures: 0,
             };
             let aborted = needs.oldest_aborted.map(|id| self.backlog.mark_aborted(id));
             if let Some(until) = needs.retain_until {
@@ -218,17 +219,47 @@ impl TransactionSystem {
         Ok(())
     }
 
-    /// Calls `visit` with each row id and possible garbage that a batch names.
+    /// Returns for each task whether it names one of the `failed` rows.
+    pub(super) async fn tasks_with_rows(
+        &self,
+        root: PageId,
+        tasks: &[Task],
+        failed: &BTreeSet<u64>,
+    ) -> Result<Vec<bool>, StorageError> {
+        let mut found = vec![false; tasks.len()];
+        for (task, found) in tasks.chunks(1).zip(&mut found).filter(|_| !failed.is_empty()) {
+            let each = |record: &UndoRecord<'_>, task: &Task| {
+                let garbage = record.garbage(task.aborted.is_some());
+                let count = if let Ok(Some(Garbage::Rows(count))) = garbage { count } else { 1 };
+                *found |= failed.range(record.row..record.row.saturating_add(count)).next().is_some();
+                Ok(())
+            };
+            self.visit_tasks(root, task, each).await?;
+        }
+        Ok(found)
+    }
+
+    /// Ends a batch, but keeps the tasks that name a `failed` row for later. Returns whether one of them had failed before.
+    pub(crate) async fn finish_batch(
+        &self,
+        batch: Batch,
+        failed: &BTreeSet<u64>,
+    ) -> Result<bool, StorageError> {
+        let has_failed = self.tasks_with_rows(batch.queue.root, &batch.tasks, failed).await?;
+        Ok(batch.finish(&has_failed))
+    }
+
+    /// Calls `visit` with each row id and possible garbage that a batch names, and with its writer if that has aborted.
     pub(crate) async fn visit_garbage(
         &self,
         batch: &Batch,
-        mut visit: impl FnMut(u64, Garbage<'_>),
+        mut visit: impl FnMut(u64, Garbage<'_>, Option<TxId>),
     ) -> Result<(), StorageError> {
         let each = |record: &UndoRecord<'_>, task: &Task| {
             if let Some(garbage) =
                 record.garbage(task.aborted.is_some()).map_err(|_| undecodable(task.page.id))?
             {
-                visit(record.row, garbage);
+                visit(record.row, garbage, task.aborted.as_ref().map(|_| record.writer));
             }
             Ok(())
         };
