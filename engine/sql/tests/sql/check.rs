@@ -424,14 +424,16 @@ async fn a_row_is_not_deleted_for_a_violation_that_its_other_repair_ends() {
 async fn a_repair_finds_a_row_that_has_been_updated() {
     let mut c = fresh().await;
     c.run(&[
-        "create table t (a int check (a > 0), b int generated always as (a * 2) stored, note text)",
+        "create table keys as select 1 as k",
+        "alter table keys add primary key (k)",
+        "create table t (a int references keys, b int generated always as (a * 2) stored, note text)",
         "insert into t values (1)",
     ])
     .await;
     let call = "sextant_check_rows('t', 0, 100)";
     // The first repair of the row changes its ctid.
     c.smuggle("t", "-1, 5, null", true).await;
-    c.repair(call, &["wrong_generated_value", "check_violation"]).await;
+    c.repair(call, &["wrong_generated_value", "foreign_key_violation"]).await;
     c.run(&[
         "update t set note = 'updated'",
         "create function is_fine(int) returns bool immutable language plpgsql as 'begin return true; end'",
