@@ -23,7 +23,7 @@ const VOLUMES_SHOWN: usize = 8;
 pub(crate) struct Health {
     #[command(flatten)]
     ask: Ask,
-    /// Report a transaction open for this many seconds: it holds locks or prevents cleanup of old row versions
+    /// Report a transaction or snapshot open for this many seconds: it holds locks or prevents cleanup of old row versions
     #[arg(long, value_name = "S", default_value_t = Limits::default().transaction_s)]
     transaction_s: u64,
     /// Report a disk with less than this percentage free

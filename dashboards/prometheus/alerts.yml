@@ -26,7 +26,11 @@ groups:
           unless on (kind) label_replace(ALERTS{alertname="SextantArchiveAway"}, "kind", "archive_away", "", "")
           unless on (kind) label_replace(ALERTS{alertname="SextantArchiveDamaged"}, "kind", "archive_damaged", "", "")
           unless on (kind) label_replace(ALERTS{alertname="SextantFailoversRepeat"}, "kind", "failovers_repeat", "", "")
-          unless on (kind) label_replace(ALERTS{alertname="SextantIdleTransaction"}, "kind", "old_transaction", "", "")
+          unless on (kind) label_replace(ALERTS{alertname=~"SextantIdleTransaction|SextantPurgeHeldBack"}, "kind", "old_transaction", "", "")
+          unless on (kind) label_replace(ALERTS{alertname="SextantPurgeHeldBack"}, "kind", "old_snapshot", "", "")
+          unless on (kind) label_replace(ALERTS{alertname="SextantPurgeStalled"}, "kind", "purge_stalled", "", "")
+          unless on (kind) label_replace(ALERTS{alertname="SextantSlotBehind"}, "kind", "slot_behind", "", "")
+          unless on (kind) label_replace(ALERTS{alertname="SextantSlotLost"}, "kind", "slot_lost", "", "")
           unless on (kind) label_replace(ALERTS{alertname="SextantDamageNotRepaired"}, "kind", "damage", "", "")
           unless on (kind) label_replace(ALERTS{alertname="SextantCertificateEnds"}, "kind", "certificate", "", "")
         for: 15s
@@ -212,6 +216,23 @@ groups:
         annotations:
           summary: A transaction on {{ $labels.instance }} has been open for {{ $value | humanizeDuration }}
           runbook: docs/operations.md#an-old-transaction
+
+      # Slots have their own alerts, and a session with sextant.as_of keeps no row versions.
+      - alert: SextantPurgeHeldBack
+        expr: sextant_engine_purge_holder_age_seconds{kind!~"slot|as_of"} > 300
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ $labels.holder }} ({{ $labels.kind }}) on {{ $labels.instance }} has held purge back for
+            {{ $value | humanizeDuration }}{{ with $labels.command }}. To end it: {{ . }}{{ end }}
+          runbook: docs/operations.md#purge-is-held-back
+
+      - alert: SextantPurgeStalled
+        expr: sextant_engine_purge_stalled_seconds > 60
+        labels: {severity: warning}
+        annotations:
+          summary: Purge on {{ $labels.instance }} has made no progress for {{ $value | humanizeDuration }}, although nothing holds it back
+          runbook: docs/operations.md#purge-is-behind
 
       - alert: SextantPurgeBehind
         expr: >-

@@ -315,3 +315,27 @@ tests:
             exp_annotations:
               summary: Dead rows pile up on stuck, so tables grow
               runbook: docs/operations.md#purge-is-behind
+
+  - name: an old holder and a stall of purge fire, and an old slot does not
+    interval: 1m
+    input_series:
+      - {series: 'sextant_engine_purge_holder_age_seconds{instance="e", kind="cursor", holder="session 7", command="SELECT pg_terminate_backend(7)"}', values: 0+60x10}
+      - {series: 'sextant_engine_purge_holder_age_seconds{instance="e", kind="slot", holder="slot"}', values: 0+60x10}
+      - {series: 'sextant_engine_purge_stalled_seconds{instance="e"}', values: 0+30x10}
+    alert_rule_test:
+      - {alertname: SextantPurgeHeldBack, eval_time: 5m, exp_alerts: []}
+      - alertname: SextantPurgeHeldBack
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {instance: e, kind: cursor, holder: session 7, command: SELECT pg_terminate_backend(7), severity: warning}
+            exp_annotations:
+              summary: "session 7 (cursor) on e has held purge back for 6m 0s. To end it: SELECT pg_terminate_backend(7)"
+              runbook: docs/operations.md#purge-is-held-back
+      - {alertname: SextantPurgeStalled, eval_time: 2m, exp_alerts: []}
+      - alertname: SextantPurgeStalled
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: {instance: e, severity: warning}
+            exp_annotations:
+              summary: Purge on e has made no progress for 2m 0s, although nothing holds it back
+              runbook: docs/operations.md#purge-is-behind

@@ -9,6 +9,7 @@
 //! | [`deploying`] | `sextant deploy plan`, the installation of its files, and `sextant doctor` |
 //! | [`status`] | the output of `sextant status` |
 //! | [`health`], [`disasters`] | findings while every process runs; the commands of the manual's page on disasters |
+//! | [`purge_holders`], [`writer_changes`] | health names what holds purge back; replicas keep their snapshots under a new writer |
 //! | [`faults`] | SIGKILL of a zone, of the engine, of everything; a paused engine is fenced |
 //! | [`failover`] | the choice of the next writer: tiers, switchover, promotion |
 //! | [`backups`] | restoring to exact times, volume names across rewinds, backups under faults |
@@ -99,6 +100,7 @@ mod kubernetes_runner;
 mod large_calls;
 mod large_transactions;
 mod logical;
+mod long_histories;
 mod lost_copies;
 mod lost_metadata;
 mod manual;
@@ -113,6 +115,7 @@ mod panels;
 mod pooling;
 mod prewarm;
 mod prometheus;
+mod purge_holders;
 mod pushdown;
 mod recovery;
 mod regions;
@@ -135,3 +138,4 @@ mod two_phase;
 mod upgrading;
 mod verify;
 mod volume_limits;
+mod writer_changes;

@@ -56,7 +56,8 @@ impl Catalog {
             };
             let current = catalog.view(None);
             if current.version != view.version {
-                catalog.state.restructured.lock().record(&current, &view, at);
+                let writer_change = self.state.restructured.lock().writer_change;
+                catalog.state.restructured.lock().record(&current, &view, at, writer_change);
             }
             views.push((*catalog, view));
         }
@@ -72,6 +73,11 @@ impl Catalog {
         }
         show();
         Ok(())
+    }
+
+    /// Records that another writer has taken over at or before `at`. Call this before applying its log.
+    pub fn note_writer_change(&self, at: Lsn) {
+        self.state.restructured.lock().writer_change = at;
     }
 
     /// Fails with 40001 if a statement on a replica would read a table that was created or restructured after its snapshot.

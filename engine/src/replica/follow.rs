@@ -339,6 +339,10 @@ impl ReplicaTask {
                         );
                     }
                     serving.make_void(welcome.void);
+                    if let Some(database) = serving.database.get().filter(|_| welcome.epoch != replay.epoch())
+                    {
+                        database.catalog.note_writer_change(welcome.begins);
+                    }
                     replay.resume(welcome);
                     tracing::info!(missed_log, "reconnected to the writer; the cache is kept");
                     return Ok(following);

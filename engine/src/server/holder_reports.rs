@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use prometheus::{Gauge, GaugeVec, IntGaugeVec, register_gauge, register_gauge_vec, register_int_gauge_vec};
 use serde_json::{Value, json};
+use sextant_resources::sync::Mutex;
 use sextant_sql::Sessions;
 use sextant_tables::txn::{HolderKind, PurgeHolder};
 
@@ -14,7 +15,7 @@ use super::Server;
 
 /// The most holders of one kind in a report, except for slots, of which a volume has few.
 const LISTED_PER_KIND_MAX: usize = 16;
-/// A younger holder gets no series of its own, so that ordinary statements create none.
+/// A younger holder is not named and counts as 0, so that ordinary statements create no series.
 const SERIES_AFTER: Duration = Duration::from_secs(5);
 
 static COUNTS: LazyLock<IntGaugeVec> = LazyLock::new(|| {
@@ -40,7 +41,7 @@ static STALLED: LazyLock<Gauge> = LazyLock::new(|| {
 });
 
 pub(super) fn register_metrics() {
-    HolderMetrics::default().publish(&[], Duration::ZERO);
+    PUBLISHED.lock().publish(&[], Duration::ZERO);
 }
 
 /// Whether a report has the names of users, databases, cursors, prepared transactions and slots.
@@ -75,30 +76,36 @@ fn labels(one: &PurgeHolder) -> [String; 3] {
     [one.kind.name().to_owned(), holder, public_command(one).unwrap_or_default()]
 }
 
-/// The series that a server has published. They end with it, because the engine may pause or change its role.
+/// The labels of the series of [`AGES`].
 #[derive(Default)]
-pub(super) struct HolderMetrics(BTreeSet<[String; 3]>);
+struct Published(BTreeSet<[String; 3]>);
 
-impl HolderMetrics {
-    pub(super) fn update(&mut self, server: &Server) {
-        let txns = &server.database.txns;
+static PUBLISHED: LazyLock<Mutex<Published>> = LazyLock::new(Mutex::default);
+
+/// A guard that resets the metrics when it is dropped, because the engine may pause or change its role.
+pub(super) struct HolderMetrics<'a>(pub(super) &'a Server);
+
+impl HolderMetrics<'_> {
+    pub(super) fn update(&self) {
+        let txns = &self.0.database.txns;
         txns.measure_snapshots();
-        self.publish(
-            &server.registry.purge_holders(),
-            txns.purge_stall().map_or(Duration::ZERO, |it| it.age),
-        );
+        let (holders, stall) = (self.0.registry.purge_holders(), txns.purge_stall());
+        PUBLISHED.lock().publish(&holders, stall.map_or(Duration::ZERO, |stall| stall.age));
     }
+}
 
+impl Published {
     fn publish(&mut self, oldest_first: &[PurgeHolder], stalled: Duration) {
         let mut series = BTreeSet::new();
         for kind in HolderKind::ALL {
             let of_kind = || oldest_first.iter().filter(|one| one.kind == *kind);
             COUNTS.with_label_values(&[kind.name()]).set(of_kind().count() as i64);
-            if let Some(oldest) = of_kind().find(|one| one.age >= SERIES_AFTER) {
-                let labels = labels(oldest);
-                AGES.with_label_values(&labels.each_ref().map(String::as_str)).set(oldest.age.as_secs_f64());
-                series.insert(labels);
-            }
+            let oldest = of_kind().find(|one| one.age >= SERIES_AFTER);
+            let labels =
+                oldest.map_or_else(|| [kind.name().to_owned(), String::new(), String::new()], labels);
+            let age = oldest.map_or(Duration::ZERO, |one| one.age);
+            AGES.with_label_values(&labels.each_ref().map(String::as_str)).set(age.as_secs_f64());
+            series.insert(labels);
         }
         for ended in self.0.difference(&series) {
             // An error only means that the series is gone already.
@@ -109,9 +116,9 @@ impl HolderMetrics {
     }
 }
 
-impl Drop for HolderMetrics {
+impl Drop for HolderMetrics<'_> {
     fn drop(&mut self) {
-        self.publish(&[], Duration::ZERO);
+        PUBLISHED.lock().publish(&[], Duration::ZERO);
     }
 }
 

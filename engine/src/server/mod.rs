@@ -269,9 +269,9 @@ impl Server {
     /// Keeps the session metrics and the settings of ALTER SYSTEM up to date, and warns if the port accepts
     /// unauthenticated remote clients. Never returns.
     pub async fn run_metrics_loop(&self) {
-        let (mut reported, mut holders) = (None, holder_reports::HolderMetrics::default());
+        let (mut reported, holders) = (None, holder_reports::HolderMetrics(self));
         loop {
-            holders.update(self);
+            holders.update();
             self.registry.measure();
             self.settings.follow_writer();
             let open = self.is_open_to_all();

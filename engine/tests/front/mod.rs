@@ -22,6 +22,7 @@ mod nesting;
 mod online_rewrite;
 mod outcomes;
 mod protocol;
+mod purge_holders;
 mod raw;
 mod renames;
 mod routed;

@@ -9,14 +9,30 @@ use sextant_redo::Lsn;
 
 use crate::{CatalogSnapshot, Relation, TableInfo};
 
-/// The tables that were created or restructured since a replica started. Each has the catalog version and LSN of its last such change.
+/// For each table, the catalog version of its last change of some kind, and the LSN below which a snapshot must not meet that.
+type Changes = HashMap<u32, (u64, Lsn)>;
+
+/// The tables that have changed since a replica started.
 #[derive(Debug, Default)]
-pub(crate) struct RestructuredTables(HashMap<u32, (u64, Lsn)>);
+pub(crate) struct RestructuredTables {
+    restructured: Changes,
+    /// The tables with an index that a later writer has built. Until its replicas have reported, a new writer indexes only the row
+    /// versions that were current when it took over.
+    indexed: Changes,
+    /// An LSN at or after the last change of writer. Only the first database of a volume has it.
+    pub(crate) writer_change: Lsn,
+}
 
 impl RestructuredTables {
     /// Records the changes from `current` to `next`, which is about to be published at LSN `at`.
-    pub(crate) fn record(&mut self, current: &CatalogSnapshot, next: &CatalogSnapshot, at: Lsn) {
-        let mut changed = Vec::new();
+    pub(crate) fn record(
+        &mut self,
+        current: &CatalogSnapshot,
+        next: &CatalogSnapshot,
+        at: Lsn,
+        writer_change: Lsn,
+    ) {
+        let (mut changed, mut indexed) = (Vec::new(), Vec::new());
         for (view, other) in [(current, next), (next, current)] {
             // Both maps are sorted by OID.
             let mut others = other.relations.iter().peekable();
@@ -24,25 +40,40 @@ impl RestructuredTables {
                 let Relation::Table(table) = relation else { continue };
                 while others.next_if(|(earlier, _)| *earlier < oid).is_some() {}
                 match others.next_if(|(same, _)| *same == oid) {
-                    Some((_, Relation::Table(same))) if has_same_structure(table, same) => {}
+                    Some((_, Relation::Table(same))) if has_same_structure(table, same) => {
+                        if std::ptr::eq(view, next) && has_new_index(table, same) {
+                            indexed.push((view, *oid));
+                        }
+                    }
                     _ => changed.push((view, *oid)),
                 }
             }
         }
-        // The rows of a table are also rows of its ancestors.
-        while let Some((view, oid)) = changed.pop() {
-            self.0.insert(oid, (next.version, at));
-            let parents = view.table(oid).into_iter().flat_map(|table| &table.inherits).copied();
-            changed.extend(parents.chain(view.partition_parent(oid)).map(|parent| (view, parent)));
-        }
-        self.0.retain(|oid, _| next.table(*oid).is_some());
+        add(&mut self.restructured, changed, next, at);
+        add(&mut self.indexed, indexed, next, writer_change);
     }
 
     /// Whether `view` has a structure of the table that is newer than `snapshot`.
     pub(crate) fn is_newer(&self, table: u32, view: &CatalogSnapshot, snapshot: Lsn) -> bool {
         let version = view.pinned.as_deref().unwrap_or(view).version;
-        self.0.get(&table).is_some_and(|(changed, at)| *at > snapshot && version >= *changed)
+        let mut changes = self.restructured.get(&table).into_iter().chain(self.indexed.get(&table));
+        changes.any(|(changed, at)| *at > snapshot && version >= *changed)
     }
+}
+
+fn add(changes: &mut Changes, mut tables: Vec<(&CatalogSnapshot, u32)>, next: &CatalogSnapshot, at: Lsn) {
+    // The rows of a table are also rows of its ancestors.
+    while let Some((view, oid)) = tables.pop() {
+        changes.insert(oid, (next.version, at));
+        let parents = view.table(oid).into_iter().flat_map(|table| &table.inherits).copied();
+        tables.extend(parents.chain(view.partition_parent(oid)).map(|parent| (view, parent)));
+    }
+    changes.retain(|oid, _| next.table(*oid).is_some());
+}
+
+fn has_new_index(next: &TableInfo, before: &TableInfo) -> bool {
+    !std::ptr::eq(next, before)
+        && next.indexes.iter().any(|new| before.indexes.iter().all(|old| old.store.tree != new.store.tree))
 }
 
 /// Whether two versions of a table have the same storage, parents and bounds, and the same meaning for the columns that both have.
