@@ -264,18 +264,26 @@ impl Table {
         row: RowId,
         writers: RangeInclusive<TxId>,
     ) -> Result<Vec<(TxId, u32)>, TxnError> {
-        let mut found = Vec::new();
-        let mut from = Bound::Included(chunk_key(row, writers.start().0, 0, 0).to_vec());
-        while let Some(key) = self.first_behind(from).await? {
-            let id = value_id_of(&key).filter(|(writer, _)| *writer <= writers.end().0);
-            let (true, Some((writer, number))) = (row_of_value(&key) == Some(row), id) else {
-                break;
-            };
+        let (pool, mut found) = (self.system.pool(), Vec::<(TxId, u32)>::new());
+        let mut from = chunk_key(row, writers.start().0, 0, 0).to_vec();
+        loop {
             yielding::yield_if_due_amortized().await;
-            found.push((TxId(writer), number));
-            from = Bound::Excluded(chunk_key(row, writer, number, u32::MAX).to_vec());
+            let mut collect = |key: &[u8], _: &[u8]| {
+                let id = value_id_of(key).map(|(writer, number)| (TxId(writer), number));
+                let Some(id) = id.filter(|id| row_of_value(key) == Some(row) && writers.contains(&id.0))
+                else {
+                    return ControlFlow::Break(());
+                };
+                found.extend((found.last() != Some(&id)).then_some(id));
+                ControlFlow::Continue(())
+            };
+            let step = || self.tree.scan_leaf(pool, Bound::Included(&from), Direction::Forward, &mut collect);
+            let Resume::Continue(Bound::Included(next)) = pool.run(step).await? else { return Ok(found) };
+            // The other chunks of the last value may fill many leaves.
+            let last =
+                found.last().map(|(writer, number)| chunk_key(row, writer.0, *number, u32::MAX).to_vec());
+            from = next.max(last.unwrap_or_default());
         }
-        Ok(found)
     }
 
     /// Returns the first row with large values at or after the chunk key `from`.

@@ -7,10 +7,9 @@ use foldhash::{HashMap, HashSet};
 use sextant_pages::buffer::StorageError;
 use sextant_redo::PageId;
 
-use super::sweep::DamagedRows;
 use super::{LeafWalk, Sweep};
 use crate::table::{Index, RowId, SortedPrefetch, VacuumReport, row_key};
-use crate::txn::undo::{Batch, Garbage};
+use crate::txn::undo::{Batch, DamagedRows, Garbage};
 use crate::txn::{TxId, TxnError};
 
 /// The most rows that are examined together.

@@ -1,6 +1,5 @@
 //! Access to a table for purge and vacuum, in short turns that each have a snapshot of their own.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -14,6 +13,7 @@ use tokio::sync::{OwnedRwLockReadGuard, OwnedRwLockWriteGuard, RwLock};
 use super::{CleanupTarget, TableLookup};
 use crate::table::{Index, RowId, Shared, SortedPrefetch, Table};
 use crate::txn::drops::Visit;
+use crate::txn::undo::DamagedRows;
 use crate::txn::{Pin, TxnError};
 use crate::yielding;
 
@@ -76,13 +76,6 @@ pub(in crate::table) struct Sweep<'a> {
     pub(super) damaged: Mutex<Option<DamagedRows>>,
 }
 
-/// Rows whose versions or large values could not be read.
-#[derive(Default)]
-pub(super) struct DamagedRows {
-    pub(super) rows: BTreeSet<u64>,
-    pub(super) error: Option<StorageError>,
-}
-
 impl Drop for Sweep<'_> {
     fn drop(&mut self) {
         self.table.shared.references.release(self.horizon);
@@ -142,8 +135,7 @@ impl<'a> Sweep<'a> {
         if let Err(TxnError::Storage(error @ StorageError::Corrupt { .. })) = &result
             && let Some(damaged) = &mut *self.damaged.lock()
         {
-            damaged.rows.insert(row.0);
-            damaged.error = Some(error.clone());
+            damaged.add(row.0, error.clone());
             return Ok(None);
         }
         result.map(Some)

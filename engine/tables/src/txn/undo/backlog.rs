@@ -1,12 +1,13 @@
 //! The unfinished work of the undo log, by table. A task only points to records, so memory grows with pages and not with rows.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use std::time::{Duration, Instant};
 
 use foldhash::HashMap;
+use sextant_pages::buffer::StorageError;
 use sextant_redo::{Lsn, PageId};
 use sextant_resources::sync::Mutex;
 
@@ -39,6 +40,21 @@ pub(super) struct Task {
 
 fn retry_time(earlier_failures: u32) -> Instant {
     Instant::now() + RETRY_PAUSE * (1_u32 << earlier_failures.min(RETRY_DOUBLINGS_MAX))
+}
+
+/// The rows that work on some tasks has left out, because their versions or large values could not be read.
+#[derive(Default)]
+pub(crate) struct DamagedRows {
+    pub(crate) rows: BTreeSet<u64>,
+    /// The error of the last one.
+    pub(crate) error: Option<StorageError>,
+}
+
+impl DamagedRows {
+    pub(crate) fn add(&mut self, row: u64, error: StorageError) {
+        self.rows.insert(row);
+        self.error = Some(error);
+    }
 }
 
 /// A task with a row that has failed. It waits apart, so that the other tasks of its table go on.

@@ -25,7 +25,7 @@ mod throttle;
 mod unfinished;
 mod writer;
 
-pub(crate) use backlog::{Backlog, Batch, Queue};
+pub(crate) use backlog::{Backlog, Batch, DamagedRows, Queue};
 pub(crate) use note::{Garbage, Notes};
 pub(crate) use page::{append, end_location, read_record};
 #[cfg(test)]

@@ -4,15 +4,13 @@
 //! That head may have another id, such as a subtransaction's version on top of its transaction's. A transaction ends after its
 //! subtransactions, so once a version's writer has ended, no head above it is still in progress.
 
-use std::collections::BTreeSet;
-
 use sextant_pages::btree::{Edit, PositionHint, Tree};
 use sextant_pages::buffer::{Step, StorageError};
 use sextant_pages::mtr::MiniTxn;
 use sextant_redo::{Lsn, PAGE_SIZE};
 
 use super::Queue;
-use super::backlog::Task;
+use super::backlog::{DamagedRows, Task};
 use super::record::UndoRecord;
 use crate::table::{SortedPrefetch, row_key};
 use crate::txn::visibility::split;
@@ -52,7 +50,16 @@ impl TransactionSystem {
         }
         let _visit = self.visitors.enter().await;
         let Some(owner) = self.tree_owner(tree.root) else { return Ok(RepairTurn::Idle) };
-        let mut saved = queue.replace_unfinished_repair(None);
+        let mut damaged = DamagedRows::default();
+        // The tasks are read again only when their long walk has ended.
+        if let Some(walk) = queue.replace_unfinished_repair(None) {
+            let keys = [row_key(walk.row())];
+            if let RepairTurn::Unfinished =
+                self.repair_rows(queue, (&keys, Some(walk)), &mut damaged, repaired).await?
+            {
+                return Ok(RepairTurn::Unfinished);
+            }
+        }
         let mut keys = Vec::new();
         let collect = |record: &UndoRecord<'_>, _: &Task| {
             keys.extend(record.note().is_none().then(|| row_key(record.row)));
@@ -61,11 +68,31 @@ impl TransactionSystem {
         self.visit_tasks(tree.root, &tasks, collect).await?;
         keys.sort_unstable();
         keys.dedup();
+        keys.retain(|key| !damaged.rows.contains(&u64::from_be_bytes(*key)));
+        if let RepairTurn::Unfinished = self.repair_rows(queue, (&keys, None), &mut damaged, repaired).await?
+        {
+            return Ok(RepairTurn::Unfinished);
+        }
+        // Any existing snapshot may have read a rolled-back head. The repair of a local tree has no LSN that sets those apart.
+        let until = Lsn(self.pool().store().last().0 + u64::from(tree.is_local()));
+        tasks.iter().for_each(|task| self.backlog.retained.lock().add(owner.readers(), until, &task.page));
+        queue.remove_repairs(&self.tasks_with_rows(tree.root, &tasks, &damaged.rows).await?);
+        damaged.error.map_or(Ok(RepairTurn::Finished), Err)
+    }
+
+    /// Repairs the rows with these ascending keys. `walk` is what an earlier turn has left of the first one.
+    async fn repair_rows(
+        &self,
+        queue: &Queue,
+        (keys, mut walk): (&[[u8; 8]], SavedWalk),
+        damaged: &mut DamagedRows,
+        repaired: &mut usize,
+    ) -> Result<RepairTurn, StorageError> {
+        let tree = Tree { root: queue.root };
         let (mut prefetch, mut near) = (SortedPrefetch::new(self, tree), PositionHint::default());
-        let (mut repairs, mut damaged, mut damage) = (Vec::new(), BTreeSet::new(), Ok(RepairTurn::Finished));
+        let mut repairs = Vec::new();
         for (at, key) in keys.iter().enumerate() {
-            let (row, mut attempts) = (u64::from_be_bytes(*key), 0);
-            let mut walk = saved.take_if(|walk| walk.row() == row);
+            let (mut walk, mut attempts) = (walk.take(), 0);
             let step = || {
                 attempts += 1;
                 if attempts > ATTEMPTS_PER_TURN && walk.is_some() {
@@ -80,10 +107,7 @@ impl TransactionSystem {
                     *repaired += self.write_repairs(tree, &repairs).await?;
                     return Ok(RepairTurn::Unfinished);
                 }
-                Err(error @ StorageError::Corrupt { .. }) => {
-                    damaged.insert(row);
-                    damage = Err(error);
-                }
+                Err(error @ StorageError::Corrupt { .. }) => damaged.add(u64::from_be_bytes(*key), error),
                 Err(error) => return Err(error),
             }
             if repairs.len() == ROWS_AT_ONCE || at + 1 == keys.len() {
@@ -91,11 +115,7 @@ impl TransactionSystem {
             }
             yielding::yield_if_due_amortized().await;
         }
-        // Any existing snapshot may have read a rolled-back head. The repair of a local tree has no LSN that sets those apart.
-        let until = Lsn(self.pool().store().last().0 + u64::from(tree.is_local()));
-        tasks.iter().for_each(|task| self.backlog.retained.lock().add(owner.readers(), until, &task.page));
-        queue.remove_repairs(&self.tasks_with_rows(tree.root, &tasks, &damaged).await?);
-        damage
+        Ok(RepairTurn::Finished)
     }
 
     /// While a row's head stays, the queued tasks retain the undo records below it, so the walk needs no snapshot.

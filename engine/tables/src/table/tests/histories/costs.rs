@@ -105,9 +105,11 @@ async fn around_a_batch(table: Histories, versions: u64, has_savepoints: bool) -
 
 #[tokio::test]
 async fn work_around_a_rolled_back_batch_is_linear() {
-    for has_savepoints in [false, true] {
+    // With savepoints each version has an id of its own. A new engine caches the outcomes of 32,768, and beyond that each costs an
+    // access more. Both sizes are on the same side of that step.
+    for (versions, has_savepoints) in [(VERSIONS, false), (VERSIONS / 2, true)] {
         let costs = async |table, versions| around_a_batch(table, versions, has_savepoints).await;
-        assert_linear(VERSIONS, SMALLEST_CACHE, costs).await;
+        assert_linear(versions, SMALLEST_CACHE, costs).await;
     }
 }
 
