@@ -193,6 +193,10 @@ impl CommitTable {
                 continue;
             }
             let Some(started) = self.take(next) else { continue };
+            // SQL shows the low 32 bits of an id, in which 0, 1 and 2 have special meanings. Such an id counts as aborted.
+            if next > u64::from(u32::MAX) && (next as u32) < 3 {
+                continue;
+            }
             let active = self.register(pool, started.id, owner).await?;
             std::mem::forget(started);
             return Ok(active);
