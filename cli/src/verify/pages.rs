@@ -5,16 +5,16 @@
 //! the minimum read point (PGMRPL) passes the read point meanwhile, a newer read point is chosen.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use sextant_invariants::{i05_convergence, i06_no_lie, i07_order};
 use sextant_redo::wire::Epochs;
-use sextant_redo::{Batch, Lsn, NodeId, PageId, SegmentId};
+use sextant_redo::{Batch, Lsn, NodeId, PageId};
 use tokio::time::sleep;
 
 use super::report::Report;
-use super::snapshot::{ClusterSnapshot, Group, Nodes, groups};
+use super::snapshot::{ClusterSnapshot, Group, Nodes, States};
 
 /// Pages compared at one read point.
 const BATCH: usize = 64;
@@ -24,6 +24,8 @@ const ATTEMPTS: u32 = 10;
 const PAUSE: Duration = Duration::from_millis(100);
 /// Bytes of recent log scanned to find changed pages.
 const LOG_BYTES: u32 = 2 << 20;
+/// The segment states are used for this many times as long as it took to query them.
+const REUSE_FACTOR: u32 = 10;
 
 /// A read point, with the SCL that a copy needs in order to serve it.
 struct ReadPoint {
@@ -35,11 +37,12 @@ struct ReadPoint {
 /// Compares up to `pages_max` pages of each protection group.
 pub(crate) async fn check(look: &ClusterSnapshot, pages_max: usize, report: &mut Report) {
     let mut nodes = Nodes::connect(&look.view).await;
+    let mut points = ReadPoints::query(&mut nodes).await;
     for group in look.groups() {
         let pages: Vec<PageId> = candidates(&group, &mut nodes, pages_max).await.into_iter().collect();
         let mut asked = answering(&group, &mut nodes, report);
         for batch in pages.chunks(BATCH) {
-            compare(look, &group, &mut nodes, &mut asked, batch, report).await;
+            compare(&mut points, &group, &mut nodes, &mut asked, batch, report).await;
         }
     }
 }
@@ -92,7 +95,7 @@ fn changed(log: &Bytes) -> BTreeSet<PageId> {
 /// Compares a batch of pages across the nodes in `asked`. A copy that keeps refusing pages that others serve is removed from
 /// `asked`, so that it does not use up the attempts of every later batch.
 async fn compare(
-    look: &ClusterSnapshot,
+    points: &mut ReadPoints,
     group: &Group<'_>,
     nodes: &mut Nodes,
     asked: &mut Vec<NodeId>,
@@ -106,7 +109,10 @@ async fn compare(
             sleep(PAUSE).await;
         }
         why.clear();
-        let Some(point) = read_point(look, group.segment, nodes).await else { continue };
+        if attempt > 0 || Instant::now() >= points.expires {
+            *points = ReadPoints::query(nodes).await;
+        }
+        let Some(point) = points.of(group) else { continue };
         let mut images: BTreeMap<PageId, Vec<(NodeId, Bytes)>> = BTreeMap::new();
         for node in asked.iter() {
             if let Err(error) = read_all(group, *node, nodes, &left, &point, &mut images).await {
@@ -181,15 +187,29 @@ async fn read_all(
     Ok(())
 }
 
-/// Chooses a current read point; `None` if too few copies answer.
-async fn read_point(look: &ClusterSnapshot, segment: SegmentId, nodes: &mut Nodes) -> Option<ReadPoint> {
-    let first = nodes.states().await;
-    let vdl = |group: &Group<'_>| group.copies.iter().map(|(_, state)| state.vdl).max();
-    let at = groups(&look.view, &first).find(|group| group.segment == segment).as_ref().and_then(vdl)?;
-    let later = nodes.states().await;
-    let group = groups(&look.view, &later).find(|group| group.segment == segment)?;
-    let epochs = group.copies.iter().map(|(_, state)| state.epochs).max_by_key(|epochs| epochs.volume)?;
-    Some(ReadPoint { epochs, at, required_scl: at.min(group.quorum_scl()?) })
+/// Two successive queries of all segment states, from which every group gets its read point. A node reports all its segments at
+/// once, so a query for each group would take quadratic time.
+struct ReadPoints {
+    first: BTreeMap<NodeId, States>,
+    later: BTreeMap<NodeId, States>,
+    expires: Instant,
+}
+
+impl ReadPoints {
+    async fn query(nodes: &mut Nodes) -> ReadPoints {
+        let started = Instant::now();
+        let (first, later) = (nodes.states().await, nodes.states().await);
+        ReadPoints { first, later, expires: Instant::now() + started.elapsed() * REUSE_FACTOR }
+    }
+
+    /// Returns a group's read point, or `None` if too few copies answered.
+    fn of(&self, group: &Group<'_>) -> Option<ReadPoint> {
+        let [first, later] =
+            [&self.first, &self.later].map(|states| Group::new(group.volume, group.info, states));
+        let at = first.copies.iter().map(|(_, state)| state.vdl).max()?;
+        let epochs = later.copies.iter().map(|(_, state)| state.epochs).max_by_key(|epochs| epochs.volume)?;
+        Some(ReadPoint { epochs, at, required_scl: at.min(later.quorum_scl()?) })
+    }
 }
 
 #[cfg(test)]

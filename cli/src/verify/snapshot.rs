@@ -13,7 +13,7 @@ use tokio::task::JoinSet;
 use super::TIMEOUT;
 
 /// One node's segment states, or the error from querying it.
-pub(crate) type States = Result<Vec<SegmentState>, String>;
+pub(crate) type States = Result<BTreeMap<SegmentId, SegmentState>, String>;
 
 /// Admin connections to all reachable storage nodes.
 pub(crate) struct Nodes {
@@ -55,7 +55,9 @@ impl Nodes {
         for (id, client, answer) in asking.join_all().await {
             let answer = answer.map_err(|error: AdminError| error.to_string());
             self.clients.insert(id, answer.as_ref().map(|_| client).map_err(Clone::clone));
-            states.insert(id, answer);
+            let by_segment =
+                |all: Vec<SegmentState>| all.into_iter().map(|state| (state.segment, state)).collect();
+            states.insert(id, answer.map(by_segment));
         }
         states
     }
@@ -117,44 +119,41 @@ impl ClusterSnapshot {
 
     /// Returns the protection groups of all volumes.
     pub(crate) fn groups(&self) -> impl Iterator<Item = Group<'_>> {
-        groups(&self.view, &self.states)
+        let volumes = self.view.volumes.iter();
+        volumes.flat_map(|volume| volume.pgs.iter().map(|info| Group::new(volume, info, &self.states)))
     }
 
     /// Returns the reported state of the copy of `segment` on `node`.
     pub(crate) fn copy(&self, node: NodeId, segment: SegmentId) -> Option<&SegmentState> {
-        self.states.get(&node)?.as_ref().ok()?.iter().find(|state| state.segment == segment)
+        self.states.get(&node)?.as_ref().ok()?.get(&segment)
     }
 }
 
-/// Returns the protection groups of `view` with the reported states of their copies.
-pub(crate) fn groups<'a>(
-    view: &'a ClusterView,
-    states: &'a BTreeMap<NodeId, States>,
-) -> impl Iterator<Item = Group<'a>> {
-    view.volumes.iter().flat_map(move |volume| {
-        volume.pgs.iter().map(move |info| {
-            let segment = SegmentId { volume: volume.id, pg: info.pg };
-            let (mut copies, mut silent) = (Vec::new(), Vec::new());
-            for member in &info.members {
-                let reported = match states.get(&member.node) {
-                    None => Err("the node is not registered".to_owned()),
-                    Some(Err(why)) => Err(why.clone()),
-                    Some(Ok(states)) => states
-                        .iter()
-                        .find(|state| state.segment == segment)
-                        .ok_or_else(|| format!("the node has no segment of group {}", info.pg)),
-                };
-                match reported {
-                    Ok(state) => copies.push((member.node, state.clone())),
-                    Err(why) => silent.push(format!("node {}: {why}", member.node)),
-                }
+impl<'a> Group<'a> {
+    /// Returns a protection group with the reported states of its copies.
+    pub(crate) fn new(
+        volume: &'a VolumeInfo,
+        info: &'a PgInfo,
+        states: &BTreeMap<NodeId, States>,
+    ) -> Group<'a> {
+        let segment = SegmentId { volume: volume.id, pg: info.pg };
+        let (mut copies, mut silent) = (Vec::new(), Vec::new());
+        for member in &info.members {
+            let reported = match states.get(&member.node) {
+                None => Err("the node is not registered".to_owned()),
+                Some(Err(why)) => Err(why.clone()),
+                Some(Ok(states)) => states
+                    .get(&segment)
+                    .ok_or_else(|| format!("the node has no segment of group {}", info.pg)),
+            };
+            match reported {
+                Ok(state) => copies.push((member.node, state.clone())),
+                Err(why) => silent.push(format!("node {}: {why}", member.node)),
             }
-            Group { volume, info, segment, copies, silent }
-        })
-    })
-}
+        }
+        Group { volume, info, segment, copies, silent }
+    }
 
-impl Group<'_> {
     /// Returns the copies at the newest volume epoch. Copies at older epochs may hold records that have since been truncated.
     fn current(&self) -> impl Iterator<Item = &(NodeId, SegmentState)> {
         let newest = self.copies.iter().map(|(_, state)| state.epochs.volume).max();

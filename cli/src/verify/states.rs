@@ -65,7 +65,7 @@ fn two_looks(first: &ClusterSnapshot, second: &ClusterSnapshot, report: &mut Rep
         let Some(volume) = second.view.volumes.iter().find(|volume| volume.id == group.volume.id) else {
             continue;
         };
-        let Some(info) = volume.pgs.iter().find(|info| info.pg == group.info.pg) else { continue };
+        let Some(info) = volume.pgs.get(group.info.pg.0 as usize) else { continue };
         let (before, now) = (Membership::from_pg_info(group.info), Membership::from_pg_info(info));
         let zones: BTreeSet<AzId> = info.members.iter().map(|member| member.az).collect();
         let is_sound = match zones.len() {
