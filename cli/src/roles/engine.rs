@@ -248,7 +248,7 @@ impl Options {
             connections_max: sessions_within(
                 self.connections_max.or(file.connections_max).unwrap_or(defaults.connections_max),
                 open_files::limit(),
-                files_beside_sessions(),
+                FILES_BESIDE_SESSIONS + FILES_PER_PROCESSOR * processors() as u64,
                 1,
             ),
             superuser_reserved_connections: self
@@ -283,10 +283,8 @@ const FILES_BESIDE_SESSIONS: u64 = 176;
 /// Each processor has two threads for sessions, and the runtime of each thread holds four file descriptors.
 const FILES_PER_PROCESSOR: u64 = 8;
 
-/// Returns the number of file descriptors that sessions must leave to the engine.
-fn files_beside_sessions() -> u64 {
-    let processors = std::thread::available_parallelism().map_or(1, usize::from);
-    FILES_BESIDE_SESSIONS + FILES_PER_PROCESSOR * processors as u64
+fn processors() -> usize {
+    std::thread::available_parallelism().map_or(1, usize::from)
 }
 
 /// Serves until SIGINT or SIGTERM, or until another writer has taken the volume.
@@ -304,6 +302,7 @@ pub(crate) async fn run(options: Options) -> Result<(), RoleError> {
         }
         if_missing = IfMissing::Fail;
     }
+    super::huge_pages::disable_if_wasteful(processors(), config.cache_bytes as u64);
     let used = [
         ("advertise", config.advertised_address().into()),
         ("advertise_http", config.advertised_http_address().into()),

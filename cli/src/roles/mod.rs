@@ -25,6 +25,7 @@ pub(crate) mod controller;
 mod deployed;
 mod endpoint;
 pub(crate) mod engine;
+mod huge_pages;
 pub(crate) mod meta;
 mod password;
 mod role;

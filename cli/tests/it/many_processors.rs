@@ -42,7 +42,7 @@ impl Footprint {
                 threads: 24 + 3 * processors,
                 // This is 32 below what `sextant engine` keeps from its sessions.
                 files: 144 + 8 * processors,
-                memory_mib: 192 + 4 * processors,
+                memory_mib: 160 + 2 * processors,
             },
             _ => Footprint { threads: 32, files: 128, memory_mib: 160 },
         }
