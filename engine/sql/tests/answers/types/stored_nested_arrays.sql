@@ -1,3 +1,4 @@
+-- Not run in mode migrated: the catalog of release 0.2.0 cannot store arrays of a domain over an array.
 -- Columns that are arrays of a domain over an array.
 -- Dumped in the ci tier.
 create domain list as int[] check (cardinality(value) < 4);
