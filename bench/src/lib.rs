@@ -66,6 +66,7 @@ mod groups;
 mod growth;
 mod guard;
 pub mod html;
+mod http;
 mod isolation;
 mod lag;
 mod loads;

@@ -2,8 +2,7 @@
 //! node in the same cluster.
 
 use std::fs;
-use std::io::{Read, Write};
-use std::net::{SocketAddr, TcpStream};
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
@@ -193,15 +192,10 @@ impl Node {
     /// Fetches the node's `/metrics` page.
     pub(super) fn metrics(&self) -> Result<Metrics, BenchError> {
         let addr = SocketAddr::from(([127, 0, 0, 1], self.port + 3));
-        let ask = || -> std::io::Result<String> {
-            let mut stream = TcpStream::connect(addr)?;
-            stream.set_read_timeout(Some(Duration::from_secs(10)))?;
-            stream.write_all(b"GET /metrics HTTP/1.0\r\nHost: sextant\r\n\r\n")?;
-            let mut text = String::new();
-            stream.read_to_string(&mut text)?;
-            Ok(text)
-        };
-        Ok(Metrics(ask().map_err(BenchError::io(format!("cannot read http://{addr}/metrics")))?))
+        Ok(Metrics(
+            crate::http::metrics(addr)
+                .map_err(BenchError::io(format!("cannot read http://{addr}/metrics")))?,
+        ))
     }
 
     /// Registers a placeholder node that never runs in each of `zones`, to bring the cluster to two nodes per zone.

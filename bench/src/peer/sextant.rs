@@ -1,7 +1,6 @@
 //! Runs a complete Sextant cluster with `sextant dev`.
 
 use std::collections::BTreeMap;
-use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
@@ -15,6 +14,7 @@ use tempfile::TempDir;
 use super::{Crashable, LogWriteCounters, SystemUnderTest, free_ports};
 use crate::command::BenchError;
 use crate::cpu::Process;
+use crate::http::{self, Health};
 use crate::sql;
 use crate::workload::ConnectionParams;
 
@@ -77,9 +77,9 @@ impl ExtraEngine {
 
     /// Waits until the engine's `/health` endpoint reports `role`.
     pub(crate) fn wait_for(&self, role: &str, limit: Duration) -> Result<(), BenchError> {
-        let (started, printed) = (Instant::now(), format!("\"role\":\"{role}\""));
+        let started = Instant::now();
         while started.elapsed() < limit {
-            if get(self.http, "/health").is_ok_and(|health| health.contains(&printed)) {
+            if Health::of(self.http).has_role(role) {
                 return Ok(());
             }
             std::thread::sleep(Duration::from_millis(20));
@@ -265,7 +265,7 @@ impl SextantCluster {
 
     fn engine_metrics(&self) -> Result<String, BenchError> {
         let http = self.engine()?.http;
-        get(http, "/metrics").map_err(BenchError::io(format!("cannot read http://{http}/metrics")))
+        http::metrics(http).map_err(BenchError::io(format!("cannot read http://{http}/metrics")))
     }
 
     /// Returns the router's read-write endpoint.
@@ -315,10 +315,10 @@ impl SextantCluster {
         let started = Instant::now();
         while started.elapsed() < limit {
             let engines = self.members()?.into_iter().filter(|member| member.role == ENGINE);
-            let health = |member: &Member| get(member.http, "/health").unwrap_or_default();
-            let (mut writers, others): (Vec<_>, Vec<_>) =
-                engines.map(|member| (health(&member), member)).partition(|(health, _)| is_ok(health));
-            let follow = others.iter().all(|(health, _)| health.contains("\"role\":\"replica\""));
+            let (mut writers, others): (Vec<_>, Vec<_>) = engines
+                .map(|member| (Health::of(member.http), member))
+                .partition(|(health, _)| health.is_ok());
+            let follow = others.iter().all(|(health, _)| health.has_role("replica"));
             if writers.len() == 1
                 && follow
                 && let Some(writer) = writers.pop().and_then(|(_, member)| self.running(member))
@@ -337,9 +337,7 @@ impl SextantCluster {
     pub(crate) fn fail_over(&self, limit: Duration) -> Result<u32, BenchError> {
         let (writer, members, started) = (self.wait_for_writer(limit)?, self.members()?, Instant::now());
         let is_promoted = |member: &Member| {
-            member.role == ENGINE
-                && member.name != writer.name
-                && get(member.http, "/health").is_ok_and(|health| is_ok(&health))
+            member.role == ENGINE && member.name != writer.name && Health::of(member.http).is_ok()
         };
         super::signal("-STOP", &[self.supervisor.id()])?;
         let outcome = super::signal("-KILL", &[writer.pid]).and_then(|_| {
@@ -360,7 +358,7 @@ impl SextantCluster {
     pub(crate) fn cache_lookups(&self) -> Result<BTreeMap<String, CacheLookups>, BenchError> {
         let engines = self.members()?.into_iter().filter(|member| member.role == ENGINE);
         let of = |member: Member| {
-            let metrics = get(member.http, "/metrics").ok()?;
+            let metrics = http::metrics(member.http).ok()?;
             let count = |name| total(&metrics, name);
             let found = count("sextant_cache_hits_total");
             Some((member.name, CacheLookups { found, missed: count("sextant_cache_misses_total") }))
@@ -385,7 +383,7 @@ impl SextantCluster {
         while killed.at.elapsed() < limit {
             let member = self.members()?.into_iter().find(|member| member.name == killed.name);
             let successor = member.filter(|member| member.pid.is_some_and(|pid| pid != killed.pid));
-            let healthy = |member: &Member| get(member.http, "/health").is_ok_and(|text| is_ok(&text));
+            let healthy = |member: &Member| Health::of(member.http).is_ok();
             if successor.as_ref().is_some_and(healthy) {
                 return Ok(Instant::now());
             }
@@ -499,24 +497,10 @@ pub(super) fn log_counters(metrics: &str) -> LogWriteCounters {
     LogWriteCounters { log_bytes: total(metrics, "sextant_volume_log_bytes_total"), requests }
 }
 
-/// Returns the raw HTTP response to a GET of `path`, including the headers.
-pub(super) fn get(http: SocketAddr, path: &str) -> std::io::Result<String> {
-    let mut stream = TcpStream::connect_timeout(&http, Duration::from_secs(5))?;
-    stream.set_read_timeout(Some(Duration::from_secs(5)))?;
-    write!(stream, "GET {path} HTTP/1.0\r\nHost: sextant\r\n\r\n")?;
-    let mut text = String::new();
-    stream.read_to_string(&mut text)?;
-    Ok(text)
-}
-
 /// Returns the sum of a metric over all labels.
 pub(super) fn total(metrics: &str, name: &str) -> f64 {
     let of_name = metrics.lines().filter(|line| line.starts_with(name));
     of_name.filter_map(|line| line.rsplit_once(' ')?.1.parse::<f64>().ok()).sum()
-}
-
-pub(super) fn is_ok(answer: &str) -> bool {
-    answer.split_whitespace().nth(1) == Some("200")
 }
 
 impl Drop for SextantCluster {

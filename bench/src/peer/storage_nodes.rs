@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use serde::Deserialize;
 
-use super::sextant::{Member, START_LIMIT, get, total};
+use super::sextant::{Member, START_LIMIT, total};
 use super::{SextantCluster, signal};
 use crate::disk_usage::allocated_bytes;
 use crate::{BenchError, command};
@@ -148,7 +148,7 @@ impl StorageNodes<'_> {
 fn metric_of(node: &Member, name: &str) -> Result<f64, BenchError> {
     let name = format!("sextant_segment_{name}");
     let what = format!("cannot read the metrics of {}", node.name);
-    let metrics = get(node.http, "/metrics").map_err(BenchError::io(what))?;
+    let metrics = crate::http::metrics(node.http).map_err(BenchError::io(what))?;
     if !metrics.contains(&name) {
         return Err(BenchError::Peer(format!("{} has no metric {name}", node.name)));
     }

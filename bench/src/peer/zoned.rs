@@ -10,9 +10,10 @@ use std::time::{Duration, Instant};
 use sextant_redo::SegmentLayout;
 use tempfile::TempDir;
 
-use super::sextant::{START_LIMIT, get, has_option, is_ok, log_counters};
+use super::sextant::{START_LIMIT, has_option, log_counters};
 use super::{LogWriteCounters, SystemUnderTest, free_ports};
 use crate::cpu::Process;
+use crate::http::{self, Health};
 use crate::workload::ConnectionParams;
 use crate::zones::{COPIES, Host, Placement};
 use crate::{BenchError, process};
@@ -150,7 +151,7 @@ impl ZonedCluster {
         let started = Instant::now();
         while started.elapsed() < START_LIMIT {
             self.processes()?;
-            if get(self.address(Host::Server, PROCESSES), "/health").is_ok_and(|answer| is_ok(&answer)) {
+            if Health::of(self.address(Host::Server, PROCESSES)).is_ok() {
                 return Ok(());
             }
             std::thread::sleep(Duration::from_millis(50));
@@ -187,7 +188,7 @@ impl SystemUnderTest for ZonedCluster {
     }
 
     fn written(&self) -> Result<LogWriteCounters, BenchError> {
-        let metrics = get(self.address(Host::Server, PROCESSES), "/metrics");
+        let metrics = http::metrics(self.address(Host::Server, PROCESSES));
         Ok(log_counters(&metrics.map_err(BenchError::io("cannot read the engine's metrics"))?))
     }
 }

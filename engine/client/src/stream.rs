@@ -30,6 +30,7 @@ impl Connection {
         publications: &[String],
         is_binary: bool,
     ) -> ClientResult<ReplicationStream> {
+        // The grammar of replication commands has no escape strings, which `quote_literal` may write.
         let names: Vec<String> =
             publications.iter().map(|name| quote_identifier(name).replace('\'', "''")).collect();
         let binary = if is_binary && self.major_version() >= 14 { ", binary 'true'" } else { "" };

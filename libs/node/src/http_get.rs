@@ -1,17 +1,22 @@
-//! A minimal HTTP client for reading another process's `/health` and `/metrics` and for changing its settings. It uses one
+//! The HTTP client for reading another process's `/health` and `/metrics` and for changing its settings. It uses one
 //! connection per request.
 
 use std::io;
 use std::time::Duration;
 
-use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+use bytes::Bytes;
+use http_body_util::{BodyExt, Full, Limited};
+use hyper::client::conn::http1;
+use hyper::{Request, header};
+use hyper_util::rt::TokioIo;
+use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 use crate::cluster_transport;
 
 /// The maximum size of a response, in bytes. A writer's `/health` takes about 8 MB at 13,000 protection groups.
-const ANSWER_BYTES_MAX: u64 = 64 << 20;
+const ANSWER_BYTES_MAX: usize = 64 << 20;
 
 /// Fetches `/health` from `host:port`, regardless of the status code. The error explains why there is no usable response.
 pub async fn health(address: &str, max_wait: Duration) -> Result<serde_json::Value, String> {
@@ -41,12 +46,8 @@ pub async fn post_json(
     json: &serde_json::Value,
     max_wait: Duration,
 ) -> Result<serde_json::Value, String> {
-    let json = json.to_string();
-    let head = format!(
-        "POST {path} HTTP/1.0\r\nContent-Type: application/json\r\nContent-Length: {}\r\n",
-        json.len()
-    );
-    parse(&exchange(cluster_transport::connect(address), address, (&head, &json), token, max_wait).await?)
+    let post = request(address, path, token, Some(json))?;
+    parse(&exchange(cluster_transport::connect(address), post, max_wait).await?)
 }
 
 fn parse(body: &str) -> Result<serde_json::Value, String> {
@@ -73,32 +74,63 @@ async fn body<S: AsyncRead + AsyncWrite + Unpin>(
     token: Option<&str>,
     max_wait: Duration,
 ) -> Result<String, String> {
-    let head = format!("GET {path} HTTP/1.0\r\n");
-    exchange(connecting, address, (&head, ""), token, max_wait).await
+    exchange(connecting, request(address, path, token, None)?, max_wait).await
 }
 
-/// Sends one request and returns the response body. It uses HTTP/1.0, so that the body is not chunked and ends with the
-/// connection.
+/// Builds a GET request, or a POST request if there is `json` to send.
+fn request(
+    address: &str,
+    path: &str,
+    token: Option<&str>,
+    json: Option<&serde_json::Value>,
+) -> Result<Request<Full<Bytes>>, String> {
+    let mut head = match json {
+        Some(_) => Request::post(path).header(header::CONTENT_TYPE, "application/json"),
+        None => Request::get(path),
+    };
+    if let Some(token) = token {
+        head = head.header(header::AUTHORIZATION, format!("Bearer {token}"));
+    }
+    head.header(header::HOST, address)
+        .header(header::CONNECTION, "close")
+        .body(json.map(ToString::to_string).unwrap_or_default().into())
+        .map_err(|error| format!("the address, the path or the token is invalid in HTTP: {error}"))
+}
+
+/// Sends one request on a new connection, and returns the response body.
 async fn exchange<S: AsyncRead + AsyncWrite + Unpin>(
     connecting: impl Future<Output = io::Result<S>>,
-    address: &str,
-    (head, sent): (&str, &str),
-    token: Option<&str>,
+    request: Request<Full<Bytes>>,
     max_wait: Duration,
 ) -> Result<String, String> {
-    let token = token.map(|token| format!("Authorization: Bearer {token}\r\n")).unwrap_or_default();
-    let request = format!("{head}Host: {address}\r\n{token}\r\n{sent}");
-    let get = async {
-        let mut stream = connecting.await?;
-        stream.write_all(request.as_bytes()).await?;
-        let mut answer = String::new();
-        stream.take(ANSWER_BYTES_MAX).read_to_string(&mut answer).await?;
-        io::Result::Ok(answer)
+    let ask = async {
+        let stream = connecting.await.map_err(|error| error.to_string())?;
+        let (mut sender, connection) =
+            http1::handshake(TokioIo::new(stream)).await.map_err(|error| describe(&error))?;
+        let answer = async {
+            let response = sender.send_request(request).await.map_err(|error| describe(&error))?;
+            let body = Limited::new(response.into_body(), ANSWER_BYTES_MAX).collect().await;
+            let body = body.map_err(|error| describe(&*error))?.to_bytes();
+            String::from_utf8(body.into()).map_err(|_| "the response is not UTF-8".to_owned())
+        };
+        // The connection has no task of its own, so a timeout closes it. Its errors also fail the request.
+        let drive = async {
+            drop(connection.await);
+            std::future::pending().await
+        };
+        tokio::select! {
+            biased;
+            answer = answer => answer,
+            never = drive => never,
+        }
     };
-    let answer = timeout(max_wait, get).await.map_err(|_| format!("no answer within {max_wait:?}"))?;
-    let answer = answer.map_err(|error| error.to_string())?;
-    let (_, body) = answer.split_once("\r\n\r\n").ok_or("the response is not HTTP")?;
-    Ok(body.to_owned())
+    timeout(max_wait, Box::pin(ask)).await.map_err(|_| format!("no answer within {max_wait:?}"))?
+}
+
+/// Returns an error's message with those of its causes, which hyper's own messages omit.
+fn describe(error: &(dyn std::error::Error + 'static)) -> String {
+    let causes = std::iter::successors(Some(error), |error| error.source());
+    causes.map(ToString::to_string).collect::<Vec<_>>().join(": ")
 }
 
 // Names that release 0.2.0 exported.
@@ -127,6 +159,38 @@ mod tests {
         assert_eq!(seen["ok"], false);
         assert_eq!(metric(&addr, "http_get_test_total", max_wait).await, Ok(Some(7.0)));
         assert_eq!(metric(&addr, "http_get_test", max_wait).await, Ok(None));
+    }
+
+    /// Returns the result of fetching metrics from a server that sends `response` and closes the connection.
+    async fn fetch_from(response: &'static str) -> Result<String, String> {
+        use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a port");
+        let addr = listener.local_addr().expect("address").to_string();
+        let serve = async {
+            let mut lines = BufReader::new(listener.accept().await.expect("a client").0).lines();
+            while lines.next_line().await.expect("a request").is_some_and(|line| !line.is_empty()) {}
+            lines.get_mut().write_all(response.as_bytes()).await.expect("sent");
+        };
+        tokio::join!(metrics(&addr, Duration::from_secs(60)), serve).0
+    }
+
+    #[tokio::test]
+    async fn only_a_whole_body_is_accepted() {
+        for whole in [
+            "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nup\r\n3\r\n 12\r\n0\r\n\r\n",
+            "HTTP/1.0 200 OK\r\n\r\nup 12",
+        ] {
+            assert_eq!(fetch_from(whole).await.as_deref(), Ok("up 12"), "{whole}");
+        }
+        for broken in ["HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nup 1", "up 12\r\n\r\n", ""] {
+            let error = fetch_from(broken).await.expect_err(broken);
+            assert!(!error.contains("no answer"), "{broken}: {error}");
+        }
+    }
+
+    #[test]
+    fn a_token_cannot_add_a_header() {
+        assert!(request("localhost:1", "/config", Some("secret\r\nX-Other: 1"), None).is_err());
     }
 
     #[tokio::test]

@@ -1,6 +1,7 @@
 //! `test_decoding`, the readable format that PostgreSQL's manual uses in its examples.
 
 use sextant_catalog::quote_if_needed;
+use sextant_parser::quote_literal;
 use sextant_values::{SqlResult, SqlType};
 
 use super::{Context, Encoder, PluginOption};
@@ -54,7 +55,7 @@ fn row_text(
                 text if ty.is_number() => text,
                 text if ty.oid == SqlType::BOOL.oid => (text == "t").to_string(),
                 text if [SqlType::BIT.oid, SqlType::VARBIT.oid].contains(&ty.oid) => format!("B'{text}'"),
-                text => format!("'{}'", text.replace('\'', "''")),
+                text => quote_literal(&text),
             },
         };
         line += &format!(" {}[{}]:{shown}", quote_if_needed(&column.name), ty.plain_name);

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use sextant_executor::FirstRow;
+use sextant_parser::quote_literal;
 use sextant_plpgsql::code::{Command, IntoRow, Op, Query};
 use sextant_plpgsql::{ExtraCheck, checked_row};
 use sextant_query::bind::is_record_error;
@@ -273,11 +274,11 @@ impl Runner<'_> {
             {
                 continue;
             }
-            let text = || to_text(value, *ty, &self.ctx.formatting(&self.ctx)).replace('\'', "''");
+            let text = || quote_literal(&to_text(value, *ty, &self.ctx.formatting(&self.ctx)));
             let (order, name) = name(n);
             parts.push((
                 order,
-                if value.is_null() { format!("{name} = NULL") } else { format!("{name} = '{}'", text()) },
+                if value.is_null() { format!("{name} = NULL") } else { format!("{name} = {}", text()) },
             ));
         }
         parts.sort();

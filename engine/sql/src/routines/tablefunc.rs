@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use sextant_session::{StatementKind, parse};
 use sextant_tables::yielding;
+use sextant_values::functions::quote_literal;
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, decode_text, oids, sqlstate, to_text};
 
 use super::evaluate::coerce_value;
@@ -249,10 +250,10 @@ impl Runner<'_> {
         shape: &RowShape,
     ) -> SqlResult<Vec<(String, Option<String>)>> {
         let Hierarchy { relation, key, parent, .. } = tree;
-        let literal = of.replace('\\', "\\\\").replace('\'', "''");
+        let literal = quote_literal(of);
         let order = tree.order.map(|order| format!(" ORDER BY {order}")).unwrap_or_default();
         let query = format!(
-            "SELECT {key}, {parent} FROM {relation} WHERE {parent} = E'{literal}' AND {key} IS NOT NULL AND {key} <> {parent}{order}"
+            "SELECT {key}, {parent} FROM {relation} WHERE {parent} = {literal} AND {key} IS NOT NULL AND {key} <> {parent}{order}"
         );
         let (mut source, mut children) = (self.open_source(&query).await?, Vec::new());
         while let Some(row) = self.next_source_row(&mut source).await? {

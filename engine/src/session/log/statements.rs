@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use foldhash::HashMap;
 use sextant_node::statement;
-use sextant_parser::ast;
+use sextant_parser::{ast, quote_literal};
 use sextant_sql::catalog::NameResolver;
 use sextant_sql::{ParsedStatement, StatementKind};
 use sextant_values::{Datum, FormatContext, SqlType, to_text};
@@ -358,7 +358,7 @@ impl Session {
             return None;
         }
         let item = |(text, number): (&Option<String>, usize)| match text {
-            Some(text) => format!("${number} = '{}'", shortened(text, bytes_max).replace('\'', "''")),
+            Some(text) => format!("${number} = {}", quote_literal(&shortened(text, bytes_max))),
             None => format!("${number} = NULL"),
         };
         let list = texts.iter().zip(1..).map(item).collect::<Vec<_>>().join(", ");
