@@ -32,12 +32,6 @@ pub struct CopiedDatabase {
 }
 
 impl Catalog {
-    /// Copies all committed contents of the database, which must not change during the copy. Each index is sorted within `memory`
-    /// bytes.
-    pub async fn copy_database(&self, txn: &mut Transaction, memory: usize) -> SqlResult<CopiedDatabase> {
-        self.copy_database_with_packages(txn, memory, &self.view(None)).await
-    }
-
     /// Like [`Catalog::copy_database`]. If this database has never had the files of extensions, as `template0`, the
     /// copy gets those of `creator`, which is the transaction's own database.
     pub async fn copy_database_with_packages(

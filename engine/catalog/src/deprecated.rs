@@ -336,3 +336,26 @@ impl crate::TriggerInfo {
     #[deprecated(since = "0.3.0", note = "renamed to `deferral_mode`")]
     pub fn timing(&self) -> crate::ConstraintTiming { self.deferral_mode() }
 }
+
+impl Catalog {
+    /// Copies all committed contents of the database, which must not change during the copy. Each index is sorted within `memory`
+    /// bytes.
+    #[deprecated(since = "0.5.0", note = "use `copy_database_with_packages`")]
+    pub async fn copy_database(
+        &self,
+        txn: &mut Transaction,
+        memory: usize,
+    ) -> SqlResult<crate::copy::CopiedDatabase> {
+        self.copy_database_with_packages(txn, memory, &self.view(None)).await
+    }
+}
+
+impl CatalogSnapshot {
+    /// Returns the objects in this snapshot that are missing or different in `other`. The flag is true for missing ones.
+    #[deprecated(since = "0.5.0", note = "use `objects_changed_among`")]
+    pub fn objects_changed_from(&self, other: &CatalogSnapshot) -> Vec<(bool, crate::EventObject)> {
+        let oids = self.namespaces().map(|(_, oid)| oid).chain(self.relations().map(Relation::oid));
+        let oids = oids.chain(self.types().map(|info| info.oid)).chain(self.routines().map(|one| one.oid));
+        self.objects_changed_among(other, &oids.chain(self.triggers().map(|one| one.oid)).collect())
+    }
+}

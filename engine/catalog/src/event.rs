@@ -90,13 +90,6 @@ impl Catalog {
 }
 
 impl CatalogSnapshot {
-    /// Returns the objects in this snapshot that are missing or different in `other`. The flag is true for missing ones.
-    pub fn objects_changed_from(&self, other: &CatalogSnapshot) -> Vec<(bool, EventObject)> {
-        let oids = self.namespaces().map(|(_, oid)| oid).chain(self.relations().map(Relation::oid));
-        let oids = oids.chain(self.types().map(|info| info.oid)).chain(self.routines().map(|one| one.oid));
-        self.objects_changed_among(other, &oids.chain(self.triggers().map(|one| one.oid)).collect())
-    }
-
     /// Returns the objects in this snapshot that are missing in `now`, among those with the given OIDs and their parts.
     pub fn objects_dropped_among(&self, now: &CatalogSnapshot, oids: &BTreeSet<u32>) -> Vec<EventObject> {
         let changed = self.objects_changed_among(now, oids).into_iter();

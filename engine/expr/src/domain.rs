@@ -76,6 +76,7 @@ impl DomainConstraints {
     }
 
     /// Checks the fields of a composite value.
+    #[deprecated(since = "0.5.0", note = "Sextant no longer uses it")]
     pub fn check_fields(&self, values: &[Datum], cx: &EvalCx<'_>) -> SqlResult<()> {
         self.field_constraints
             .iter()

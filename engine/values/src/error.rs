@@ -158,6 +158,7 @@ impl SqlError {
 
     /// Clears the DETAIL text.
     #[must_use]
+    #[deprecated(since = "0.5.0", note = "Sextant no longer uses it")]
     pub fn without_detail(mut self) -> SqlError {
         self.0.fields.detail = None;
         self

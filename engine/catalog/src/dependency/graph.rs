@@ -151,6 +151,7 @@ impl CatalogSnapshot {
     }
 
     /// Returns the direct dependencies of an object, including those of a relation's columns.
+    #[deprecated(since = "0.5.0", note = "Sextant no longer uses it")]
     pub fn dependencies_of(&self, object: ObjectId) -> Vec<Dependency> {
         let mut edges = self.edges_of(self.containing_definition(object), Detail::Exact).unwrap_or_default();
         edges.retain(|edge| edge.dependent == object || edge.dependent.whole() == object);

@@ -264,6 +264,7 @@ pub(crate) fn conflict_collations(statement: &mut Statement) -> Vec<&mut ObjectN
 }
 
 /// Replaces the OID-based names in an expression with the objects' current names.
+#[deprecated(since = "0.5.0", note = "Sextant no longer uses it")]
 pub fn restore_expr_names(expr: &mut Expr, names: &NameResolver<'_>) {
     walk_expression(expr, &mut |node| name_node(node, names));
 }

@@ -125,6 +125,7 @@ impl TableSample {
 
 /// Analyzes a table inside the caller's transaction, which may have created or filled it. The statistics commit with that
 /// transaction.
+#[deprecated(since = "0.5.0", note = "Sextant no longer uses it")]
 pub async fn analyze_in_transaction(db: &OpenDatabase, txn: &mut Transaction, oid: u32) -> SqlResult<()> {
     txn.lock_table(oid, TableLock::ShareUpdateExclusive, LockWait::Block).await?;
     let view = db.catalog.view(Some(txn));

@@ -434,6 +434,7 @@ impl SessionContext {
     }
 
     /// Returns the cursor with this name, if DECLARE opened it.
+    #[deprecated(since = "0.5.0", note = "Sextant no longer uses it")]
     pub fn declared_cursor(&self, name: &str) -> Option<&CursorInfo> {
         self.cursors.iter().find(|known| !known.of_routine && known.name == name)
     }

@@ -107,6 +107,7 @@ impl Configuration {
 
     /// Returns the options of the built-in dictionary for words, as shown in `pg_ts_dict.dictinitoption`.
     #[must_use]
+    #[deprecated(since = "0.5.0", note = "Sextant no longer uses it")]
     pub fn dictionary_options(&self) -> String {
         BuiltinDictionary::from_oid(self.dictionary_oid())
             .map_or_else(String::new, |one| Dictionary::options_text(&one.options))

@@ -256,6 +256,7 @@ impl Cluster {
     }
 
     /// Clears the faults on all proxies.
+    #[deprecated(since = "0.5.0", note = "Sextant no longer uses it")]
     pub fn heal_links(&self) {
         self.proxies().for_each(|link| link.set_fault(Fault::None));
     }
