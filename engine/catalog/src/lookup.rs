@@ -251,8 +251,12 @@ impl<'a> NameResolver<'a> {
             [name] => {
                 self.permanent_namespaces(view).find_map(|n| view.find_text_search_object(kind, n, name))
             }
-            [schema, name] if schema == "pg_catalog" => view.find_text_search_object(kind, PG_CATALOG, name),
-            [schema, name] => view.find_text_search_object(kind, self.qualifier(schema)?, name),
+            [_, schema, name] | [schema, name] if schema == "pg_catalog" => {
+                view.find_text_search_object(kind, PG_CATALOG, name)
+            }
+            [_, schema, name] | [schema, name] => {
+                view.find_text_search_object(kind, self.qualifier(schema)?, name)
+            }
             _ => None,
         }
     }

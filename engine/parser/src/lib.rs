@@ -72,6 +72,16 @@ fn statements(text: &str, backslashes: bool) -> Result<Vec<SpannedStatement>, Sy
     })
 }
 
+/// Returns the names in one statement that have the form `database.schema.object`, wherever the grammar accepts the name
+/// of an object. A column reference in an expression is not among them, because its parts may also be fields. If
+/// `backslashes` is set, plain strings have backslash escapes.
+pub fn names_with_database(statement: &str, backslashes: bool) -> Result<Vec<ast::ObjectName>, SyntaxError> {
+    read_with(statement, backslashes, |p| {
+        p.toplevel_statement()?;
+        Ok(std::mem::take(&mut p.names_with_database))
+    })
+}
+
 /// Parses a single expression, such as that of a DEFAULT or CHECK clause.
 pub fn parse_expression(text: &str) -> Result<ast::Expr, SyntaxError> {
     read(text, Parser::expression)

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use sextant_catalog::TriggerEventSet;
 use sextant_catalog::identifiers::QualifiedName;
-use sextant_parser::ast;
+use sextant_parser::{ast, names_with_database};
 use sextant_values::{SqlError, SqlResult, SqlType};
 
 use crate::SessionContext;
@@ -66,21 +66,23 @@ impl ParsedStatement {
         own.map_or(&*self.source, |one| &self.source[one.text])
     }
 
-    /// Fails with 0A000 if a utility statement qualifies a name with another database. `kind` has only the schema.
+    /// Fails with 0A000 if a DDL or utility statement qualifies any name with another database, so the code that runs it may
+    /// ignore that part of a name. Queries and DML are left to the binder, which also gets them from routines and rules.
     pub fn check_database(&self, ctx: &SessionContext) -> SqlResult<()> {
-        let check = |name: &ast::ObjectName| ctx.names_in(None).check_database(&name.parts);
-        match self.tree.as_deref() {
-            Some(ast::Statement::Copy(copy)) => match &copy.source {
-                ast::CopySource::Table(name, _) => check(name),
-                ast::CopySource::Statement(..) => Ok(()),
-            },
-            Some(ast::Statement::Vacuum(given) | ast::Statement::Analyze(given)) => {
-                given.tables.iter().try_for_each(|(name, _)| check(name))
-            }
-            Some(ast::Statement::Reindex(given)) => given.name.iter().try_for_each(check),
-            Some(ast::Statement::SetConstraints(given)) => given.names.iter().try_for_each(check),
-            _ => Ok(()),
+        use ast::Statement as S;
+        let is_bound = |tree: &S| {
+            matches!(
+                tree,
+                S::Query(_) | S::Insert(_) | S::Update(_) | S::Delete(_) | S::Merge(_) | S::Explain(_)
+            )
+        };
+        // Such a name has two dots, so most statements need not be parsed again.
+        if self.tree.as_deref().is_none_or(is_bound) || self.text.matches('.').nth(1).is_none() {
+            return Ok(());
         }
+        let text = self.unmasked_text();
+        let names = [false, true].into_iter().find_map(|escapes| names_with_database(text, escapes).ok());
+        names.iter().flatten().try_for_each(|name| ctx.names_in(None).check_database(&name.parts))
     }
 
     /// Returns the statement's first keyword in upper case, for error messages.

@@ -1,6 +1,6 @@
 //! The parser's state: a cursor over the token list, with helpers for lookahead, errors and the nesting limit.
 
-use crate::ast::SourcePosition;
+use crate::ast::{ObjectName, SourcePosition};
 use crate::error::{BoxedSyntaxError, SyntaxError, SyntaxErrorCode};
 pub(crate) use crate::lexer::{Sign, TokenKind, keywords::Keyword};
 use crate::lexer::{Token, Tokens};
@@ -27,6 +27,8 @@ pub(crate) struct Parser<'a> {
     lowest: u32,
     /// The first deferred error; see [`Parser::defer_error`].
     pub(crate) deferred_error: Option<BoxedSyntaxError>,
+    /// The names of the form `database.schema.object` so far; see [`crate::names_with_database`].
+    pub(crate) names_with_database: Vec<ObjectName>,
 }
 
 /// The state saved by [`Parser::enter`] and restored by [`Parser::leave`].
@@ -48,6 +50,7 @@ impl<'a> Parser<'a> {
             depth: 0,
             lowest: 0,
             deferred_error: None,
+            names_with_database: Vec::new(),
         }
     }
 

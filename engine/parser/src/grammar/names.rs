@@ -1,7 +1,7 @@
 //! Parses names, strings and numbers: ColId, type_function_name, ColLabel, any_name, Sconst and SignedIconst.
 
 use super::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
-use crate::ast::ObjectName;
+use crate::ast::{ObjectName, SourcePosition};
 use crate::lexer::{fold_identifier, keywords::Category};
 
 impl Parser<'_> {
@@ -87,12 +87,41 @@ impl Parser<'_> {
 
     /// Parses a possibly qualified name such as `a.b.c` (any_name).
     pub(crate) fn object_name(&mut self) -> Parse<ObjectName> {
+        let (parts, at) = self.dotted_parts(Self::identifier)?;
+        Ok(self.qualified_name(parts, at))
+    }
+
+    /// Parses the name of a column with that of its table, whose first part `first` parses.
+    pub(crate) fn column_path(&mut self, first: fn(&mut Self) -> Parse<String>) -> Parse<ObjectName> {
+        let (parts, at) = self.dotted_parts(first)?;
+        self.note_database(&parts[..parts.len() - 1], at);
+        Ok(ObjectName { parts, at })
+    }
+
+    /// Parses names that are separated by dots, and returns them with their position.
+    pub(crate) fn dotted_parts(
+        &mut self,
+        first: fn(&mut Self) -> Parse<String>,
+    ) -> Parse<(Vec<String>, SourcePosition)> {
         let at = self.next_token_position();
-        let mut parts = vec![self.identifier()?];
+        let mut parts = vec![first(self)?];
         while self.eat_sign(Sign::Dot) {
             parts.push(self.column_label()?);
         }
-        Ok(ObjectName { parts, at })
+        Ok((parts, at))
+    }
+
+    /// Builds the name of an object in a schema. Every rule that accepts such a name must build it here, so that
+    /// [`crate::names_with_database`] has it.
+    pub(crate) fn qualified_name(&mut self, parts: Vec<String>, at: SourcePosition) -> ObjectName {
+        self.note_database(&parts, at);
+        ObjectName { parts, at }
+    }
+
+    fn note_database(&mut self, parts: &[String], at: SourcePosition) {
+        if parts.len() == 3 {
+            self.names_with_database.push(ObjectName { parts: parts.to_vec(), at });
+        }
     }
 
     /// Parses a relation's name, of at most three parts (qualified_name).
@@ -129,7 +158,7 @@ impl Parser<'_> {
         if !is_name {
             return Err(self.unexpected());
         }
-        Ok(ObjectName { parts, at })
+        Ok(self.qualified_name(parts, at))
     }
 
     /// Parses a parenthesized list of column names, if present.

@@ -28,12 +28,14 @@ impl Parser<'_> {
 
     /// Parses an operator name in DDL: `+` or `schema.+` (any_operator).
     pub(crate) fn any_operator(&mut self) -> Parse<Operator> {
-        let mut qualifier = Vec::new();
+        let (at, mut qualifier) = (self.next_token_position(), Vec::new());
         while !self.is_operator() {
             qualifier.push(self.identifier()?);
             self.expect_sign(Sign::Dot)?;
         }
-        Ok(Operator { qualifier, ..self.operator_symbol()? })
+        let operator = Operator { qualifier, ..self.operator_symbol()? };
+        self.qualified_name([&operator.qualifier[..], &[operator.symbol.to_string()]].concat(), at);
+        Ok(operator)
     }
 
     /// Parses an operator in an expression: `+`, `OPERATOR(schema.+)` (qual_all_Op).

@@ -57,12 +57,8 @@ impl Parser<'_> {
 
     /// Parses a possibly qualified type name that is not spelled with type keywords.
     fn generic_type_name(&mut self) -> Parse<ObjectName> {
-        let at = self.next_token_position();
-        let mut parts = vec![self.type_function_name()?];
-        while self.eat_sign(Sign::Dot) {
-            parts.push(self.column_label()?);
-        }
-        Ok(ObjectName { parts, at })
+        let (parts, at) = self.dotted_parts(Self::type_function_name)?;
+        Ok(self.qualified_name(parts, at))
     }
 
     /// Parses `(10, 2)` after a type, if present.

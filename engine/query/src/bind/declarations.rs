@@ -64,6 +64,13 @@ impl Binder<'_> {
                 .builtin_row_type(name.schema(), name.name())
                 .filter(|ty| ty.is_composite())
         };
+        // A declaration is bound without its source, so the binder would take its names for stored ones.
+        self.ctx.names_in(None).check_database(match ty {
+            DataType::Record => &[],
+            DataType::Collated(_, name) | DataType::Named(ast::TypeName { name, .. }) => &name.parts,
+            DataType::RowOf(names) => names,
+            DataType::Of(names) => names.split_last().map_or(&[], |(_, table)| table),
+        })?;
         Ok(match ty {
             DataType::Record => plain(SqlType::RECORD),
             DataType::Collated(ty, collation) => {

@@ -134,7 +134,6 @@ impl Ddl<'_> {
     /// Returns the locale, determinism flag and version of the collation named in CREATE COLLATION ... FROM.
     fn copied_collation(&mut self, from: &ObjectName) -> SqlResult<(Option<String>, bool, Option<String>)> {
         let view = self.view();
-        self.check_database(from)?;
         let found = find_collation(&view, self.ctx, from)?;
         if found.oid == DEFAULT_COLLATION {
             let message = "collation \"default\" cannot be copied";
@@ -151,7 +150,6 @@ impl Ddl<'_> {
     /// Looks up a user-defined collation and checks that the current role owns it. Returns `None` if it does not exist.
     pub(super) fn own_collation(&mut self, name: &ObjectName) -> SqlResult<Option<CollationInfo>> {
         let view = self.view();
-        self.check_database(name)?;
         let found = match find_collation(&view, self.ctx, name) {
             Ok(found) => found,
             Err(error) if error.sqlstate == sqlstate::UNDEFINED_OBJECT => return Ok(None),
@@ -231,9 +229,6 @@ impl Ddl<'_> {
         if !ty.is_collatable() {
             let error = self.binder()?.not_collatable_error(ty);
             return Err(placed(error));
-        }
-        if !sextant_catalog::stored_expr::is_derived_collation(name) {
-            self.check_database(name)?;
         }
         let found = find_collation(&view, self.ctx, name).map_err(placed)?;
         Ok(ty.with_collation(found))

@@ -101,7 +101,6 @@ impl Ddl<'_> {
             }
             ObjectKind::Database => self.database_named(name.name()).map(ObjectAddress::Database),
             ObjectKind::Collation => {
-                self.check_database(name)?;
                 let found = find_collation(&self.view(), self.ctx, name)?;
                 Ok(ObjectAddress::Collation(found.oid))
             }

@@ -360,18 +360,11 @@ impl Ddl<'_> {
         self.db.catalog.view(Some(self.txn))
     }
 
-    /// Fails with 0A000 if a name is qualified with another database.
-    fn check_database(&self, name: &ObjectName) -> SqlResult<()> {
-        self.ctx.names_in(None).check_database(&name.parts)
-    }
-
     fn find(&mut self, name: &ObjectName) -> SqlResult<Option<Relation>> {
-        self.check_database(name)?;
         find_relation(&self.view(), self.ctx, name.schema(), name.name())
     }
 
     fn find_type(&mut self, name: &ObjectName) -> SqlResult<Option<Arc<sextant_catalog::TypeInfo>>> {
-        self.check_database(name)?;
         find_type(&self.view(), self.ctx, name.schema(), name.name())
     }
 
@@ -391,7 +384,6 @@ impl Ddl<'_> {
     /// Resolves the schema in which to create an object and checks the CREATE privilege. Returns the schema's OID and the
     /// unqualified name.
     fn creation_namespace(&mut self, name: &ObjectName) -> SqlResult<(u32, String)> {
-        self.check_database(name)?;
         let view = self.view();
         let (schema, name) = (name.schema(), name.name());
         let namespace = match schema {

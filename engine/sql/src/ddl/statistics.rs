@@ -132,7 +132,6 @@ impl Ddl<'_> {
     }
 
     pub(super) fn statistics_named(&mut self, name: &ObjectName) -> SqlResult<Option<ExtendedStatistics>> {
-        self.check_database(name)?;
         let view = self.view();
         let namespaces: Vec<u32> = match name.schema() {
             Some(schema) => self.ctx.schema_oid_by_name(&view, schema)?.into_iter().collect(),

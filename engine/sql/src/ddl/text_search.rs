@@ -78,7 +78,6 @@ impl Ddl<'_> {
         kind: TextSearchKind,
         name: &ObjectName,
     ) -> SqlResult<Option<TextSearchObject>> {
-        self.check_database(name)?;
         let view = self.view();
         let oid = match name.schema() {
             Some(schema) => {

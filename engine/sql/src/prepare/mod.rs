@@ -459,6 +459,7 @@ pub async fn prepare_again(
     declared: &[u32],
     first_catalog: Option<Arc<CatalogSnapshot>>,
 ) -> SqlResult<Arc<PreparedPlan>> {
+    statement.check_database(ctx)?;
     loop {
         let view = db.catalog.view(txn.as_deref_mut());
         let declared: Cow<'_, [u32]> = match first_catalog.as_deref() {

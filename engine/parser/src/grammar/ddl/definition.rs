@@ -1,6 +1,6 @@
 //! Parses option lists of the form `(name = value, ...)`: object definitions, storage parameters and options of foreign objects.
 
-use crate::ast::{DefinitionOption, ForeignOptionChange, ObjectName, OptionValue, TypeName};
+use crate::ast::{DefinitionOption, ForeignOptionChange, OptionValue, TypeName};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 use crate::lexer::keywords::Category;
 
@@ -53,15 +53,11 @@ impl Parser<'_> {
             return self.type_name();
         }
         let set_of = self.eat(K::Setof);
-        let at = self.next_token_position();
-        let mut parts = vec![self.type_function_name()?];
-        while self.eat_sign(Sign::Dot) {
-            parts.push(self.column_label()?);
-        }
+        let name = self.column_path(Self::type_function_name)?;
         self.expect_sign(Sign::Percent)?;
         self.expect(K::Type)?;
         Ok(TypeName {
-            name: ObjectName { parts, at },
+            name,
             modifiers: Vec::new(),
             interval: None,
             array_bounds: Vec::new(),

@@ -78,6 +78,7 @@ impl Parser<'_> {
                 ObjectReference::Transform(ty, self.identifier()?)
             }
             ObjectKind::LargeObject => ObjectReference::LargeObject(self.large_object()?),
+            ObjectKind::Column => ObjectReference::Name(self.column_path(Self::identifier)?),
             _ => ObjectReference::Name(self.object_name()?),
         })
     }

@@ -72,7 +72,7 @@ impl Parser<'_> {
             }
             K::Owned => {
                 self.expect(K::By)?;
-                let column = self.object_name()?;
+                let column = self.column_path(Self::identifier)?;
                 let none = column.parts == ["none"];
                 SequenceOption::OwnedBy(if none { None } else { Some(column) })
             }

@@ -23,7 +23,8 @@ impl Parser<'_> {
         let callable = parts.len() > 1 || category != Some(Category::ColumnName);
         match self.kind() {
             TokenKind::Sign(Sign::LeftParen) | TokenKind::String if callable => {
-                self.call_or_typed_constant(ObjectName { parts, at })
+                let name = self.qualified_name(parts, at);
+                self.call_or_typed_constant(name)
             }
             TokenKind::Sign(Sign::Dot) => self.all_columns(parts, at),
             TokenKind::Sign(Sign::LeftBracket) => {

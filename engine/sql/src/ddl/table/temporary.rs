@@ -33,7 +33,6 @@ impl Ddl<'_> {
         persistence: Persistence,
         name: &ObjectName,
     ) -> SqlResult<(u32, String)> {
-        self.check_database(name)?;
         let own = self.ctx.temporary_schema();
         let in_own = match name.schema() {
             Some(schema) => self.ctx.resolve_schema_alias(schema) == own,
