@@ -100,3 +100,26 @@ async fn a_session_in_the_past_is_listed_but_keeps_no_rows() {
     until_no_finding(&volume, "old_as_of");
     volume.stop();
 }
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn purge_that_an_endless_index_build_pauses_is_reported() {
+    let mut volume = Volume::started();
+    let (admin, reader, builder) = (volume.connect().await, volume.connect().await, volume.connect().await);
+    let setup = "create table t as select generate_series(1, 200) n;
+        create function endless(n int) returns int immutable language plpgsql
+        as 'begin while n = 5 loop end loop; return n; end'";
+    run(&admin, setup).await;
+    run(&reader, "begin isolation level repeatable read; select 1").await;
+    run(&admin, "delete from t where n <= 20").await;
+    let pid = text(&builder, "select pg_backend_pid()").await;
+    let build = tokio::spawn(async move { text(&builder, "create index on t (endless(n))").await });
+    let is_building = format!("select age > '1 s' from sextant_purge_holders where pid = {pid}");
+    until(&admin, &is_building, "t").await;
+    run(&reader, "commit").await;
+    until_finding(&volume, "purge_stalled", "engine");
+    run(&admin, &format!("select pg_cancel_backend({pid})")).await;
+    assert_eq!(build.await.unwrap(), "57014");
+    until_no_finding(&volume, "purge_stalled");
+    volume.stop();
+}

@@ -95,7 +95,9 @@ impl Table {
     /// The rows get the id of an old committed transaction, taken from a row of the table `witness`. If `witness` has no such row,
     /// rows are inserted normally.
     pub async fn with_frozen_inserts(&self, witness: &Table) -> Result<Table, TxnError> {
-        let (pool, horizon) = (self.system.pool(), self.system.horizon());
+        // A replica refuses the new tree to older snapshots, so a new writer need not wait for its horizon.
+        let opened = self.system.replica_registry().unknown_up_to();
+        let (pool, horizon) = (self.system.pool(), opened.unwrap_or_else(|| self.system.horizon()));
         let (rows, _) = copy_rows(pool, &witness.tree, Bound::Unbounded).await?;
         for (header, _) in rows.iter().filter_map(|(_, value)| Header::split(value)) {
             let outcome = pool.run(|| self.system.outcome(header.txid)).await?;

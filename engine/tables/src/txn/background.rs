@@ -71,10 +71,10 @@ async fn reclaim(system: Weak<TransactionSystem>) {
     loop {
         tokio::time::sleep(std::mem::replace(&mut pause, INTERVAL)).await;
         let Some(system) = system.upgrade() else { return };
-        system.ages.lock().begin_pass();
+        system.stalls.lock().begin_pass();
         let result = using_reserve(system.reclaim_undo()).await;
         if result.is_ok() {
-            system.ages.lock().complete_pass();
+            system.stalls.lock().complete_pass();
         }
         match &result {
             Ok(report) if report.has_more => pause = Duration::ZERO,

@@ -167,7 +167,7 @@ impl ReplicaRegistry {
     }
 
     /// While the writer waits for its replicas, returns the LSN up to which earlier writers may have reclaimed data.
-    pub(super) fn unknown_up_to(&self) -> Option<Lsn> {
+    pub(crate) fn unknown_up_to(&self) -> Option<Lsn> {
         self.0.lock().wait().map(|wait| wait.opened)
     }
 

@@ -44,7 +44,6 @@
 
 mod active;
 mod advisory;
-mod ages;
 mod attached;
 mod background;
 pub(crate) mod bulk_inserts;

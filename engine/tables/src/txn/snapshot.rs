@@ -67,7 +67,8 @@ impl Snapshot {
     #[must_use]
     pub fn label_as_cursor(&self, name: &str) -> CursorLabel {
         let pin = &self._pin;
-        pin.owner.change(pin.key(), |one| one.labels.push((HolderKind::Cursor, name.into())));
+        pin.owner
+            .change(pin.key(), |one| *one.labels.entry((HolderKind::Cursor, name.into())).or_default() += 1);
         CursorLabel { stripe: pin.owner.clone(), key: pin.key(), name: name.into() }
     }
 }
@@ -83,9 +84,10 @@ pub struct CursorLabel {
 impl Drop for CursorLabel {
     fn drop(&mut self) {
         self.stripe.change(self.key, |one| {
-            let is_own = |(kind, name): &Label| *kind == HolderKind::Cursor && *name == self.name;
-            if let Some(at) = one.labels.iter().rposition(is_own) {
-                one.labels.swap_remove(at);
+            let label = (HolderKind::Cursor, self.name.clone());
+            match one.labels.get_mut(&label) {
+                Some(count) if *count > 1 => *count -= 1,
+                _ => _ = one.labels.remove(&label),
             }
         });
     }
@@ -110,7 +112,8 @@ struct Registration {
     lsn: Lsn,
     /// When the snapshot was first listed. Taking a snapshot does not read the clock.
     first_seen: Option<Instant>,
-    labels: Vec<Label>,
+    /// The number of uses of each label.
+    labels: BTreeMap<Label, u32>,
     database: DatabaseNumber,
     holder: SnapshotHolder,
     /// A channel that closes with the registration, once another session has waited for that.
@@ -141,7 +144,8 @@ impl Stripe {
         let mut registered = self.registered.lock();
         let (lsn, number) = (at(), registered.next);
         registered.next += 1;
-        let new = Registration { lsn, first_seen: None, labels: Vec::new(), database, holder, watched: None };
+        let new =
+            Registration { lsn, first_seen: None, labels: BTreeMap::new(), database, holder, watched: None };
         registered.in_use.insert((lsn, number), new);
         drop(registered);
         Arc::new(Pin { lsn, number, owner: self.clone(), takes_shortcuts: AtomicBool::new(true) })
@@ -186,10 +190,7 @@ impl Pin {
     pub(super) fn share(&self, name: &str) {
         self.owner.change(self.key(), |one| {
             one.holder.session = None;
-            let label = (HolderKind::ExportedSnapshot, name.into());
-            if !one.labels.contains(&label) {
-                one.labels.push(label);
-            }
+            one.labels.insert((HolderKind::ExportedSnapshot, name.into()), 1);
         });
     }
 
@@ -275,7 +276,7 @@ impl Snapshots {
                 database: one.database,
                 session: one.holder.owner,
                 since: *one.first_seen.get_or_insert(now),
-                labels: one.labels.clone(),
+                labels: one.labels.keys().cloned().collect(),
             }));
         }
         all

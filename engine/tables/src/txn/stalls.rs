@@ -25,7 +25,7 @@ type Task = (Lsn, u64);
 
 #[derive(Debug, Default)]
 pub(super) struct Stalls {
-    /// The oldest task of each table if it is due, and since when it has been that.
+    /// A due task of each table, and since when it has been watched.
     due: HashMap<PageId, (Task, Instant)>,
     /// When the first pass over the undo log since the last complete one began.
     pass_began: Option<Instant>,
@@ -72,24 +72,24 @@ impl TransactionSystem {
         }
         let (mut horizons, mut due) = (HashMap::new(), Vec::new());
         for queue in self.backlog.queues() {
-            let Some(task) = queue.oldest_unfinished() else { continue };
+            let watched = self.stalls.lock().due.get(&queue.root).map(|(task, _)| *task);
+            let Some(task) = queue.next_to_watch(watched) else { continue };
             let readers = self.tree_owner(queue.root).map_or(Readers::Volume, TreeOwner::readers);
             if task.0 > *horizons.entry(readers).or_insert_with(|| self.horizon_for(readers)) {
                 continue;
             }
             // A dropped table is not purged. Its tasks stay until its tree is freed.
-            let is_known = self.ages.lock().is_known(queue.root, task);
-            if !(is_known && self.is_on_drop_list(queue.root).await.unwrap_or(false)) {
+            if !(watched == Some(task) && self.is_on_drop_list(queue.root).await.unwrap_or(false)) {
                 due.push((queue.root, task));
             }
         }
-        self.ages.lock().observe(Instant::now(), due);
+        self.stalls.lock().observe(Instant::now(), due);
     }
 
     /// Returns the work of purge that has been due for longest. Its age is below a few seconds while purge keeps up.
     #[must_use]
     pub fn purge_stall(&self) -> Option<PurgeStall> {
-        let (since, root) = self.ages.lock().longest()?;
+        let (since, root) = self.stalls.lock().longest()?;
         let oids = |root| {
             let owner = self.tree_owner(root).unwrap_or_default();
             (self.databases.lock().get(&owner.database).copied().unwrap_or_default(), owner.oid)

@@ -14,7 +14,6 @@ use sextant_redo::{Lsn, PageId};
 use sextant_resources::sync::{LocalArc, Mutex};
 use tokio::sync::MutexGuard;
 
-use super::ages::SnapshotAges;
 use super::bulk_inserts::BulkInserts;
 use super::commit_table::CommitTable;
 use super::drops::{PendingDrops, Visitors};
@@ -28,6 +27,7 @@ use super::running::XminHistory;
 use super::shortcuts::Shortcuts;
 use super::snapshot::{Pin, Snapshots};
 use super::ssi::{SsiHandle, SsiManager};
+use super::stalls::Stalls;
 use super::undo::{Backlog, UndoSpace};
 use super::{DatabaseNumber, Isolation, LockOwner, ReplicaRegistry, SessionLocks, Transaction, TxnError};
 use crate::spill::{PageFile, Spill};
@@ -73,7 +73,7 @@ pub struct SharedTxnState {
     /// The statistics of each open database.
     all_stats: Mutex<BTreeMap<DatabaseNumber, Arc<DatabaseStats>>>,
     pub(super) prepared: PreparedTransactions,
-    pub(super) ages: Mutex<SnapshotAges>,
+    pub(super) stalls: Mutex<Stalls>,
     pub(super) ended: Mutex<XminHistory>,
     unique_gates: Vec<tokio::sync::Mutex<()>>,
     pub(crate) runs: BulkInserts,
@@ -181,7 +181,7 @@ impl TransactionSystem {
             databases: Mutex::new(BTreeMap::from([(DatabaseNumber::FIRST, 0)])),
             all_stats: Mutex::new(BTreeMap::from([(DatabaseNumber::FIRST, stats.clone())])),
             prepared,
-            ages: Mutex::default(),
+            stalls: Mutex::default(),
             ended,
             unique_gates: (0..UNIQUE_CHECK_STRIPES).map(|_| tokio::sync::Mutex::new(())).collect(),
             runs: BulkInserts::default(),

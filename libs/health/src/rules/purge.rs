@@ -26,13 +26,16 @@ pub(super) fn find(report: &Report, limits: Limits) -> Vec<Problem> {
         for engine in &engines {
             let mut sessions = Vec::new();
             for holder in engine.facts.holders.iter().filter(is_old) {
-                // One finding names a session, and the replica's own list has the sessions behind a replica.
+                // One finding names a session, and the replica's own list has the sessions behind a replica. A statement
+                // may have a snapshot that belongs to no session, as for the function of an index.
                 let has_session = |other: &&EnginePurge| {
                     Some(&other.instance) == holder.name.as_ref()
                         && other.facts.holders.iter().filter(is_old).any(|one| one.kind != "as_of")
                 };
                 let is_covered = holder.pid.is_some_and(|pid| sessions.contains(&pid))
-                    || holder.kind == "replica" && engines.iter().any(has_session);
+                    || holder.kind == "replica" && engines.iter().any(has_session)
+                    || holder.kind == "maintenance"
+                        && engine.facts.holders.iter().filter(is_old).any(is_running);
                 if !is_covered {
                     sessions.extend(holder.pid.filter(|_| holder.kind != "as_of"));
                     found.push(old_holder(volume, engine, holder).lasting(Some(holder.age_s as u64)));
@@ -47,6 +50,10 @@ pub(super) fn find(report: &Report, limits: Limits) -> Vec<Problem> {
         found.extend(old_transaction(volume, &named_on_writer, limits));
     }
     found
+}
+
+fn is_running(holder: &Holder) -> bool {
+    holder.state.as_deref() == Some("active")
 }
 
 /// Returns `before` and `value`, or nothing without a value.
@@ -258,6 +265,16 @@ mod tests {
         assert_eq!(whos(Value::Null), ["volume \"main\", replica \"r\""]);
         let cursor = json!({ "holders": [{ "kind": "cursor", "pid": 4, "age_s": 71 }] });
         assert_eq!(whos(cursor), ["volume \"main\", session 4 on replica r"]);
+    }
+
+    #[test]
+    fn maintenance_is_not_blamed_while_an_old_statement_runs() {
+        let beside = |state| {
+            let session = json!({ "kind": "transaction", "pid": 4, "age_s": 70, "state": state });
+            kinds(json!({ "holders": [session, { "kind": "maintenance", "age_s": 70 }] }))
+        };
+        assert_eq!(beside("active"), ["old_transaction"]);
+        assert_eq!(beside("idle in transaction"), ["old_transaction", "old_snapshot"]);
     }
 
     #[test]

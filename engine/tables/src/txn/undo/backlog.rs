@@ -212,9 +212,10 @@ impl Queue {
         }
     }
 
-    /// Returns the horizon at which the oldest unfinished task is due, and a number that identifies the task.
-    pub(crate) fn oldest_unfinished(&self) -> Option<(Lsn, u64)> {
-        self.state.lock().unfinished.oldest()
+    /// Returns `watched` while that task is unfinished, and otherwise the oldest unfinished one. A task is identified by the horizon
+    /// at which it is due, and a number.
+    pub(crate) fn next_to_watch(&self, watched: Option<(Lsn, u64)>) -> Option<(Lsn, u64)> {
+        self.state.lock().unfinished.next_to_watch(watched)
     }
 
     pub(crate) fn dead_rows(&self) -> u64 {

@@ -26,13 +26,33 @@ impl Unfinished {
         Arc::new(UnfinishedMark((due, self.serial), self.keys.clone()))
     }
 
-    pub(super) fn oldest(&self) -> Option<Key> {
-        self.keys.lock().first().copied()
+    /// Returns `watched` until it is finished, and then the oldest task.
+    pub(super) fn next_to_watch(&self, watched: Option<Key>) -> Option<Key> {
+        let keys = self.keys.lock();
+        watched.filter(|key| keys.contains(key)).or(keys.first().copied())
     }
 }
 
 impl Drop for UnfinishedMark {
     fn drop(&mut self) {
         self.1.lock().remove(&self.0);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_tasks_of_later_rollbacks_do_not_hide_one_that_is_stuck() {
+        let mut all = Unfinished::default();
+        let stuck = all.add(Lsn(5));
+        let watched = all.next_to_watch(None);
+        let rollback = all.add(Lsn::ZERO);
+        assert_eq!(all.next_to_watch(watched), Some(stuck.0));
+        drop(stuck);
+        assert_eq!(all.next_to_watch(watched), Some(rollback.0));
+        drop(rollback);
+        assert_eq!(all.next_to_watch(watched), None);
     }
 }

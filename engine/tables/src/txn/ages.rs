@@ -1,3 +1,0 @@
-//! The ages of the stalls of purge.
-
-pub(super) use super::stalls::Stalls as SnapshotAges;
