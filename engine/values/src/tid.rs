@@ -10,8 +10,8 @@ use std::cmp::Ordering;
 use crate::{SqlError, SqlResult};
 
 const ROWS_PER_BLOCK: i64 = 128;
-/// The highest stamp for which the offsets of a whole block fit in 16 bits.
-pub const STAMP_MAX: u16 = 510;
+/// The highest stamp. All offsets stay below 32767, with which some clients end the range of a block.
+pub const STAMP_MAX: u16 = 254;
 
 /// Returns the `tid` of the version of a row that has this stamp.
 #[must_use]

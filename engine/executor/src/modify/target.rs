@@ -206,7 +206,8 @@ impl TargetRowReader {
                     return Ok(None);
                 }
                 let mut row = leaf.to_target_layout(decode_newest(&leaf.table, id, &bytes, cx).await?);
-                let ctid = leaf.table.store.visible_ctid(cx.snapshot, id, &mut Default::default()).await?;
+                let ctid =
+                    leaf.table.store.visible_ctids(cx.snapshot, &[id], &mut Default::default()).await?[0];
                 row.extend([Datum::Int8(ctid), Datum::Int8(leaf.table.oid.into())]);
                 let mut found = RowBatch::new(row.len());
                 if let Some(row) = if_meets(row, filter.as_ref(), cx).await? {

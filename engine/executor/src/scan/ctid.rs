@@ -38,15 +38,15 @@ impl CtidColumn {
     ) -> SqlResult<RowBatch> {
         let (store, column) = (&scan.table.store, scan.table.columns.len());
         let is_of_newest = scan.locking.is_some() || !cx.epq_rows.is_empty();
-        let mut ctids = Vec::with_capacity(ids.len());
-        for (n, id) in ids.iter().enumerate() {
-            let ctid = match is_of_newest {
-                true => Box::pin(store.working_ctid(cx.txn, cx.snapshot, *id)).await?,
-                false => store.visible_ctid(cx.snapshot, *id, &mut self.near).await?,
-            };
-            rows.row_mut(n)[column] = Datum::Int8(ctid);
-            ctids.push(ctid);
+        let mut ctids = Vec::new();
+        if is_of_newest {
+            for id in ids.iter() {
+                ctids.push(Box::pin(store.working_ctid(cx.txn, cx.snapshot, *id)).await?);
+            }
+        } else {
+            ctids = store.visible_ctids(cx.snapshot, ids, &mut self.near).await?;
         }
+        ctids.iter().enumerate().for_each(|(n, ctid)| rows.row_mut(n)[column] = Datum::Int8(*ctid));
         let is_sequential = matches!(scan.access, AccessPath::Table | AccessPath::RowIdRange(_));
         let is_first_version = |(id, ctid): (&RowId, &i64)| *ctid == tid::of_version(id.0, 0);
         if is_of_newest

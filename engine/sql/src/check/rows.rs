@@ -53,7 +53,7 @@ pub(super) struct RowAddress {
 
 impl RowAddress {
     pub(super) async fn of(table: &TableInfo, id: RowId, snapshot: &Snapshot) -> SqlResult<RowAddress> {
-        let ctid = table.store.visible_ctid(snapshot, id, &mut Default::default()).await?;
+        let ctid = table.store.visible_ctids(snapshot, &[id], &mut Default::default()).await?[0];
         Ok(RowAddress { id, ctid, is_updated: false })
     }
 

@@ -20,6 +20,7 @@ async fn an_update_changes_the_ctid_of_a_version_of_any_age() {
         for id in 1..=1100 {
             c.sql(&format!("update t set n = 1 where id = {id}")).await;
         }
+        assert_eq!(c.sql("select count(*) from t where (ctid::text::point)[1] < 32767").await, "1100");
         c.sql("create table saved as select ctid as place from t").await;
         let (before, mut old) = (c.sql(PLACES).await, Client::new(&c.db));
         old.begin(Isolation::RepeatableRead);
@@ -47,7 +48,7 @@ async fn successive_versions_have_distinct_ctids_that_outlast_a_restart() {
     let store = MemoryStore::new();
     let mut c = with_rows(&store, 3).await;
     let mut seen = std::collections::HashSet::from([c.sql("select ctid from t where id = 2").await]);
-    for _ in 0..200 {
+    for _ in 0..120 {
         assert!(seen.insert(c.sql("update t set n = n + 1 where id = 2 returning ctid").await));
     }
     let before = c.sql(PLACES).await;

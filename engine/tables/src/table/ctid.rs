@@ -19,7 +19,7 @@ use crate::txn::{Outcome, Snapshot, Transaction, TransactionSystem, TxId, TxnErr
 const WRITER_CLASSES: u64 = tid::STAMP_MAX as u64 / 2;
 /// The weight of a command against that of a transaction. It is coprime to [`WRITER_CLASSES`] and near its golden section, so that
 /// nearby commands of nearby transactions fall into different classes.
-const COMMAND_WEIGHT: u64 = 157;
+const COMMAND_WEIGHT: u64 = 78;
 
 fn writer_class(txid: TxId, command: u32) -> u64 {
     (txid.0 % WRITER_CLASSES + u64::from(command) * COMMAND_WEIGHT) % WRITER_CLASSES
@@ -72,25 +72,39 @@ impl Table {
         self.reports_ctids
     }
 
-    /// Returns the `ctid` of the version that the snapshot has seen. `near` speeds up lookups of nearby rows.
-    pub async fn visible_ctid(
+    /// Returns the `ctid` of the version of each row that the snapshot has seen. Neighbours in a leaf share a page access, and
+    /// `near` speeds up the lookup of nearby leaves.
+    pub async fn visible_ctids(
         &self,
         snapshot: &Snapshot,
-        row: RowId,
+        rows: &[RowId],
         near: &mut PositionHint,
-    ) -> Result<i64, TxnError> {
+    ) -> Result<Vec<i64>, TxnError> {
         let is_seen = |header: &Header, outcome| TransactionSystem::is_visible(snapshot, header, outcome);
-        let newest = self.tree.lookup_near(self.system.pool(), &row_key(row.0), near, |found| {
-            Header::split(found?).map(|(header, _)| header)
-        });
-        let at_once = newest.ok().flatten().filter(|header| {
-            header.undo.is_none()
-                || self.system.cached_outcome(header.txid).is_some_and(|outcome| is_seen(header, outcome))
-        });
-        match at_once {
-            Some(_) => Ok(ctid(row, at_once)),
-            None => Box::pin(self.ctid_of_newest(row, is_seen)).await,
+        let mut ctids = Vec::with_capacity(rows.len());
+        while let rest @ [first, ..] = &rows[ctids.len()..] {
+            let before = ctids.len();
+            self.tree.lookup_adjacent(
+                self.system.pool(),
+                rest.iter().map(|row| row_key(row.0)),
+                near,
+                |key, value| {
+                    let newest = Header::split(value).map(|(header, _)| header).filter(|header| {
+                        header.undo.is_none()
+                            || self
+                                .system
+                                .cached_outcome(header.txid)
+                                .is_some_and(|outcome| is_seen(header, outcome))
+                    });
+                    ctids.extend(newest.map(|_| ctid(RowId(u64::from_be_bytes(key)), newest)));
+                    newest.is_some()
+                },
+            );
+            if ctids.len() == before {
+                ctids.push(Box::pin(self.ctid_of_newest(*first, is_seen)).await?);
+            }
         }
+        Ok(ctids)
     }
 
     /// Returns the `ctid` of the version that a statement has locked or written. See [`Table::version_writer`].
