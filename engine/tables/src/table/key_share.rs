@@ -85,7 +85,7 @@ impl Table {
         let compared_up_to = txn.unchanged_keys.newest_commit(place);
         let (mut newer, mut newest_commit, mut count) = (None::<Vec<_>>, None, 0);
         let mut found = Found::Changed;
-        let visit = |header: &Header, outcome, bytes: &[u8]| {
+        let mut visit = |header: &Header, outcome, bytes: &[u8]| {
             let is_seen = TransactionSystem::is_visible(&snapshot, header, outcome);
             // The caller must learn of a change that this transaction has made since the snapshot.
             if header.deleted || (!is_seen && snapshot.own.contains(header.txid)) {
@@ -111,7 +111,14 @@ impl Table {
             }
             Ok(found == Found::Changed)
         };
-        self.system.each_version(&self.tree, row.0, &value, visit).await?;
+        // A writer whose lock is compatible with the caller's has not changed the keys.
+        let is_others = |header: &Header, outcome| match outcome {
+            Outcome::InProgress => !snapshot.own.contains(header.txid),
+            _ => outcome == Outcome::Aborted,
+        };
+        let (pool, mut walk) = (self.system.pool(), VersionWalk::new(&self.tree, row.0, &value)?);
+        pool.run(|| walk.skip_while(&self.system, is_others)).await?;
+        pool.run(|| walk.visit(&self.system, &mut visit)).await?;
         if found == Found::Changed {
             return Ok(false);
         }
@@ -121,8 +128,7 @@ impl Table {
             txn.unchanged_keys.remember(place, commit);
         }
         if found == Found::UnchangedBefore {
-            let mut walk = VersionWalk::new(&self.tree, row.0, &value)?;
-            self.system.pool().run(|| self.system.visible(&snapshot, &mut walk)).await?;
+            pool.run(|| self.system.visible(&snapshot, &mut walk)).await?;
             *out = walk.bytes;
         }
         Ok(true)

@@ -119,16 +119,11 @@ async fn a_foreign_key_check_compares_each_version_of_its_parent_once() {
     let (bed, first) = (&table.bed, contents(1, SHORT));
     let row = table.insert(&first).await;
     let mut child = bed.begin_at(Isolation::RepeatableRead);
-    let change_other_column = async |number: u64| {
-        let mut txn = bed.begin();
-        let bytes =
-            rows::encode(bed, &mut txn, row, &[&first[..8], &contents(number, SHORT)[8..]].concat()).await;
-        bed.table
-            .lock_row(&mut txn, row, RowLock::NoKeyUpdate, LockWait::NoWait, &mut Vec::new())
-            .await
-            .unwrap();
-        bed.table.update(&mut txn, row, &bytes.unwrap()).await.unwrap();
-        txn.commit().await.unwrap();
+    let change_other_column = async |txn: &mut Transaction, number: u64| {
+        txn.begin_statement();
+        let bytes = rows::encode(bed, txn, row, &[&first[..8], &contents(number, SHORT)[8..]].concat()).await;
+        bed.table.lock_row(txn, row, RowLock::NoKeyUpdate, LockWait::NoWait, &mut Vec::new()).await.unwrap();
+        bed.table.update(txn, row, &bytes.unwrap()).await.unwrap();
     };
     let check = async |child: &mut Transaction| {
         let (keys, mut out) = ([&table.index], Vec::new());
@@ -137,13 +132,24 @@ async fn a_foreign_key_check_compares_each_version_of_its_parent_once() {
     };
     let savepoint = child.set_savepoint();
     for number in 0..VERSIONS {
-        change_other_column(number).await;
+        let mut txn = bed.begin();
+        change_other_column(&mut txn, number).await;
+        txn.commit().await.unwrap();
         if number >= VERSIONS - 50 {
             let (locked, usage) = PageUsage::of(check(&mut child)).await;
             assert_eq!(locked, Ok((LockOutcome::Locked, first.clone())));
             assert!(number < VERSIONS - 48 || usage.hits < CONSTANT, "{usage:?}");
         }
     }
+    let mut batch = bed.begin();
+    for number in 0..VERSIONS {
+        change_other_column(&mut batch, number).await;
+    }
+    check(&mut child).await.unwrap();
+    let (locked, usage) = PageUsage::of(check(&mut child)).await;
+    assert_eq!(locked, Ok((LockOutcome::Locked, first.clone())));
+    assert!(usage.hits < CONSTANT, "beside an open batch: {usage:?}");
+    batch.rollback();
     child.rollback_to_savepoint(savepoint);
     table.commit_update(row, &contents(2, SHORT)).await;
     table.commit_update(row, &first).await;
