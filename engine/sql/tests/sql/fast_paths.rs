@@ -2,7 +2,7 @@
 
 use super::*;
 
-const SCHEMA: [&str; 11] = [
+const SCHEMA: [&str; 10] = [
     "set work_mem = '64kB'",
     "create table t (id int primary key, k int, s text)",
     "insert into t select n, n % 5, 'row ' || n from generate_series(1, 200) n",
@@ -14,8 +14,6 @@ const SCHEMA: [&str; 11] = [
     "create index on tagged using gin (tags)",
     "create function sum_of_squares(top int) returns int8 language plpgsql as $$
      declare total int8 := 0; begin for n in 1..top loop total := total + n * n; end loop; return total; end $$",
-    "create function changed_while_read(step int) returns int language plpgsql as $$
-     begin for n in 1..30 loop update t set k = k + step where id = 1; end loop; return step; end $$",
 ];
 
 const CONTENTS: &str = "select t::text from t union all select child::text from child
@@ -71,12 +69,8 @@ const CASES: [(&str, &[&str]); 11] = [
             "with recursive r(n) as (select 1 union all select n + 1 from r where n < 50) select sum(n) from r",
         ],
     ),
-    (
-        "version_shortcuts",
-        &[
-            "select changed_while_read(n) + (select k from t where id = n / 9 + 1) from generate_series(1, 4) n",
-        ],
-    ),
+    // It needs two sessions, and has a test of its own.
+    ("version_shortcuts", &[]),
 ];
 
 /// Runs a statement and rolls it back. Returns its answer, the contents of the tables, and the number of uses of `path`.
@@ -116,4 +110,24 @@ async fn each_fast_path_is_taken_unless_it_is_skipped() {
         }
     }
     assert!(faults.is_empty(), "{faults:#?}");
+}
+
+#[tokio::test]
+async fn an_old_snapshot_takes_shortcuts_unless_they_are_skipped() {
+    let mut c = fresh().await;
+    c.run(&["create table hot (id int primary key, n int)", "insert into hot values (1, 0)"]).await;
+    let mut old = Client::new(&c.db);
+    old.begin(Isolation::RepeatableRead);
+    assert_eq!(old.sql("select n from hot").await, "0");
+    for _ in 0..40 {
+        c.sql("update hot set n = n + 1").await;
+    }
+    for skipped in ["", "version_shortcuts", "all", ""] {
+        old.run(&[&format!("set sextant.debug_skip_fast_paths = '{skipped}'")]).await;
+        let before = FastPath::VersionShortcuts.use_count();
+        for sql in ["select n from hot", "select n from hot where id = 1", "select sum(n) from hot"] {
+            assert_eq!(old.sql(sql).await, "0");
+        }
+        assert_eq!(FastPath::VersionShortcuts.use_count() > before, skipped.is_empty(), "without {skipped}");
+    }
 }
