@@ -23,7 +23,7 @@ const QUERIES: &[&str] = &[
     "select count(*), sum(l.id), sum(r.id), max(length(r.s)) from l join r on l.k = r.k",
     "select l.id, l.s, r.id, r.s from l left join r on l.k = r.b and l.id % 90 = r.v and l.v < r.v - 5",
     "select l.id, l.s, r.id from l right join r on l.id = r.id and l.s = r.s",
-    "select l.id, l.s, r.id from l left join r on l.k > r.k + 600 and r.id % 2 = 1",
+    "select l.id, l.s, r.id, r.s from l left join r on l.k > r.k + 600 and r.id % 2 = 1",
     "select r.id, count(l.id), sum(l.v) from l right join r on l.b = r.k group by r.id",
     "select k, s from l intersect select k, s from r",
     "select k, s from l intersect all select k, s from r",
