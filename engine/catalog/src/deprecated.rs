@@ -1,4 +1,4 @@
-//! Method names that release 0.2.0 exported. Each forwards to the method under its current name.
+//! Methods that earlier releases exported. Each forwards to the method that has replaced it.
 
 #![allow(clippy::too_many_arguments, clippy::wrong_self_convention, clippy::type_complexity)]
 
@@ -11,14 +11,15 @@ use sextant_values::row::RowLayout;
 use sextant_values::{Datum, RowShape, SqlResult, SqlType};
 
 use crate::change::rows::CatalogRow;
+use crate::identifiers::{name_parts, split_signature};
 use crate::query_layer::{QueryLayer, RowExpr};
 use crate::{
     AccessMethod, Acl, Catalog, CatalogSnapshot, ColumnInfo, ColumnStatistics, ConstraintTiming,
     DatabaseInfo, DependencyTarget, ExtendedStatistics, ForeignAction, ForeignKeyInfo, IndexColumn,
-    IndexEntryKind, IndexExpr, IndexInfo, Language, Membership, NewIndex, ParameterMode, PartitionBound,
-    Partitioning, PolicyCommand, PolicyInfo, Relation, RoleInfo, RoutineInfo, RuleInfo, SequenceInfo,
-    Strategy, TableActivity, TableInfo, TableStatistics, TriggerEventSet, TriggerInfo, TypeInfo,
-    ViewDefinition, ViewInfo, ViewReference,
+    IndexEntryKind, IndexExpr, IndexInfo, Language, LocalName, Membership, NameResolver, NewIndex,
+    ParameterMode, PartitionBound, Partitioning, PolicyCommand, PolicyInfo, Relation, RoleInfo, RoutineInfo,
+    RuleInfo, SequenceInfo, Strategy, TableActivity, TableInfo, TableStatistics, TextSearchKind,
+    TriggerEventSet, TriggerInfo, TypeInfo, ViewDefinition, ViewInfo, ViewReference,
 };
 
 #[rustfmt::skip]
@@ -357,5 +358,34 @@ impl CatalogSnapshot {
         let oids = self.namespaces().map(|(_, oid)| oid).chain(self.relations().map(Relation::oid));
         let oids = oids.chain(self.types().map(|info| info.oid)).chain(self.routines().map(|one| one.oid));
         self.objects_changed_among(other, &oids.chain(self.triggers().map(|one| one.oid)).collect())
+    }
+}
+
+impl<'a> NameResolver<'a> {
+    #[deprecated(since = "0.5.0", note = "use `local_name`")]
+    pub fn check_database(&self, parts: &[String]) -> SqlResult<()> {
+        if parts.len() == 3 { self.local_relation_name(parts).map(drop) } else { Ok(()) }
+    }
+
+    #[deprecated(since = "0.5.0", note = "`lookup_object` makes this check")]
+    pub fn check_database_in_text(&self, name: &str) -> SqlResult<()> {
+        let parts = name_parts(split_signature(name).0).unwrap_or_default();
+        if parts.len() == 3 { self.local_relation_name(&parts).map(drop) } else { Ok(()) }
+    }
+
+    #[deprecated(since = "0.5.0", note = "use `lookup_relation`")]
+    pub fn find_relation(&self, schema: Option<&str>, name: &str) -> SqlResult<Option<&'a Relation>> {
+        self.lookup_relation(LocalName::new(schema, name))
+    }
+
+    #[deprecated(since = "0.5.0", note = "use `lookup_type`")]
+    pub fn find_type(&self, schema: Option<&str>, name: &str) -> SqlResult<Option<&'a Arc<TypeInfo>>> {
+        self.lookup_type(LocalName::new(schema, name))
+    }
+
+    #[deprecated(since = "0.5.0", note = "use `lookup_text_search`")]
+    pub fn text_search_named(&self, kind: TextSearchKind, parts: &[String]) -> Option<u32> {
+        let name = self.for_stored_text().local_name(parts).ok().filter(|_| parts.len() <= 3)?;
+        self.lookup_text_search(kind, name)
     }
 }

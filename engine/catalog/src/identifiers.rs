@@ -3,6 +3,7 @@
 use sextant_parser::ast::{Expr, ExprKind, Literal, ObjectName, TypeName};
 use sextant_values::{IntervalFields, SqlError, SqlResult, SqlType, oids, sqlstate};
 
+use crate::LocalName;
 use crate::query_layer::INFORMATION_SCHEMA;
 
 /// An object name with its optional schema.
@@ -16,8 +17,9 @@ pub fn quote_if_needed(name: &str) -> String {
     sextant_parser::quote_identifier(name).into_owned()
 }
 
-/// Returns the schema, if specified, and the object name of a parsed name.
+/// Returns the schema, if specified, and the object name of a parsed name. The caller must check its database.
 pub fn to_qualified_name(name: &ObjectName) -> QualifiedName {
+    let name = LocalName::ignoring_database(name);
     (name.schema().map(str::to_owned), name.name().to_owned())
 }
 
@@ -53,7 +55,7 @@ pub fn split_qualified_name(text: &str) -> Option<Vec<String>> {
     }
 }
 
-pub(crate) fn invalid_name() -> SqlError {
+fn invalid_name() -> SqlError {
     SqlError::new(sqlstate::INVALID_NAME, "invalid name syntax")
 }
 
@@ -134,13 +136,14 @@ pub fn display_name(name: &ObjectName) -> String {
     name.parts.join(".")
 }
 
-/// Resolves a type name to a built-in type. Returns `None` if it can only name a user-defined type.
+/// Resolves a type name to a built-in type. Returns `None` if it can only name a user-defined type. The caller must
+/// check the name's database.
 pub fn resolve_builtin_type(name: &TypeName) -> SqlResult<Option<SqlType>> {
     let rare = [(name.set_of, "SETOF"), (name.of_column, "%TYPE")];
     if let Some((_, what)) = rare.iter().find(|(there, _)| *there) {
         return Err(SqlError::unsupported(what));
     }
-    let schema = name.name.schema();
+    let schema = LocalName::ignoring_database(&name.name).schema();
     if schema == Some(INFORMATION_SCHEMA.0) {
         return information_schema_type(name);
     }

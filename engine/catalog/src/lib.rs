@@ -24,6 +24,7 @@ mod in_use;
 mod leftovers;
 pub mod limits;
 mod load;
+mod local_name;
 mod long_names;
 mod lookup;
 mod model;
@@ -66,6 +67,7 @@ pub use event::{CatalogEvent, EventObject};
 pub use identifiers::{quote_if_needed, search_path};
 pub use limits::STACK_BYTES;
 use load::StoredCatalog;
+pub use local_name::LocalName;
 pub use lookup::{
     EXPANDARRAY_ROW_TYPE, NameResolver, TEMP_SCHEMA_PREFIX, is_temporary, row_shape, signature,
 };

@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use sextant_parser::ast::TypeName;
 use sextant_values::collation::known;
 use sextant_values::functions::UNACCENT_DICTIONARY;
 use sextant_values::textsearch::{Configuration, Dictionary};
@@ -18,10 +19,10 @@ use super::{
     Relation, RoutineInfo, TableInfo,
 };
 use crate::identifiers::{
-    invalid_name, name_parts, quote_if_needed, resolve_builtin_type, split_signature, unqualified_name,
+    name_parts, quote_if_needed, resolve_builtin_type, split_signature, unqualified_name,
 };
 use crate::operators;
-use crate::{TextSearchKind, TypeInfo, TypeKind};
+use crate::{LocalName, TextSearchKind, TypeInfo, TypeKind};
 
 /// The OID of the row type that `_pg_expandarray` returns. The type needs an OID because drivers select its
 /// fields in an outer query. No relation has this OID.
@@ -39,7 +40,7 @@ pub struct NameResolver<'a> {
     role: Option<u32>,
     /// The name of the session's temporary schema, if it is known.
     temporary_schema: Option<&'a str>,
-    /// The name of the session's database, or an empty string without a session.
+    /// The name of the session's database, or an empty string without a session and for stored text.
     database: &'a str,
 }
 
@@ -73,22 +74,16 @@ impl<'a> NameResolver<'a> {
         NameResolver { database: name, ..self }
     }
 
-    /// Fails with 0A000 if a name has the parts `database.schema.object`, and the database is not the session's.
-    pub fn check_database(&self, parts: &[String]) -> SqlResult<()> {
-        match parts {
-            [database, _, _] if !self.database.is_empty() && database != self.database => {
-                let name = parts.join(".");
-                let message = format!("cross-database references are not implemented: \"{name}\"");
-                Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
-                    .hint("Connect to that database, or read its tables with postgres_fdw."))
-            }
-            _ => Ok(()),
-        }
+    /// Returns a resolver that accepts any database in a name. A stored definition may have the name that its database had before it
+    /// was renamed or copied.
+    #[must_use]
+    pub fn for_stored_text(self) -> NameResolver<'a> {
+        self.in_database("")
     }
 
-    /// Like [`NameResolver::check_database`], for a name or a signature that is given as text.
-    pub fn check_database_in_text(&self, name: &str) -> SqlResult<()> {
-        self.check_database(&name_parts(split_signature(name).0).unwrap_or_default())
+    /// Returns the only database with which a name may be qualified, or `None` if any is accepted.
+    pub(crate) fn database(&self) -> Option<&'a str> {
+        Some(self.database).filter(|name| !name.is_empty())
     }
 
     /// Returns the name of the session's temporary schema. A session's search path always lists it.
@@ -122,14 +117,31 @@ impl<'a> NameResolver<'a> {
 
     /// Looks up a relation in the named schema, or else in pg_catalog and then along the search path. Names in SQL and
     /// names given as text both resolve here.
-    pub fn find_relation(&self, schema: Option<&str>, name: &str) -> SqlResult<Option<&'a Relation>> {
-        self.find_in_schemas(schema, |view, namespace| view.find_relation(namespace, name))
+    pub fn lookup_relation(&self, name: LocalName<'_>) -> SqlResult<Option<&'a Relation>> {
+        self.find_in_schemas(name.schema(), |view, namespace| view.find_relation(namespace, name.name()))
     }
 
-    /// Like [`NameResolver::find_relation`], for a user-defined type.
-    pub fn find_type(&self, schema: Option<&str>, name: &str) -> SqlResult<Option<&'a Arc<TypeInfo>>> {
-        self.require_schema(schema)?;
-        self.find_in_schemas(schema, |view, namespace| view.find_type(namespace, name))
+    /// Like [`NameResolver::lookup_relation`], for a user-defined type.
+    pub fn lookup_type(&self, name: LocalName<'_>) -> SqlResult<Option<&'a Arc<TypeInfo>>> {
+        self.require_schema(name.schema())?;
+        self.find_in_schemas(name.schema(), |view, namespace| view.find_type(namespace, name.name()))
+    }
+
+    /// Like [`TypeCatalog::object_named`], but returns `None` if the name is valid and permitted and identifies no single object.
+    pub fn lookup_object(&self, ty: SqlType, text: &str) -> SqlResult<Option<u32>> {
+        let is_refusal = |error: &SqlError| {
+            matches!(
+                error.sqlstate,
+                sqlstate::SYNTAX_ERROR
+                    | sqlstate::INVALID_NAME
+                    | sqlstate::INSUFFICIENT_PRIVILEGE
+                    | sqlstate::FEATURE_NOT_SUPPORTED
+            )
+        };
+        match self.object_named(ty, text) {
+            Err(error) if self.view.is_some() && is_refusal(&error) => Err(error),
+            found => Ok(found.ok()),
+        }
     }
 
     fn find_in_schemas<T>(
@@ -153,11 +165,10 @@ impl<'a> NameResolver<'a> {
         }
     }
 
-    /// Fails if the name of an object is qualified with another database, or with a schema that the role may not use.
-    fn check_qualifiers_of(&self, name: &str) -> SqlResult<()> {
-        let parts = name_parts(split_signature(name).0).unwrap_or_default();
-        self.check_database(&parts)?;
-        parts.iter().rev().nth(1).map_or(Ok(()), |schema| self.find_schema(schema).map(drop))
+    /// Returns `name`, or fails with 42501 if the role may not use its schema.
+    fn usable<'n>(&self, name: LocalName<'n>) -> SqlResult<LocalName<'n>> {
+        name.schema().map(|schema| self.find_schema(schema)).transpose()?;
+        Ok(name)
     }
 
     /// Returns the schemas to search. pg_catalog comes first unless the search path lists it.
@@ -245,19 +256,13 @@ impl<'a> NameResolver<'a> {
     }
 
     /// Returns the OID of the text search object with this name, which may have a schema.
-    pub fn text_search_named(&self, kind: TextSearchKind, parts: &[String]) -> Option<u32> {
+    pub fn lookup_text_search(&self, kind: TextSearchKind, name: LocalName<'_>) -> Option<u32> {
         let view = self.view?;
-        match parts {
-            [name] => {
-                self.permanent_namespaces(view).find_map(|n| view.find_text_search_object(kind, n, name))
-            }
-            [_, schema, name] | [schema, name] if schema == "pg_catalog" => {
-                view.find_text_search_object(kind, PG_CATALOG, name)
-            }
-            [_, schema, name] | [schema, name] => {
-                view.find_text_search_object(kind, self.qualifier(schema)?, name)
-            }
-            _ => None,
+        let find = |namespace| view.find_text_search_object(kind, namespace, name.name());
+        match name.schema() {
+            None => self.permanent_namespaces(view).find_map(find),
+            Some("pg_catalog") => find(PG_CATALOG),
+            Some(schema) => find(self.qualifier(schema)?),
         }
     }
 
@@ -265,7 +270,7 @@ impl<'a> NameResolver<'a> {
     pub fn text_search_is_visible(&self, kind: TextSearchKind, oid: u32) -> Option<bool> {
         let object = self.view?.text_search_definition(oid).filter(|one| one.kind() == kind)?;
         self.view?.text_search_schema(object)?;
-        Some(self.text_search_named(kind, std::slice::from_ref(&object.name)) == Some(oid))
+        Some(self.lookup_text_search(kind, LocalName::new(None, &object.name)) == Some(oid))
     }
 
     /// Returns the quoted name of a text search object, schema-qualified unless the search path finds it.
@@ -341,17 +346,34 @@ impl<'a> NameResolver<'a> {
         let invalid = || SqlError::syntax(format!("invalid type name \"{text}\""));
         let named = sextant_parser::parse_types(text).map_err(|_| invalid())?;
         let [name] = &named[..] else { return Err(invalid()) };
-        if let Some(ty) = resolve_builtin_type(name)? {
-            return Ok(ty.oid);
+        let local = self.usable(self.local_name(&name.name.parts)?)?;
+        match self.type_with_name(view, name, local) {
+            Ok(found) => found.ok_or_else(|| no_type(text)),
+            // The catalog does not list a type that is not supported.
+            Err(error) if error.sqlstate == sqlstate::FEATURE_NOT_SUPPORTED => {
+                Err(no_type(text).detail(format!("{}.", error.message)))
+            }
+            Err(error) => Err(error),
         }
-        let bare = name.name.name();
-        self.require_schema(name.name.schema())?;
-        if let Some((extension, schema)) = Extension::providing_type_name(bare)
-            .zip(name.name.schema().and_then(|schema| self.qualifier(schema)))
+    }
+
+    fn type_with_name(
+        &self,
+        view: &'a CatalogSnapshot,
+        name: &TypeName,
+        local: LocalName<'_>,
+    ) -> SqlResult<Option<u32>> {
+        if let Some(ty) = resolve_builtin_type(name)? {
+            return Ok(Some(ty.oid));
+        }
+        let bare = local.name();
+        self.require_schema(local.schema())?;
+        if let Some((extension, schema)) =
+            Extension::providing_type_name(bare).zip(local.schema().and_then(|schema| self.qualifier(schema)))
             && let Some(ty) =
                 SqlType::from_name(bare).filter(|_| view.accepts_extension_qualifier(extension, schema))
         {
-            return Ok(crate::identifiers::apply_array_bounds(ty, name)?.oid);
+            return Ok(Some(crate::identifiers::apply_array_bounds(ty, name)?.oid));
         }
         let installed = Extension::installable_type(bare)
             .and_then(|(extension, ty)| Some((view.extension_schema(extension)?, ty)));
@@ -360,16 +382,16 @@ impl<'a> NameResolver<'a> {
                 view.find_type(n, bare).is_some()
                     || view.find_relation(n, bare).is_some_and(Relation::has_row_type)
             };
-            let found_in = match name.name.schema() {
+            let found_in = match local.schema() {
                 Some(schema) => self.qualifier(schema),
                 None => self.namespaces(view).find(|n| *n == own || has_other(*n)),
             };
             if found_in == Some(own) {
-                return Ok(crate::identifiers::apply_array_bounds(ty, name)?.oid);
+                return Ok(Some(crate::identifiers::apply_array_bounds(ty, name)?.oid));
             }
         }
-        if let Some(row) = view.builtin_row_type(name.name.schema(), bare) {
-            return Ok(crate::identifiers::apply_array_bounds(row, name)?.oid);
+        if let Some(row) = view.builtin_row_type(local.schema(), bare) {
+            return Ok(Some(crate::identifiers::apply_array_bounds(row, name)?.oid));
         }
         let in_schema = |n: u32, bare: &str| {
             // Each relation has a row type of the same name.
@@ -381,15 +403,17 @@ impl<'a> NameResolver<'a> {
             };
             view.find_type(n, bare).map(|info| info.oid).or_else(row)
         };
-        let find = |bare: &str| self.find_in_schemas(name.name.schema(), |_, n| in_schema(n, bare));
+        let find = |bare: &str| self.find_in_schemas(local.schema(), |_, n| in_schema(n, bare));
         if let Some(found) = find(bare)? {
-            return Ok(if name.array_bounds.is_empty() { found } else { found + ARRAY_TYPE_OID_OFFSET });
+            return Ok(Some(if name.array_bounds.is_empty() {
+                found
+            } else {
+                found + ARRAY_TYPE_OID_OFFSET
+            }));
         }
         // An array type is named like its element type, with a leading underscore.
         let element = bare.strip_prefix('_').map_or(Ok(None), find)?;
-        element.map(|element| element + ARRAY_TYPE_OID_OFFSET).ok_or_else(|| {
-            SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("type \"{text}\" does not exist"))
-        })
+        Ok(element.map(|element| element + ARRAY_TYPE_OID_OFFSET))
     }
 
     /// Resolves the comma-separated type names of a signature.
@@ -402,15 +426,21 @@ impl<'a> NameResolver<'a> {
         named.iter().map(|ty| self.type_named(view, &ty.to_string())).collect()
     }
 
+    /// Returns the schemas in which a routine or operator of this name may be.
+    fn namespaces_of_routine(&self, view: &'a CatalogSnapshot, name: LocalName<'_>) -> Vec<u32> {
+        match name.schema() {
+            Some(schema) => self.qualifier(schema).into_iter().collect(),
+            None => self.permanent_namespaces(view).collect(),
+        }
+    }
+
     /// Looks up a user-defined routine by name, or by name and argument types if `signed` is set.
     fn routine_named(&self, view: &'a CatalogSnapshot, text: &str, signed: bool) -> SqlResult<Option<u32>> {
         let (name, args) = split_signature(text);
-        let parts = name_parts(name).unwrap_or_default();
-        let (namespaces, bare): (Vec<u32>, _) = match &parts[..] {
-            [] => return Ok(None),
-            [bare] => (self.permanent_namespaces(view).collect(), bare),
-            [.., schema, bare] => (self.qualifier(schema).into_iter().collect(), bare),
-        };
+        let Ok(parts) = name_parts(name) else { return Ok(None) };
+        let name = self.usable(self.local_name(&parts)?)?;
+        let bare = name.name();
+        let namespaces = self.namespaces_of_routine(view, name);
         let of = |n: &u32| view.routines_named(bare).iter().filter(|r| r.namespace == *n).collect::<Vec<_>>();
         let found: Vec<_> = namespaces.iter().flat_map(of).collect();
         if !signed {
@@ -433,11 +463,11 @@ impl<'a> NameResolver<'a> {
             schema == "pg_catalog"
                 || of_extension.is_some_and(|(extension, n)| view.accepts_extension_qualifier(extension, n))
         };
-        let bare = match &parts[..] {
-            [bare] => bare,
-            [.., schema, bare] if is_its_schema(schema, bare) => bare,
-            _ => return Err(no_function(text)),
-        };
+        let name = self.local_name(&parts)?;
+        let bare = name.name();
+        if name.schema().is_some_and(|schema| !is_its_schema(schema, bare)) {
+            return Err(no_function(text));
+        }
         let builtins = view.query_layer()?;
         let mut found = builtins.functions_named(bare);
         if signed {
@@ -495,16 +525,12 @@ impl<'a> NameResolver<'a> {
     fn operator_named(&self, view: &'a CatalogSnapshot, text: &str, signed: bool) -> SqlResult<u32> {
         let (name, sides) = text.split_once('(').map_or((text, None), |(name, sides)| (name, Some(sides)));
         let name = name.trim();
-        let (schema, symbol) = match name.rsplit_once('.') {
-            Some((schema, symbol)) => (Some(schema), symbol),
-            None => (None, name),
+        let (qualifier, symbol) = match name.rsplit_once('.') {
+            Some((qualifier, symbol)) => (name_parts(qualifier)?, symbol),
+            None => (Vec::new(), name),
         };
-        let namespaces: Vec<u32> = match schema {
-            Some(schema) => {
-                name_parts(schema)?.last().and_then(|own| self.qualifier(own)).into_iter().collect()
-            }
-            None => self.permanent_namespaces(view).collect(),
-        };
+        let namespaces =
+            self.namespaces_of_routine(view, self.usable(self.checked((&qualifier, symbol), "")?)?);
         let mut wanted = Vec::new();
         for side in sides.into_iter().flat_map(|sides| sides.trim_end().trim_end_matches(')').split(',')) {
             if !side.trim().eq_ignore_ascii_case("none") {
@@ -537,19 +563,15 @@ impl<'a> NameResolver<'a> {
 
     fn relation_named(&self, view: &'a CatalogSnapshot, text: &str) -> SqlResult<u32> {
         let parts = name_parts(text)?;
-        let (schema, name) = match &parts[..] {
-            [name] => (None, name),
-            [schema, name] | [_, schema, name] => (Some(schema.as_str()), name),
-            _ => return Err(invalid_name()),
-        };
-        if let Some(oid) = view.query_layer()?.relation_oid(schema, name) {
+        let name = self.usable(self.local_relation_name(&parts)?)?;
+        if let Some(oid) = view.query_layer()?.relation_oid(name.schema(), name.name()) {
             return Ok(oid);
         }
-        if let Some(relation) = self.find_relation(schema, name)? {
+        if let Some(relation) = self.lookup_relation(name)? {
             return Ok(relation.oid());
         }
         // A composite type also counts as a relation, which holds its fields.
-        let composite = self.find_type(schema, name)?.filter(|info| is_composite(info));
+        let composite = self.lookup_type(name)?.filter(|info| is_composite(info));
         composite.map(|info| info.oid).ok_or_else(|| {
             SqlError::new(
                 sqlstate::UNDEFINED_TABLE,
@@ -722,7 +744,6 @@ impl TypeCatalog for NameResolver<'_> {
 
     fn object_named(&self, ty: SqlType, name: &str) -> SqlResult<u32> {
         let Some(view) = self.view else { return sextant_values::NoCatalog.object_named(ty, name) };
-        self.check_qualifiers_of(name)?;
         match ty.oid {
             oids::REGCLASS => self.relation_named(view, name),
             oids::REGNAMESPACE => {
@@ -738,12 +759,13 @@ impl TypeCatalog for NameResolver<'_> {
             oids::REGTYPE => self.type_named(view, name),
             oids::REGCONFIG | oids::REGDICTIONARY => {
                 let parts = name_parts(name).unwrap_or_default();
+                let name = self.usable(self.local_name(&parts)?)?;
                 let is_dictionary = ty.oid == oids::REGDICTIONARY;
                 let kind =
                     if is_dictionary { TextSearchKind::Dictionary } else { TextSearchKind::Configuration };
                 // Like the other members of extensions, the unaccent dictionary is found in any case.
-                let is_unaccent = is_dictionary && parts.last().is_some_and(|bare| bare == "unaccent");
-                self.text_search_named(kind, &parts)
+                let is_unaccent = is_dictionary && name.name() == "unaccent";
+                self.lookup_text_search(kind, name)
                     .or(is_unaccent.then_some(UNACCENT_DICTIONARY))
                     .ok_or_else(|| kind.undefined(&parts.join(".")))
             }
@@ -760,6 +782,10 @@ impl TypeCatalog for NameResolver<'_> {
 
 fn no_schema(name: &str) -> SqlError {
     SqlError::new(sqlstate::INVALID_SCHEMA, format!("schema \"{name}\" does not exist"))
+}
+
+fn no_type(name: &str) -> SqlError {
+    SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("type \"{name}\" does not exist"))
 }
 
 fn ambiguous_function(name: &str) -> SqlError {

@@ -208,19 +208,7 @@ fn is_operator_visible(cx: &EvalCx<'_>, oid: u32) -> SqlResult<Datum> {
 
 /// Looks up an object's OID by name. Returns NULL if the object does not exist.
 fn to_oid(cx: &EvalCx<'_>, ty: SqlType, name: &Datum) -> SqlResult<Datum> {
-    cx.ctx.names_in(None).check_database_in_text(text(name))?;
-    match cx.format_context().catalog.object_named(ty, text(name)) {
-        Ok(oid) => Ok(Datum::Oid(oid)),
-        Err(error)
-            if matches!(
-                error.sqlstate,
-                sqlstate::SYNTAX_ERROR | sqlstate::INVALID_NAME | sqlstate::INSUFFICIENT_PRIVILEGE
-            ) =>
-        {
-            Err(error)
-        }
-        Err(_) => Ok(Datum::Null),
-    }
+    Ok(cx.name_resolver.lookup_object(ty, text(name))?.map_or(Datum::Null, Datum::Oid))
 }
 
 /// Returns the schemas in the search path that exist and that the current role may use.

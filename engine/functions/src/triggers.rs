@@ -1,5 +1,6 @@
 //! The names of the built-in trigger functions, with PostgreSQL's OIDs.
 
+use sextant_catalog::LocalName;
 use sextant_parser::ast;
 
 /// A built-in trigger function.
@@ -22,8 +23,9 @@ pub const ALL: [(SystemTrigger, u32, &str); 3] = [
 ];
 
 impl SystemTrigger {
-    /// Returns the OID of the built-in trigger function with this name.
+    /// Returns the OID of the built-in trigger function with this name. The caller must check the name's database.
     pub fn oid_by_name(name: &ast::ObjectName) -> Option<u32> {
+        let name = LocalName::ignoring_database(name);
         let is_systems = matches!(name.schema(), None | Some("pg_catalog"));
         ALL.iter().find(|(.., known)| is_systems && *known == name.name()).map(|(_, oid, _)| *oid)
     }

@@ -72,7 +72,7 @@ fn statements(text: &str, backslashes: bool) -> Result<Vec<SpannedStatement>, Sy
     })
 }
 
-/// Returns the names in one statement that have the form `database.schema.object`, wherever the grammar accepts the name
+/// Returns the names in one statement that have the form `database.schema.object` or more parts, wherever the grammar accepts the name
 /// of an object. A column reference in an expression is not among them, because its parts may also be fields. If
 /// `backslashes` is set, plain strings have backslash escapes.
 pub fn names_with_database(statement: &str, backslashes: bool) -> Result<Vec<ast::ObjectName>, SyntaxError> {

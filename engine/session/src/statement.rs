@@ -66,8 +66,8 @@ impl ParsedStatement {
         own.map_or(&*self.source, |one| &self.source[one.text])
     }
 
-    /// Fails with 0A000 if a DDL or utility statement qualifies any name with another database, so the code that runs it may
-    /// ignore that part of a name. Queries and DML are left to the binder, which also gets them from routines and rules.
+    /// Fails with 0A000 if a DDL or utility statement qualifies any name with another database, even a name that running
+    /// it would not look up. Queries and DML are left to the binder, which also gets them from routines and rules.
     pub fn check_database(&self, ctx: &SessionContext) -> SqlResult<()> {
         use ast::Statement as S;
         let is_bound = |tree: &S| {
@@ -82,7 +82,10 @@ impl ParsedStatement {
         }
         let text = self.unmasked_text();
         let names = [false, true].into_iter().find_map(|escapes| names_with_database(text, escapes).ok());
-        names.iter().flatten().try_for_each(|name| ctx.names_in(None).check_database(&name.parts))
+        names
+            .iter()
+            .flatten()
+            .try_for_each(|name| ctx.names_in(None).local_relation_name(&name.parts).map(drop))
     }
 
     /// Returns the statement's first keyword in upper case, for error messages.

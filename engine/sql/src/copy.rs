@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::{
-    NameResolver, RowBatch, TEMP_SCHEMA_PREFIX, TableInfo, TriggerEventSet, TriggerFiringTime,
+    LocalName, NameResolver, RowBatch, TEMP_SCHEMA_PREFIX, TableInfo, TriggerEventSet, TriggerFiringTime,
 };
 use sextant_executor::modify::constraints::check_not_null;
 use sextant_executor::modify::foreign_keys::AfterEventQueue;
@@ -688,7 +688,7 @@ fn find(
     let binder = Binder::new(db, ctx, view, &[])?;
     let undefined =
         || SqlError::new(sqlstate::UNDEFINED_TABLE, format!("relation \"{name}\" does not exist"));
-    match binder.find_relation_in_schema(schema, name)? {
+    match binder.lookup_relation(LocalName::new(schema, name))? {
         Some(sextant_catalog::Relation::Table(table))
             if !table.is_system() && table.materialized.is_none() =>
         {

@@ -7,11 +7,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use sextant_catalog::{CatalogSnapshot, ObjectAddress, Relation, TableInfo};
+use sextant_catalog::{CatalogSnapshot, LocalName, ObjectAddress, Relation, TableInfo};
 use sextant_executor::analyze::{
     analyze_columns, is_analyzable, sample_row_count, store_partitioned_row_count, store_vacuumed_row_count,
 };
-use sextant_query::bind::find_relation;
+use sextant_query::bind::lookup_relation;
 use sextant_session::{Notice, OpenDatabase, SessionContext, VacuumOptions, VacuumSpec};
 use sextant_tables::txn::{Isolation, LockWait, TableLock, Transaction, TxnError};
 use sextant_values::{SqlError, SqlResult, sqlstate};
@@ -133,7 +133,8 @@ impl<'a> Maintenance<'a> {
     ) -> SqlResult<Option<Arc<TableInfo>>> {
         let (mark, mut locked) = (txn.lock_mark(), None);
         loop {
-            let found = find_relation(&self.db.catalog.view(Some(txn)), self.ctx, schema, name)?;
+            let found =
+                lookup_relation(&self.db.catalog.view(Some(txn)), self.ctx, LocalName::new(schema, name))?;
             txn.release_locks_since(mark);
             let oid = match found {
                 Some(Relation::Table(table)) if locked == Some(table.oid) => return Ok(Some(table)),

@@ -265,14 +265,8 @@ impl Session {
                     Some(value) => self.check_role_setting(name, value)?,
                     None => self.context.check_set_privilege(&self.catalog_snapshot(), name)?,
                 }
-                let qualified =
-                    match value.filter(|_| name.eq_ignore_ascii_case("default_text_search_config")) {
-                        Some(value) => Some(
-                            self.context.qualified_search_configuration(&self.catalog_snapshot(), value)?,
-                        ),
-                        None => None,
-                    };
-                self.settings.lock().set(name, qualified.as_deref().or(value), local)?;
+                let resolved = self.context.resolve_setting_value(&self.catalog_snapshot(), name, value)?;
+                self.settings.lock().set(name, resolved.as_deref(), local)?;
                 self.context.apply_seed_setting(name, value);
                 if value.is_some() && self.settings.lock().has_ignored_value(name) {
                     let message = format!("this value of \"{name}\" is not supported and has no effect");

@@ -1,6 +1,6 @@
 //! Finds the objects and columns that stored SQL uses: in its syntax tree, and in the references that the binder recorded.
 
-use sextant_parser::ast::{ConflictTarget, ExprKind, FunctionCall, Literal, ObjectName, Statement};
+use sextant_parser::ast::{ConflictTarget, ExprKind, FunctionCall, Literal, Statement};
 use sextant_parser::{Node, walk_expression, walk_query, walk_statement};
 use sextant_values::SqlType;
 use sextant_values::types::ARRAY_TYPE_OID_OFFSET;
@@ -10,7 +10,7 @@ use super::ObjectId;
 use super::edges::{Collector, Detail};
 use super::index::BY_NAME;
 use crate::query_layer::{BoundUses, ExpressionScope};
-use crate::stored_expr::{self, parse_stored_expression, parse_stored_statement};
+use crate::stored_expr::{self, parse_stored_expression, parse_stored_statement, relation_oid_in_name};
 use crate::{
     Extension, FIRST_USER_OID, PUBLIC_NAMESPACE, Relation, RuleInfo, ViewDefinition, ViewReference,
     identifiers, operators,
@@ -30,10 +30,6 @@ fn may_name_object(text: &str) -> bool {
             || Extension::installable_type(word).is_some()
             || Extension::providing_all_overloads_of(word).is_some()
     })
-}
-
-fn relation_oid(name: &ObjectName) -> Option<u32> {
-    name.schema().and_then(stored_expr::relation_oid_from_pseudo_schema)
 }
 
 impl Collector<'_> {
@@ -133,7 +129,8 @@ impl Collector<'_> {
             if let Statement::Insert(insert) = &action
                 && let Some(ConflictTarget::Constraint(name)) =
                     insert.on_conflict.as_ref().and_then(|on| on.target.as_ref())
-                && let Some(table) = relation_oid(&insert.table).and_then(|oid| self.catalog.table(oid))
+                && let Some(table) =
+                    relation_oid_in_name(&insert.table).and_then(|oid| self.catalog.table(oid))
                 && let Some(index) =
                     table.indexes.iter().find(|index| index.constraint && index.name == *name)
             {
@@ -207,7 +204,9 @@ impl Collector<'_> {
         let is_recorded =
             |written: String| recorded.is_some_and(|all| all.iter().any(|one| one.written == written));
         match node {
-            Node::Relation(name) => relation_oid(name).into_iter().for_each(|oid| self.on_oid(object, oid)),
+            Node::Relation(name) => {
+                relation_oid_in_name(name).into_iter().for_each(|oid| self.on_oid(object, oid))
+            }
             Node::Type(ty) => {
                 let is_array = !ty.array_bounds.is_empty();
                 if let Some(oid) = stored_expr::type_oid_in_name(&ty.name) {

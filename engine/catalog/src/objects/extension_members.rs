@@ -36,7 +36,8 @@ impl Extension {
 
     /// Returns the extension of a function name that has [`Extension::QUALIFIER`].
     pub fn from_stored_qualifier(name: &ObjectName) -> Option<&'static Extension> {
-        Extension::providing_copy_of(name.name()).filter(|_| name.schema() == Some(Extension::QUALIFIER))
+        Extension::providing_copy_of(name.name())
+            .filter(|_| crate::LocalName::ignoring_database(name).schema() == Some(Extension::QUALIFIER))
     }
 
     /// Returns the extension that has a copy of this function of `pg_catalog`, with the same parameters.

@@ -213,7 +213,7 @@ impl RoutineInfo {
             let QueryBody::Select(select) = &query.body else { return false };
             let [target] = &select.targets[..] else { return false };
             let ExprKind::Call(call) = &target.value.kind else { return false };
-            call.name.schema() == Some("pg_catalog")
+            crate::LocalName::ignoring_database(&call.name).schema() == Some("pg_catalog")
                 && matches!(call.name.name(), "_range_constructor" | "_multirange_constructor")
         };
         self.result.ty.is_user_range()

@@ -38,7 +38,7 @@ use sextant_values::{SqlError, SqlResult, SqlType, TypeCatalog};
 pub(crate) use stored::query_from_stored;
 pub use stored::{from_stored, list_from_stored, list_to_stored, to_stored};
 
-use crate::NameResolver;
+use crate::{LocalName, NameResolver};
 
 /// The pseudo-schema of types that are named by OID.
 const BY_OID: &str = "pg_type";
@@ -107,14 +107,19 @@ pub fn stored_type_name(oid: u32) -> String {
     format!("{BY_OID}.\"{oid}\"")
 }
 
+fn oid_in_name(name: &ObjectName, pseudo_schema: &str) -> Option<u32> {
+    let name = LocalName::ignoring_database(name);
+    if name.schema() == Some(pseudo_schema) { name.name().parse().ok() } else { None }
+}
+
 /// Returns the routine OID in an OID-based name from stored text.
 pub fn routine_oid_in_name(name: &ObjectName) -> Option<u32> {
-    if name.schema() == Some(ROUTINE_BY_OID) { name.name().parse().ok() } else { None }
+    oid_in_name(name, ROUTINE_BY_OID)
 }
 
 /// Returns the collation OID in an OID-based name from stored text.
 pub fn collation_oid_in_name(name: &ObjectName) -> Option<u32> {
-    if name.schema() == Some(COLLATION_BY_OID) { name.name().parse().ok() } else { None }
+    oid_in_name(name, COLLATION_BY_OID)
 }
 
 /// The name prefix of a collation that an index or partition key derives from a user-defined function's
@@ -139,6 +144,11 @@ const RELATION_BY_OID: &str = "pg_class.";
 /// Returns the relation OID in a pseudo-schema name from stored text.
 pub fn relation_oid_from_pseudo_schema(schema: &str) -> Option<u32> {
     schema.strip_prefix(RELATION_BY_OID)?.parse().ok()
+}
+
+/// Returns the relation OID in an OID-based name from stored text.
+pub fn relation_oid_in_name(name: &ObjectName) -> Option<u32> {
+    LocalName::ignoring_database(name).schema().and_then(relation_oid_from_pseudo_schema)
 }
 
 /// Returns a name that refers to a relation by its OID.
@@ -299,7 +309,7 @@ fn name_node(node: Node<'_>, names: &NameResolver<'_>) {
         }
         Node::Expr(_) => {}
         Node::Relation(name) => {
-            let oid = name.schema().and_then(relation_oid_from_pseudo_schema);
+            let oid = relation_oid_in_name(name);
             if let Some(parts) = oid.and_then(|oid| shown(SqlType::REGCLASS, oid)) {
                 name.parts = parts;
             }
@@ -324,7 +334,7 @@ pub(crate) fn relation_name(expr: &mut Expr) -> Option<&mut String> {
 
 /// Returns the type OID in an OID-based name from stored text.
 pub fn type_oid_in_name(name: &ObjectName) -> Option<u32> {
-    if name.schema() == Some(BY_OID) { name.name().parse().ok() } else { None }
+    oid_in_name(name, BY_OID)
 }
 
 #[cfg(test)]

@@ -34,8 +34,18 @@ impl ObjectName {
         self.parts.last().map_or("", String::as_str)
     }
 
+    /// Whether the name has a schema.
+    #[must_use]
+    pub fn is_qualified(&self) -> bool {
+        self.parts.len() > 1
+    }
+
     /// Returns the schema qualifier, if there is one.
     #[must_use]
+    #[deprecated(
+        since = "0.5.0",
+        note = "ignores the database; take the schema from `sextant_catalog::LocalName`"
+    )]
     pub fn schema(&self) -> Option<&str> {
         self.parts.len().checked_sub(2).map(|n| self.parts[n].as_str())
     }

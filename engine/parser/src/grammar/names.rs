@@ -119,7 +119,7 @@ impl Parser<'_> {
     }
 
     fn note_database(&mut self, parts: &[String], at: SourcePosition) {
-        if parts.len() == 3 {
+        if parts.len() >= 3 {
             self.names_with_database.push(ObjectName { parts: parts.to_vec(), at });
         }
     }

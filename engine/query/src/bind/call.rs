@@ -49,11 +49,12 @@ impl Binder<'_> {
                 RoutineResolution::Other(args) => Some(args),
             },
         };
-        let (schema, name) = (call.name.schema(), call.name.name());
+        let local = self.local_name(&call.name)?;
+        let (schema, name) = (local.schema(), local.name());
         let is_there = |schema: &&str| match name {
             _ if sextant_functions::is_information_schema_function(name) => *schema == "information_schema",
             _ if *schema == "pg_catalog" => true,
-            _ => self.names_extension_function(&call.name),
+            _ => self.names_extension_function(&call.name, local),
         };
         if let Some(schema) = schema.filter(|schema| !is_there(schema)) {
             if self.catalog_snapshot.namespace(self.ctx.resolve_schema_alias(schema)).is_none() {
@@ -99,7 +100,7 @@ impl Binder<'_> {
             Some(args) => self.complete_arguments(call, args)?,
             None => self.arguments(call, scope)?,
         };
-        let args = self.arguments_of_extension_overload(&call.name, args)?;
+        let args = self.arguments_of_extension_overload(&call.name, local, args)?;
         if sextant_functions::is_set_returning(name) {
             return self.set_returning_call(call, args);
         }

@@ -34,6 +34,7 @@ fn alternative(relation: &str) -> &'static str {
 impl Binder<'_> {
     /// Fails with 42501 if the target of a statement is a system relation.
     pub(super) fn refuse_catalog_write(&self, target: &ObjectName) -> SqlResult<()> {
+        let target = self.local_relation_name(target)?;
         let (schema, name) = (target.schema(), target.name());
         let found = sextant_system_views::find(schema, name);
         let Some(relation) = found.filter(|_| self.recorded_relation(schema, name).is_none()) else {

@@ -278,7 +278,8 @@ impl Binder<'_> {
         if of.is_enum() {
             self.note_value_type(of.oid);
         }
-        let cx = self.eval_cx();
+        let mut cx = self.eval_cx();
+        cx.name_resolver = self.names_for(false);
         let decode = || decode_text(text, ty, &cx.format_context());
         let value = if self.may_be_stopped() { sextant_resources::interruptible(decode)? } else { decode() };
         value.or_else(|error| self.renamed_literal(text, ty).ok_or(error))
@@ -294,8 +295,7 @@ impl Binder<'_> {
                 let invalid = || SqlError::syntax(format!("invalid type name \"{text}\""));
                 let named = sextant_parser::parse_types(text).map_err(|_| invalid())?;
                 let [ty] = &named[..] else { return Err(invalid()) };
-                self.check_database(&ty.name.parts)?;
-                let declared = self.declared_type(ty)?;
+                let declared = self.declared_type(ty, self.names_for(false).local_name(&ty.name.parts)?)?;
                 match declared.user_type {
                     Some(user) if !user.is_element_of(declared.ty) => user.oid,
                     _ => self.catalog_snapshot.type_oid(declared.ty),
@@ -314,23 +314,20 @@ impl Binder<'_> {
                 refuse_reserved_names(text, false)?;
                 // Resolve the name like a table name in a query, so that a view depends on the relation and still finds it after a
                 // rename.
-                let parts = identifiers::split_qualified_name(text).unwrap_or_default();
-                self.check_database(&parts)?;
-                let found = match &parts[..] {
-                    [name] => self.find_relation_in_schema(None, name)?,
-                    [schema, name] | [_, schema, name] => self.find_relation_in_schema(Some(schema), name)?,
-                    _ => None,
-                };
-                match found {
-                    Some(found) => found.oid(),
-                    None => self
-                        .ctx
-                        .names_in(Some(&self.catalog_snapshot))
-                        .object_named(SqlType::REGCLASS, text)?,
+                match self.relation_in_text(text)? {
+                    Some(found) => found,
+                    None => self.names_for(false).object_named(SqlType::REGCLASS, text)?,
                 }
             }
         };
         Ok(oid)
+    }
+
+    /// Returns the OID of the stored relation whose name is given as text.
+    pub(super) fn relation_in_text(&self, text: &str) -> SqlResult<Option<u32>> {
+        let Some(parts) = identifiers::split_qualified_name(text) else { return Ok(None) };
+        let name = self.names_for(false).local_relation_name(&parts)?;
+        Ok(self.lookup_relation(name)?.map(|found| found.oid()))
     }
 
     /// Folds a cast or unary operator that is applied to a constant. If evaluation fails, the expression is left to fail at run

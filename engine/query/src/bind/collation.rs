@@ -6,7 +6,7 @@
 
 use sextant_catalog::stored_expr::{collation_oid_in_name, is_derived_collation};
 use sextant_catalog::{
-    CatalogSnapshot, FIRST_USER_OID, NameResolver, PG_CATALOG, is_name_type, undefined_collation,
+    CatalogSnapshot, FIRST_USER_OID, LocalName, NameResolver, PG_CATALOG, is_name_type, undefined_collation,
 };
 use sextant_parser::ast;
 use sextant_parser::ast::SourcePosition;
@@ -48,10 +48,22 @@ pub fn find_collation(
     ctx: &SessionContext,
     name: &ast::ObjectName,
 ) -> SqlResult<Collation> {
+    let names = ctx.names_in(None);
+    let names = if is_derived_collation(name) { names.for_stored_text() } else { names };
+    lookup_collation(view, ctx, name, names.local_name(&name.parts)?)
+}
+
+/// Like [`find_collation`], for a name that has been converted to `local`.
+pub(super) fn lookup_collation(
+    view: &CatalogSnapshot,
+    ctx: &SessionContext,
+    name: &ast::ObjectName,
+    local: LocalName<'_>,
+) -> SqlResult<Collation> {
     if let Some(oid) = collation_oid_in_name(name) {
         return view.collation(oid);
     }
-    let (schema, bare) = (name.schema(), name.name());
+    let (schema, bare) = (local.schema(), local.name());
     let undefined = || undefined_collation(&sextant_catalog::identifiers::display_name(name));
     let known = |oid: u32| match oid {
         DEFAULT_COLLATION => Ok(Collation { oid: DEFAULT_COLLATION, order: view.default_collation().order }),
@@ -113,14 +125,15 @@ impl Binder<'_> {
 
     /// Resolves a collation name. Inside a view, the name resolves as it did when the view was created.
     pub(super) fn collation_named(&self, name: &ast::ObjectName) -> SqlResult<Collation> {
-        self.check_database_of(name)?;
-        if let Some(meant) = self.recorded_collation(name) {
+        let local = self.local_name(name)?;
+        if let Some(meant) = self.recorded_collation(local) {
             return self.catalog_snapshot.collation(meant);
         }
-        let found = find_collation(&self.catalog_snapshot, self.ctx, name)
-            .or_else(|error| self.catalog_snapshot.collation(self.renamed_collation(name).ok_or(error)?))?;
+        let found = lookup_collation(&self.catalog_snapshot, self.ctx, name, local).or_else(|error| {
+            self.catalog_snapshot.collation(self.renamed_collation(name, local).ok_or(error)?)
+        })?;
         if found.oid >= FIRST_USER_OID {
-            self.note_type(name.schema(), name.name(), found.oid);
+            self.note_type(local.schema(), local.name(), found.oid);
         }
         Ok(found)
     }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{IndexClauses, IndexInfo, KeySource, OperatorClass, PrivilegeSet};
+use sextant_catalog::{IndexClauses, IndexInfo, KeySource, LocalName, OperatorClass, PrivilegeSet};
 use sextant_expr::immutable::index_expr_tree;
 use sextant_expr::{Expr, implies};
 use sextant_parser::ast;
@@ -153,10 +153,11 @@ impl Binder<'_> {
             if let Some((name, collation)) = part.collation.as_ref().zip(collation) {
                 self.note_in(|notes| _ = notes.collations.insert(name.at.0, collation.oid));
             }
+            let class = part.operator_class.as_ref().map(|name| self.local_name(name)).transpose()?;
             wanted.push(InferenceElement {
                 expr: target.over_table(typed.expr),
                 collation: collation.map(|collation| collation.oid),
-                class: part.operator_class.as_ref().map(ast::ObjectName::name),
+                class: class.map(LocalName::name),
             });
         }
         let mut given = Vec::new();

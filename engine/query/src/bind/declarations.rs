@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use sextant_catalog::LocalName;
 use sextant_expr::{DomainConstraints, Expr};
 use sextant_parser::ast;
 use sextant_parser::ast::ObjectName;
@@ -15,7 +16,11 @@ use super::{Binder, TypedExpr};
 impl Binder<'_> {
     /// Resolves a type name, also accepting the row type of a relation.
     pub fn resolve_type_or_row_type(&self, name: &ast::TypeName) -> SqlResult<ResolvedType> {
-        let error = match self.resolve_type_name(name) {
+        self.local_type_or_row_type(name, self.local_name(&name.name)?)
+    }
+
+    fn local_type_or_row_type(&self, name: &ast::TypeName, local: LocalName<'_>) -> SqlResult<ResolvedType> {
+        let error = match self.local_type(name, local) {
             Ok(declared) => return Ok(declared),
             Err(error) => error,
         };
@@ -57,29 +62,23 @@ impl Binder<'_> {
             let found = binder.find_relation(&name)?.filter(|found| found.has_row_type());
             found.ok_or_else(|| super::undefined_table(&name))
         };
-        let builtin_row = |binder: &Self, names: &[String]| {
-            let name = ObjectName { parts: names.to_vec(), at: ast::SourcePosition(0) };
-            binder
-                .catalog_snapshot
-                .builtin_row_type(name.schema(), name.name())
-                .filter(|ty| ty.is_composite())
+        let builtin_row = |name: LocalName<'_>| {
+            self.catalog_snapshot.builtin_row_type(name.schema(), name.name()).filter(|ty| ty.is_composite())
         };
-        // A declaration is bound without its source, so the binder would take its names for stored ones.
-        self.ctx.names_in(None).check_database(match ty {
-            DataType::Record => &[],
-            DataType::Collated(_, name) | DataType::Named(ast::TypeName { name, .. }) => &name.parts,
-            DataType::RowOf(names) => names,
-            DataType::Of(names) => names.split_last().map_or(&[], |(_, table)| table),
-        })?;
+        // A declaration is bound without its source, so the binder's own resolver would take its names for stored ones.
+        let resolver = self.ctx.names_in(None);
         Ok(match ty {
             DataType::Record => plain(SqlType::RECORD),
             DataType::Collated(ty, collation) => {
                 let inner = self.resolve_variable_type(ty)?;
                 ResolvedType { ty: self.apply_variable_collation(inner.ty, collation)?, ..inner }
             }
-            DataType::Named(name) => self.resolve_type_or_row_type(name)?,
+            DataType::Named(name) => {
+                self.local_type_or_row_type(name, resolver.local_name(&name.name.parts)?)?
+            }
             DataType::RowOf(names) => {
-                if let Some(row) = builtin_row(self, names).or_else(|| self.composite_type_named(names)) {
+                let name = resolver.local_relation_name(names)?;
+                if let Some(row) = builtin_row(name).or_else(|| self.composite_type_named(name)) {
                     return Ok(plain(row));
                 }
                 let row = relation(self, names)?.oid() + sextant_values::types::ROW_TYPE_OID_OFFSET;
@@ -90,7 +89,8 @@ impl Binder<'_> {
                     let message = format!("variable \"{}\" does not exist", names.join("."));
                     return Err(SqlError::syntax(message));
                 };
-                let known = match builtin_row(self, of)
+                let table = resolver.local_relation_name(of)?;
+                let known = match builtin_row(table)
                     .and_then(|row| self.catalog_snapshot.builtin_row_fields(row))
                 {
                     Some(fields) => fields
@@ -98,7 +98,7 @@ impl Binder<'_> {
                         .find(|(name, _)| name == column)
                         .map(|(_, ty)| ResolvedType { ty: *ty, user_type: None }),
                     None => {
-                        let columns = match self.composite_type_named(of) {
+                        let columns = match self.composite_type_named(table) {
                             Some(row) => self.composite_fields(row),
                             None => relation(self, of)?.columns().to_vec(),
                         };
@@ -120,7 +120,6 @@ impl Binder<'_> {
         if !ty.is_collatable() {
             return Err(self.not_collatable_error(ty));
         }
-        self.check_database_of(collation)?;
         Ok(ty.with_collation(super::collation::find_collation(&self.catalog_snapshot, self.ctx, collation)?))
     }
 }

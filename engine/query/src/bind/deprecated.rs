@@ -1,9 +1,12 @@
-//! What release 0.3.0 exported for assignments in PL/pgSQL.
+//! What earlier releases exported for assignments in PL/pgSQL and for lookups by name.
 #![allow(deprecated, reason = "these functions call each other")]
 
+use std::sync::Arc;
+
+use sextant_catalog::{CatalogSnapshot, LocalName, Relation, TypeInfo};
 use sextant_expr::Expr;
 use sextant_parser::ast::{ColumnTarget, IndirectionStep};
-use sextant_session::{VariableScope, find_variable};
+use sextant_session::{SessionContext, VariableScope, find_variable};
 use sextant_values::{SqlError, SqlResult};
 
 use super::{Binder, TypedExpr};
@@ -44,5 +47,32 @@ impl Binder<'_> {
         let name = variable.last().cloned().unwrap_or_default();
         let base = self.variable(variable).unwrap_or_else(|| Err(unknown_variable_error(&name)))?;
         self.assign_at_path(base, path, value, &name, None)
+    }
+}
+
+#[deprecated(since = "0.5.0", note = "use `lookup_relation`")]
+pub fn find_relation(
+    view: &CatalogSnapshot,
+    ctx: &SessionContext,
+    schema: Option<&str>,
+    name: &str,
+) -> SqlResult<Option<Relation>> {
+    super::lookup_relation(view, ctx, LocalName::new(schema, name))
+}
+
+#[deprecated(since = "0.5.0", note = "use `lookup_type`")]
+pub fn find_type(
+    view: &CatalogSnapshot,
+    ctx: &SessionContext,
+    schema: Option<&str>,
+    name: &str,
+) -> SqlResult<Option<Arc<TypeInfo>>> {
+    super::lookup_type(view, ctx, LocalName::new(schema, name))
+}
+
+impl Binder<'_> {
+    #[deprecated(since = "0.5.0", note = "use `lookup_relation`")]
+    pub fn find_relation_in_schema(&self, schema: Option<&str>, name: &str) -> SqlResult<Option<Relation>> {
+        self.lookup_relation(LocalName::new(schema, name))
     }
 }

@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use sextant_catalog::stored_expr::is_from_stored_text;
-use sextant_catalog::{Extension, PG_CATALOG, Relation, TypeInfo, ViewReference, identifiers, operators};
+use sextant_catalog::{
+    Extension, LocalName, PG_CATALOG, Relation, TypeInfo, ViewReference, identifiers, operators,
+};
 use sextant_expr::FunctionImpl;
 use sextant_parser::ast::{ObjectName, Operator, SourcePosition, TypeName};
 use sextant_values::cast::Context;
@@ -62,13 +64,13 @@ impl Binder<'_> {
     }
 
     /// Returns the user-defined type that hides an extension's type of this name. Stored text names such a type by OID.
-    pub(super) fn shadowing_type(&self, name: &ObjectName) -> Option<Arc<TypeInfo>> {
+    pub(super) fn shadowing_type(&self, name: &ObjectName, local: LocalName<'_>) -> Option<Arc<TypeInfo>> {
         let extension = Extension::providing_type_name(name.name())?;
         if is_from_stored_text(name.at) || !self.within.is_empty() {
             return None;
         }
-        let found = super::find_type(&self.catalog_snapshot, self.ctx, name.schema(), name.name()).ok()??;
-        if name.schema().is_none() && self.extension_precedes(extension, found.namespace) {
+        let found = super::lookup_type(&self.catalog_snapshot, self.ctx, local).ok()??;
+        if !name.is_qualified() && self.extension_precedes(extension, found.namespace) {
             return None;
         }
         if let (Some(spellings), Some(_)) = (&self.resolutions, self.source) {
@@ -78,8 +80,8 @@ impl Binder<'_> {
     }
 
     /// Resolves the name of a type that exists only while its extension is installed. Returns `None` if the name means another type.
-    pub(super) fn installed_type(&self, name: &TypeName) -> SqlResult<Option<SqlType>> {
-        let (view, schema, bare) = (&self.catalog_snapshot, name.name.schema(), name.name.name());
+    pub(super) fn installed_type(&self, name: &TypeName, local: LocalName<'_>) -> SqlResult<Option<SqlType>> {
+        let (view, schema, bare) = (&self.catalog_snapshot, local.schema(), local.name());
         let Some((extension, ty)) =
             Extension::installable_type(bare).filter(|(extension, _)| view.has_members_of(extension))
         else {
@@ -145,8 +147,8 @@ impl Binder<'_> {
     }
 
     /// Whether a schema-qualified function name is that of a function of an extension.
-    pub(super) fn names_extension_function(&self, name: &ObjectName) -> bool {
-        let extension = Extension::providing_any_overload_of(name.name()).zip(name.schema());
+    pub(super) fn names_extension_function(&self, name: &ObjectName, local: LocalName<'_>) -> bool {
+        let extension = Extension::providing_any_overload_of(name.name()).zip(local.schema());
         let is_member =
             extension.is_some_and(|(extension, schema)| self.finds_extension(extension, schema, name.at));
         let is_copy = Extension::providing_copy_of(name.name()).is_some();
@@ -165,9 +167,10 @@ impl Binder<'_> {
     pub(super) fn arguments_of_extension_overload(
         &mut self,
         name: &ObjectName,
+        local: LocalName<'_>,
         mut args: Vec<TypedExpr>,
     ) -> SqlResult<Vec<TypedExpr>> {
-        let is_overload = name.schema().is_some_and(|schema| schema != "pg_catalog")
+        let is_overload = local.schema().is_some_and(|schema| schema != "pg_catalog")
             && !is_from_stored_text(name.at)
             && self.within.is_empty()
             && Extension::providing_function(name.name(), &[]).is_none()
@@ -195,7 +198,7 @@ impl Binder<'_> {
         at: SourcePosition,
         operands: &[SqlType],
     ) -> SqlResult<&'o str> {
-        let [schema] = &op.qualifier[..] else { return symbol_of(op) };
+        let Some(schema) = self.local_operator_name(op, at)?.schema() else { return Ok(&op.symbol) };
         let is_in_schema = |operator: &operators::Operator| {
             operator.extension.is_some_and(|extension| self.finds_extension(extension, schema, at))
         };
@@ -206,7 +209,7 @@ impl Binder<'_> {
             _ => operators::resolve_in_extensions(&op.symbol, operands).is_some_and(is_in_schema),
         };
         if !is_member {
-            return symbol_of(op);
+            return if schema == "pg_catalog" { Ok(&op.symbol) } else { symbol_of(op) };
         }
         if !operands.is_empty() {
             self.note_extension_member(&op.symbol, at);

@@ -117,8 +117,9 @@ impl Binder<'_> {
                 if let ([(function, _)], false) = (&functions[..], *ordinality)
                     && let ExprKind::Call(call) = &function.kind
                     && call.args.is_empty()
+                    && let name = self.local_name(&call.name)?
                     && let Some(relation) =
-                        sextant_system_views::relation_of_function(call.name.schema(), call.name.name())
+                        sextant_system_views::relation_of_function(name.schema(), name.name())
                 {
                     return aliased(of_system(relation, &self.catalog_snapshot, call.name.name()), alias);
                 }
@@ -164,7 +165,7 @@ impl Binder<'_> {
             let message = "TABLESAMPLE clause can only be applied to tables and materialized views";
             return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
         }
-        let (method, args) = (sample.method.name.name(), &sample.method.args);
+        let (method, args) = (self.local_name(&sample.method.name)?.name(), &sample.method.args);
         if !matches!(method, "bernoulli" | "system") {
             let message = format!("tablesample method {method} does not exist");
             return Err(SqlError::new(sqlstate::UNDEFINED_OBJECT, message));
@@ -388,7 +389,7 @@ impl Binder<'_> {
         locks: &Locks<'_>,
     ) -> SqlResult<(Rel, Scope)> {
         let shown = alias.map_or(name.name(), |alias| &alias.name);
-        if name.schema().is_none()
+        if !name.is_qualified()
             && let Some((rel, mut scope)) = self.cte_reference(name.name())?
         {
             locks.refuse(shown, "a WITH query")?;
@@ -398,15 +399,15 @@ impl Binder<'_> {
             scope.columns.iter_mut().for_each(|c| shown.clone_into(&mut c.table_alias));
             return self.alias_item(name.at, (rel, scope), Vec::new(), alias);
         }
-        if name.schema().is_none()
+        if !name.is_qualified()
             && let Some(given) = self.transition_table(name.name(), shown)
         {
             locks.refuse(shown, "a named tuplestore")?;
             return aliased(given, alias);
         }
-        self.check_database_of(name)?;
-        if self.recorded_relation(name.schema(), name.name()).is_none()
-            && let Some(relation) = sextant_system_views::find(name.schema(), name.name())
+        let local = self.local_relation_name(name)?;
+        if self.recorded_relation(local.schema(), local.name()).is_none()
+            && let Some(relation) = sextant_system_views::find(local.schema(), local.name())
         {
             let locked = locks.lock_for(shown).and_then(|locking| relation.with_locking(locking));
             if locked.is_none() {

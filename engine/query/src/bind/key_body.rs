@@ -210,7 +210,7 @@ impl Binder<'_> {
             let view = &self.catalog_snapshot;
             let ty =
                 self.ctx.effective_search_path(view).find_map(|schema| view.find_type(schema, name.name()));
-            let unqualified = ty.filter(|_| name.schema().is_none());
+            let unqualified = ty.filter(|_| !name.is_qualified());
             summary.parts.extend(unqualified.map(|info| Expr::Const(Datum::Oid(info.oid))));
             for routine in
                 self.routines_by_name(&name).iter().filter(|one| is_call && one.aggregate().is_none())

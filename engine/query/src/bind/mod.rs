@@ -39,6 +39,7 @@
 //! | `column_aliases` | column alias lists, and the columns that their names stand for |
 //! | `operands` | identifies the operands in a stored text, and wraps them |
 //! | `used_columns` | the columns on which a stored expression or rule depends |
+//! | `local_names` | the check that a name does not refer to another database |
 //! | `renamed` | the former names that a prepared statement may still use |
 //! | `retype` | stored expressions that read a column whose type changes |
 //! | `domain` | domain constraints |
@@ -88,6 +89,7 @@ mod key_text;
 mod known_result;
 mod late;
 mod later_columns;
+mod local_names;
 mod locking;
 mod merge;
 mod named;
@@ -176,7 +178,7 @@ pub use routine_step::needs_no_conversion;
 pub use rule::rule_variables;
 pub(crate) use rule::{ASSIGNMENT_CAST, RULE_AUTHOR_PREFIX, RULE_RETURNING_ALIAS, RULE_ROWS_ALIAS};
 use sextant_catalog::{
-    CatalogSnapshot, ObjectAddress, Relation, TableInfo, TypeInfo, ViewInfo, identifiers, limits,
+    CatalogSnapshot, LocalName, ObjectAddress, Relation, TableInfo, TypeInfo, ViewInfo, identifiers, limits,
 };
 pub use sextant_expr::SortKey;
 pub use sextant_expr::rel::{
@@ -200,7 +202,7 @@ use sextant_values::types::ARRAY_TYPE_OID_OFFSET;
 use sextant_values::{RowShape, SqlError, SqlResult, SqlType, sqlstate};
 pub use system_columns::{is_system_column, may_mention_system_columns};
 pub use trigger::{BoundTrigger, TriggerAction, Triggers};
-pub use types::{ResolvedType, find_type, undefined_type};
+pub use types::{ResolvedType, lookup_type, undefined_type};
 pub(crate) use used_columns::{expression_uses, rule_uses};
 pub use variables::{is_record_error, passes_transition_rows};
 pub use view_rows::view_columns;
@@ -633,8 +635,7 @@ impl<'a> Binder<'a> {
 
     /// Looks up a relation in the named schema, or else in pg_catalog and then along the search path.
     pub fn find_relation(&self, name: &ast::ObjectName) -> SqlResult<Option<Relation>> {
-        self.check_database_of(name)?;
-        let found = self.find_relation_in_schema(name.schema(), name.name())?;
+        let found = self.lookup_relation(self.local_relation_name(name)?)?;
         if let Some(found) = &found {
             self.note_in(|notes| {
                 notes.relations.insert(name.at.0, found.oid());
@@ -643,26 +644,9 @@ impl<'a> Binder<'a> {
         Ok(found)
     }
 
-    /// Fails with 0A000 if a statement qualifies a name with another database. A stored definition may have the
-    /// name that its database had before it was renamed or copied.
-    fn check_database(&self, parts: &[String]) -> SqlResult<()> {
-        if parts.len() < 3 || !self.within.is_empty() || self.has_rule_text || self.is_in_stored_text() {
-            return Ok(());
-        }
-        self.ctx.names_in(None).check_database(parts)
-    }
-
-    /// Like [`Binder::check_database`], for a name that may come from stored text.
-    fn check_database_of(&self, name: &ast::ObjectName) -> SqlResult<()> {
-        use sextant_catalog::stored_expr::{is_derived_collation, is_from_stored_text};
-        if is_from_stored_text(name.at) || is_derived_collation(name) {
-            return Ok(());
-        }
-        self.check_database(&name.parts).map_err(|error| self.with_position(error, name.at))
-    }
-
-    /// Like [`Binder::find_relation`], with the schema and the name passed separately.
-    pub fn find_relation_in_schema(&self, schema: Option<&str>, name: &str) -> SqlResult<Option<Relation>> {
+    /// Like [`Binder::find_relation`], for a name that is not part of a syntax tree.
+    pub fn lookup_relation(&self, local: LocalName<'_>) -> SqlResult<Option<Relation>> {
+        let (schema, name) = (local.schema(), local.name());
         if let Some(meant) = self.recorded_relation(schema, name) {
             return Ok(Some(meant));
         }
@@ -673,7 +657,7 @@ impl<'a> Binder<'a> {
                 .inspect(|found| self.note_relation(schema, name, found))
                 .cloned());
         }
-        let found = find_relation(&self.catalog_snapshot, self.ctx, schema, name)?;
+        let found = lookup_relation(&self.catalog_snapshot, self.ctx, local)?;
         if let Some(found) = &found {
             self.note_relation(schema, name, found);
         }
@@ -721,13 +705,12 @@ impl<'a> Binder<'a> {
 }
 
 /// Looks up a relation in the named schema, or else in pg_catalog and then along the search path.
-pub fn find_relation(
+pub fn lookup_relation(
     view: &CatalogSnapshot,
     ctx: &SessionContext,
-    schema: Option<&str>,
-    name: &str,
+    name: LocalName<'_>,
 ) -> SqlResult<Option<Relation>> {
-    Ok(ctx.names_in(Some(view)).find_relation(schema, name)?.cloned())
+    Ok(ctx.names_in(Some(view)).lookup_relation(name)?.cloned())
 }
 
 pub fn undefined_table(name: &ast::ObjectName) -> SqlError {

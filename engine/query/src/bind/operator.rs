@@ -125,8 +125,8 @@ impl Binder<'_> {
 
     /// Rejects `OPERATOR(schema.op)` before ANY or ALL if it may name a user-defined operator, which cannot be used there.
     pub(super) fn refuse_qualified_user_operator(&self, op: &Operator, at: SourcePosition) -> SqlResult<()> {
-        let [schema] = &op.qualifier[..] else { return Ok(()) };
-        let name = ast::ObjectName { parts: vec![schema.clone(), op.symbol.to_string()], at };
+        let Some(schema) = self.local_operator_name(op, at)?.schema() else { return Ok(()) };
+        let name = ast::ObjectName { parts: vec![schema.to_owned(), op.symbol.to_string()], at };
         self.check_schema_of_routine(&name)?;
         let is_of_extension = |one: &operators::Operator| {
             one.symbol == op.symbol
@@ -228,7 +228,7 @@ impl Binder<'_> {
             made.iter().any(|other| is_same(other))
                 && made.iter().filter(|other| is_same(other)).all(|other| {
                     own == Some(other.namespace)
-                        || name.schema().is_none() && self.extension_precedes(extension, other.namespace)
+                        || !name.is_qualified() && self.extension_precedes(extension, other.namespace)
                 })
         };
         self.recorded_routines(name).is_none()

@@ -159,7 +159,7 @@ impl Binder<'_> {
     /// Returns the enclosing query level that has the relation `schema.table`, if an inner level shadows it
     /// with another table of that name.
     fn shadowed_table_level(&self, qualifier: &[String], scope: &Scope) -> Option<usize> {
-        let [.., schema, table] = qualifier else { return None };
+        let [.., _, table] = qualifier else { return None };
         let outer = self.around.iter().enumerate().rev().filter(|(_, level)| !level.hidden);
         let scopes =
             std::iter::once((self.around.len(), scope)).chain(outer.map(|(n, level)| (n, &level.scope)));
@@ -169,7 +169,8 @@ impl Binder<'_> {
             })
             .collect();
         let [(_, closest), _, ..] = found[..] else { return None };
-        let oid = self.find_relation_in_schema(Some(schema), table).ok()??.oid();
+        let name = self.names_for(self.is_stored_node).local_relation_name(qualifier).ok()?;
+        let oid = self.lookup_relation(name).ok()??.oid();
         let (level, _) = found.into_iter().find(|(_, own)| *own == oid && oid != closest)?;
         self.note_in(|notes| _ = notes.shadowed_tables.insert(qualifier.to_vec(), oid));
         Some(level)
@@ -178,13 +179,11 @@ impl Binder<'_> {
     /// Fails if the schema in a qualifier `schema.table` is not the schema of the table in scope, or follows
     /// another database. Stored text is exempt, because either may have been renamed.
     pub(super) fn check_qualifier(&self, qualifier: &[String], scope: &Scope) -> SqlResult<()> {
-        let [.., schema, table] = qualifier else { return Ok(()) };
-        if self.has_rule_text || self.is_in_stored_text() {
+        if qualifier.len() < 2 || self.has_rule_text || self.is_in_stored_text() {
             return Ok(());
         }
-        if !self.is_stored_node {
-            self.check_database(qualifier)?;
-        }
+        let name = self.names_for(self.is_stored_node).local_relation_name(qualifier)?;
+        let (Some(schema), table) = (name.schema(), name.name()) else { return Ok(()) };
         let scopes = std::iter::once(scope).chain(self.around.iter().map(|level| &level.scope));
         let mut found = scopes
             .filter_map(|scope| scope.columns.iter().find(|column| column.table_alias == *table))

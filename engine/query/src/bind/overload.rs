@@ -149,7 +149,7 @@ impl Binder<'_> {
             let (&[from], Some(to)) = (given, SqlType::from_name(name)) else { return false };
             return is_positional
                 && !is_recorded
-                && call.name.schema().is_none()
+                && !call.name.is_qualified()
                 && !to.is_for_type_functions()
                 && cast::context(from, to).is_some()
                 && !candidates.iter().any(|one| one.base_oids().eq([from.oid]));
@@ -166,14 +166,15 @@ impl Binder<'_> {
                 one.base_oids().eq(builtin.types.iter().map(|ty| ty.oid))
                     && !one.declared_oids().eq(one.base_oids())
             });
-            let wins = call.name.schema().is_none() && !yields && builtin.wins(candidates, given, hides);
+            let wins = !call.name.is_qualified() && !yields && builtin.wins(candidates, given, hides);
             if wins && (is_later || has_twin) {
                 self.note_shadowed_function(&call.name, "pg_catalog");
             }
             return wins;
         };
         let installed_in = self.catalog_snapshot.extension_schema(extension).filter(|_| !is_recorded);
-        let competes = match call.name.schema() {
+        let Ok(local) = self.local_name(&call.name) else { return false };
+        let competes = match local.schema() {
             Some(schema) => installed_in.is_some() && installed_in == self.catalog_snapshot.namespace(schema),
             // An extension's function competes only if its schema is in the search path. A view from release
             // 0.2.0 may use one name for it and for a user-defined function, so there it also competes if the
@@ -297,7 +298,7 @@ impl Binder<'_> {
     /// Whether a name is part of a stored definition that recorded no user-defined routine or operator for it.
     pub(super) fn is_stored_builtin_name(&self, name: &ObjectName) -> bool {
         (is_from_stored_text(name.at) || !self.within.is_empty())
-            && name.schema().is_none()
+            && !name.is_qualified()
             && self.recorded_routines(name).is_none()
     }
 

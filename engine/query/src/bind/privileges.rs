@@ -291,9 +291,9 @@ impl Binder<'_> {
     /// Fails with 42501 if a statement qualifies a routine or operator with a schema on which the role lacks USAGE. A stored
     /// definition was checked when it was created. Another database fails with 0A000.
     pub fn check_schema_of_routine(&self, name: &ObjectName) -> SqlResult<()> {
-        self.check_database_of(name)?;
+        let local = self.local_name(name)?;
         let is_stored = is_from_stored_text(name.at) || !self.within.is_empty() || self.has_rule_text;
-        match name.schema() {
+        match local.schema() {
             Some(schema) if self.session.is_some() && !is_stored => {
                 self.ctx.schema_oid_by_name(&self.catalog_snapshot, schema).map(drop)
             }

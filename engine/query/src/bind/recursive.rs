@@ -268,7 +268,7 @@ impl SearchCycleColumns {
 /// Returns the alias under which a FROM item references `table`.
 fn name_in(item: &FromItem, table: &str) -> Option<String> {
     match item {
-        FromItem::Table { relation, alias, .. } if relation.name.schema().is_none() => {
+        FromItem::Table { relation, alias, .. } if !relation.name.is_qualified() => {
             let is_it = relation.name.name() == table;
             is_it.then(|| alias.as_ref().map_or(table, |alias| &alias.name).to_owned())
         }

@@ -5,26 +5,26 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{CatalogSnapshot, NameResolver, TypeInfo};
+use sextant_catalog::{CatalogSnapshot, LocalName, NameResolver, TypeInfo};
 use sextant_parser::ast::ObjectName;
 use sextant_values::{Array, Datum, FormatContext, SqlType, TypeCatalog, decode_text, oids};
 
 use super::Binder;
-use super::collation::find_collation;
-use super::types::find_type;
+use super::collation::lookup_collation;
+use super::types::lookup_type;
 
 impl Binder<'_> {
     /// Returns the type that had this name before it was renamed or moved.
-    pub(super) fn renamed_type(&self, schema: Option<&str>, name: &str) -> Option<Arc<TypeInfo>> {
-        let old = find_type(self.first_catalog.as_ref()?, self.ctx, schema, name).ok()??;
+    pub(super) fn renamed_type(&self, name: LocalName<'_>) -> Option<Arc<TypeInfo>> {
+        let old = lookup_type(self.first_catalog.as_ref()?, self.ctx, name).ok()??;
         let new = self.catalog_snapshot.type_info(old.oid)?;
         (new.namespace != old.namespace || new.name != old.name).then(|| new.clone())
     }
 
     /// Returns the OID of the collation that had this name before it was renamed or moved.
-    pub(super) fn renamed_collation(&self, name: &ObjectName) -> Option<u32> {
+    pub(super) fn renamed_collation(&self, name: &ObjectName, local: LocalName<'_>) -> Option<u32> {
         let first = self.first_catalog.as_ref()?;
-        let oid = find_collation(first, self.ctx, name).ok()?.oid;
+        let oid = lookup_collation(first, self.ctx, name, local).ok()?.oid;
         let full_name = |catalog: &CatalogSnapshot| {
             catalog.collations().find(|one| one.oid == oid).map(|one| (one.namespace_oid, one.name))
         };
@@ -33,7 +33,8 @@ impl Binder<'_> {
 
     /// Returns the value of a literal that has the former name of a function, type, enum label or text search object.
     pub(super) fn renamed_literal(&self, text: &str, ty: SqlType) -> Option<Datum> {
-        let names = NameResolver::new(Some(self.first_catalog.as_deref()?), &self.ctx.session().search_path);
+        let names = NameResolver::new(Some(self.first_catalog.as_deref()?), &self.ctx.session().search_path)
+            .in_database(&self.ctx.session().database);
         let old =
             decode_text(text, ty, &FormatContext { catalog: &names, ..FormatContext::default() }).ok()?;
         self.current_value(&old, ty.element().unwrap_or(ty))

@@ -128,7 +128,7 @@ impl Candidate {
 }
 
 impl Binder<'_> {
-    /// Returns the routines that a name may refer to, in search path order.
+    /// Returns the routines that a name may refer to, in search path order. A name in another database refers to none.
     pub fn routines_by_name(&self, name: &ObjectName) -> Vec<Arc<RoutineInfo>> {
         if let Some(oid) = stored_expr::routine_oid_in_name(name) {
             return self.catalog_snapshot.routine(oid).cloned().into_iter().collect();
@@ -141,7 +141,8 @@ impl Binder<'_> {
         if named.is_empty() {
             return Vec::new();
         }
-        let namespaces: Vec<u32> = match name.schema() {
+        let Ok(local) = self.local_name(name) else { return Vec::new() };
+        let namespaces: Vec<u32> = match local.schema() {
             Some(schema) => {
                 self.catalog_snapshot.namespace(self.ctx.resolve_schema_alias(schema)).into_iter().collect()
             }
@@ -162,6 +163,7 @@ impl Binder<'_> {
     /// Returns the routines that a call may refer to. If the call uses aggregate syntax, only aggregates are returned.
     pub(super) fn routine_candidates(&self, call: &FunctionCall) -> SqlResult<Vec<Arc<RoutineInfo>>> {
         let is_aggregates = call.over.is_some() || call.star || call.distinct || call.filter.is_some();
+        let local = self.local_name(&call.name)?;
         if call.spelled.is_some() || !call.within_group.is_empty() {
             return Ok(Vec::new());
         }
@@ -173,7 +175,7 @@ impl Binder<'_> {
                 format!("function with OID {oid} does not exist"),
             ));
         }
-        if call.name.schema().is_none_or(|schema| schema == "pg_catalog") {
+        if local.schema().is_none_or(|schema| schema == "pg_catalog") {
             let mut own: Vec<_> = sextant_catalog::builtin_routines(call.name.name()).cloned().collect();
             let is_recorded = self.recorded_routines(&call.name).is_some();
             // A definition may be older than these routines, so it calls them only by their qualified names.
@@ -300,7 +302,7 @@ impl Binder<'_> {
             return Ok(false);
         }
         let has_others = sextant_functions::exists(name) || sextant_functions::is_set_returning(name);
-        if candidates.iter().all(is_made) && (!has_others || call.name.schema().is_some()) {
+        if candidates.iter().all(is_made) && (!has_others || call.name.is_qualified()) {
             return Ok(true);
         }
         let (before, aggregates) = (self.subqueries.len(), self.aggregates.clone());

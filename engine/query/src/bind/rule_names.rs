@@ -39,7 +39,7 @@ impl Binder<'_> {
 
     /// Runs `bind` for the relation `name`. If the name comes from a rule, the relation's columns have their current names.
     pub(super) fn with_names_for<T>(&mut self, name: &ObjectName, bind: impl FnOnce(&mut Self) -> T) -> T {
-        if name.schema().and_then(stored_expr::relation_oid_from_pseudo_schema).is_none() {
+        if stored_expr::relation_oid_in_name(name).is_none() {
             return bind(self);
         }
         let variables = self.variables.take();

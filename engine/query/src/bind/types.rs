@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use sextant_catalog::stored_expr::{OidResolvers, type_oid_in_name};
 use sextant_catalog::{
-    CatalogSnapshot, ColumnInfo, Extension, FIRST_USER_OID, NameResolver, TypeInfo, identifiers, stored_expr,
+    CatalogSnapshot, ColumnInfo, Extension, FIRST_USER_OID, LocalName, NameResolver, TypeInfo, identifiers,
+    stored_expr,
 };
 use sextant_expr::Expr;
 use sextant_parser::ast::{Expr as Tree, ObjectName, Statement, TypeName};
@@ -12,7 +13,7 @@ use sextant_session::SessionContext;
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{Array, Datum, EnumType, TypeCatalog, sqlstate};
 
-use super::collation::find_collation;
+use super::collation::lookup_collation;
 use super::{Binder, SqlError, SqlResult, SqlType, TypedExpr};
 
 /// A resolved type name.
@@ -25,13 +26,12 @@ pub struct ResolvedType {
 }
 
 /// Looks up a user-defined type in the named schema, or else along the search path.
-pub fn find_type(
+pub fn lookup_type(
     view: &CatalogSnapshot,
     ctx: &SessionContext,
-    schema: Option<&str>,
-    name: &str,
+    name: LocalName<'_>,
 ) -> SqlResult<Option<Arc<TypeInfo>>> {
-    Ok(ctx.names_in(Some(view)).find_type(schema, name)?.cloned())
+    Ok(ctx.names_in(Some(view)).lookup_type(name)?.cloned())
 }
 
 pub fn undefined_type(schema: Option<&str>, name: &str) -> SqlError {
@@ -55,8 +55,13 @@ impl Binder<'_> {
 
     /// Resolves a type name in the statement. Errors carry the name's position.
     pub fn resolve_type_name(&self, name: &TypeName) -> SqlResult<ResolvedType> {
-        self.check_database_of(&name.name)?;
-        let resolved = self.declared_type(name).map_err(|error| self.with_position(error, name.name.at))?;
+        self.local_type(name, self.local_name(&name.name)?)
+    }
+
+    /// Like [`Binder::resolve_type_name`], for a name that has been converted to `local`.
+    pub(super) fn local_type(&self, name: &TypeName, local: LocalName<'_>) -> SqlResult<ResolvedType> {
+        let resolved =
+            self.declared_type(name, local).map_err(|error| self.with_position(error, name.name.at))?;
         self.use_row_types(resolved.ty);
         if let (Some(resolutions), Some(user)) = (&self.resolutions, &resolved.user_type)
             && type_oid_in_name(&name.name).is_none()
@@ -67,8 +72,9 @@ impl Binder<'_> {
     }
 
     /// Resolves a type name without adding a position to errors.
-    pub(super) fn declared_type(&self, name: &TypeName) -> SqlResult<ResolvedType> {
-        if let Some(oid) = type_oid_in_name(&name.name).or_else(|| Some(self.shadowing_type(&name.name)?.oid))
+    pub(super) fn declared_type(&self, name: &TypeName, local: LocalName<'_>) -> SqlResult<ResolvedType> {
+        if let Some(oid) =
+            type_oid_in_name(&name.name).or_else(|| Some(self.shadowing_type(&name.name, local)?.oid))
         {
             if let Some(info) = self.row_type(oid) {
                 return Ok(ResolvedType {
@@ -89,13 +95,13 @@ impl Binder<'_> {
             })?;
             return Ok(ResolvedType { ty: self.value_type_as_named(&user, name)?, user_type: Some(user) });
         }
-        if let Some(ty) = self.installed_type(name)? {
+        if let Some(ty) = self.installed_type(name, local)? {
             return Ok(ResolvedType { ty, user_type: None });
         }
         if let Some(ty) = identifiers::resolve_builtin_type(name)? {
             return Ok(ResolvedType { ty, user_type: None });
         }
-        let (schema, bare) = (name.name.schema(), name.name.name());
+        let (schema, bare) = (local.schema(), local.name());
         if let Some(schema) = schema
             && Extension::providing_type_name(bare)
                 .is_some_and(|extension| self.finds_extension(extension, schema, name.name.at))
@@ -112,8 +118,8 @@ impl Binder<'_> {
         {
             return Ok(ResolvedType { ty: identifiers::apply_array_bounds(row, name)?, user_type: None });
         }
-        let find = |name: &str| find_type(&self.catalog_snapshot, self.ctx, schema, name);
-        if let Some(info) = self.row_type_named(schema, bare)? {
+        let find = |name: LocalName<'_>| lookup_type(&self.catalog_snapshot, self.ctx, name);
+        if let Some(info) = self.row_type_named(local)? {
             self.note_type(schema, bare, info.oid);
             return Ok(ResolvedType {
                 ty: identifiers::apply_array_bounds(info.value_type(), name)?,
@@ -122,14 +128,15 @@ impl Binder<'_> {
         }
         let user = match self.recorded_type(schema, bare) {
             Some(meant) => meant,
-            None => match find(bare)?.or_else(|| self.renamed_type(schema, bare)) {
+            None => match find(local)?.or_else(|| self.renamed_type(local)) {
                 Some(found) => found,
                 // `_name` is the name of the array type of `name`.
                 None => {
-                    let element = match bare.strip_prefix('_') {
+                    let element = match bare.strip_prefix('_').map(|element| LocalName::new(schema, element))
+                    {
                         Some(element) => match find(element)? {
                             Some(found) => Some(found),
-                            None => self.row_type_named(schema, element)?,
+                            None => self.row_type_named(element)?,
                         },
                         None => None,
                     };
@@ -160,34 +167,32 @@ impl Binder<'_> {
     }
 
     /// Looks up a relation's row type by name, unless the search path finds another type of that name first.
-    fn row_type_named(&self, schema: Option<&str>, name: &str) -> SqlResult<Option<Arc<TypeInfo>>> {
+    fn row_type_named(&self, local: LocalName<'_>) -> SqlResult<Option<Arc<TypeInfo>>> {
+        let (schema, name) = (local.schema(), local.name());
         if let Some(info) = self.recorded_row_type(schema, name).and_then(|oid| self.row_type(oid)) {
             return Ok(Some(info));
         }
         if self.recorded_type(schema, name).is_some() {
             return Ok(None);
         }
-        let other = find_type(&self.catalog_snapshot, self.ctx, schema, name)?;
-        let found =
-            super::find_relation(&self.catalog_snapshot, self.ctx, schema, name)?.filter(|relation| {
-                other.is_none_or(|other| {
-                    let mut before = self
-                        .ctx
-                        .effective_search_path(&self.catalog_snapshot)
-                        .take_while(|one| *one != other.namespace);
-                    before.any(|one| one == relation.name().0)
-                })
-            });
+        let other = lookup_type(&self.catalog_snapshot, self.ctx, local)?;
+        let found = super::lookup_relation(&self.catalog_snapshot, self.ctx, local)?.filter(|relation| {
+            other.is_none_or(|other| {
+                let mut before = self
+                    .ctx
+                    .effective_search_path(&self.catalog_snapshot)
+                    .take_while(|one| *one != other.namespace);
+                before.any(|one| one == relation.name().0)
+            })
+        });
         Ok(found.and_then(|of| self.row_type(of.oid() + ROW_TYPE_OID_OFFSET)))
     }
 
     /// Looks up a type from CREATE TYPE ... AS, unless the search path finds a relation of that name first.
-    pub(super) fn composite_type_named(&self, names: &[String]) -> Option<SqlType> {
-        let (name, qualifier) = names.split_last()?;
-        let schema = qualifier.last().map(String::as_str);
-        let found = find_type(&self.catalog_snapshot, self.ctx, schema, name).ok()??;
+    pub(super) fn composite_type_named(&self, name: LocalName<'_>) -> Option<SqlType> {
+        let found = lookup_type(&self.catalog_snapshot, self.ctx, name).ok()??;
         let is_composite = found.domain().is_none() && found.value_type().is_composite();
-        (is_composite && self.row_type_named(schema, name).ok()?.is_none()).then(|| found.value_type())
+        (is_composite && self.row_type_named(name).ok()?.is_none()).then(|| found.value_type())
     }
 
     /// Returns a type's name as error messages spell it.
@@ -257,11 +262,7 @@ impl Binder<'_> {
     }
 
     fn with_meanings<T>(&self, f: impl FnOnce(&OidResolvers<'_>) -> T) -> T {
-        let literal = |name: &str| match &identifiers::split_qualified_name(name)?[..] {
-            [name] => self.find_relation_in_schema(None, name).ok()?.map(|found| found.oid()),
-            [schema, name] => self.find_relation_in_schema(Some(schema), name).ok()?.map(|found| found.oid()),
-            _ => None,
-        };
+        let literal = |name: &str| self.relation_in_text(name).ok()?;
         f(&OidResolvers {
             resolve_type: &|name| Ok(self.resolve_type_or_row_type(name)?.user_type.map(|user| user.oid)),
             resolve_regclass_literal: &literal,
@@ -269,7 +270,8 @@ impl Binder<'_> {
             resolve_relation: &|name| self.stored_relation_oid(name),
             binder_resolutions: self.resolutions.as_ref(),
             resolve_collation: &|name| {
-                let found = find_collation(&self.catalog_snapshot, self.ctx, name).ok();
+                let local = self.local_name(name).ok()?;
+                let found = lookup_collation(&self.catalog_snapshot, self.ctx, name, local).ok();
                 found.map(|found| found.oid).filter(|oid| *oid >= FIRST_USER_OID)
             },
         })

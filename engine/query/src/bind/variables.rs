@@ -160,7 +160,7 @@ impl Binder<'_> {
 
     /// Fails if the target of a statement names a transition table, which hides a table of that name.
     pub(super) fn refuse_transition_target(&self, name: &ObjectName) -> SqlResult<()> {
-        let variables = self.variables_here().filter(|_| name.schema().is_none());
+        let variables = self.variables_here().filter(|_| !name.is_qualified());
         if variables.is_some_and(|all| all.transition_tables.iter().any(|table| table.name == name.name())) {
             let message =
                 format!("relation \"{}\" cannot be the target of a modifying statement", name.name());

@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use sextant_catalog::query_layer::BoundUses;
 use sextant_catalog::{
-    ColumnInfo, Extension, FIRST_USER_OID, Partitions, PrivilegeSet, Relation, RoutineInfo, TableInfo,
-    TypeInfo, ViewInfo, ViewReference, quote_if_needed,
+    ColumnInfo, Extension, FIRST_USER_OID, LocalName, Partitions, PrivilegeSet, Relation, RoutineInfo,
+    TableInfo, TypeInfo, ViewInfo, ViewReference, quote_if_needed,
 };
 use sextant_expr::Expr;
 use sextant_parser::ast;
@@ -90,6 +90,12 @@ fn written(schema: Option<&str>, name: &str) -> String {
         Some(schema) => format!("{}.{}", quote_if_needed(schema), quote_if_needed(name)),
         None => quote_if_needed(name),
     }
+}
+
+/// Returns the key under which stored text records the routines of a name.
+fn written_call(name: &ast::ObjectName) -> String {
+    let name = LocalName::ignoring_database(name);
+    written(name.schema(), name.name()) + "()"
 }
 
 impl DmlTarget {
@@ -188,7 +194,7 @@ impl Binder<'_> {
     }
 
     /// Returns the collation that a name referred to when the current view was created.
-    pub(super) fn recorded_collation(&self, name: &ast::ObjectName) -> Option<u32> {
+    pub(super) fn recorded_collation(&self, name: LocalName<'_>) -> Option<u32> {
         let written = written(name.schema(), name.name());
         let mut meant = self.recorded_references()?.iter().filter(|m| m.written == written).map(|m| m.oid);
         meant.find(|oid| *oid >= FIRST_USER_OID && self.catalog_snapshot.collation_name(*oid).is_some())
@@ -196,7 +202,7 @@ impl Binder<'_> {
 
     /// Returns the routines that a name referred to when the current view was created, or `None` if none were recorded.
     pub(super) fn recorded_routines(&self, name: &ast::ObjectName) -> Option<Vec<Arc<RoutineInfo>>> {
-        let written = written(name.schema(), name.name()) + "()";
+        let written = written_call(name);
         let meant = self.recorded_references()?.iter().filter(|m| m.written == written);
         let found: Vec<_> =
             meant.filter_map(|meant| self.catalog_snapshot.routine(meant.oid)).cloned().collect();
@@ -214,7 +220,7 @@ impl Binder<'_> {
         if let (Some(spellings), Some(_)) = (&self.resolutions, self.source) {
             spellings.record_call(name, routine.oid);
         }
-        self.note(written(name.schema(), name.name()) + "()", routine.oid);
+        self.note(written_call(name), routine.oid);
     }
 
     /// Records which relation a name resolved to, for the view being created.

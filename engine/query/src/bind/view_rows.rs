@@ -162,9 +162,10 @@ impl Binder<'_> {
     ) -> SqlResult<Option<(Rel, Scope)>> {
         let (name, locks) = (&relation.name, &locks.with_system_columns(self.uses_system_columns));
         let found = self.find_relation(name)?;
-        let common = name.schema().is_none() && self.is_cte(name.name());
-        let is_system = self.recorded_relation(name.schema(), name.name()).is_none()
-            && sextant_system_views::find(name.schema(), name.name()).is_some();
+        let common = !name.is_qualified() && self.is_cte(name.name());
+        let local = self.local_relation_name(name)?;
+        let is_system = self.recorded_relation(local.schema(), local.name()).is_none()
+            && sextant_system_views::find(local.schema(), local.name()).is_some();
         if common || is_system || matches!(found, Some(Relation::Sequence(_))) {
             return Ok(None);
         }

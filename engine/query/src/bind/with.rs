@@ -318,7 +318,7 @@ fn names_of(table: &CommonTableExpr, positions: &HashMap<&str, usize>) -> Vec<us
     if let Statement::Query(query) = &*table.statement {
         walk_query(&mut query.clone(), &mut |node| {
             if let Node::Relation(name) = node
-                && name.schema().is_none()
+                && !name.is_qualified()
             {
                 named.extend(positions.get(name.name()));
             }

@@ -192,11 +192,7 @@ impl RuleTargetStatement<'_> {
 /// Casts the values of an INSERT to their column types, because those types cannot be inferred once the
 /// values move into a query.
 fn type_values(insert: &mut Insert, view: &CatalogSnapshot) {
-    let relation = insert
-        .table
-        .schema()
-        .and_then(stored_expr::relation_oid_from_pseudo_schema)
-        .and_then(|oid| view.relation(oid));
+    let relation = stored_expr::relation_oid_in_name(&insert.table).and_then(|oid| view.relation(oid));
     let (Some(relation), Some(Query { body: QueryBody::Values(rows), .. })) =
         (relation, insert.source.as_deref_mut())
     else {

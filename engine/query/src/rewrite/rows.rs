@@ -135,7 +135,7 @@ impl<'a> RuleTargetStatement<'a> {
             _ => return Err(SqlError::internal("rule applied to a statement that does not modify rows")),
         };
         let alias = alias.unwrap_or(name.name()).to_owned();
-        let names = match name.schema().and_then(stored_expr::relation_oid_from_pseudo_schema) {
+        let names = match stored_expr::relation_oid_in_name(name) {
             Some(_) => named.columns().iter().map(|column| (column.name.clone(), !column.dropped)).collect(),
             None => binder.column_names_in_statement(named),
         };

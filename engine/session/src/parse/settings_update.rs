@@ -1,6 +1,7 @@
 //! Rewrites an UPDATE of `pg_settings` as a query that calls `set_config`, as PostgreSQL's rule on that view
 //! does. So any role can run it, also on a replica.
 
+use sextant_catalog::LocalName;
 use sextant_parser::ast::{Assignment, FromItem, Query, Statement, Update};
 use sextant_parser::build;
 
@@ -13,7 +14,8 @@ pub(super) fn rewritten(tree: Statement) -> Statement {
 }
 
 fn as_query(update: &Update) -> Option<Statement> {
-    let table = &update.table.name;
+    // The query keeps the name as it is written, so the binder checks its database.
+    let table = LocalName::ignoring_database(&update.table.name);
     let [Assignment::Column(column, value)] = &update.assignments[..] else { return None };
     let is_of_setting = matches!((table.schema(), table.name()), (None | Some("pg_catalog"), "pg_settings"))
         && column.name == "setting"

@@ -28,8 +28,8 @@ use std::sync::{Arc, LazyLock, OnceLock};
 
 use sextant_catalog::limits::CALL_DEPTH_MAX;
 use sextant_catalog::{
-    BOOTSTRAP_SUPERUSER_OID, CacheSlot, CatalogEvent, CatalogSnapshot, NameResolver, TEMP_SCHEMA_PREFIX,
-    limits,
+    BOOTSTRAP_SUPERUSER_OID, CacheSlot, CatalogEvent, CatalogSnapshot, LocalName, NameResolver,
+    TEMP_SCHEMA_PREFIX, limits,
 };
 use sextant_parser::ast::OnCommit;
 use sextant_redo::Lsn;
@@ -51,6 +51,9 @@ use crate::session::debug_switches::ExecutionPaths;
 use crate::session::fast_paths::SkippedFastPaths;
 use crate::session::random::Random;
 use crate::session::sequences::LastValues;
+
+/// The setting whose value names a text search configuration.
+const SEARCH_CONFIGURATION: &str = "default_text_search_config";
 
 /// PostgreSQL's default for `work_mem`, in bytes.
 const WORK_MEM: usize = 4 << 20;
@@ -318,16 +321,50 @@ impl SessionContext {
             .in_database(&self.session.database)
     }
 
+    /// Converts a name in a statement of this session. Fails with 0A000 if it is qualified with another database.
+    pub fn local_name<'n>(&self, name: &'n sextant_parser::ast::ObjectName) -> SqlResult<LocalName<'n>> {
+        self.names_in(None).local_name(&name.parts)
+    }
+
     /// Validates a value of `default_text_search_config`, and adds the schema so that it does not depend on the search path.
     pub fn qualified_search_configuration(&self, view: &CatalogSnapshot, name: &str) -> SqlResult<String> {
         let names = self.names_in(Some(view));
         let kind = sextant_catalog::TextSearchKind::Configuration;
-        let oid = names.object_named(SqlType::REGCONFIG, name).ok();
+        let oid = names.lookup_object(SqlType::REGCONFIG, name)?;
         let found =
             oid.and_then(|oid| view.identify_object(sextant_catalog::ObjectId::TextSearch(kind, oid)));
         found.map(|found| found.identity).ok_or_else(|| {
-            let message = format!("invalid value for parameter \"default_text_search_config\": \"{name}\"");
+            let message = format!("invalid value for parameter \"{SEARCH_CONFIGURATION}\": \"{name}\"");
             SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message)
+        })
+    }
+
+    /// Returns the value that SET or `set_config` assigns, in which the name of a text search configuration is resolved.
+    pub fn resolve_setting_value<'v>(
+        &self,
+        view: &CatalogSnapshot,
+        setting: &str,
+        value: Option<&'v str>,
+    ) -> SqlResult<Option<std::borrow::Cow<'v, str>>> {
+        Ok(match value {
+            Some(name) if setting.eq_ignore_ascii_case(SEARCH_CONFIGURATION) => {
+                Some(self.qualified_search_configuration(view, name)?.into())
+            }
+            other => other.map(Into::into),
+        })
+    }
+
+    /// Fails if a value that is stored for a routine, a role or a database has a name that can never resolve. The object need not exist
+    /// yet, or in this database.
+    pub fn check_stored_setting_value(
+        &self,
+        view: &CatalogSnapshot,
+        setting: &str,
+        value: Option<&str>,
+    ) -> SqlResult<()> {
+        let name = value.filter(|_| setting.eq_ignore_ascii_case(SEARCH_CONFIGURATION));
+        name.map_or(Ok(()), |name| {
+            self.names_in(Some(view)).lookup_object(SqlType::REGCONFIG, name).map(drop)
         })
     }
 

@@ -247,6 +247,7 @@ impl SessionContext {
         value: Option<&str>,
     ) -> SqlResult<()> {
         self.refuse_identity_change_as_owner(setting)?;
+        self.check_stored_setting_value(view, setting, value)?;
         // As in PostgreSQL, a role that does not exist yet is accepted, and is checked at each call.
         match value.filter(|role| view.role_named(role).is_some()) {
             Some(value) => self.identity(view, setting, value).map(drop),
@@ -366,7 +367,8 @@ impl SessionContext {
         value: Option<&str>,
         local: bool,
     ) -> SqlResult<String> {
-        self.set_known(view, name, value, local).map(|(new, _)| new)
+        let value = self.resolve_setting_value(view, name, value)?;
+        self.set_known(view, name, value.as_deref(), local).map(|(new, _)| new)
     }
 
     /// Changes a setting. Returns the new value and, for `role` or `session_authorization`, the new identity.

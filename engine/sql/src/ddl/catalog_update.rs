@@ -7,6 +7,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use sextant_catalog::LocalName;
 use sextant_catalog::shown_oids::stored_oid;
 use sextant_executor::{ExecCx, Node, SubplanCache};
 use sextant_parser::ast::{
@@ -63,7 +64,8 @@ pub(crate) struct CatalogUpdate {
 impl CatalogUpdate {
     /// Returns `None` for any other UPDATE.
     pub(crate) fn of(update: &Update) -> Option<CatalogUpdate> {
-        let (table, at) = (&update.table.name, update.table.name.at);
+        // The query keeps the name as it is written, so the binder checks its database.
+        let (table, at) = (LocalName::ignoring_database(&update.table.name), update.table.name.at);
         let key = match table.name() {
             "pg_constraint" => ["oid", "conname"],
             "pg_database" => ["oid", "datname"],

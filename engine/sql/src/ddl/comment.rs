@@ -2,12 +2,12 @@
 
 use sextant_catalog::{ObjectAddress, Relation, TypeKind};
 use sextant_parser::ast::{Comment, ObjectKind, ObjectName, ObjectReference};
-use sextant_query::bind::{find_collation, undefined_table, undefined_type};
+use sextant_query::bind::{find_collation, undefined_table};
 use sextant_session::Notice;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
-use super::Ddl;
+use super::{Ddl, no_such_type};
 
 impl Ddl<'_> {
     pub(super) async fn comment(&mut self, comment: &Comment) -> SqlResult<()> {
@@ -200,7 +200,7 @@ impl Ddl<'_> {
 
     fn domain_constraint_commented(&mut self, name: &str, domain: &ObjectName) -> SqlResult<ObjectAddress> {
         let info = self.find_type(domain)?;
-        let info = info.ok_or_else(|| undefined_type(domain.schema(), domain.name()))?;
+        let info = info.ok_or_else(|| no_such_type(domain))?;
         let checks = info.domain().map_or(&[][..], |domain| &domain.checks);
         let check = checks.iter().find(|check| check.name == name);
         check.map(|check| ObjectAddress::Constraint(check.oid)).ok_or_else(|| {
@@ -211,7 +211,7 @@ impl Ddl<'_> {
 
     fn type_commented(&mut self, name: &ObjectName) -> SqlResult<ObjectAddress> {
         let info = self.find_type(name)?;
-        let info = info.ok_or_else(|| undefined_type(name.schema(), name.name()))?;
+        let info = info.ok_or_else(|| no_such_type(name))?;
         Ok(ObjectAddress::Type(info.oid))
     }
 }

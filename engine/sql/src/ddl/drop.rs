@@ -6,7 +6,6 @@ use sextant_catalog::{
     DependencyTarget, IndexInfo, ObjectAddress, ObjectId, Relation, TableInfo, identifiers,
 };
 use sextant_parser::ast::{Drop, ObjectKind, ObjectName, ObjectReference, TypeName};
-use sextant_query::bind::undefined_type;
 use sextant_tables::txn::TableLock;
 use sextant_values::types::ARRAY_TYPE_OID_OFFSET;
 use sextant_values::{SqlError, SqlResult, sqlstate};
@@ -14,7 +13,7 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 use super::cascade::DropBehavior;
 use super::missing::drop_tag;
 use super::view::refuse_system_view;
-use super::{Ddl, refuse_system, undefined_schema};
+use super::{Ddl, no_such_type, refuse_system, undefined_schema};
 
 /// The object that a name in DROP refers to, or the "does not exist" error, which IF EXISTS turns into a notice.
 pub(crate) type DropTarget = Result<ObjectId, SqlError>;
@@ -186,7 +185,7 @@ impl Ddl<'_> {
             ddl.must_own_or_schema(ObjectAddress::Type(info.oid), info.namespace)
         };
         let Some(info) = self.lock_type(&ty.name, TableLock::AccessExclusive, ask).await? else {
-            return Ok(Err(undefined_type(ty.name.schema(), ty.name.name())));
+            return Ok(Err(no_such_type(&ty.name)));
         };
         if kind == ObjectKind::Domain && info.domain().is_none() {
             let message = format!("\"{}\" is not a domain", info.name);

@@ -47,7 +47,7 @@ impl Ddl<'_> {
             None => Extension::providing_all_overloads_of(name.name())?,
         };
         let own = view.extension_schema(extension)?;
-        let is_found = match name.schema() {
+        let is_found = match self.ctx.local_name(name).ok()?.schema() {
             Some(schema) => view.namespace(schema) == Some(own),
             None => self.ctx.effective_search_path(&view).any(|one| one == own),
         };

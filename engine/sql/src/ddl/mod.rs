@@ -85,7 +85,7 @@ use sextant_catalog::stored_expr::BinderResolutions;
 use sextant_catalog::{CatalogSnapshot, ObjectAddress, Relation, TableInfo, identifiers};
 use sextant_pages::buffer::using_reserve;
 use sextant_parser::ast::{ObjectKind, ObjectName, Statement};
-use sextant_query::bind::{Binder, find_relation, find_type, undefined_table};
+use sextant_query::bind::{Binder, lookup_relation, lookup_type, undefined_table};
 use sextant_session::session::audit;
 use sextant_session::{Notice, OpenDatabase, SessionContext, VariableUse, Variables};
 use sextant_tables::txn::{TableLock, Transaction};
@@ -361,11 +361,11 @@ impl Ddl<'_> {
     }
 
     fn find(&mut self, name: &ObjectName) -> SqlResult<Option<Relation>> {
-        find_relation(&self.view(), self.ctx, name.schema(), name.name())
+        lookup_relation(&self.view(), self.ctx, self.ctx.local_name(name)?)
     }
 
     fn find_type(&mut self, name: &ObjectName) -> SqlResult<Option<Arc<sextant_catalog::TypeInfo>>> {
-        find_type(&self.view(), self.ctx, name.schema(), name.name())
+        lookup_type(&self.view(), self.ctx, self.ctx.local_name(name)?)
     }
 
     /// Returns a binder for the expressions in a definition.
@@ -385,6 +385,7 @@ impl Ddl<'_> {
     /// unqualified name.
     fn creation_namespace(&mut self, name: &ObjectName) -> SqlResult<(u32, String)> {
         let view = self.view();
+        let name = self.ctx.local_name(name)?;
         let (schema, name) = (name.schema(), name.name());
         let namespace = match schema {
             Some(schema) => self.ctx.schema_oid_by_name(&view, schema)?.ok_or_else(|| {
@@ -494,6 +495,10 @@ fn refuse_materialized(table: &TableInfo) -> SqlResult<()> {
         return Ok(());
     }
     Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, format!("\"{}\" is not a table", table.name)))
+}
+
+fn no_such_type(name: &ObjectName) -> SqlError {
+    sextant_query::bind::undefined_type(None, &name.parts.join("."))
 }
 
 fn undefined_schema(name: &str) -> SqlError {

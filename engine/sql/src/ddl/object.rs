@@ -2,12 +2,12 @@
 
 use sextant_catalog::Relation;
 use sextant_parser::ast::{ObjectKind, ObjectName, ObjectReference, Rename, SetSchema};
-use sextant_query::bind::{undefined_table, undefined_type};
+use sextant_query::bind::undefined_table;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::text_search::text_search_kind;
-use super::{Ddl, undefined_schema};
+use super::{Ddl, no_such_type, undefined_schema};
 
 /// Returns the ALTER command tag for an object kind, or error 0A000 if that kind cannot be altered.
 pub(super) fn tag(kind: ObjectKind) -> SqlResult<&'static str> {
@@ -225,7 +225,7 @@ impl Ddl<'_> {
 
     async fn rename_type(&mut self, name: &ObjectName, to: &str) -> SqlResult<()> {
         let info = self.lock_own_type(name, TableLock::ShareUpdateExclusive).await?;
-        let info = info.ok_or_else(|| undefined_type(name.schema(), name.name()))?;
+        let info = info.ok_or_else(|| no_such_type(name))?;
         self.refuse_type_name(info.namespace, to)?;
         let changed = info.with_qualified_name((info.namespace, &info.schema), to);
         self.db.catalog.alter_type(self.txn, &info, changed).await

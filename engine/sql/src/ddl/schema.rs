@@ -1,6 +1,6 @@
 //! CREATE SCHEMA and its elements, and ALTER SCHEMA.
 
-use sextant_catalog::{ObjectAddress, PG_CATALOG, PrivilegeSet, Relation};
+use sextant_catalog::{LocalName, ObjectAddress, PG_CATALOG, PrivilegeSet, Relation};
 use sextant_parser::ast::{CreateSchema, ObjectName, Statement};
 use sextant_session::Notice;
 use sextant_tables::txn::TableLock;
@@ -49,7 +49,8 @@ impl Ddl<'_> {
             _ => 3,
         });
         for element in elements {
-            if let Some(other) = made(element).and_then(ObjectName::schema).filter(|other| *other != name) {
+            let made = made(element).map(|name| self.ctx.local_name(name)).transpose()?;
+            if let Some(other) = made.and_then(LocalName::schema).filter(|other| *other != name) {
                 let message = format!(
                     "CREATE specifies a schema ({other}) different from the one being created ({name})"
                 );

@@ -133,7 +133,7 @@ impl Ddl<'_> {
 
     pub(super) fn statistics_named(&mut self, name: &ObjectName) -> SqlResult<Option<ExtendedStatistics>> {
         let view = self.view();
-        let namespaces: Vec<u32> = match name.schema() {
+        let namespaces: Vec<u32> = match self.ctx.local_name(name)?.schema() {
             Some(schema) => self.ctx.schema_oid_by_name(&view, schema)?.into_iter().collect(),
             None => self.ctx.permanent_search_path(&view).collect(),
         };

@@ -79,6 +79,7 @@ impl Ddl<'_> {
         name: &ObjectName,
     ) -> SqlResult<Option<TextSearchObject>> {
         let view = self.view();
+        let name = self.ctx.local_name(name)?;
         let oid = match name.schema() {
             Some(schema) => {
                 let Some(namespace) = self.ctx.schema_oid_by_name(&view, schema)? else { return Ok(None) };
@@ -91,7 +92,7 @@ impl Ddl<'_> {
             }
             None => NameResolver::new(Some(&view), &self.ctx.session().search_path)
                 .for_role(self.ctx.role())
-                .text_search_named(kind, &name.parts),
+                .lookup_text_search(kind, name),
         };
         Ok(oid.and_then(|oid| view.text_search_object(oid)))
     }
@@ -104,7 +105,7 @@ impl Ddl<'_> {
         if let Some(found) = self.find_text_search(kind, name)? {
             return Ok(found);
         }
-        Err(match name.schema() {
+        Err(match self.ctx.local_name(name)?.schema() {
             _ if kind == TextSearchKind::Template && FILE_TEMPLATES.contains(&name.name()) => {
                 SqlError::unsupported(format!("text search template \"{}\"", name.name())).hint(
                     "It needs files on the server. The available templates are simple, snowball and unaccent.",

@@ -73,6 +73,7 @@ impl Runner<'_> {
             StatementKind::SetTransaction { session, modes } => self.set_transaction(*session, *modes),
             StatementKind::Set { name, value, local } => {
                 let view = self.db.catalog.view(Some(self.txn));
+                let value = self.ctx.resolve_setting_value(&view, name, value.as_deref())?;
                 self.ctx.apply_set(&view, name, value.as_deref(), *local).map(|_| ())
             }
             StatementKind::Reset(Some(name)) => {

@@ -427,7 +427,8 @@ impl Ddl<'_> {
                 (KeySource::Column(column), table.columns[column].ty)
             }
         };
-        let clauses = class_clauses(&self.view(), method, (part.class.as_ref(), &part.class_options), ty)?;
+        let clauses =
+            class_clauses(&self.view(), self.ctx, method, (part.class.as_ref(), &part.class_options), ty)?;
         let class = inverted_class(method, clauses.opclass, ty);
         self.apply_key_collation(
             IndexColumn { source, ty, order: part.order, class, recollated: false },

@@ -5,6 +5,7 @@
 
 use sextant_catalog::{AccessMethod, CatalogSnapshot, KeyClauses, OperatorClass};
 use sextant_parser::ast::{DefinitionOption, ObjectName};
+use sextant_session::SessionContext;
 use sextant_values::inverted::GinOperatorClass;
 use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
@@ -46,6 +47,7 @@ pub(crate) fn check_default_class(
 /// Resolves the operator class of an index column of type `ty`, and returns the clauses to store for it.
 pub(super) fn class_clauses(
     view: &CatalogSnapshot,
+    ctx: &SessionContext,
     method: AccessMethod,
     (name, options): (Option<&ObjectName>, &[DefinitionOption]),
     ty: SqlType,
@@ -53,7 +55,8 @@ pub(super) fn class_clauses(
     let Some(name) = name else {
         return check_default_class(view, method, ty).map(|()| KeyClauses::default());
     };
-    let is_in_schema = |class: &OperatorClass| match (name.schema(), class.extension) {
+    let local = ctx.local_name(name)?;
+    let is_in_schema = |class: &OperatorClass| match (local.schema(), class.extension) {
         (None | Some("pg_catalog"), _) => true,
         (Some(schema), Some(extension)) => {
             view.namespace(schema).is_some_and(|schema| view.accepts_extension_qualifier(extension, schema))
@@ -61,7 +64,7 @@ pub(super) fn class_clauses(
         (Some(_), None) => false,
     };
     let shown = name.parts.join(".");
-    let class = OperatorClass::by_name(method, name.name())
+    let class = OperatorClass::by_name(method, local.name())
         .filter(|class| is_available(view, class) && is_in_schema(class));
     let class = class.ok_or_else(|| {
         let message =

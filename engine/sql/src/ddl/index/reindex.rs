@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use sextant_catalog::{CatalogSnapshot, ObjectAddress, Relation, TableInfo};
-use sextant_query::bind::find_relation;
+use sextant_catalog::{CatalogSnapshot, LocalName, ObjectAddress, Relation, TableInfo};
+use sextant_query::bind::lookup_relation;
 use sextant_session::{Notice, OpenDatabase, ReindexObjectKind, ReindexSpec, SessionContext};
 use sextant_tables::stats::progress::as_reindex;
 use sextant_tables::txn::{TableLock, Transaction};
@@ -61,7 +61,7 @@ async fn run(
 #[must_use]
 pub fn reindexes_partitions(db: &OpenDatabase, ctx: &SessionContext, spec: &ReindexSpec) -> bool {
     let (view, (schema, name)) = (db.catalog.view(None), &spec.name);
-    match (&spec.of, find_relation(&view, ctx, schema.as_deref(), name)) {
+    match (&spec.of, lookup_relation(&view, ctx, LocalName::new(schema.as_deref(), name))) {
         (ReindexObjectKind::Table, Ok(Some(Relation::Table(table)))) => table.partitioning.is_some(),
         (ReindexObjectKind::Index, Ok(Some(Relation::Index(index)))) => view.is_partitioned(index.table),
         _ => false,
@@ -187,11 +187,12 @@ impl Ddl<'_> {
     /// CREATE INDEX ON ONLY. The caller has locked the target and its partitions.
     async fn add_missing_partition_indexes(&mut self, spec: &ReindexSpec) -> SqlResult<()> {
         let (view, (schema, name)) = (self.view(), &spec.name);
-        let (table, indexes) = match find_relation(&view, self.ctx, schema.as_deref(), name)? {
-            Some(Relation::Table(table)) => (table.oid, table.indexes.clone()),
-            Some(Relation::Index(index)) => (index.table, vec![index]),
-            _ => return Ok(()),
-        };
+        let (table, indexes) =
+            match lookup_relation(&view, self.ctx, LocalName::new(schema.as_deref(), name))? {
+                Some(Relation::Table(table)) => (table.oid, table.indexes.clone()),
+                Some(Relation::Index(index)) => (index.table, vec![index]),
+                _ => return Ok(()),
+            };
         let Some(table) = view.table(table) else { return Ok(()) };
         for index in indexes.iter().filter(|index| index.valid) {
             for partition in self.view().direct_partitions(table.oid) {
@@ -214,7 +215,7 @@ impl Ddl<'_> {
     ) -> SqlResult<Vec<(Arc<TableInfo>, Vec<u32>)>> {
         let (schema, name) = &spec.name;
         loop {
-            let found = find_relation(&self.view(), self.ctx, schema.as_deref(), name)?;
+            let found = lookup_relation(&self.view(), self.ctx, LocalName::new(schema.as_deref(), name))?;
             let is_table = spec.of == ReindexObjectKind::Table;
             let oid = match (&found, is_table) {
                 (Some(Relation::Table(table)), true) if !table.is_foreign => table.oid,
@@ -234,7 +235,7 @@ impl Ddl<'_> {
             self.lock_with_partitions(oid, lock).await?;
             // Look the relation up again now that the lock is held.
             let view = self.view();
-            let again = find_relation(&view, self.ctx, schema.as_deref(), name)?;
+            let again = lookup_relation(&view, self.ctx, LocalName::new(schema.as_deref(), name))?;
             let same = again.as_ref().map(Relation::oid) == found.as_ref().map(Relation::oid);
             let (true, Some(table)) = (same, view.table(oid)) else { continue };
             refuse_system(table)?;

@@ -3,11 +3,12 @@
 use std::ops::Range;
 
 use sextant_catalog::{
-    CatalogSnapshot, ExtensionControl, ExtensionMember, InstalledExtension, ObjectId, quote_if_needed,
+    CatalogSnapshot, ExtensionControl, ExtensionMember, InstalledExtension, LocalName, ObjectId,
+    quote_if_needed,
 };
 use sextant_parser::ast::{FunctionOption, Statement};
 use sextant_parser::quote_literal;
-use sextant_query::bind::find_relation;
+use sextant_query::bind::lookup_relation;
 use sextant_session::session::changed_settings::{SettingsSavepoint, apply_setting_changes};
 use sextant_session::{OpenDatabase, ParsedStatement, SessionContext, StatementKind};
 use sextant_tables::txn::Transaction;
@@ -138,7 +139,9 @@ fn skipped_object(view: &CatalogSnapshot, ctx: &SessionContext, statement: &Stat
     };
     let own = view.namespace(ctx.temporary_schema());
     let first = || view.namespace_name(ctx.effective_search_path(view).find(|schema| Some(*schema) != own)?);
-    let found = find_relation(view, ctx, Some(name.schema().or_else(first)?), name.name()).ok()??;
+    let name = ctx.local_name(name).ok()?;
+    let found = lookup_relation(view, ctx, LocalName::new(Some(name.schema().or_else(first)?), name.name()))
+        .ok()??;
     view.possible_extension_member(found.oid())
 }
 

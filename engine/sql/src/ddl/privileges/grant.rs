@@ -6,11 +6,11 @@ use sextant_catalog::{
 };
 use sextant_functions::procedures;
 use sextant_parser::ast::{Grant, GrantTarget, ObjectKind, ObjectName, ObjectReference, Privilege, RoleName};
-use sextant_query::bind::{undefined_table, undefined_type};
+use sextant_query::bind::undefined_table;
 use sextant_session::Notice;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
-use crate::ddl::{Ddl, undefined_schema};
+use crate::ddl::{Ddl, no_such_type, undefined_schema};
 use crate::prepare::undefined_language;
 
 /// The privileges that a GRANT or REVOKE lists, for the whole object and for individual columns.
@@ -249,7 +249,7 @@ impl Ddl<'_> {
                 if info.is_none() && kind == ObjectKind::Type && self.find(name)?.is_some() {
                     return Err(SqlError::unsupported("GRANT or REVOKE on the row type of a relation"));
                 }
-                let info = info.ok_or_else(|| undefined_type(name.schema(), name.name()))?;
+                let info = info.ok_or_else(|| no_such_type(name))?;
                 if kind == ObjectKind::Domain && info.domain().is_none() {
                     let message = format!("\"{}\" is not a domain", info.name);
                     return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
@@ -261,7 +261,8 @@ impl Ddl<'_> {
     }
 
     fn relation_target(&mut self, kind: ObjectKind, name: &ObjectName) -> SqlResult<ObjectAddress> {
-        if sextant_system_views::find(name.schema(), name.name()).is_some() {
+        let local = self.ctx.local_name(name)?;
+        if sextant_system_views::find(local.schema(), local.name()).is_some() {
             return Err(SqlError::unsupported("GRANT or REVOKE on system catalogs and views"));
         }
         let found = self.find(name)?.ok_or_else(|| undefined_table(name))?;

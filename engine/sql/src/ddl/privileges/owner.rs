@@ -2,14 +2,14 @@
 
 use sextant_catalog::{ObjectAddress, PrivilegeSet, Relation, undefined_collation};
 use sextant_parser::ast::{ObjectKind, ObjectName, ObjectReference, RoleName, SetOwner};
-use sextant_query::bind::{undefined_table, undefined_type};
+use sextant_query::bind::undefined_table;
 use sextant_session::Notice;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use crate::ddl::object::{name_of, tag};
 use crate::ddl::view::refuse_system_view;
-use crate::ddl::{Ddl, refuse_system, undefined_schema};
+use crate::ddl::{Ddl, no_such_type, refuse_system, undefined_schema};
 
 impl Ddl<'_> {
     /// Executes ALTER ... OWNER TO and returns the command tag.
@@ -50,7 +50,7 @@ impl Ddl<'_> {
             }
             ObjectKind::Type | ObjectKind::Domain => {
                 let info = self.find_type(name)?;
-                let info = info.ok_or_else(|| undefined_type(name.schema(), name.name()))?;
+                let info = info.ok_or_else(|| no_such_type(name))?;
                 self.set_object_owner(ObjectAddress::Type(info.oid), &set.owner, Some(info.namespace))
                     .await?;
             }

@@ -103,6 +103,11 @@ impl Ddl<'_> {
                     }
                     (value, _) => setting_value(name, value)?,
                 };
+                self.ctx.check_stored_setting_value(
+                    &self.db.catalog.view(Some(self.txn)),
+                    name,
+                    value.as_deref(),
+                )?;
                 let name = match settings {
                     Some(settings) => settings.check(name, value.as_deref())?,
                     None => name.clone(),

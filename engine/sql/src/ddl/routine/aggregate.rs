@@ -224,7 +224,7 @@ impl Ddl<'_> {
             AggregateParameters::BaseType => {
                 let ty = said.type_name("basetype");
                 let ty = ty.ok_or_else(|| invalid("aggregate input type must be specified"))?;
-                if ty.name.schema().is_none() && ty.name.name().eq_ignore_ascii_case("any") {
+                if !ty.name.is_qualified() && ty.name.name().eq_ignore_ascii_case("any") {
                     return Ok(Vec::new());
                 }
                 let of = self.routine_type(&ty)?;

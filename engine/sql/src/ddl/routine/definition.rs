@@ -92,7 +92,7 @@ impl Ddl<'_> {
     /// otherwise `name`. Overloads for domains over one base type differ in nothing else.
     fn exact_function_name(&mut self, name: &ObjectName, types: &[DeclaredType]) -> SqlResult<ObjectName> {
         let view = self.view();
-        self.ctx.schema_oid_by_name(&view, name.schema().unwrap_or("pg_catalog"))?;
+        self.ctx.schema_oid_by_name(&view, self.ctx.local_name(name)?.schema().unwrap_or("pg_catalog"))?;
         let wanted: Vec<u32> = types.iter().map(|of| of.oid).collect();
         let routines = self.binder()?.routines_by_name(name);
         let has_domain =

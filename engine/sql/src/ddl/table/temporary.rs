@@ -34,14 +34,14 @@ impl Ddl<'_> {
         name: &ObjectName,
     ) -> SqlResult<(u32, String)> {
         let own = self.ctx.temporary_schema();
-        let in_own = match name.schema() {
+        let in_own = match self.ctx.local_name(name)?.schema() {
             Some(schema) => self.ctx.resolve_schema_alias(schema) == own,
             None => self.ctx.named_search_path(&self.view()).first() == Some(&own),
         };
         if persistence != Persistence::Temporary && !in_own {
             return self.creation_namespace(name);
         }
-        if name.schema().is_some() && !in_own {
+        if name.is_qualified() && !in_own {
             let message = "cannot create temporary relation in non-temporary schema";
             return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
         }

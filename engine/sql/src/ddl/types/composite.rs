@@ -4,17 +4,17 @@ use std::sync::Arc;
 
 use sextant_catalog::{ColumnInfo, ObjectId, TypeInfo, TypeKind};
 use sextant_parser::ast::{AlterCompositeType, AttributeChange, ColumnDeclaration, ObjectName};
-use sextant_query::bind::{DefinitionEdit, undefined_type};
+use sextant_query::bind::DefinitionEdit;
 use sextant_session::Notice;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::computed_keys::refuse_computed_keys;
 use super::holders::is_in_key;
-use crate::ddl::Ddl;
 use crate::ddl::cascade::DropBehavior;
 use crate::ddl::table::create::duplicate_column_error;
 use crate::ddl::table::partition::name_of;
+use crate::ddl::{Ddl, no_such_type};
 
 /// The maximum number of attributes, including dropped ones, that the header of a stored value and `attnum` can count.
 const SLOTS_MAX: usize = i16::MAX as usize;
@@ -231,7 +231,7 @@ impl Ddl<'_> {
 
     async fn composite(&mut self, name: &ObjectName) -> SqlResult<Arc<TypeInfo>> {
         let info = self.lock_own_type(name, TableLock::AccessExclusive).await?;
-        let info = info.ok_or_else(|| undefined_type(name.schema(), name.name()))?;
+        let info = info.ok_or_else(|| no_such_type(name))?;
         match info.kind {
             TypeKind::Composite(_) => Ok(info),
             _ => {

@@ -10,14 +10,13 @@ use sextant_parser::ast::{
     AlterDomain, ColumnConstraintKind as Kind, CreateDomain, DomainChange, Expr as Tree, ObjectName,
     TableConstraintKind,
 };
-use sextant_query::bind::undefined_type;
 use sextant_tables::table::{RowBatch, TableScan};
 use sextant_tables::txn::TableLock;
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
-use crate::ddl::Ddl;
 use crate::ddl::table::create::is_pseudo_type;
+use crate::ddl::{Ddl, no_such_type};
 use crate::routines::plain_cx;
 
 impl Ddl<'_> {
@@ -120,7 +119,7 @@ impl Ddl<'_> {
         mode: TableLock,
     ) -> SqlResult<(Arc<TypeInfo>, DomainInfo)> {
         let info = self.lock_own_type(name, mode).await?;
-        let info = info.ok_or_else(|| undefined_type(name.schema(), name.name()))?;
+        let info = info.ok_or_else(|| no_such_type(name))?;
         let Some(domain) = info.domain() else {
             let message = format!("{} is not a domain", info.name);
             return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));

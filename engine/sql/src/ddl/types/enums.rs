@@ -10,7 +10,7 @@ use sextant_tables::txn::TableLock;
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{EnumLabel, EnumType, SqlError, SqlResult, order_key, sqlstate};
 
-use crate::ddl::Ddl;
+use crate::ddl::{Ddl, no_such_type};
 
 /// The maximum length of an enum label in bytes, the same as for an identifier.
 const LABEL_MAX: usize = 63;
@@ -109,7 +109,7 @@ impl Ddl<'_> {
             _ => TableLock::ShareUpdateExclusive,
         };
         let info = self.lock_own_type(&alter.name, lock).await?;
-        let info = info.ok_or_else(|| undefined_type(alter.name.schema(), alter.name.name()))?;
+        let info = info.ok_or_else(|| no_such_type(&alter.name))?;
         match &alter.change {
             EnumChange::Add { if_not_exists, label, beside } => {
                 self.add_value(&info, label, *if_not_exists, beside.as_ref()).await
@@ -120,7 +120,7 @@ impl Ddl<'_> {
 
     pub(crate) async fn move_type(&mut self, name: &ObjectName, schema: &str) -> SqlResult<()> {
         let info = self.lock_own_type(name, TableLock::ShareUpdateExclusive).await?;
-        let info = info.ok_or_else(|| undefined_type(name.schema(), name.name()))?;
+        let info = info.ok_or_else(|| no_such_type(name))?;
         let view = self.view();
         let namespace = self.ctx.schema_oid_by_name(&view, schema)?.ok_or_else(|| {
             SqlError::new(sqlstate::INVALID_SCHEMA, format!("schema \"{schema}\" does not exist"))

@@ -92,3 +92,91 @@ alter function id_of set shop.orders.page = 20;
 
 do 'declare id answers.orders.id%type; begin end';
 --> DO
+
+create table labels (label text collate "C" primary key);
+--> CREATE TABLE
+
+-- Names that only a query, a declaration, an OID alias or a setting has. Each statement is rolled back.
+select n, outcome(statement, 'elsewhere'), outcome(statement, current_database()::text) from unnest(array[
+    'do ''declare w text collate @.answers.bytewise; begin end''',
+    'select from orders tablesample @.pg_catalog.system (50)',
+    'insert into orders values (1) on conflict (id @.pg_catalog.int4_ops) do nothing',
+    'insert into labels values (''a'') on conflict (label collate @.pg_catalog."C") do nothing',
+    'select from @.pg_catalog.pg_show_all_settings()',
+    'select from @.pg_catalog.generate_series(1, 2)',
+    'select @.pg_catalog.mode() within group (order by id) from orders',
+    'select 1 operator(@.pg_catalog.+) 1',
+    'select operator(@.pg_catalog.-) id from orders',
+    'select 1 operator(@.pg_catalog.=) any (array[1])',
+    'select ''same(@.pg_catalog.int4, int)''::regprocedure',
+    'select ''=(@.pg_catalog.int4, int)''::regoperator',
+    'select ''@.pg_catalog.=(int, int)''::regoperator',
+    'select to_regprocedure(''same(int, @.pg_catalog.int4)'')',
+    'select to_regoperator(''=(int, @.pg_catalog.int4)'')',
+    'select to_regtype(''@.answers.mood[]'')',
+    'select has_function_privilege(''same(@.pg_catalog.int4, int)'', ''execute'')',
+    'set default_text_search_config = ''@.answers.plain''',
+    'select set_config(''default_text_search_config'', ''@.answers.plain'', true)',
+    'alter function same set default_text_search_config = ''@.answers.plain'''
+]) with ordinality as tried (statement, n) order by n;
+--> 1|0A000|done
+--> 2|0A000|done
+--> 3|0A000|done
+--> 4|0A000|done
+--> 5|0A000|done
+--> 6|0A000|done
+--> 7|0A000|done
+--> 8|0A000|done
+--> 9|0A000|done
+--> 10|0A000|done
+--> 11|0A000|done
+--> 12|0A000|done
+--> 13|0A000|done
+--> 14|0A000|done
+--> 15|0A000|done
+--> 16|0A000|done
+--> 17|0A000|done
+--> 18|0A000|done
+--> 19|0A000|done
+--> 20|0A000|done
+
+select n, outcome(statement, current_database()::text) from unnest(array[
+    'select more.@.answers.same(1, 1)',
+    'select ''fine''::more.@.answers.mood',
+    'select ''a'' collate more.@.answers.bytewise',
+    'select 1 operator(more.@.pg_catalog.+) 1',
+    'select ''more.@.answers.orders''::regclass',
+    'select to_regproc(''more.@.answers.same'')',
+    'drop type more.@.answers.mood'
+]) with ordinality as tried (statement, n) order by n;
+--> 1|42601
+--> 2|42601
+--> 3|42601
+--> 4|42601
+--> 5|42601
+--> 6|42601
+--> 7|42601
+
+select more.elsewhere.answers.same(1, 1);
+--! 42601 improper qualified name (too many dotted names): more.elsewhere.answers.same
+
+select elsewhere.answers.same(1, 1);
+--! 0A000 cross-database references are not implemented: elsewhere.answers.same
+--+ HINT: Connect to that database, or read its tables with postgres_fdw.
+
+update elsewhere.pg_catalog.pg_class set relname = relname where false;
+--! 0A000 cross-database references are not implemented: "elsewhere.pg_catalog.pg_class"
+--+ HINT: Connect to that database, or read its tables with postgres_fdw.
+
+set default_text_search_config = 'elsewhere.answers.plain';
+--! 0A000 cross-database references are not implemented: elsewhere.answers.plain
+--+ HINT: Connect to that database, or read its tables with postgres_fdw.
+
+select set_config('default_text_search_config', 'plain', true);
+--> answers.plain
+
+select set_config('default_text_search_config', 'missing', true);
+--! 22023 invalid value for parameter "default_text_search_config": "missing"
+
+select to_regtype('pg_catalog.missing') is null;
+--> t
