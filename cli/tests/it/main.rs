@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | [`cluster`] | additions to the clusters of `sextant-testkit` |
 //! | [`architecture`], [`configuration_page`], [`dashboards`] | the layers of the crates; the manual's configuration keys; dashboards and alerts |
+//! | [`values_layers`] | the layers of the modules of `engine/values` |
 //! | [`dropping`] | dropping a volume frees its storage and stops its engine |
 //! | [`dev`] | starting, stopping and restarting with `sextant dev` |
 //! | [`deploying`] | `sextant deploy plan`, the installation of its files, and `sextant doctor` |
@@ -136,6 +137,7 @@ mod timelines;
 mod tutorial;
 mod two_phase;
 mod upgrading;
+mod values_layers;
 mod verify;
 mod volume_limits;
 mod writer_changes;

@@ -2,17 +2,17 @@
 
 use bytes::{BufMut, BytesMut};
 
-use super::text::{char_byte, char_of_byte};
+use super::string::char_byte;
+use super::text::char_of_byte;
 use super::{
     Bits, Datum, FormatContext, Inet, Interval, Multirange, NoCatalog, Numeric, SqlError, SqlResult, SqlType,
     TimeTz, TypeCatalog, USECS_PER_DAY, array, coerce_length, decode_text, described_datum, hstore, lsn,
     oids, range, record, sqlstate, tid, to_text,
 };
-use crate::numeric::Groups;
+use crate::numeric::{Groups, NUMERIC_NEGATIVE};
 use crate::types::ARRAY_TYPE_OID_OFFSET;
 use crate::xid::PgSnapshot;
 
-pub(crate) const NUMERIC_NEGATIVE: u16 = 0x4000;
 const NUMERIC_NAN: u16 = 0xC000;
 const NUMERIC_INFINITY: u16 = 0xD000;
 const NUMERIC_MINUS_INFINITY: u16 = 0xF000;

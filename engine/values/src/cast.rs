@@ -1,10 +1,12 @@
 //! Built-in casts (`pg_cast`): which casts exist, in which context each applies, and how values are converted.
 
 use crate::datetime::cast_datetime;
-use crate::functions::convert_shape;
+use crate::datum::checked_float4;
+use crate::geometry::convert::convert_shape;
 use crate::json::Json;
-use crate::operators::checked_float4;
-use crate::text::{char_byte, char_of_byte, output};
+use crate::string::char_byte;
+use crate::text::{char_of_byte, output};
+pub use crate::types::numeric_promotion_rank;
 use crate::{
     Array, Bits, Datum, FormatContext, Multirange, Numeric, SqlError, SqlResult, SqlType, Text, TypeCategory,
     coerce_length, decode_text, extensions, hstore, network, oids, sqlstate, to_text, trim_blanks, xid,
@@ -19,19 +21,6 @@ pub enum Context {
     Assignment,
     /// The cast is applied only by an explicit CAST.
     Explicit,
-}
-
-/// Returns the rank of a numeric type. A type is implicitly castable to any type of higher rank.
-pub fn numeric_promotion_rank(oid: u32) -> Option<u8> {
-    Some(match oid {
-        oids::INT2 => 1,
-        oids::INT4 => 2,
-        oids::INT8 => 3,
-        oids::NUMERIC => 4,
-        oids::FLOAT4 => 5,
-        oids::FLOAT8 => 6,
-        _ => return None,
-    })
 }
 
 /// The casts that the general rules in `context` do not cover.

@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
+use super::growth::CHECKED_BYTES_MIN;
 use super::large::LargeRef;
 use super::{
     Array, Bits, DescribedValue, EnumLabel, Inet, Interval, JsonPath, Jsonb, Multirange, Numeric, Range,
-    Record, Shape, Text, TimeTz, TsQuery, TsVector,
+    Record, Shape, SqlError, SqlResult, Text, TimeTz, TsQuery, TsVector, sqlstate,
 };
 
 /// A SQL value. It does not carry its SQL type, which the plan supplies. All string types (text, varchar, char(n), name, "char")
@@ -314,7 +315,7 @@ impl Datum {
     /// # Errors
     /// 53200 or 54001.
     #[inline(always)]
-    pub fn checked_size(self) -> crate::SqlResult<Datum> {
+    pub fn checked_size(self) -> SqlResult<Datum> {
         if matches!(self, Datum::Array(_) | Datum::Record(_)) {
             self.check_nested_size()?;
         }
@@ -322,14 +323,14 @@ impl Datum {
     }
 
     #[inline(never)]
-    fn check_nested_size(&self) -> crate::SqlResult<()> {
+    fn check_nested_size(&self) -> SqlResult<()> {
         let bytes = self.heap_bytes();
         if bytes > CHECKED_BYTES_MIN {
             sextant_resources::check_memory(bytes)?;
         }
         if bytes > ROW_DEPTH_MAX * size_of::<Datum>() && self.has_more_row_levels_than(ROW_DEPTH_MAX) {
             let message = "stack depth limit exceeded: rows are nested too deeply";
-            let error = crate::SqlError::new(crate::sqlstate::STATEMENT_TOO_COMPLEX, message);
+            let error = SqlError::new(sqlstate::STATEMENT_TOO_COMPLEX, message);
             return Err(error.hint(format!("The limit is {ROW_DEPTH_MAX}.")));
         }
         Ok(())
@@ -346,18 +347,27 @@ impl Datum {
     }
 }
 
-/// The size from which [`Datum::checked_size`] consults the limits.
-const CHECKED_BYTES_MIN: usize = 1 << 20;
 /// The maximum nesting depth of rows in a value, which is compared, printed and dropped recursively.
 const ROW_DEPTH_MAX: usize = 2000;
 
-/// Checks that the session has the memory for a buffer that doubles its capacity when it is full.
-#[inline]
-pub(crate) fn check_growth(capacity_bytes: usize, needed_bytes: usize) -> crate::SqlResult<()> {
-    if needed_bytes > capacity_bytes.max(CHECKED_BYTES_MIN) {
-        sextant_resources::check_memory(needed_bytes.max(2 * capacity_bytes))?;
-    }
-    Ok(())
+pub(crate) fn checked_float8(f: f64, infinite_ok: bool, zero_ok: bool) -> SqlResult<Datum> {
+    float_range(f.is_infinite() && !infinite_ok, f == 0.0 && !zero_ok)?;
+    Ok(Datum::Float8(f))
+}
+
+pub(crate) fn checked_float4(f: f32, infinite_ok: bool, zero_ok: bool) -> SqlResult<Datum> {
+    float_range(f.is_infinite() && !infinite_ok, f == 0.0 && !zero_ok)?;
+    Ok(Datum::Float4(f))
+}
+
+fn float_range(overflow: bool, underflow: bool) -> SqlResult<()> {
+    let what = match (overflow, underflow) {
+        (true, _) => "overflow",
+        (_, true) => "underflow",
+        _ => return Ok(()),
+    };
+    let message = format!("value out of range: {what}");
+    Err(SqlError::new(sqlstate::NUMERIC_OUT_OF_RANGE, message))
 }
 
 /// Returns the heap bytes used by the bounds of a range.

@@ -3,7 +3,7 @@
 use bytes::{BufMut, BytesMut};
 
 use super::{Datum, FormatContext, SqlType, encode_binary_declared, encode_text, oids};
-use crate::text::DIGIT_PAIRS;
+use crate::ascii_digits::DIGIT_PAIRS;
 
 /// The size of a field's length.
 const HEADER: usize = size_of::<u32>();

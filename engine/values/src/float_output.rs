@@ -2,15 +2,14 @@
 
 use std::fmt::Write;
 
-use crate::FormatContext;
-
 /// The powers of ten up to the greatest that the functions below use. All are exact doubles.
 const POWERS: [f64; 16] =
     [1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15];
 
-pub(crate) fn write_float8(n: f64, f: &FormatContext<'_>, out: &mut String) {
-    if f.styles.float_digits <= 0 {
-        out.push_str(&rounded_text(n, 15 + f.styles.float_digits));
+/// Appends a double. `extra_digits` is the `extra_float_digits` setting.
+pub(crate) fn write_float8(n: f64, extra_digits: i32, out: &mut String) {
+    if extra_digits <= 0 {
+        out.push_str(&rounded_text(n, 15 + extra_digits));
     } else if let Some(decimal) = short_double(n.abs()) {
         write_decimal(n < 0.0, decimal, out);
     } else if is_displayed_alike(n) {
@@ -21,9 +20,9 @@ pub(crate) fn write_float8(n: f64, f: &FormatContext<'_>, out: &mut String) {
     }
 }
 
-pub(crate) fn write_float4(n: f32, f: &FormatContext<'_>, out: &mut String) {
-    if f.styles.float_digits <= 0 {
-        out.push_str(&rounded_text(f64::from(n), 6 + f.styles.float_digits));
+pub(crate) fn write_float4(n: f32, extra_digits: i32, out: &mut String) {
+    if extra_digits <= 0 {
+        out.push_str(&rounded_text(f64::from(n), 6 + extra_digits));
     } else if let Some(decimal) = short_real(n.abs()) {
         write_decimal(n < 0.0, decimal, out);
     } else {
@@ -156,10 +155,10 @@ mod tests {
     proptest! {
         #[test]
         fn short_numbers_have_their_shortest_digits(digits: i64, cut in 0..63u32, scale in 0..16usize) {
-            let (double, f) = ((digits >> cut) as f64 / POWERS[scale], FormatContext::default());
+            let double = (digits >> cut) as f64 / POWERS[scale];
             let (real, mut double_text, mut real_text) = (double as f32, String::new(), String::new());
-            write_float8(double, &f, &mut double_text);
-            write_float4(real, &f, &mut real_text);
+            write_float8(double, 1, &mut double_text);
+            write_float4(real, 1, &mut real_text);
             prop_assert_eq!(double_text, float_text(double, || shortest_digits(double), 15));
             prop_assert_eq!(real_text, float_text(real.into(), || shortest_digits(real), 6));
         }

@@ -4,7 +4,7 @@ use std::cmp::Ordering;
 
 use bytes::BytesMut;
 
-use crate::text::char_byte;
+use crate::string::char_byte;
 use crate::{Array, Datum, Numeric, Range, Shape, SqlType, TypeCategory, lsn, oids, tid};
 
 /// The size of the length that precedes a value of variable size.

@@ -19,6 +19,7 @@
 //! | [`image`] | the layout of values in PostgreSQL |
 //! | [`hash`] | the hashes of partition keys |
 //! | [`cast`] | casts |
+//! | `calling` | how a built-in function is declared and called |
 //! | [`operators`], `like`, `regular`, `patterns`, [`functions`] | built-in operators and functions |
 //! | [`password`], [`crypt`] | role password verifiers, and pgcrypto's password hashing |
 //! | `cipher`, `pgp` | AES and password-based OpenPGP encryption |
@@ -28,10 +29,48 @@
 //!
 //! Invariants: decoding and re-encoding a value preserves it; [`key`] order matches [`compare`] order; overflow always raises an
 //! error (22003); input from a client or from disk never causes a panic.
+//!
+//! # Layers
+//!
+//! A module imports only from its own layer and from those below it. `cli/tests/it/values_layers.rs` checks this table.
+//!
+//! | layer | modules |
+//! | --- | --- |
+//! | released names | `deprecated` |
+//! | functions | `functions` |
+//! | users of values | `field`, `field_domains`, `hash`, `image`, `operators`, `overwrite`, `pgp`, `rule_versions` |
+//! | rows | `row`, `nested` |
+//! | extensions | `extensions` |
+//! | what extensions add to | `calling`, `cast`, `gist`, `inverted` |
+//! | values | `datum`, `types`, `descriptor`, `formatting`, `text`, `binary`, `compare`, `key`, `large`, `patterns` |
+//! | | `array`, `bits`, `datetime`, `enumeration`, `geometry`, `hstore`, `json`, `jsonpath`, `lsn`, `range`, `record` |
+//! | | `textsearch`, `xid`, `xml` |
+//! | matching | `like`, `regular`, `trigrams` |
+//! | letter case | `case` |
+//! | algorithms without `Datum` | `cipher`, `collation`, `crypt`, `float_output`, `money`, `network`, `numeric`, `order_key` |
+//! | | `tid`, `unaccent`, `uuid` |
+//! | strings | `string` |
+//! | helpers | `ascii_digits`, `growth`, `key_bytes`, `limit_errors`, `oid_ranges`, `stored` |
+//! | errors | `error`, `sqlstate` |
+//!
+//! The modules of the values layer import each other, because `Datum` holds the values of all types, and arrays, records, ranges
+//! and documents hold or convert datums. `row` and `nested` call each other for the same reason.
+//!
+//! An extension declares all its members in one module. These modules therefore look them up in a higher layer:
+//!
+//! | module | imports | for |
+//! | --- | --- | --- |
+//! | `types`, `descriptor` | `extensions` | the names and descriptors of types |
+//! | `cast` | `extensions` | casts |
+//! | `inverted` | `extensions` | the index conditions of `query_int` |
 
 mod array;
+mod ascii_digits;
 mod binary;
 mod bits;
+// Other crates use these items through `functions`. The path is public for the expansion of `function!`.
+#[doc(hidden)]
+pub mod calling;
 mod case;
 pub mod cast;
 mod cipher;
@@ -52,6 +91,7 @@ mod formatting;
 pub mod functions;
 pub mod geometry;
 pub mod gist;
+mod growth;
 pub mod hash;
 pub mod hstore;
 pub mod image;
@@ -59,6 +99,7 @@ pub mod inverted;
 pub mod json;
 mod jsonpath;
 pub mod key;
+mod key_bytes;
 pub mod large;
 mod like;
 mod limit_errors;
@@ -67,6 +108,7 @@ mod money;
 mod nested;
 mod network;
 mod numeric;
+mod oid_ranges;
 pub mod operators;
 pub mod order_key;
 mod overwrite;
@@ -78,6 +120,7 @@ mod regular;
 pub mod row;
 pub mod rule_versions;
 pub mod sqlstate;
+mod stored;
 mod string;
 mod text;
 pub mod textsearch;

@@ -13,7 +13,8 @@
 use std::sync::Arc;
 
 use crate::array::{DIMENSIONS_MAX, Dimension};
-use crate::row::{corrupt_row_error, put_fixed, put_var};
+use crate::row::{put_fixed, put_var};
+use crate::stored::corrupt_row_error;
 use crate::{
     Array, Bound, Datum, Multirange, Numeric, Range, Record, SqlResult, SqlType, Text, UserTypes, as_utf8,
     oids,

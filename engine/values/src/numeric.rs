@@ -15,7 +15,7 @@ use std::sync::{Arc, LazyLock};
 
 use num_bigint::{BigInt, Sign};
 
-pub(crate) use self::digits::Groups;
+pub(crate) use self::digits::{Groups, NUMERIC_NEGATIVE};
 use self::small::{Packed, Small};
 use super::{SqlError, SqlResult, sqlstate};
 

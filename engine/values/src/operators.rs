@@ -1,7 +1,8 @@
 //! Arithmetic, bitwise and concatenation operators. Overflow never wraps; it raises 22003.
 
-use crate::cast::numeric_promotion_rank;
-use crate::{Datum, Numeric, SqlError, SqlResult, SqlType, Text, TypeCategory, oids, sqlstate};
+use crate::datum::{checked_float4, checked_float8};
+use crate::types::numeric_promotion_rank;
+use crate::{Datum, Numeric, SqlError, SqlResult, SqlType, Text, TypeCategory, oids};
 
 /// A strict operator or function of one argument. It is never called with NULL.
 #[derive(Debug)]
@@ -24,26 +25,6 @@ pub struct Binary {
 /// Returns the internal error for operand types that the binder should have ruled out.
 fn mismatch() -> SqlError {
     SqlError::internal("an operator was called with operands of unexpected types")
-}
-
-pub(crate) fn checked_float8(f: f64, infinite_ok: bool, zero_ok: bool) -> SqlResult<Datum> {
-    float_range(f.is_infinite() && !infinite_ok, f == 0.0 && !zero_ok)?;
-    Ok(Datum::Float8(f))
-}
-
-pub(crate) fn checked_float4(f: f32, infinite_ok: bool, zero_ok: bool) -> SqlResult<Datum> {
-    float_range(f.is_infinite() && !infinite_ok, f == 0.0 && !zero_ok)?;
-    Ok(Datum::Float4(f))
-}
-
-fn float_range(overflow: bool, underflow: bool) -> SqlResult<()> {
-    let what = match (overflow, underflow) {
-        (true, _) => "overflow",
-        (_, true) => "underflow",
-        _ => return Ok(()),
-    };
-    let message = format!("value out of range: {what}");
-    Err(SqlError::new(sqlstate::NUMERIC_OUT_OF_RANGE, message))
 }
 
 macro_rules! integer_operator {
@@ -214,6 +195,7 @@ pub fn binary(symbol: &str, ty: SqlType) -> Option<&'static Binary> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::sqlstate;
 
     #[test]
     fn overflow_is_an_error() {

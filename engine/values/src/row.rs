@@ -18,6 +18,7 @@ use super::{
 };
 use crate::binary::{decode_numeric, encode_numeric};
 use crate::described_datum;
+use crate::stored::{corrupt_row_error, head};
 use crate::text::characters;
 use crate::{Numeric, as_utf8};
 
@@ -380,11 +381,6 @@ pub struct RowReader<'a> {
     large: Vec<(usize, LargeValueLocation)>,
 }
 
-#[cold]
-pub(crate) fn corrupt_row_error() -> SqlError {
-    SqlError::corrupt("row contents do not match its column layout")
-}
-
 impl RowReader<'_> {
     /// Decodes column `n` (0-based). Returns [`Datum::Large`] for an out-of-line value that has not been fetched.
     pub fn get(&self, n: usize) -> SqlResult<Datum> {
@@ -460,11 +456,6 @@ pub(crate) fn put_fixed(datum: &Datum, out: &mut [u8]) {
         Datum::Jsonb(_) | Datum::Inet(_) | Datum::Bits(_) | described_datum!() => {}
         Datum::Range(_) | Datum::Multirange(_) | Datum::Array(_) | Datum::Record(_) => {}
     }
-}
-
-#[inline(always)]
-pub(crate) fn head<const N: usize>(bytes: &[u8]) -> SqlResult<[u8; N]> {
-    bytes.first_chunk::<N>().copied().ok_or_else(corrupt_row_error)
 }
 
 pub(crate) fn get_fixed(bytes: &[u8], ty: SqlType, user_types: &UserTypes) -> SqlResult<Datum> {

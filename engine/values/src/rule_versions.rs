@@ -10,7 +10,8 @@ use std::hash::Hasher;
 use siphasher::sip::SipHasher13;
 use unicode_normalization::char::is_combining_mark;
 
-use crate::case::{CaseLanguage, CaseRules, is_digit};
+use crate::case::{CaseRules, is_digit};
+use crate::collation::CaseLanguage;
 use crate::regular::{Flags, is_matched_alike_by_all_releases, similar_to_regex};
 use crate::textsearch::{BuiltinDictionary, Configuration, Dictionary, TokenKind};
 use crate::{Collation, Datum, SqlType, TimeZone, TypeCatalog, oids};

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use ecow::EcoString;
 
-use crate::datum::check_growth;
+use crate::growth::check_growth;
 use crate::{SqlError, SqlResult, sqlstate};
 
 /// The string of a [`Datum`](crate::Datum). Up to 15 bytes are held inline. A longer string is shared
@@ -46,6 +46,17 @@ pub fn as_utf8(bytes: &[u8]) -> Option<&str> {
         return Some(unsafe { std::str::from_utf8_unchecked(bytes) });
     }
     std::str::from_utf8(bytes).ok()
+}
+
+/// Returns the byte of a `"char"` value or string: the decoded octal escape, such as `\101`, or else the first byte.
+pub(crate) fn char_byte(text: &str) -> u8 {
+    match text.as_bytes() {
+        [b'\\', high @ b'0'..=b'3', middle @ b'0'..=b'7', low @ b'0'..=b'7'] => {
+            (high - b'0') << 6 | (middle - b'0') << 3 | (low - b'0')
+        }
+        [first, ..] => *first,
+        [] => 0,
+    }
 }
 
 impl Text {

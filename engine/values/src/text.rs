@@ -5,7 +5,9 @@ use std::fmt::Write;
 
 use bytes::{BufMut, BytesMut};
 
+use super::ascii_digits::write_hex;
 use super::float_output::{write_float4, write_float8};
+use super::string::char_byte;
 use super::{
     Bits, Datum, FormatContext, IntervalFields, Multirange, Numeric, SqlError, SqlResult, SqlType, Text,
     TimeTz, array, datetime, described_datum, hstore, json, lsn, money, network, oids, range, record,
@@ -16,16 +18,6 @@ thread_local! {
     /// An empty buffer for the text of a short value.
     static SCRATCH: Cell<String> = const { Cell::new(String::new()) };
 }
-
-/// The two digits of each number below 100.
-pub(crate) static DIGIT_PAIRS: [[u8; 2]; 100] = {
-    let (mut pairs, mut n) = ([[0u8; 2]; 100], 0usize);
-    while n < 100 {
-        pairs[n] = [b'0' + (n / 10) as u8, b'0' + (n % 10) as u8];
-        n += 1;
-    }
-    pairs
-};
 
 /// The largest capacity that [`SCRATCH`] keeps.
 const SCRATCH_BYTES_MAX: usize = 512;
@@ -100,8 +92,8 @@ pub(crate) fn append_text(datum: &Datum, ty: SqlType, f: &FormatContext<'_>, s: 
         Datum::Int8(n) if ty.oid == oids::XID8 => s.push_str(&xid::xid8_from_stored(*n).to_string()),
         Datum::Int8(n) => s.push_str(itoa::Buffer::new().format(*n)),
         Datum::Oid(n) => s.push_str(&oid_text(*n, ty, f)),
-        Datum::Float4(n) => write_float4(*n, f, s),
-        Datum::Float8(n) => write_float8(*n, f, s),
+        Datum::Float4(n) => write_float4(*n, f.styles.float_digits, s),
+        Datum::Float8(n) => write_float8(*n, f.styles.float_digits, s),
         Datum::Text(t) if ty.oid == oids::XML => s.push_str(&xml::output(t)),
         Datum::Text(t) => s.push_str(t),
         Datum::Enum(label) => s.push_str(&label.name),
@@ -171,16 +163,6 @@ pub(crate) fn append_nested(
     out.push('"');
 }
 
-/// Appends two lowercase hexadecimal digits for each byte.
-pub(crate) fn write_hex(bytes: &[u8], out: &mut String) {
-    out.reserve(2 * bytes.len());
-    for byte in bytes {
-        for digit in [byte >> 4, byte & 15] {
-            out.push(char::from(b"0123456789abcdef"[usize::from(digit)]));
-        }
-    }
-}
-
 /// Formats an OID: as the object's name for reg* types, and as a number otherwise.
 fn oid_text(oid: u32, ty: SqlType, f: &FormatContext<'_>) -> String {
     match ty.is_oid_alias() {
@@ -212,25 +194,6 @@ pub(crate) fn char_of_byte(byte: u8) -> Datum {
         1..0x80 => Datum::text(char::from(byte).encode_utf8(&mut [0; 4])),
         _ => Datum::text(format!("\\{byte:03o}")),
     }
-}
-
-/// Returns the byte of a `"char"` value or string: the decoded octal escape, such as `\101`, or else the first byte.
-pub(crate) fn char_byte(text: &str) -> u8 {
-    match text.as_bytes() {
-        [b'\\', high @ b'0'..=b'3', middle @ b'0'..=b'7', low @ b'0'..=b'7'] => {
-            (high - b'0') << 6 | (middle - b'0') << 3 | (low - b'0')
-        }
-        [first, ..] => *first,
-        [] => 0,
-    }
-}
-
-/// Converts each character to lower case by itself, as the C library does for PostgreSQL's text search and extensions.
-pub(crate) fn lowercase_letters(text: &str) -> String {
-    if text.is_ascii() {
-        return text.to_ascii_lowercase();
-    }
-    text.chars().map(crate::case::lower_letter).collect()
 }
 
 /// Reads a value from its text form, as the type's input function does.

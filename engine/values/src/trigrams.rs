@@ -1,7 +1,7 @@
 //! Trigram extraction and similarity, as in `pg_trgm`. Each word is lowercased and padded with two leading spaces and one trailing
 //! space.
 
-use crate::text::lowercase_letters;
+use crate::case::lowercase_letters;
 
 /// Returns the trigrams of a text in order of occurrence, including duplicates.
 pub(crate) fn trigrams_in_order(text: &str) -> Vec<String> {

@@ -12,16 +12,10 @@
 //! A value of a domain has the domain's base type. An array of a domain over an array is therefore a nested
 //! array, whose OID is that of the inner array type plus [`ARRAY_TYPE_OID_OFFSET`].
 
+pub use crate::oid_ranges::{
+    ARRAY_TYPE_OID_OFFSET, FIRST_USER_OID, FIRST_USER_RANGE_OID, ROW_TYPE_OID_OFFSET,
+};
 use crate::{Collation, IntervalFields, TextOrder, extensions};
-
-/// The first OID of user-defined objects, like PostgreSQL's `FirstNormalObjectId`.
-pub const FIRST_USER_OID: u32 = 16_384;
-/// The first OID of user-defined range types. The catalog allocates only lower OIDs.
-pub const FIRST_USER_RANGE_OID: u32 = 1 << 28;
-/// The offset added to a relation's OID to form the OID of its row type.
-pub const ROW_TYPE_OID_OFFSET: u32 = 1 << 29;
-/// The offset added to a user-defined type's OID to form the OID of its array type.
-pub const ARRAY_TYPE_OID_OFFSET: u32 = 1 << 30;
 
 /// A SQL type with its modifier and collation. The modifier holds the length limit of `varchar(n)` and `char(n)` (as n + 4, like
 /// PostgreSQL) or the precision and scale of `numeric(p, s)`, and is -1 if there is none. An array type has the modifier and
@@ -726,6 +720,19 @@ impl SqlType {
     pub(crate) fn accepts_binary_oid(self, sent: u32) -> bool {
         sent == self.oid || sent.max(self.oid) >= extensions::FIRST_TYPE_OID
     }
+}
+
+/// Returns the rank of a numeric type. A type is implicitly castable to any type of higher rank.
+pub fn numeric_promotion_rank(oid: u32) -> Option<u8> {
+    Some(match oid {
+        oids::INT2 => 1,
+        oids::INT4 => 2,
+        oids::INT8 => 3,
+        oids::NUMERIC => 4,
+        oids::FLOAT4 => 5,
+        oids::FLOAT8 => 6,
+        _ => return None,
+    })
 }
 
 // Names that release 0.2.0 exported.

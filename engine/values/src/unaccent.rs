@@ -6,6 +6,9 @@ use sextant_resources::Lazy;
 use unicode_normalization::UnicodeNormalization;
 use unicode_normalization::char::is_combining_mark;
 
+/// The OID of the `unaccent` dictionary.
+pub const UNACCENT_DICTIONARY: u32 = 6195;
+
 /// The ranges of code points that are replaced by their compatibility decompositions without marks.
 #[rustfmt::skip]
 const DECOMPOSED: &[(u32, u32)] = &[

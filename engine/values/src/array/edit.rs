@@ -4,7 +4,7 @@
 use std::iter::repeat_n;
 
 use super::{Array, Dimension, ELEMENTS_MAX, too_large};
-use crate::datum::check_growth;
+use crate::growth::check_growth;
 use crate::{Datum, SqlError, SqlResult, sqlstate};
 
 fn subscript_error(message: &str) -> SqlError {

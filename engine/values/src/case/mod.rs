@@ -6,31 +6,7 @@ mod icu;
 use std::borrow::Cow;
 
 use crate::Collation;
-
-/// A language whose case rules differ from Unicode's defaults.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum CaseLanguage {
-    Armenian,
-    Dutch,
-    Greek,
-    Lithuanian,
-    /// Turkish and Azerbaijani, in which the dotted and the dotless I are different letters.
-    Turkic,
-}
-
-impl CaseLanguage {
-    /// Returns the language of a locale name such as `tr-TR` or `az_Latn@colStrength=primary`.
-    pub(crate) fn of_locale(name: &str) -> Option<CaseLanguage> {
-        Some(match name.split(['-', '_', '@']).next()?.to_ascii_lowercase().as_str() {
-            "hy" => CaseLanguage::Armenian,
-            "nl" => CaseLanguage::Dutch,
-            "el" => CaseLanguage::Greek,
-            "lt" => CaseLanguage::Lithuanian,
-            "tr" | "az" => CaseLanguage::Turkic,
-            _ => return None,
-        })
-    }
-}
+use crate::collation::CaseLanguage;
 
 /// The case rules of a collation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -135,6 +111,14 @@ pub(crate) fn citext_form(text: &str) -> Cow<'_, str> {
 #[inline]
 pub(crate) fn lower_letter(c: char) -> char {
     if c.is_ascii() { c.to_ascii_lowercase() } else { c.to_lowercase().next().unwrap_or(c) }
+}
+
+/// Converts each character to lower case by itself, as the C library does for PostgreSQL's text search and extensions.
+pub(crate) fn lowercase_letters(text: &str) -> String {
+    if text.is_ascii() {
+        return text.to_ascii_lowercase();
+    }
+    text.chars().map(lower_letter).collect()
 }
 
 /// Returns the upper case of a character by itself. A letter such as ß, whose upper case is several letters, stays as it is.

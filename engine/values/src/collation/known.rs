@@ -92,7 +92,7 @@ mod tests {
     use std::collections::HashSet;
 
     use super::*;
-    use crate::types::FIRST_USER_OID;
+    use crate::oid_ranges::FIRST_USER_OID;
 
     #[test]
     fn names_and_oids_are_their_own() {

@@ -7,15 +7,16 @@
 //! | --- | --- |
 //! | `order` | text comparison and sort keys |
 //! | `locale` | parsing of locale names |
+//! | `language` | the languages that have their own case rules |
 //! | [`known`] | the built-in collations |
 
 pub mod known;
+mod language;
 mod locale;
 mod order;
 
+pub(crate) use language::CaseLanguage;
 pub use order::{ICU_VERSION, TextOrder};
-
-use crate::case::CaseLanguage;
 
 /// The OID of the "default" collation, which means the database's collation.
 pub const DEFAULT_COLLATION: u32 = 100;
@@ -53,7 +54,8 @@ impl Collation {
 
     /// Whether this is the default collation or one named like `de_DE`, which the C library provides in PostgreSQL.
     pub(crate) fn has_libc_name(self) -> bool {
-        self.is_default() || (known::FIRST_OF_COUNTRIES..crate::types::FIRST_USER_OID).contains(&self.oid)
+        self.is_default()
+            || (known::FIRST_OF_COUNTRIES..crate::oid_ranges::FIRST_USER_OID).contains(&self.oid)
     }
 
     /// Whether this is `C`, `POSIX` or `ucs_basic`, whose character classes and case rules know only ASCII.

@@ -8,10 +8,10 @@ use icu_collator::CollatorBorrowed;
 use sextant_resources::Lazy;
 use sextant_resources::sync::Mutex;
 
+use super::CaseLanguage;
 use super::locale;
-use crate::case::CaseLanguage;
-use crate::key::encode_bytes;
-use crate::text::char_byte;
+use crate::key_bytes::encode_bytes;
+use crate::string::char_byte;
 use crate::{SqlError, SqlResult, sqlstate};
 
 /// The version of ICU's rules and data. Every index that uses an ICU collation records it, because another version may sort

@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use super::calendar::civil_from_days;
 use super::{EPOCH_DAYS, TimeTz, TimeZone, USECS_PER_DAY};
-use crate::text::DIGIT_PAIRS;
+use crate::ascii_digits::DIGIT_PAIRS;
 use crate::{DateOrder, DateStyle, FormatSettings};
 
 /// 0001-01-01 in days since 2000-01-01.

@@ -156,7 +156,7 @@ macro_rules! query_type {
             }
 
             fn encode_key(&self, out: &mut Vec<u8>) {
-                $crate::key::encode_bytes(self.to_stored_text().as_bytes(), out);
+                $crate::key_bytes::encode_bytes(self.to_stored_text().as_bytes(), out);
             }
 
             fn sql_type(&self) -> SqlType {

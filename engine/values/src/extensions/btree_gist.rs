@@ -1,7 +1,7 @@
 //! The distance operators of `btree_gist`. Its operator classes are in [`crate::gist`].
 
 use super::{EMPTY, ExtensionDefinition};
-use crate::functions::args::{float, interval, raw_integer};
+use crate::calling::args::{float, interval, raw_integer};
 use crate::{Datum, Interval, SqlError, SqlResult, USECS_PER_DAY, function};
 
 fn distance<T: TryFrom<u64>>(a: i64, b: i64, ty: &str) -> SqlResult<T> {

@@ -5,8 +5,8 @@ use std::f64::consts::{PI, TAU};
 
 use super::cube::Cube;
 use super::{EMPTY, ExtensionCast, ExtensionDefinition, type_names};
+use crate::calling::args::float;
 use crate::cast::Context;
-use crate::functions::args::float;
 use crate::{DataType, Datum, ExtensionType, Shape, SqlError, SqlResult, SqlType, function, sqlstate};
 
 impl SqlType {

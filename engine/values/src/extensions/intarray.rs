@@ -2,7 +2,7 @@
 
 use super::boolean_query::{BooleanQuery, query_type};
 use super::{ClassSupport, EMPTY, ExtensionDefinition, OperatorClassDefinition, type_names};
-use crate::functions::args::{int, int4_from_usize, text};
+use crate::calling::args::{int, int4_from_usize, text};
 use crate::inverted::{KeyCondition, integer_element_key};
 use crate::{Array, Datum, ExtensionType, SqlError, SqlResult, SqlType, function, gist, sqlstate};
 

@@ -15,8 +15,8 @@ use std::collections::HashMap;
 
 use sextant_resources::Lazy;
 
+use crate::calling::{Function, ScalarBody, SetReturningFunction};
 use crate::cast::Context;
-use crate::functions::{Function, ScalarBody, SetReturningFunction};
 use crate::gist::GistClass;
 use crate::types::FIRST_USER_OID;
 use crate::{Datum, ExtensionType, SqlResult, SqlType};

@@ -27,7 +27,7 @@ fn refused(message: String) -> SqlError {
 
 fn hex(bytes: &[u8]) -> String {
     let mut digits = String::new();
-    crate::text::write_hex(bytes, &mut digits);
+    crate::ascii_digits::write_hex(bytes, &mut digits);
     digits
 }
 

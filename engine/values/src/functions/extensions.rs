@@ -12,9 +12,6 @@ use crate::trigrams::{self, similarity, word_similarity};
 use crate::unaccent::unaccented;
 use crate::{Array, Datum, SqlError, SqlResult, SqlType, function, sqlstate};
 
-/// The OID of the `unaccent` dictionary.
-pub const UNACCENT_DICTIONARY: u32 = 6195;
-
 /// The maximum length of a levenshtein() argument, in characters.
 const DISTANCE_MAX: usize = 255;
 

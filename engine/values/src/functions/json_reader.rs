@@ -5,7 +5,7 @@ use super::partial::{ChainedRead, PartialRead};
 use super::{Function, json, jsonb};
 use crate::json::{Document, Elements, Json, Jsonb, contains};
 use crate::jsonpath::PathEvaluation;
-use crate::row::corrupt_row_error;
+use crate::stored::corrupt_row_error;
 use crate::{Datum, FormatContext, SqlResult, oids};
 
 /// A call that tests a value against its second argument.

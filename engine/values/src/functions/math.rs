@@ -2,7 +2,7 @@
 
 use super::args::{float, int};
 use super::{Function, ScalarBody};
-use crate::operators::checked_float8;
+use crate::datum::checked_float8;
 use crate::{Datum, SqlError, SqlResult, function, sqlstate};
 
 /// Checks a result for overflow: it must be finite unless the argument was infinite. Zero is allowed.

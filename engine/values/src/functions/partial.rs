@@ -4,7 +4,7 @@ use super::args::{int, int4_from_usize, text};
 use super::{Function, bytes, json, jsonb, strings};
 use crate::json::{Document, Located};
 use crate::large::{ByteSource, LargeSource};
-use crate::row::corrupt_row_error;
+use crate::stored::corrupt_row_error;
 use crate::{Datum, SqlResult, oids};
 
 /// What a function reads of its first argument.

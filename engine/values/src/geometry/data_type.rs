@@ -4,7 +4,7 @@ use bytes::BytesMut;
 
 use super::Shape;
 use crate::binary::invalid_binary;
-use crate::key::encode_bytes;
+use crate::key_bytes::encode_bytes;
 use crate::{DataType, Datum, FormatContext, SqlResult, SqlType};
 
 impl DataType for Shape {

@@ -6,9 +6,11 @@
 //! | `text` | text input and output |
 //! | `relations` | relative position, containment, intersection and distance |
 //! | `measures` | area, center, length, conversions, translation and rotation |
+//! | `convert` | the casts among the types |
 //!
 //! As in PostgreSQL, coordinates that differ by at most 1e-6 are equal.
 
+pub(crate) mod convert;
 mod data_type;
 mod measures;
 mod relations;

@@ -136,7 +136,7 @@ impl Shape {
         };
         let number = |before: &str, n: f64, out: &mut String| {
             out.push_str(before);
-            write_float8(n, f, out);
+            write_float8(n, f.styles.float_digits, out);
         };
         out.push_str(open);
         for (n, point) in self.points().iter().enumerate() {

@@ -8,7 +8,7 @@ pub use lookup3::hash_bytes_extended;
 
 use crate::json::Json;
 use crate::key::KeyOrder;
-use crate::text::char_byte;
+use crate::string::char_byte;
 use crate::{Bound, Datum, Numeric, Range, SqlType, hstore, key, lsn, oids, tid, trim_blanks};
 
 /// PostgreSQL's HASH_PARTITION_SEED.

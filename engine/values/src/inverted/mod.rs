@@ -8,6 +8,7 @@
 
 mod array;
 mod document;
+mod jsonpath;
 mod lexemes;
 mod regex;
 mod search;
@@ -15,7 +16,7 @@ mod search;
 use siphasher::sip::SipHasher13;
 
 pub(crate) use array::integer_element_key;
-pub(crate) use document::{element_key, name_key, path_key, scalar_key};
+pub(crate) use document::name_key;
 pub use lexemes::{lexeme_condition, lexemes_of};
 pub use search::KeyCondition;
 
@@ -191,8 +192,8 @@ impl GinOperatorClass {
             (GinStrategy::HasName, _) => name(asked).unwrap_or(KeyCondition::Everything),
             (GinStrategy::HasAnyName, _) => KeyCondition::any(names()),
             (GinStrategy::HasAllNames, _) => KeyCondition::all(names()),
-            (GinStrategy::FindsPath, Datum::JsonPath(path)) => path.exists_index_condition(self),
-            (GinStrategy::Matches, Datum::JsonPath(path)) => path.match_index_condition(self),
+            (GinStrategy::FindsPath, Datum::JsonPath(path)) => jsonpath::exists_condition(self, path),
+            (GinStrategy::Matches, Datum::JsonPath(path)) => jsonpath::match_condition(self, path),
             (GinStrategy::Matches, Datum::TsQuery(query)) => lexemes::search(query),
             (GinStrategy::IsLike, Datum::Text(pattern)) => like_condition(pattern),
             (GinStrategy::MatchesRegex, Datum::Text(pattern)) => regex::search(pattern),

@@ -81,7 +81,7 @@ fn append_record(record: &Record, f: &FormatContext<'_>, comma: &str, out: &mut 
 
 /// Whether a value's text is a valid JSON number, which NaN and the infinities are not.
 fn is_number(ty: SqlType, text: &str) -> bool {
-    crate::cast::numeric_promotion_rank(ty.oid).is_some() && text.ends_with(|c: char| c.is_ascii_digit())
+    crate::types::numeric_promotion_rank(ty.oid).is_some() && text.ends_with(|c: char| c.is_ascii_digit())
 }
 
 /// Returns the text of a scalar. Dates and timestamps use ISO 8601, regardless of `DateStyle`.

@@ -7,7 +7,7 @@ use super::Jsonb;
 use super::encoded::{ARRAY, CONTAINER_HEADER_BYTES, OBJECT};
 use crate::SqlResult;
 use crate::large::ByteSource;
-use crate::row::{corrupt_row_error, head};
+use crate::stored::{corrupt_row_error, head};
 
 /// A part of a stored value.
 #[derive(Clone, Copy)]

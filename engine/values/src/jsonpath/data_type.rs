@@ -4,7 +4,7 @@ use bytes::{BufMut, BytesMut};
 
 use super::JsonPath;
 use crate::binary::{TEXT_FORMAT_VERSION, versioned_text};
-use crate::key::encode_bytes;
+use crate::key_bytes::encode_bytes;
 use crate::{DataType, Datum, FormatContext, SqlResult, SqlType};
 
 impl DataType for JsonPath {

@@ -4,8 +4,7 @@ use std::cmp::Ordering;
 
 use super::eval::{Flow, Outcome, PathEvaluation, Scope, Sink, Value};
 use super::{Accessor, Method};
-use crate::cast::cast;
-use crate::datetime::date_plus_time;
+use crate::datetime::{cast_datetime, date_plus_time};
 use crate::json::{Json, Node, Number};
 use crate::patterns::parse_date_with_template;
 use crate::{
@@ -144,7 +143,7 @@ impl<'a> PathEvaluation<'a> {
         }
         let converted = |moment: &DateTimeItem| match moment.ty.oid == to.oid {
             true => Ok(moment.datum.clone()),
-            false => cast(&moment.datum, moment.ty, to, false, &self.formatting),
+            false => cast_datetime(&moment.datum, to, self.formatting.timezone()),
         };
         Ok(compare(&converted(a)?, &converted(b)?, to))
     }

@@ -6,14 +6,12 @@
 //! | `write` | output in PostgreSQL's format |
 //! | `eval` | evaluation against a jsonb value |
 //! | `predicate`, `arithmetic`, `method` | predicates, arithmetic operators and item methods |
-//! | `index_condition` | deriving GIN index conditions from a path |
 //!
 //! Invariants: `parse` limits the depth of the tree, so functions may safely recurse into it.
 
 mod arithmetic;
 mod data_type;
 mod eval;
-mod index_condition;
 mod lexer;
 mod method;
 mod parse;
@@ -32,7 +30,7 @@ use crate::{Comparison, Jsonb};
 pub struct JsonPath {
     /// Whether the path is in strict mode: structural mismatches are errors, and arrays are not unwrapped automatically.
     pub(crate) strict: bool,
-    root: Expr,
+    pub(crate) root: Expr,
 }
 
 impl JsonPath {
@@ -84,7 +82,7 @@ impl JsonPath {
 
 /// A jsonpath expression or predicate.
 #[derive(Debug, Clone, PartialEq)]
-enum Expr {
+pub(crate) enum Expr {
     /// The root item, `$`.
     Root,
     /// The current item in a filter, `@`.
@@ -113,7 +111,7 @@ enum Expr {
 
 impl Expr {
     /// Whether the expression is a predicate, which evaluates to true, false or unknown.
-    fn is_condition(&self) -> bool {
+    pub(crate) fn is_condition(&self) -> bool {
         use Expr as E;
         matches!(
             self,
@@ -129,7 +127,7 @@ impl Expr {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Operator {
+pub(crate) enum Operator {
     Add,
     Subtract,
     Multiply,
@@ -150,7 +148,7 @@ impl Operator {
 }
 
 #[derive(Debug, Clone, PartialEq)]
-enum Accessor {
+pub(crate) enum Accessor {
     /// The member accessor `.name`.
     Key(String),
     /// The wildcard member accessor `.*`.
@@ -170,7 +168,7 @@ enum Accessor {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Method {
+pub(crate) enum Method {
     Abs,
     Ceiling,
     Double,
@@ -206,7 +204,7 @@ impl Method {
 
 /// A regular expression with its flags.
 #[derive(Debug, Clone)]
-struct Pattern {
+pub(crate) struct Pattern {
     text: String,
     /// The flag letters, in the order `ismq`.
     flags: String,

@@ -83,7 +83,7 @@ pub(crate) fn macaddr8_to_macaddr(address: [u8; 8]) -> SqlResult<[u8; 6]> {
 pub(crate) fn write(address: &[u8], out: &mut String) {
     for (n, octet) in address.iter().enumerate() {
         out.push_str(if n > 0 { ":" } else { "" });
-        crate::text::write_hex(&[*octet], out);
+        crate::ascii_digits::write_hex(&[*octet], out);
     }
 }
 

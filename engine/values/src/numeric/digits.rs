@@ -6,7 +6,9 @@ use smallvec::SmallVec;
 
 use super::small::{div_rem, power, signed};
 use super::{Numeric, Repr, pow10};
-use crate::binary::NUMERIC_NEGATIVE;
+
+/// The sign word of a negative number.
+pub(crate) const NUMERIC_NEGATIVE: u16 = 0x4000;
 
 const BASE: u16 = 10_000;
 /// The number of decimal digits in one base-10000 digit.

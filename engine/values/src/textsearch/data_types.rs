@@ -6,7 +6,7 @@ use bytes::BytesMut;
 
 use super::{TsQuery, TsVector};
 use crate::binary::invalid_binary;
-use crate::key::encode_bytes;
+use crate::key_bytes::encode_bytes;
 use crate::{DataType, Datum, FormatContext, SqlResult, SqlType};
 
 /// Implements [`DataType`] with the inherent methods that both types have.

@@ -10,8 +10,8 @@ use pagefind_stem::{Algorithm, Stemmer};
 use sextant_resources::Lazy;
 
 use super::stem_cache;
-use crate::functions::UNACCENT_DICTIONARY;
-use crate::unaccent::unaccented;
+use crate::case::lowercase_letters;
+use crate::unaccent::{UNACCENT_DICTIONARY, unaccented};
 use crate::{SqlError, SqlResult, sqlstate};
 
 /// The maximum length in bytes of a word that is stemmed. Longer words are indexed unchanged.
@@ -241,12 +241,12 @@ impl Dictionary {
             word.is_empty() || list.is_some_and(|list| list.is_stop_word(word))
         };
         match *self {
-            Dictionary::Simple { stop_words, accept } => match crate::text::lowercase_letters(word) {
+            Dictionary::Simple { stop_words, accept } => match lowercase_letters(word) {
                 word if is_stop_word(stop_words, &word) => Lexized::StopWord,
                 word if accept => Lexized::Lexeme(word),
                 _ => Lexized::Unknown,
             },
-            Dictionary::Snowball { language, stop_words } => match crate::text::lowercase_letters(word) {
+            Dictionary::Snowball { language, stop_words } => match lowercase_letters(word) {
                 word if word.len() > STEMMED_MAX => Lexized::Lexeme(word),
                 word if is_stop_word(stop_words, &word) => Lexized::StopWord,
                 word => Lexized::Lexeme(language.stem(word)),

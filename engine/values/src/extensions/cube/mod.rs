@@ -5,7 +5,7 @@ mod value;
 
 pub(super) use self::value::Cube;
 use super::{ClassSupport, EMPTY, ExtensionDefinition, OperatorClassDefinition, type_names};
-use crate::functions::args::{float, int, int4_from_usize};
+use crate::calling::args::{float, int, int4_from_usize};
 use crate::{DataType, Datum, ExtensionType, SqlError, SqlResult, SqlType, function};
 
 impl SqlType {

@@ -3,7 +3,7 @@
 use bytes::{BufMut, BytesMut};
 
 use crate::binary::invalid_binary;
-use crate::key::encode_zero_padded;
+use crate::key_bytes::encode_zero_padded;
 use crate::{DataType, Datum, FormatContext, SqlError, SqlResult, SqlType, decode_text, sqlstate, to_text};
 
 pub(super) const DIMENSIONS_MAX: usize = 100;

@@ -7,7 +7,7 @@ mod pattern;
 use self::path::Path;
 use self::pattern::{LabelQuery, PathPattern};
 use super::{ClassSupport, EMPTY, ExtensionDefinition, OperatorClassDefinition, type_names};
-use crate::functions::args::{int, int4_from_usize, text};
+use crate::calling::args::{int, int4_from_usize, text};
 use crate::{DataType, Datum, ExtensionType, SqlError, SqlResult, SqlType, function, sqlstate};
 
 impl SqlType {

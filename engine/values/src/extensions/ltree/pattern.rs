@@ -38,7 +38,7 @@ impl LabelPattern {
         sextant_resources::checkpoint();
         let [text, label] = [&self.text[..], label].map(|text| {
             if self.ignores_case {
-                Cow::Owned(crate::text::lowercase_letters(text))
+                Cow::Owned(crate::case::lowercase_letters(text))
             } else {
                 Cow::Borrowed(text)
             }

@@ -7,7 +7,7 @@ use half::f16;
 
 use crate::binary::invalid_binary;
 use crate::compare::compare_floats;
-use crate::key::encode_float;
+use crate::key_bytes::encode_float;
 use crate::{DataType, Datum, FormatContext, SqlError, SqlResult, SqlType, sqlstate, to_text};
 
 pub(super) const DIMENSIONS_MAX: usize = 16_000;

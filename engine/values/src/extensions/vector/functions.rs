@@ -3,10 +3,10 @@
 use super::dense::{DIMENSIONS_MAX, Vector, check_dimensions, check_same_dimensions, data_error};
 use super::kernels;
 use super::sparse::{SparseVector, sum_over_union};
+use crate::calling::args::{float, int, int4_from_usize};
+use crate::calling::{CallContext, Function, ScalarBody};
 use crate::cast::{Context, cast};
 use crate::extensions::ExtensionCast;
-use crate::functions::args::{float, int, int4_from_usize};
-use crate::functions::{CallContext, Function, ScalarBody};
 use crate::{
     Array, Bits, DataType, Datum, FormatContext, SqlError, SqlResult, SqlType, coerce_length, function,
     sqlstate,

@@ -310,7 +310,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::functions::CallContext;
+    use crate::calling::CallContext;
     use crate::{DataType, FormatContext, SqlType};
 
     fn exact(metric: Metric, a: &Datum, b: &Datum) -> f64 {
@@ -322,7 +322,7 @@ mod tests {
             result: SqlType::FLOAT8,
             declared: None,
         };
-        crate::functions::args::float(&(function.run)(&cx, &[a.clone(), b.clone()]).unwrap())
+        crate::calling::args::float(&(function.run)(&cx, &[a.clone(), b.clone()]).unwrap())
     }
 
     proptest! {

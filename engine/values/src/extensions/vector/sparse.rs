@@ -9,7 +9,7 @@ use super::dense::{
     parse_element, write_element,
 };
 use crate::binary::{Reader, invalid_binary};
-use crate::key::encode_zero_padded;
+use crate::key_bytes::encode_zero_padded;
 use crate::{DataType, FormatContext, SqlError, SqlResult, SqlType, sqlstate};
 
 #[derive(Debug, Clone, PartialEq)]

@@ -2,9 +2,10 @@
 //!
 //! Keys ignore array nesting, so neither array unwrapping nor strict mode affects the result.
 
-use super::{Accessor, Expr, JsonPath};
+use super::document::{element_key, name_key, path_key, scalar_key};
+use super::{GinOperatorClass, KeyCondition};
 use crate::Comparison;
-use crate::inverted::{GinOperatorClass, KeyCondition, element_key, name_key, path_key, scalar_key};
+use crate::jsonpath::{Accessor, Expr, JsonPath};
 
 /// What is known, without seeing a document, about the location that a jsonpath expression selects.
 #[derive(Clone)]
@@ -17,19 +18,17 @@ struct Place {
     needed: Vec<KeyCondition>,
 }
 
-impl JsonPath {
-    /// Returns the index condition for the `@?` operator.
-    pub(crate) fn exists_index_condition(&self, class: GinOperatorClass) -> KeyCondition {
-        found(class, &self.root, &Place::root())
-    }
+/// Returns the index condition for the `@?` operator.
+pub(super) fn exists_condition(class: GinOperatorClass, path: &JsonPath) -> KeyCondition {
+    found(class, &path.root, &Place::root())
+}
 
-    /// Returns the index condition for the `@@` operator.
-    pub(crate) fn match_index_condition(&self, class: GinOperatorClass) -> KeyCondition {
-        match self.root.is_condition() {
-            true => holds(class, &self.root, &Place::root()),
-            // A path that is not a predicate matches only if it finds the item `true`.
-            false => self.exists_index_condition(class),
-        }
+/// Returns the index condition for the `@@` operator.
+pub(super) fn match_condition(class: GinOperatorClass, path: &JsonPath) -> KeyCondition {
+    match path.root.is_condition() {
+        true => holds(class, &path.root, &Place::root()),
+        // A path that is not a predicate matches only if it finds the item `true`.
+        false => exists_condition(class, path),
     }
 }
 
