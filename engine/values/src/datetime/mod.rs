@@ -13,6 +13,7 @@ mod interval;
 mod iso;
 pub(crate) mod output;
 mod parts;
+mod posix_zone;
 #[cfg(test)]
 mod tests;
 mod token;

@@ -84,6 +84,20 @@ fn instant(seconds: i64) -> Timestamp {
     Timestamp::from_second(seconds).unwrap_or(Timestamp::UNIX_EPOCH)
 }
 
+/// Returns an instant that `jiff` knows, at which every zone has the offset that it has at this time.
+pub(super) fn known_instant(micros: i64) -> Timestamp {
+    instant(known_seconds(micros))
+}
+
+/// Does what [`Zone::offset_of_local`] does without a table. `local` is in Unix seconds.
+pub(super) fn offset_of_local_by_rules(rules: &TimeZone, local: i64) -> i32 {
+    let day_before = instant(local - 86_400);
+    let before = rules.to_offset(day_before).seconds();
+    let Some(next) = rules.following(day_before).next() else { return before };
+    let after = next.offset().seconds();
+    if local - i64::from(after) >= next.timestamp().as_second() { after } else { before }
+}
+
 impl Zone {
     pub(super) fn all() -> &'static [Zone] {
         &ZONES
@@ -121,11 +135,11 @@ impl Zone {
     }
 
     pub(super) fn is_dst_at(&self, utc: i64) -> bool {
-        self.rules().to_offset_info(instant(known_seconds(utc))).dst().is_dst()
+        self.rules().to_offset_info(known_instant(utc)).dst().is_dst()
     }
 
     pub(super) fn abbreviation_at(&self, utc: i64) -> String {
-        self.rules().to_offset_info(instant(known_seconds(utc))).abbreviation().to_owned()
+        self.rules().to_offset_info(known_instant(utc)).abbreviation().to_owned()
     }
 
     /// Returns the offset of a local time. A time that a transition skips has the offset before the transition, and a repeated time
@@ -138,11 +152,7 @@ impl Zone {
             let is_after = |start: &i64| local - i64::from(table.offsets[n + 1]) >= *start;
             return table.offsets[n + usize::from(table.starts.get(n).is_some_and(is_after))];
         }
-        let (rules, day_before) = (self.rules(), instant(local - 86_400));
-        let before = rules.to_offset(day_before).seconds();
-        let Some(next) = rules.following(day_before).next() else { return before };
-        let after = next.offset().seconds();
-        if local - i64::from(after) >= next.timestamp().as_second() { after } else { before }
+        offset_of_local_by_rules(self.rules(), local)
     }
 
     /// Returns the offset that an abbreviation last had at a UTC instant, or else the one that it had first. Returns `None` if the

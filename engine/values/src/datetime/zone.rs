@@ -2,9 +2,11 @@
 
 use std::borrow::Cow;
 use std::cell::RefCell;
+use std::sync::Arc;
 
 use super::abbreviation::{self, AbbreviationDefinition};
 use super::is_infinite;
+use super::posix_zone::{SeasonalZone, Specification};
 use super::tzdb::Zone;
 use crate::{SqlError, SqlResult, sqlstate};
 
@@ -27,6 +29,8 @@ enum Rule {
     Named(&'static Zone),
     /// The offset that the abbreviation in `name` denotes in this zone.
     Abbreviated(&'static Zone),
+    /// A POSIX specification with daylight saving time.
+    Seasonal(Arc<SeasonalZone>),
 }
 
 impl Default for TimeZone {
@@ -46,10 +50,10 @@ impl TimeZone {
         TimeZone { name: Cow::Borrowed(zone.name), rule }
     }
 
-    /// Returns the zone's data in the tz database, unless its offset is fixed by definition.
+    /// Returns the zone's data in the tz database, unless its offsets are fixed by definition.
     pub(crate) fn changeable_rules(&self) -> Option<&'static [u8]> {
         match self.rule {
-            Rule::Fixed(_) => None,
+            Rule::Fixed(_) | Rule::Seasonal(_) => None,
             Rule::Named(zone)
                 if zone.name.starts_with("Etc/") || self.has_offsets_of(&TimeZone::default()) =>
             {
@@ -70,7 +74,7 @@ impl TimeZone {
                     "UTC" | "UCT" | "Universal" | "Zulu" | "GMT" | "GMT0" | "GMT+0" | "GMT-0" | "Greenwich"
                 )
             }
-            Rule::Abbreviated(_) => false,
+            Rule::Abbreviated(_) | Rule::Seasonal(_) => false,
         };
         self == other || is_utc(self) && is_utc(other)
     }
@@ -98,10 +102,15 @@ impl TimeZone {
     /// Looks up a tz database zone case-insensitively, or parses a POSIX specification such as `UTC+3`, whose offsets count west
     /// of Greenwich.
     pub(super) fn find(name: &str) -> Option<TimeZone> {
-        match Zone::find(name) {
-            Some(zone) => Some(TimeZone::of_zone(zone)),
-            None => posix_offset(name).map(|offset| TimeZone::fixed(&name.to_ascii_uppercase(), offset)),
+        if let Some(zone) = Zone::find(name) {
+            return Some(TimeZone::of_zone(zone));
         }
+        let name = name.to_ascii_uppercase();
+        let rule = match Specification::parse(&name)? {
+            Specification::Fixed(offset) => Rule::Fixed(offset),
+            Specification::Seasonal(zone) => Rule::Seasonal(Arc::new(zone)),
+        };
+        Some(TimeZone { name: name.into(), rule })
     }
 
     /// Resolves the argument of `AT TIME ZONE`: an abbreviation such as `PST`, or anything that [`TimeZone::find`] accepts.
@@ -162,6 +171,7 @@ impl TimeZone {
         match self.rule {
             Rule::Fixed(offset) => offset,
             Rule::Named(zone) => zone.offset_at(utc),
+            Rule::Seasonal(ref zone) => zone.offset_at(utc),
             Rule::Abbreviated(zone) => {
                 zone.abbreviated_offset(&self.name, utc).unwrap_or_else(|| zone.offset_at(utc))
             }
@@ -184,6 +194,7 @@ impl TimeZone {
         match self.rule {
             Rule::Fixed(_) => abbreviation::is_dst_abbreviation(&self.name),
             Rule::Named(zone) | Rule::Abbreviated(zone) => zone.is_dst_at(utc),
+            Rule::Seasonal(ref zone) => zone.is_dst_at(utc),
         }
     }
 
@@ -197,12 +208,13 @@ impl TimeZone {
             },
             Rule::Abbreviated(_) => self.name().to_owned(),
             Rule::Named(zone) => zone.abbreviation_at(utc),
+            Rule::Seasonal(ref zone) => zone.abbreviation_at(utc),
         }
     }
 
     /// Whether the offset is known without a date: it is fixed, or the zone is an abbreviation, which uses today's offset.
     pub(super) fn is_offset(&self) -> bool {
-        !matches!(self.rule, Rule::Named(_))
+        !matches!(self.rule, Rule::Named(_) | Rule::Seasonal(_))
     }
 
     /// Parses a numeric offset with the ISO sign convention: `+05:30` is east of Greenwich.
@@ -238,30 +250,11 @@ impl TimeZone {
         at(match self.rule {
             Rule::Fixed(offset) => offset,
             Rule::Named(zone) => zone.offset_of_local(local),
+            Rule::Seasonal(ref zone) => zone.offset_of_local(local),
             Rule::Abbreviated(zone) => {
                 let offset = zone.offset_of_local(local);
                 zone.abbreviated_offset(&self.name, at(offset)).unwrap_or(offset)
             }
         })
     }
-}
-
-/// Parses a POSIX specification without DST (`GMT+3`, `<+02>-02`, `-5:30`) into seconds east of UTC.
-fn posix_offset(spec: &str) -> Option<i32> {
-    let rest = match spec.strip_prefix('<') {
-        Some(quoted) => quoted.split_once('>')?.1,
-        None => spec.trim_start_matches(|c: char| c.is_ascii_alphabetic()),
-    };
-    let (west, digits) = match rest.strip_prefix('-') {
-        Some(digits) => (-1, digits),
-        None => (1, rest.strip_prefix('+').unwrap_or(rest)),
-    };
-    let mut seconds = 0;
-    for (n, part) in digits.split(':').enumerate() {
-        let (unit, limit) = *[(3600, 167), (60, 59), (1, 59)].get(n)?;
-        let is_number = !part.is_empty() && part.bytes().all(|b| b.is_ascii_digit());
-        let value: i32 = part.parse().ok().filter(|value| is_number && *value <= limit)?;
-        seconds += value * unit;
-    }
-    Some(-west * seconds)
 }
