@@ -18,7 +18,9 @@ type Pods = Arc<Mutex<Vec<Value>>>;
 /// Serves the API, writes the files of a service account to `account`, and returns the port.
 fn serve_api(account: &Path, pods: Pods) -> u16 {
     let identity = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).expect("a certificate");
-    for (name, text) in [("ca.crt", identity.cert.pem().as_str()), ("token", "test"), ("namespace", "db")] {
+    // Its claims are {"kubernetes.io":{"serviceaccount":{"name":"db","uid":"7"}}}, and it has no signature.
+    let token = "e30.eyJrdWJlcm5ldGVzLmlvIjp7InNlcnZpY2VhY2NvdW50Ijp7Im5hbWUiOiJkYiIsInVpZCI6IjcifX19.";
+    for (name, text) in [("ca.crt", identity.cert.pem().as_str()), ("token", token), ("namespace", "db")] {
         std::fs::write(account.join(name), text).expect(name);
     }
     let key = identity.signing_key.serialize_der().try_into().expect("a key");
@@ -87,6 +89,9 @@ async fn a_pod_has_room_for_its_cache_and_is_replaced_when_its_node_dies() {
 
     let first = wait_for("a pod", || pods.lock().expect("no panic").first().cloned());
     assert_eq!(first["spec"]["containers"][0]["resources"]["limits"]["memory"], "6144Mi");
+    let owner =
+        json!({ "apiVersion": "v1", "kind": "ServiceAccount", "name": "db", "uid": "7", "controller": true });
+    assert_eq!(first["metadata"]["ownerReferences"], json!([owner]));
     pods.lock().expect("no panic")[0]["metadata"]["deletionTimestamp"] = "2026-01-01T00:00:00Z".into();
     eventually("the wanted engine has a new pod", async || {
         let volumes = meta.poll_managed_volumes(None, None).await.ok()?.volumes?;

@@ -45,6 +45,7 @@ archive:
 meta:
   # The member ID in each zone. A member that loses its volume needs an ID that was never used.
   ids: [1, 2, 3]
+  # To raise a size later, see docs/operations/kubernetes.md: Kubernetes refuses to change it in place.
   size: 2Gi
   storageClass: ""
   config: {}
@@ -58,6 +59,7 @@ segment:
   perZone: 3
   # How many storage nodes may be evicted at once. With 2, one more failure stops commits.
   maxUnavailable: 1
+  # To raise it later, see docs/operations/kubernetes.md.
   size: 100Gi
   storageClass: ""
   # A Secret whose key `key` encrypts new data directories.

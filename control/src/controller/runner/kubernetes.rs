@@ -6,12 +6,14 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use bytes::Bytes;
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::{Method, Request, StatusCode, header};
 use hyper_util::rt::TokioIo;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
-use serde_json::Value;
+use serde_json::{Value, json};
 use sextant_meta::managed::{WantedEngine, is_endpoint_engine};
 use sextant_node::pem;
 use tokio::net::TcpStream;
@@ -40,6 +42,18 @@ fn read(path: &Path) -> Result<String, String> {
     let text =
         std::fs::read_to_string(path).map_err(|error| format!("cannot read {}: {error}", path.display()))?;
     Ok(text.trim().to_owned())
+}
+
+/// Returns an owner reference to the service account that a token is for. `kubectl drain` refuses pods without a controlling owner,
+/// and Kubernetes deletes the pods when the account is uninstalled. The controller's own pod would not do, because it is replaced.
+fn owner_in(token: &str) -> Option<Value> {
+    let claims: Value =
+        serde_json::from_slice(&URL_SAFE_NO_PAD.decode(token.split('.').nth(1)?).ok()?).ok()?;
+    let account = &claims["kubernetes.io"]["serviceaccount"];
+    let (name, uid) = (account["name"].as_str()?, account["uid"].as_str()?);
+    Some(
+        json!({ "apiVersion": "v1", "kind": "ServiceAccount", "name": name, "uid": uid, "controller": true }),
+    )
 }
 
 impl Kubernetes {
@@ -160,6 +174,15 @@ impl Runner for Kubernetes {
         let mut pod = self.template.clone();
         pod["metadata"]["name"] = self.pod_name(&engine.name).into();
         pod["metadata"]["labels"][ENGINE_LABEL] = engine.name.clone().into();
+        if pod["metadata"]["ownerReferences"].is_null() {
+            match owner_in(&read(&self.account.join("token"))?) {
+                Some(owner) => pod["metadata"]["ownerReferences"] = json!([owner]),
+                None => tracing::warn!(
+                    engine = engine.name,
+                    "the token names no service account, so this pod has no owner, and `kubectl drain` needs --force"
+                ),
+            }
+        }
         pod_resources::fit(&mut pod, &engine.settings);
         self.call(Method::POST, "", pod.to_string(), Some(StatusCode::CONFLICT)).await.map(drop)
     }

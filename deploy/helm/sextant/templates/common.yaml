@@ -25,6 +25,8 @@ metadata:
   labels: {{- include "sextant.labels" (list $ $component) | nindent 4 }}
 spec:
   maxUnavailable: {{ $most }}
+  # Pods that are not ready would otherwise use up the budget, and so block their own eviction.
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels: {{- include "sextant.labels" (list $ $component) | nindent 6 }}
 {{- end }}
