@@ -318,6 +318,12 @@ impl ArchiveWriter {
         let open = || async {
             let archive = self.archive_for_reading().await?;
             probe(&*archive, self.random()).await?;
+            if archive.keeps_deleted_objects() {
+                tracing::warn!(
+                    "the archive's bucket has versioning, so it keeps and bills every merged or expired backup, including \
+                     dropped data. Give it a lifecycle rule that expires noncurrent versions, or turn versioning off"
+                );
+            }
             Ok::<_, HistoryError>(archive)
         };
         self.archive.get_or_try_init(open).await.cloned()

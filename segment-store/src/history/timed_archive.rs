@@ -117,6 +117,10 @@ impl Archive for Timed<Rc<dyn Archive>> {
         self.inner.remove_empty_folder(folder);
     }
 
+    fn keeps_deleted_objects(&self) -> bool {
+        self.inner.keeps_deleted_objects()
+    }
+
     fn protect(&self, volume: (ClusterId, VolumeId)) -> ArchiveFuture<'_, ()> {
         self.timer.time(self.inner.protect(volume))
     }

@@ -3,6 +3,7 @@
 //! | module | contents |
 //! | --- | --- |
 //! | `store` | a folder, S3, Google Cloud Storage or Azure, through the `object_store` crate |
+//! | `cloud`, `s3_settings` | the configuration of the cloud stores |
 //! | `encrypted` | an encryption layer over any other archive |
 //! | `memory` | an in-memory archive with fault injection, for tests and the simulator |
 //! | `multipart` | cloud uploads that can be aborted after their process has died |
@@ -11,11 +12,15 @@
 //! Invariants: once an object is created, every later read and listing sees all of it, and creating it again fails. Objects are
 //! never modified.
 
+#[cfg(feature = "clouds")]
+mod cloud;
 mod encrypted;
 mod error;
 mod memory;
 mod multipart;
 mod probe;
+#[cfg(any(test, feature = "clouds"))]
+mod s3_settings;
 mod store;
 
 use std::future::Future;
@@ -90,6 +95,11 @@ pub trait Archive {
 
     /// Removes an empty folder from a store that has real directories, where it would still be listed.
     fn remove_empty_folder(&self, _folder: &str) {}
+
+    /// Whether the last write has shown that the store keeps the data of deleted objects, as a bucket with versioning does.
+    fn keeps_deleted_objects(&self) -> bool {
+        false
+    }
 
     /// Turns on encryption for all objects that any process writes for the volume from now on. Fails if this archive has no keys.
     fn protect(&self, (cluster, volume): (ClusterId, VolumeId)) -> ArchiveFuture<'_, ()> {

@@ -5,6 +5,8 @@ use std::io::ErrorKind;
 use std::ops::Range;
 use std::os::unix::fs::MetadataExt;
 use std::path::PathBuf;
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use bytes::Bytes;
 use object_store::local::LocalFileSystem;
@@ -13,8 +15,10 @@ use object_store::path::Path;
 use object_store::{Error, MultipartUpload, ObjectStore, ObjectStoreExt, PutMode, PutPayload};
 use url::Url;
 
+#[cfg(feature = "clouds")]
+use super::cloud::open as open_cloud;
 use super::multipart::{self, RecordedUpload};
-use super::{Archive, ArchiveError, ArchiveFuture, Listing, ObjectInfo, Upload};
+use super::{Archive, ArchiveError, ArchiveFuture, Listing, LocalFuture, ObjectInfo, Upload};
 use crate::name::{volume_folder, volume_of};
 
 /// The prefixes of the environment variables that configure the cloud stores, as used by the providers' own tools.
@@ -23,14 +27,29 @@ const SETTINGS: [&str; 3] = ["AWS_", "AZURE_", "GOOGLE_"];
 /// The maximum number of attempts for a write that conflicts with a concurrent write.
 const CONFLICTS_MAX: usize = 3;
 
+/// Looks for the place at which a store really is, such as a bucket's region. Returns `None` unless that is another one.
+type Relocate = Box<dyn Fn() -> LocalFuture<'static, Option<Backend>> + Send + Sync>;
+
 /// An [`Archive`] stored in a local folder or in a cloud object store.
 pub struct StoredArchive {
-    store: Box<dyn ObjectStore>,
-    kind: Kind,
+    pub(super) first: Backend,
+    /// It is called after a request has failed, until it has found a backend.
+    pub(super) relocate: Option<Relocate>,
+    pub(super) relocated: OnceLock<Backend>,
+    /// A sentence about the configuration, which is added to errors.
+    pub(super) hint: Option<&'static str>,
+    /// Whether the store gives objects a version only if it keeps deleted ones.
+    pub(super) reports_versioning: bool,
+    pub(super) is_versioned: AtomicBool,
+}
+
+pub(super) struct Backend {
+    pub(super) store: Box<dyn ObjectStore>,
+    pub(super) kind: Kind,
 }
 
 /// The kind of store, which determines where the parts of unfinished uploads are held.
-enum Kind {
+pub(super) enum Kind {
     /// A local folder: the parts are in files next to the objects.
     Folder(PathBuf),
     /// A cloud store: the provider holds the parts.
@@ -43,39 +62,12 @@ enum Kind {
 
 impl std::fmt::Debug for StoredArchive {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "StoredArchive({})", self.store)
-    }
-}
-
-/// Opens a cloud object store.
-#[cfg(feature = "clouds")]
-fn cloud(url: &Url, settings: impl Iterator<Item = (String, String)>) -> Result<StoredArchive, String> {
-    use object_store::prefix::PrefixStore;
-    use object_store::{aws, azure, gcp};
-
-    let (_, prefix) = object_store::ObjectStoreScheme::parse(url).map_err(|error| error.to_string())?;
-    macro_rules! open {
-        ($builder:ty) => {{
-            let builder = settings.fold(<$builder>::new().with_url(url.as_str()), |builder, (key, value)| {
-                match key.to_ascii_lowercase().parse() {
-                    Ok(key) => builder.with_config(key, value),
-                    Err(_) => builder,
-                }
-            });
-            let store = builder.build().map_err(|error| error.to_string())?;
-            let kind = Kind::Cloud(Box::new(PrefixStore::new(store.clone(), prefix.clone())));
-            Ok(StoredArchive { store: Box::new(PrefixStore::new(store, prefix)), kind })
-        }};
-    }
-    match url.scheme() {
-        "s3" => open!(aws::AmazonS3Builder),
-        "gs" => open!(gcp::GoogleCloudStorageBuilder),
-        _ => open!(azure::MicrosoftAzureBuilder),
+        write!(f, "StoredArchive({})", self.backend().store)
     }
 }
 
 #[cfg(not(feature = "clouds"))]
-fn cloud(_: &Url, _: impl Iterator<Item = (String, String)>) -> Result<StoredArchive, String> {
+fn open_cloud(_: &Url, _: &[(String, String)]) -> Result<StoredArchive, String> {
     Err("this build supports only folder archives; object stores need the feature `clouds`".to_owned())
 }
 
@@ -161,7 +153,7 @@ impl StoredArchive {
         }
         let settings =
             settings.into_iter().filter(|(key, _)| SETTINGS.iter().any(|cloud| key.starts_with(cloud)));
-        cloud(&url, settings).map_err(bad)
+        open_cloud(&url, &settings.collect::<Vec<_>>()).map_err(bad)
     }
 
     /// Like [`StoredArchive::open`], with the settings taken from this process's environment.
@@ -180,14 +172,93 @@ impl StoredArchive {
             why: folder.canonicalize().err().map_or_else(|| error.to_string(), |cause| cause.to_string()),
         })?;
         // With fsync, a write is acknowledged only after the object is on disk.
-        Ok(StoredArchive { store: Box::new(store.with_fsync(true)), kind: Kind::Folder(folder.to_owned()) })
+        Ok(StoredArchive::new(Backend {
+            store: Box::new(store.with_fsync(true)),
+            kind: Kind::Folder(folder.to_owned()),
+        }))
     }
 
-    async fn create_new(&self, object: &str, bytes: Bytes) -> Result<(), ArchiveError> {
-        let (path, payload) = (path(object)?, PutPayload::from(bytes));
-        let put =
-            async || self.store.put_opts(&path, payload.clone(), PutMode::Create.into()).await.map(drop);
-        create_despite_conflicts(object, put, async || self.store.head(&path).await.map(drop)).await
+    pub(super) fn new(first: Backend) -> StoredArchive {
+        let (relocated, is_versioned) = Default::default();
+        StoredArchive {
+            first,
+            relocate: None,
+            relocated,
+            hint: None,
+            reports_versioning: false,
+            is_versioned,
+        }
+    }
+
+    fn backend(&self) -> &Backend {
+        self.relocated.get().unwrap_or(&self.first)
+    }
+
+    /// Makes a request, and repeats it if it has failed because the store is elsewhere.
+    async fn request<'a, T>(
+        &'a self,
+        request: impl AsyncFn(&'a Backend) -> Result<T, ArchiveError>,
+    ) -> Result<T, ArchiveError> {
+        let backend = self.backend();
+        let mut outcome = request(backend).await;
+        if let (Err(ArchiveError::Unclear { .. }), Some(relocate)) = (&outcome, &self.relocate)
+            && std::ptr::eq(backend, &self.first)
+            && let Some(found) = relocate().await
+        {
+            outcome = request(self.relocated.get_or_init(|| found)).await;
+        }
+        if let (Err(ArchiveError::Unclear { why, .. } | ArchiveError::Refused { why, .. }), Some(hint)) =
+            (&mut outcome, self.hint)
+        {
+            *why = format!("{why}. {hint}");
+        }
+        outcome
+    }
+
+    async fn create_new(
+        &self,
+        Backend { store, .. }: &Backend,
+        object: &str,
+        bytes: &Bytes,
+    ) -> Result<(), ArchiveError> {
+        let (path, payload) = (path(object)?, PutPayload::from(bytes.clone()));
+        let put = async || {
+            let written = store.put_opts(&path, payload.clone(), PutMode::Create.into()).await?;
+            // S3 writes "null" while versioning is suspended.
+            self.is_versioned
+                .store(self.reports_versioning && written.version.is_some_and(|id| id != "null"), Relaxed);
+            Ok(())
+        };
+        create_despite_conflicts(object, put, async || store.head(&path).await.map(drop)).await
+    }
+}
+
+impl Backend {
+    async fn list(&self, folder: &str) -> Result<Listing, ArchiveError> {
+        if let Kind::Folder(root) = &self.kind
+            && volume_of(folder).is_some_and(|(cluster, volume)| volume_folder(cluster, volume) == folder)
+        {
+            let unclear = |error: std::io::Error| ArchiveError::Unclear {
+                object: folder.to_owned(),
+                why: error.to_string(),
+            };
+            return list_volume_folder(&root.join(folder)).map_err(unclear);
+        }
+        let found = self.store.list_with_delimiter(Some(&path(folder)?)).await.map_err(answer(folder))?;
+        let last = |path: &Path| path.filename().unwrap_or_default().to_owned();
+        let mut objects: Vec<_> = found
+            .objects
+            .iter()
+            .map(|meta| ObjectInfo {
+                name: last(&meta.location),
+                bytes: meta.size,
+                modified: u64::try_from(meta.last_modified.timestamp()).unwrap_or(0),
+            })
+            .collect();
+        let mut folders: Vec<_> = found.common_prefixes.iter().map(last).collect();
+        objects.sort_by(|a, b| a.name.cmp(&b.name));
+        folders.sort();
+        Ok(Listing { objects, folders })
     }
 
     async fn read_range(&self, object: &str, range: Range<u64>) -> Result<Bytes, ArchiveError> {
@@ -261,11 +332,11 @@ pub(super) fn answer(object: &str) -> impl Fn(Error) -> ArchiveError + use<> {
 
 impl Archive for StoredArchive {
     fn create<'a>(&'a self, object: &'a str, bytes: Bytes) -> ArchiveFuture<'a, ()> {
-        Box::pin(self.create_new(object, bytes))
+        Box::pin(self.request(async move |backend| self.create_new(backend, object, &bytes).await))
     }
 
     fn remove_empty_folder(&self, folder: &str) {
-        if let Kind::Folder(root) = &self.kind {
+        if let Kind::Folder(root) = &self.first.kind {
             // A directory that remains holds no data.
             let _ = std::fs::remove_dir(root.join(folder));
         }
@@ -273,7 +344,7 @@ impl Archive for StoredArchive {
 
     fn discard_uploads<'a>(&'a self, folder: &'a str, before: u64) -> ArchiveFuture<'a, usize> {
         Box::pin(async move {
-            match &self.kind {
+            match &self.backend().kind {
                 Kind::Cloud(store) => multipart::discard(self, &**store, folder, before).await,
                 Kind::Folder(root) => discard_staged(&root.join(folder), before).map_err(|error| {
                     ArchiveError::Unclear { object: folder.to_owned(), why: error.to_string() }
@@ -284,54 +355,33 @@ impl Archive for StoredArchive {
 
     fn upload<'a>(&'a self, object: &'a str) -> ArchiveFuture<'a, Box<dyn Upload + 'a>> {
         Box::pin(async move {
-            if let Kind::Cloud(store) = &self.kind {
+            if let Kind::Cloud(store) = &self.backend().kind {
                 return Ok(Box::new(RecordedUpload::begin(self, &**store, object).await?) as Box<dyn Upload>);
             }
-            let parts = self.store.put_multipart(&path(object)?).await.map_err(answer(object))?;
+            let parts = self.first.store.put_multipart(&path(object)?).await.map_err(answer(object))?;
             Ok(Box::new(Parts { object, parts }) as Box<dyn Upload>)
         })
     }
 
     fn read<'a>(&'a self, object: &'a str, range: Range<u64>) -> ArchiveFuture<'a, Bytes> {
-        Box::pin(self.read_range(object, range))
+        Box::pin(self.request(async move |backend| backend.read_range(object, range.clone()).await))
     }
 
     fn list<'a>(&'a self, folder: &'a str) -> ArchiveFuture<'a, Listing> {
-        Box::pin(async move {
-            if let Kind::Folder(root) = &self.kind
-                && volume_of(folder).is_some_and(|(cluster, volume)| volume_folder(cluster, volume) == folder)
-            {
-                let unclear = |error: std::io::Error| ArchiveError::Unclear {
-                    object: folder.to_owned(),
-                    why: error.to_string(),
-                };
-                return list_volume_folder(&root.join(folder)).map_err(unclear);
-            }
-            let found = self.store.list_with_delimiter(Some(&path(folder)?)).await.map_err(answer(folder))?;
-            let last = |path: &Path| path.filename().unwrap_or_default().to_owned();
-            let mut objects: Vec<_> = found
-                .objects
-                .iter()
-                .map(|meta| ObjectInfo {
-                    name: last(&meta.location),
-                    bytes: meta.size,
-                    modified: u64::try_from(meta.last_modified.timestamp()).unwrap_or(0),
-                })
-                .collect();
-            let mut folders: Vec<_> = found.common_prefixes.iter().map(last).collect();
-            objects.sort_by(|a, b| a.name.cmp(&b.name));
-            folders.sort();
-            Ok(Listing { objects, folders })
-        })
+        Box::pin(self.request(async move |backend| backend.list(folder).await))
     }
 
     fn delete<'a>(&'a self, object: &'a str) -> ArchiveFuture<'a, ()> {
-        Box::pin(async move {
-            match self.store.delete(&path(object)?).await.map_err(answer(object)) {
+        Box::pin(self.request(async move |backend| {
+            match backend.store.delete(&path(object)?).await.map_err(answer(object)) {
                 Err(ArchiveError::Missing { .. }) => Ok(()),
                 answer => answer,
             }
-        })
+        }))
+    }
+
+    fn keeps_deleted_objects(&self) -> bool {
+        self.is_versioned.load(Relaxed)
     }
 }
 
@@ -508,6 +558,25 @@ mod tests {
         block_on(archive.create("a/run/inner", Bytes::new())).expect("created");
         let created = block_on(archive.create("a/run", Bytes::from_static(b"run")));
         assert!(matches!(created, Err(ArchiveError::Unclear { .. })), "{created:?}");
+    }
+
+    #[test]
+    fn a_request_follows_a_store_that_is_elsewhere() {
+        let (wrong, right) = (tempfile::tempdir().expect("a folder"), tempfile::tempdir().expect("a folder"));
+        let (mut archive, path) =
+            (StoredArchive::open_folder(wrong.path()).expect("exists"), right.path().to_owned());
+        // A file in place of the folder makes the requests fail.
+        block_on(archive.create("a", Bytes::new())).expect("created");
+        archive.hint = Some("Check the region");
+        let failed =
+            block_on(archive.create("a/run", Bytes::new())).expect_err("nothing looks for the store");
+        assert!(failed.to_string().ends_with(". Check the region"), "{failed}");
+        archive.relocate = Some(Box::new(move || {
+            Box::pin(std::future::ready(StoredArchive::open_folder(&path).ok().map(|it| it.first)))
+        }));
+        block_on(archive.create("a/run", Bytes::from_static(b"run"))).expect("created elsewhere");
+        assert!(right.path().join("a/run").is_file());
+        assert_eq!(block_on(archive.read("a/run", 0..3)), Ok(Bytes::from_static(b"run")));
     }
 
     #[cfg(not(feature = "clouds"))]

@@ -206,6 +206,10 @@ impl Archive for EncryptedArchive {
         self.inner.discard_uploads(folder, before)
     }
 
+    fn keeps_deleted_objects(&self) -> bool {
+        self.inner.keeps_deleted_objects()
+    }
+
     fn protect(&self, volume: Volume) -> ArchiveFuture<'_, ()> {
         Box::pin(self.begin(volume))
     }
