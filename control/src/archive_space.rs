@@ -1,18 +1,20 @@
 //! Gives back archive space: deletes the backups of a dropped volume, and compacts those of a live one.
 //!
 //! Invariant: an archive is deleted only if its own cluster says that the volume is gone, no storage node can
-//! write to it, and no branch or restore point needs it.
+//! write to it, and the registry has no reference to it.
 
 use serde::Serialize;
-use sextant_history::archive::{Archive, ArchiveError, LocalFuture};
+use sextant_history::archive::{ArchiveError, LocalFuture};
 use sextant_history::catalog::{parse_volume_id, read_entry};
 use sextant_history::list::DocumentError;
-use sextant_history::retention::{ArchivedVolume, Dependent, request_sweep};
-use sextant_history::timeline::{self, is_same_cluster};
+use sextant_history::references::{Deleter, Registry, RemovalError};
+use sextant_history::retention::{ArchivedVolume, request_sweep};
+use sextant_history::timeline;
 use sextant_meta::{ClusterView, MetaError, VolumeInfo};
-use sextant_redo::{BranchCopyMode, NodeId, VolumeEpoch, VolumeId};
+use sextant_redo::{BranchCopyMode, NodeId, Origin, VolumeId};
+use sextant_volume::past::{live_volumes, update_origin_reference};
 
-use crate::branch::{BranchError, pins};
+use crate::branch::{ArchiveLocation, BranchError};
 use crate::managed::Manager;
 use crate::segment_states::fetch_segment_states;
 
@@ -28,6 +30,8 @@ pub enum SpaceError {
     Archive(#[from] ArchiveError),
     #[error(transparent)]
     Document(#[from] DocumentError),
+    #[error(transparent)]
+    Removal(#[from] RemovalError),
     #[error("the archive has no volume \"{0}\" of this cluster: see `sextant history status`")]
     Unknown(String),
     #[error("the cluster has no volume \"{0}\". For a dropped volume, use `sextant history delete`")]
@@ -40,16 +44,19 @@ pub enum SpaceError {
     #[error("nothing was deleted: volumes {0} and {1} both had that name. Give an ID, as in id:{0}")]
     Ambiguous(VolumeId, VolumeId),
     #[error("nothing was deleted: volume \"{0}\" reads pages from that archive. Drop it first")]
+    #[deprecated(since = "0.5.0", note = "reported as `Removal`")]
     ReadBy(String),
     #[error(
         "nothing was deleted: the backups of the branch with ID {0} need that archive. Delete them first \
          with `sextant history delete id:{0}`"
     )]
+    #[deprecated(since = "0.5.0", note = "reported as `Removal`")]
     BranchBackups(VolumeId),
     #[error(
         "nothing was deleted: the restore point \"{0}\" needs that archive. If nothing uses the point, \
          release it with `sextant history release`"
     )]
+    #[deprecated(since = "0.5.0", note = "reported as `Removal`")]
     Kept(String),
     #[error(
         "nothing was deleted: storage node {0} has not confirmed that it has freed the volume, and may still \
@@ -57,6 +64,7 @@ pub enum SpaceError {
     )]
     Stored(NodeId),
     #[error("{0}. The archive may be partly deleted; to finish, run `sextant history delete id:{1} --yes`")]
+    #[deprecated(since = "0.5.0", note = "reported as `Removal`")]
     Interrupted(ArchiveError, VolumeId),
 }
 
@@ -87,39 +95,15 @@ fn resolve<'a>(all: &'a [ArchivedVolume], text: &str) -> Result<Vec<&'a Archived
     }
 }
 
-/// Fails if the cluster has or reads the volume `id`. The marks in the archive are only one witness of that.
-async fn check_unused(view: &ClusterView, id: VolumeId) -> Result<(), SpaceError> {
-    for volume in &view.volumes {
-        if volume.id == id {
-            return Err(SpaceError::Live(volume.name.clone()));
-        }
-        if let Some(origin) = &volume.origin
-            && origin.volume == id
-            && is_same_cluster(origin.cluster, view.cluster)
-            && (origin.copying == BranchCopyMode::OnWrite || volume.epoch == VolumeEpoch(0))
-        {
-            return Err(SpaceError::ReadBy(volume.name.clone()));
-        }
+/// Fails if the cluster has the volume `id`, or a storage node may still write to its archive.
+async fn check_dropped(view: &ClusterView, id: VolumeId) -> Result<(), SpaceError> {
+    if let Some(volume) = view.volumes.iter().find(|volume| volume.id == id) {
+        return Err(SpaceError::Live(volume.name.clone()));
     }
     let states = fetch_segment_states(view).await;
     for node in view.nodes.iter().filter(|node| node.alive) {
         if !matches!(states.get(&node.id), Some(Ok(all)) if all.iter().all(|it| it.segment.volume != id)) {
             return Err(SpaceError::Stored(node.id));
-        }
-    }
-    Ok(())
-}
-
-async fn check_no_dependent(
-    archive: &dyn Archive,
-    folders: &[DeletedFolder],
-    all: &[ArchivedVolume],
-) -> Result<(), SpaceError> {
-    for folder in folders {
-        match folder.volume.dependent(archive, all).await? {
-            Some(Dependent::Mark(name)) => return Err(SpaceError::Kept(name)),
-            Some(Dependent::Branch(id)) => return Err(SpaceError::BranchBackups(id)),
-            None => {}
         }
     }
     Ok(())
@@ -133,7 +117,8 @@ pub fn delete_archive<'a>(
     is_confirmed: bool,
 ) -> LocalFuture<'a, Result<Vec<DeletedFolder>, SpaceError>> {
     Box::pin(async move {
-        let (archive, view) = (manager.open_archive(None).await?.archive, manager.client.cluster().await?);
+        let ArchiveLocation { archive, address, .. } = manager.open_archive(None).await?;
+        let view = manager.client.cluster().await?;
         if let Some(live) = live_volume(&view, text) {
             return Err(SpaceError::Live(live.name.clone()));
         }
@@ -144,13 +129,26 @@ pub fn delete_archive<'a>(
         }
         // Listing takes a while, so the checks follow it.
         let (id, view) = (folders[0].volume.id, manager.client.cluster().await?);
-        check_unused(&view, id).await?;
-        check_no_dependent(&archive, &folders, &all).await?;
-        for DeletedFolder { volume, .. } in folders.iter().filter(|_| is_confirmed) {
-            // The pin is still there if a branch or restore point of this volume has outlived its drop.
-            let origin = volume.origin.as_ref().filter(|it| is_same_cluster(it.cluster, view.cluster));
-            pins::release(&view, (id, "", origin), &manager.keys, &|other| other == id).await?;
-            volume.delete(&archive).await.map_err(|error| SpaceError::Interrupted(error, id))?;
+        let (live, now) = (live_volumes(&view), manager.client.cluster_time().await.now_ms() / 1000);
+        let registry = Registry::new(&archive, now).with_live_volumes(&live);
+        let timelines: Vec<_> = folders.iter().map(|folder| folder.volume.clone()).collect();
+        // The engine of a finished copy may have stopped before it ended its reference.
+        let is_finished = |it: &Origin| is_confirmed && it.volume == id && it.copying == BranchCopyMode::Done;
+        for copy in view.volumes.iter().filter(|volume| volume.origin.as_ref().is_some_and(is_finished)) {
+            // If this fails, the reference stays and is reported below.
+            let _ = update_origin_reference((&view, copy), Some(&address), now).await;
+        }
+        let is_stored = check_dropped(&view, id).await;
+        if is_confirmed && is_stored.is_ok() {
+            registry.delete(&timelines, &all, Deleter::Operator).await?;
+        } else {
+            // A reference is the better reason, because waiting does not end it.
+            if matches!(is_stored, Ok(()) | Err(SpaceError::Stored(_))) {
+                registry
+                    .check_unneeded(timelines.iter().map(|it| (it.cluster, it.id)), &all, Deleter::Operator)
+                    .await?;
+            }
+            is_stored?;
         }
         Ok(folders)
     })

@@ -188,7 +188,9 @@ fn unopened(volume: VolumeInfo) -> Result<VolumeInfo, MetaError> {
 
 async fn discard(manager: &Manager, view: &ClusterView, draft: &VolumeInfo) -> Result<(), BranchError> {
     manager.client.drop_volume(draft.id).await?;
-    pins::release(view, (draft.id, &draft.name, draft.origin.as_ref()), &manager.keys, &|_| false).await
+    // A draft has no restore points, so its origin's archive is enough.
+    let archive = manager.archive.as_deref().or(draft.origin.as_ref().map(|origin| &origin.archive[..]));
+    pins::update_for_drop((view, draft), (archive, &manager.keys), true).await
 }
 
 async fn fill(manager: &Manager, name: &str, found: &Salvage<'_>) -> Result<u64, salvage::SalvageError> {

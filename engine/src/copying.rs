@@ -10,6 +10,9 @@ use sextant_redo::PageId;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
+use crate::EngineConfig;
+use crate::origin_reference::OriginReference;
+
 /// The number of concurrent copy tasks, which hide the latency of a cloud object store.
 const LANES: usize = 8;
 /// The number of pages that a copy task handles between pauses.
@@ -23,24 +26,27 @@ const WAITS_MAX: usize = 40;
 /// The delay before a failed copy is retried.
 const RETRY: Duration = Duration::from_secs(1);
 
-/// Copies the pages that exist only in the archive of the volume that this one was restored from. `copies` is
-/// true while copying is in progress. Never returns.
-pub(crate) async fn copy_origin(pool: Arc<BufferPool>, copies: &AtomicBool) {
+/// Copies the pages that exist only in the archive of the volume that this one was restored from, and then ends the volume's
+/// reference to that archive. `copies` is true while copying is in progress. Never returns.
+pub(crate) async fn copy_origin(config: &EngineConfig, pool: Arc<BufferPool>, copies: &AtomicBool) {
+    let mut reference = pool.store().feed().map(|feed| OriginReference::new(config, feed.identity().1));
     if pool.store().copies_origin() {
         copies.store(true, Relaxed);
         let began = Instant::now();
         tracing::info!("copying pages from the archive in the background");
-        let next = Arc::new(AtomicU64::new(0));
-        while !copy_round(&pool, &next).await {
-            give_way(|| {
-                let stats = pool.stats();
-                stats.misses + stats.evictions + stats.frames_used
-            })
-            .await;
-        }
+        let enter = async {
+            if let Some(reference) = &mut reference {
+                reference.update().await;
+            }
+        };
+        tokio::join!(enter, copy_all(&pool));
         while let Err(error) = finish(&pool).await {
             tracing::warn!(%error, "could not record that all pages have been copied from the archive; retrying");
             sleep(RETRY).await;
+        }
+        // An operator who sees the next message may discard the cluster or the other archive.
+        if let Some(reference) = &mut reference {
+            reference.update_after_copy().await;
         }
         tracing::info!(
             seconds = began.elapsed().as_secs(),
@@ -48,7 +54,21 @@ pub(crate) async fn copy_origin(pool: Arc<BufferPool>, copies: &AtomicBool) {
         );
         copies.store(false, Relaxed);
     }
+    if let Some(reference) = reference {
+        reference.end().await;
+    }
     std::future::pending().await
+}
+
+async fn copy_all(pool: &Arc<BufferPool>) {
+    let next = Arc::new(AtomicU64::new(0));
+    while !copy_round(pool, &next).await {
+        give_way(|| {
+            let stats = pool.stats();
+            stats.misses + stats.evictions + stats.frames_used
+        })
+        .await;
+    }
 }
 
 /// Copies for one round. Returns true if no page is left.
@@ -97,7 +117,7 @@ async fn lane(pool: Arc<BufferPool>, next: Arc<AtomicU64>) -> bool {
     }
 }
 
-/// Waits until all copied pages are durable, then removes the volume's reference to its origin.
+/// Waits until all copied pages are durable, then records in the metadata that the volume has them all.
 async fn finish(pool: &BufferPool) -> Result<(), StorageError> {
     let store = pool.store();
     store.durable(store.last()).await?;

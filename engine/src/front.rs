@@ -424,7 +424,7 @@ pub(crate) async fn serve_with_pool(
         () = crate::scheduler::launch(&server, &has_jobs) => StopReason::Asked,
         () = probe.capacity().run_autoscaler(&sized, &server, source.as_deref()) => StopReason::Asked,
         () = feature_level::follow_cluster(&sized, &config.meta) => StopReason::Asked,
-        () = copy_origin(copied, &copies) => StopReason::Asked,
+        () = copy_origin(config, copied, &copies) => StopReason::Asked,
         () = auto_pause::wait_until_idle(config, &server, is_needed) => StopReason::Rests,
         () = shutdown => StopReason::Asked,
         () = store.asked_to_hand_over() => StopReason::HandsOver,

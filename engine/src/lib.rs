@@ -26,6 +26,7 @@ mod http;
 mod load_report;
 mod local_cache;
 mod metrics;
+mod origin_reference;
 mod port;
 mod prewarm;
 mod region;

@@ -6,9 +6,8 @@ use clap::Args;
 use serde::Serialize;
 use sextant_control::moment;
 use sextant_history::archive::EncryptedArchive;
-use sextant_history::list::{VolumeDescription, read_newest};
-use sextant_history::retention::{self, PIN_TEXT_PREFIX, RetentionMark};
-use sextant_history::survey::list_volumes;
+use sextant_history::references::{Reference, Registry};
+use sextant_history::retention::{ArchivedVolume, PIN_TEXT_PREFIX};
 use sextant_history::volume::VolumeHistory;
 use sextant_redo::{ClusterId, Lsn, VolumeId};
 
@@ -36,7 +35,7 @@ pub(crate) struct Release {
     /// Name of the restore point
     #[arg(value_name = "TEXT")]
     name: String,
-    /// Release the point even if a volume was created from it
+    /// Also release the starting point of a volume that the archive cannot check, such as one in another cluster
     #[arg(long)]
     yes: bool,
     #[command(flatten)]
@@ -52,8 +51,6 @@ struct Point {
     /// A timestamp that corresponds to the restore point's LSN, if the archive records one.
     time: Option<String>,
     name: String,
-    #[serde(skip)]
-    mark: Option<RetentionMark>,
 }
 
 #[derive(Debug, Serialize)]
@@ -66,12 +63,17 @@ struct Released(Points);
 
 /// Creates a named restore point.
 pub(super) async fn keep(Keep { volume, name, at, how }: &Keep) -> Result<(), HistoryError> {
-    let place = how.place().await?;
+    if name.starts_with(PIN_TEXT_PREFIX) {
+        return Err(HistoryError::ReservedName);
+    }
+    let (place, client) = (how.place().await?, how.change.client()?);
     if points(&place.archive).await?.iter().any(|point| point.name == *name) {
         return Err(HistoryError::KeptAlready { name: name.clone() });
     }
-    let begin = place.point_of(&how.change.client()?, volume, *at).await?;
-    let mark = if how.change.dry_run { None } else { Some(begin.keep(name).await?) };
+    let begin = place.point_of(&client, volume, *at).await?;
+    if !how.change.dry_run {
+        begin.name_point(&client, name).await?;
+    }
     let ((cluster, id), lsn) = (begin.source, begin.point);
     let point = Point {
         volume: volume.clone(),
@@ -80,7 +82,6 @@ pub(super) async fn keep(Keep { volume, name, at, how }: &Keep) -> Result<(), Hi
         lsn,
         time: begin.time.map(moment::text),
         name: name.clone(),
-        mark,
     };
     Ok(how.change.ask.output.print(&Points(vec![point]))?)
 }
@@ -104,36 +105,29 @@ pub(super) async fn list(options: &Options) -> Result<(), HistoryError> {
 
 /// Releases a restore point.
 pub(super) async fn release(Release { name, yes, options }: &Release) -> Result<(), HistoryError> {
-    if name.starts_with(PIN_TEXT_PREFIX) && !yes {
-        return Err(HistoryError::Needed { name: name.clone() });
-    }
     let archive = options.open_existing().await?;
-    let mut released = points(&archive).await?;
-    released.retain(|point| point.name == *name);
-    if released.is_empty() {
-        return Err(HistoryError::NotKept { name: name.clone() });
-    }
-    for mark in released.iter().filter_map(|point| point.mark.as_ref()) {
-        retention::delete_retention_mark(&archive, mark).await?;
-    }
-    Ok(options.output.print(&Released(Points(released)))?)
+    let released = Registry::new(&archive, moment::now().into()).release(name, *yes).await?;
+    let points = released.iter().filter_map(|(volume, reference)| Point::of(volume, reference));
+    Ok(options.output.print(&Released(Points(points.collect())))?)
 }
 
-/// Returns the restore points of all volumes in the archive.
+/// Returns the restore points of all volumes in the archive, and the starting points of their branches.
 async fn points(archive: &EncryptedArchive) -> Result<Vec<Point>, HistoryError> {
     let mut points = Vec::new();
-    for (cluster, id) in list_volumes(archive).await? {
-        let about = match read_newest::<VolumeDescription>(archive, &(cluster, id)).await {
-            Err(error) if error.corrupt_version().is_some() => None,
-            about => about?,
-        };
-        let volume = about.map_or_else(|| id.to_string(), |about| about.document.name);
-        for mark in retention::retention_marks(archive, (cluster, id)).await? {
-            let (volume, lsn, name) = (volume.clone(), mark.point, mark.why.clone());
-            points.push(Point { volume, id, cluster, lsn, time: None, name, mark: Some(mark) });
-        }
+    for (volume, mut references) in Registry::new(archive, moment::now().into()).all().await? {
+        references.sort_by_key(|reference| reference.point);
+        points.extend(references.iter().filter_map(|reference| Point::of(&volume, reference)));
     }
     Ok(points)
+}
+
+impl Point {
+    /// Returns `None` for a reference that has no mark, and so no name.
+    fn of(volume: &ArchivedVolume, reference: &Reference) -> Option<Point> {
+        let (name, cluster, id) = (reference.mark.as_ref()?.why.clone(), volume.cluster, volume.id);
+        let volume = volume.name.clone().unwrap_or_else(|| id.to_string());
+        Some(Point { volume, id, cluster, lsn: reference.point, time: None, name })
+    }
 }
 
 impl Display for Points {

@@ -4,6 +4,7 @@
 mod change_key;
 mod init;
 mod kept;
+mod references;
 mod space;
 mod volumes;
 
@@ -18,6 +19,8 @@ use sextant_control::branch::BranchError;
 use sextant_control::moment::{now, time, truncate_to_seconds};
 use sextant_history::archive::{self, Archive, ArchiveError, EncryptedArchive};
 use sextant_history::list::DocumentError;
+use sextant_history::references::RemovalError;
+use sextant_history::retention::PIN_TEXT_PREFIX;
 use sextant_history::survey::{
     GroupSummary, VerifyReport, list_volume_groups, list_volumes, nodes_missing_key, summarize_group,
     verify_volume,
@@ -46,6 +49,7 @@ pub(crate) enum Verb {
     Kept(Options),
     /// Release a restore point
     Release(kept::Release),
+    References(references::References),
     ChangeKey(change_key::ChangeKey),
     Init(init::Init),
     Compact(space::Compact),
@@ -108,14 +112,16 @@ pub(crate) enum HistoryError {
     OtherKey { left: usize, changed: usize },
     #[error(transparent)]
     Point(#[from] BranchError),
-    #[error("there is no restore point named \"{name}\": see `sextant history kept`")]
-    NotKept { name: String },
+    #[error(transparent)]
+    Removal(#[from] RemovalError),
+    #[error("the archive has no volume \"{name}\": see `sextant history status`")]
+    NotArchived { name: String },
     #[error("a restore point named \"{name}\" already exists, and was not changed. Choose another name")]
     KeptAlready { name: String },
     #[error(
-        "nothing was changed: \"{name}\" is a restore point that a volume depends on. Pass --yes if that volume was dropped, or has finished copying its pages from the archive"
+        "nothing was changed: names that begin with '{PIN_TEXT_PREFIX}' are those of the starting points of volumes"
     )]
-    Needed { name: String },
+    ReservedName,
     #[error(
         "nothing was changed: pass --yes if the archive is lost for good. If it is only unmounted, mount it instead"
     )]
@@ -171,6 +177,7 @@ pub(crate) async fn run(verb: Verb) -> Result<bool, HistoryError> {
         Verb::Keep(keep) => return kept::keep(keep).await.map(|()| true),
         Verb::Kept(options) => return kept::list(options).await.map(|()| true),
         Verb::Release(release) => return kept::release(release).await.map(|()| true),
+        Verb::References(references) => return references::list(references).await.map(|()| true),
         Verb::Compact(compact) => return space::compact(compact).await.map(|()| true),
         Verb::Delete(delete) => return space::delete(delete).await.map(|()| true),
         Verb::Init(init) => return init::run(init).await.map(|()| true),

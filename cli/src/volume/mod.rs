@@ -165,13 +165,16 @@ async fn drop_volume(drop: Drop) -> Result<(), DropError> {
         }
         eprintln!("sextant: the backup of this volume may lack its last commits: {error}");
     }
+    let update_pin =
+        |is_dropped| pins::update_for_drop((&view, volume), (archive.as_deref(), &keys), is_dropped);
+    // This enters a pin that is lost. A failure recurs below, and is reported there.
+    let _ = update_pin(false).await;
     drop_it(&client, volume, archive.as_deref(), &keys).await?;
     plan.state = State::Dropped;
-    if let Err(error) =
-        pins::release(&view, (volume.id, &volume.name, volume.origin.as_ref()), &keys, &|_| false).await
-    {
+    if let Err(error) = update_pin(true).await {
         eprintln!(
-            "sextant: could not release the archived history retained for this volume's origin: {error}. Run `sextant history release` to free it"
+            "sextant: the archive of this volume's origin may still keep its starting point: {error}. \
+             `sextant history references` on that archive shows how to release it"
         );
     }
     if !no_wait {

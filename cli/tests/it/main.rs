@@ -61,6 +61,7 @@
 //! | [`manual`], [`tutorial`] | the links and released addresses of the manual; the commands of its tutorial |
 
 mod architecture;
+mod archive_references;
 mod audit;
 mod auto_pause;
 mod backups;

@@ -2,6 +2,7 @@
 
 use sextant_history::archive::ArchiveError;
 use sextant_history::list::DocumentError;
+use sextant_history::references::EnterError;
 use sextant_history::volume::VolumeHistoryError;
 use sextant_meta::MetaError;
 use sextant_redo::VolumeId;
@@ -24,6 +25,8 @@ pub enum BranchError {
     Document(#[from] DocumentError),
     #[error(transparent)]
     Point(PointError),
+    #[error(transparent)]
+    Reference(#[from] EnterError),
     #[error("specify the archive with --archive; only a `sextant dev` cluster has a default location")]
     NoArchive,
     #[error(

@@ -3,12 +3,12 @@
 //! | module | purpose |
 //! | --- | --- |
 //! | `names` | exchanges the names of two volumes |
-//! | [`pins`] | releases restore points that dropped volumes no longer need |
+//! | [`pins`] | ends the references of dropped volumes to their origins |
 //! | `source` | finds the source volume and LSN in the archive |
 //! | `point` | pins that point, and creates a volume from it |
 //! | `location` | opens the archive |
 //!
-//! Invariant: the starting point is pinned in the archive before anything refers to it.
+//! Invariant: the starting point is in the registry of references before anything reads from it, unless the archive is read-only.
 
 mod error;
 mod location;

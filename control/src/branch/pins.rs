@@ -1,19 +1,57 @@
-//! Releases a dropped volume's pin: the retention mark that keeps the volume's starting point from expiring in the archive.
+//! Ends a dropped volume's pin: its reference to the point in its origin's archive at which it started.
 
 use sextant_history::archive::{self, LocalFuture};
-use sextant_history::catalog::read_entry;
-use sextant_history::retention::{retention_marks, unpin_branch_point};
-use sextant_history::timeline::{Timeline, is_same_cluster};
-use sextant_meta::{ClusterView, MetaClient};
-use sextant_redo::{Origin, VolumeId};
+use sextant_history::references::{Branch, Registry};
+use sextant_history::timeline::is_same_cluster;
+use sextant_meta::{ClusterView, MetaClient, VolumeInfo};
+use sextant_redo::{Origin, VolumeEpoch, VolumeId};
+use sextant_volume::past::{follower_branch, live_volumes};
 
 use super::BranchError;
-use super::source::WINDOW_H;
 use crate::archive_key::ArchiveKeys;
 
+async fn agreed_second(view: &ClusterView) -> u64 {
+    let members = MetaClient::new(view.members.iter().map(|member| member.addr).collect());
+    members.cluster_time().await.now_ms() / 1000
+}
+
+/// Updates the pin of a volume before and after it is dropped. The pin stays while a clone or restore point of that volume needs it,
+/// and its point stays for the window of the volume's backups. `view` is the cluster before the drop, and `archive` is its own.
+pub fn update_for_drop<'a>(
+    (view, volume): (&'a ClusterView, &'a VolumeInfo),
+    (archive, keys): (Option<&'a str>, &'a ArchiveKeys),
+    is_dropped: bool,
+) -> LocalFuture<'a, Result<(), BranchError>> {
+    Box::pin(async move {
+        if let Some((branch, origin)) = follower_branch(view, volume).filter(|_| is_dropped) {
+            keys.start_for(&origin.archive).await?;
+            Registry::new(&archive::open(&origin.archive)?, agreed_second(view).await).leave(&branch).await?;
+        }
+        let Some(origin) = &volume.origin else { return Ok(()) };
+        // Only the volume's own archive shows whether it has restore points. One that was never opened has none.
+        if archive.is_none()
+            && !is_same_cluster(origin.cluster, view.cluster)
+            && volume.epoch > VolumeEpoch(0)
+        {
+            return Err(BranchError::NoArchive);
+        }
+        let address = archive.unwrap_or(&origin.archive);
+        keys.start_for(address).await?;
+        let (archive, live) = (archive::open(address)?, live_volumes(view));
+        let live = if is_dropped { live.without(volume.id) } else { live };
+        let registry = Registry::new(&archive, agreed_second(view).await).with_live_volumes(&live);
+        registry.update(&Branch::new((view.cluster, volume.id), &volume.name, origin)).await?;
+        Ok(())
+    })
+}
+
 /// Releases the pin of a dropped volume, unless a clone or restore point of that volume still needs it. Then does the same for
-/// ancestors that were dropped earlier and stayed pinned only for this volume. `view` is the cluster before or after the drop. A volume
-/// for which `is_deleted` holds loses its archive, so its origin is not retained for another window.
+/// ancestors that were dropped earlier and stayed pinned only for this volume, except those for which `is_deleted` holds. `view` is
+/// the cluster before or after the drop.
+#[deprecated(
+    since = "0.5.0",
+    note = "use `update_for_drop`, which also finds restore points in another archive than the origin's"
+)]
 pub fn release<'a>(
     view: &'a ClusterView,
     (id, name, origin): (VolumeId, &'a str, Option<&'a Origin>),
@@ -21,31 +59,13 @@ pub fn release<'a>(
     is_deleted: &'a dyn Fn(VolumeId) -> bool,
 ) -> LocalFuture<'a, Result<(), BranchError>> {
     Box::pin(async move {
-        let Some(mut origin) = origin.cloned() else { return Ok(()) };
+        let Some(origin) = origin else { return Ok(()) };
         keys.start_for(&origin.archive).await?;
-        let members = MetaClient::new(view.members.iter().map(|member| member.addr).collect());
-        let now_s = members.cluster_time().await.now_ms() / 1000;
-        let (mut branch, mut name) = ((view.cluster, id), Some(name));
-        loop {
-            let (archive, of) = (archive::open(&origin.archive)?, (origin.cluster, origin.volume));
-            for timeline in Timeline::all_from(&archive, (view.cluster, branch.1)).await? {
-                if !retention_marks(&archive, timeline.key).await?.is_empty() {
-                    return Ok(());
-                }
-            }
-            let about = read_entry(&archive, of).await?.map(|entry| entry.description);
-            let window_h = about.as_ref().map_or(WINDOW_H, |about| about.window_h);
-            let until = if is_deleted(branch.1) { 0 } else { now_s + 3600 * u64::from(window_h) };
-            let was_pinned = unpin_branch_point(&archive, &origin, (branch, name), until).await?;
-            // A controller releases the pin of a deleted ancestor when it removes that ancestor's archive.
-            let is_dropped = is_same_cluster(of.0, view.cluster)
-                && view.volumes.iter().all(|volume| volume.id != of.1)
-                && !is_deleted(of.1);
-            let Some(earlier) = about.and_then(|about| about.origin).filter(|_| was_pinned && is_dropped)
-            else {
-                return Ok(());
-            };
-            (origin, branch, name) = (earlier, of, None);
-        }
+        let archive = archive::open(&origin.archive)?;
+        let archived = sextant_history::survey::list_volumes(&archive).await?.into_iter().map(|key| key.1);
+        let live = live_volumes(view).without(id).with_deletions(archived.filter(|id| is_deleted(*id)));
+        let registry = Registry::new(&archive, agreed_second(view).await).with_live_volumes(&live);
+        registry.update(&Branch::new((view.cluster, id), name, origin)).await?;
+        Ok(())
     })
 }

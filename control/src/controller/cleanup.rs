@@ -1,22 +1,23 @@
 //! Deletes expired and abandoned branches, and gives back the archive of deleted ones.
 //!
-//! Invariant: a volume's archive is removed only when no storage node writes to it, and no branch or restore point refers to it.
+//! Invariant: a volume's archive is removed only when no storage node writes to it, and the registry has no reference to it.
 //! Nothing expires by the clock of this host alone.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use sextant_history::archive::{Archive, remove_folder};
-use sextant_history::name::volume_folder;
-use sextant_history::retention::{delete_expired_marks, marked_lsns};
-use sextant_history::timeline::{self, is_same_cluster};
+use sextant_history::references::{Deleter, Registry, RemovalError};
+use sextant_history::retention::ArchivedVolume;
+use sextant_history::timeline;
 use sextant_meta::managed::{DeletedVolume, ManagedVolume, ManagedVolumes, Phase, VolumeChange};
 use sextant_meta::{ClusterView, MetaError};
-use sextant_redo::{BranchCopyMode, VolumeId};
+use sextant_redo::VolumeId;
+use sextant_volume::past::live_volumes;
 use tokio::time::{Instant, sleep};
 
 use super::{Desired, FailureLog};
-use crate::branch::{ArchiveLocation, BranchError, pins};
+use crate::archive_space::SpaceError;
+use crate::branch::{ArchiveLocation, BranchError};
 use crate::managed::Manager;
 use crate::segment_states::fetch_segment_states;
 
@@ -73,7 +74,7 @@ async fn remove_archives(
     manager: &Manager,
     volumes: &ManagedVolumes,
     schedule: &mut Schedule,
-) -> Result<(), BranchError> {
+) -> Result<(), SpaceError> {
     schedule.retain(|id, _| volumes.deleted.contains_key(id));
     if volumes.deleted.keys().all(|id| schedule.get(id).is_some_and(|due| *due > Instant::now())) {
         return Ok(());
@@ -112,43 +113,23 @@ async fn remove_archive(
     view: &ClusterView,
     volumes: &ManagedVolumes,
     (id, deleted): (VolumeId, &DeletedVolume),
-) -> Result<bool, BranchError> {
-    // The marks in the archive are only one witness, and may have been lost.
-    let mut origins = view.volumes.iter().filter_map(|volume| volume.origin.as_ref());
-    if origins.any(|origin| {
-        origin.volume == id
-            && origin.copying == BranchCopyMode::OnWrite
-            && is_same_cluster(origin.cluster, view.cluster)
-    }) {
-        return Ok(false);
-    }
+) -> Result<bool, SpaceError> {
     let place = match manager.open_archive(None).await {
         Err(BranchError::NoArchive) => None,
         place => Some(place?),
     };
-    // An abandoned timeline stays, because it may belong to another volume that had this ID.
-    let key = match &place {
-        Some(place) => timeline::current(&place.archive, (view.cluster, id)).await?,
-        None => (view.cluster, id),
-    };
-    let folder = volume_folder(key.0, id);
     if let Some(ArchiveLocation { archive, .. }) = &place {
-        delete_expired_marks(
-            archive,
-            key,
-            &archive.list(&folder).await?.objects,
-            manager.client.expiry_time_ms().await? / 1000,
-        )
-        .await?;
-        if !marked_lsns(&archive.list(&folder).await?.objects).is_empty() {
-            return Ok(false);
+        // An abandoned timeline stays, because it may belong to another volume that had this ID.
+        let (cluster, _) = timeline::current(archive, (view.cluster, id)).await?;
+        let volume =
+            ArchivedVolume { cluster, id, name: Some(deleted.name.clone()), origin: deleted.origin.clone() };
+        let live = live_volumes(view).with_deletions(volumes.deleted.keys().copied());
+        let registry =
+            Registry::new(archive, manager.client.expiry_time_ms().await? / 1000).with_live_volumes(&live);
+        match registry.delete(&[volume], &[], Deleter::Controller).await {
+            Err(RemovalError::Needed(_)) => return Ok(false),
+            deleted => deleted?,
         }
-    }
-    let is_deleted = |id| volumes.deleted.contains_key(&id);
-    pins::release(view, (id, &deleted.name, deleted.origin.as_ref()), &manager.keys, &is_deleted).await?;
-    if let Some(place) = &place {
-        let mut unlimited = usize::MAX;
-        remove_folder(&place.archive, &folder, &mut unlimited).await?;
     }
     manager.client.manage_volume(&deleted.name, VolumeChange::Forget(id)).await?;
     Ok(true)

@@ -6,6 +6,7 @@
 use sextant_history::archive::LocalFuture;
 use sextant_history::list::{RunList, read_newest};
 use sextant_history::name::Group;
+use sextant_history::references::Registry;
 use sextant_history::retention::{
     RetentionMark, create_retention_mark, delete_retention_mark, retention_marks,
 };
@@ -80,11 +81,11 @@ async fn keep_end(
     volume: &VolumeInfo,
 ) -> Result<RetentionMark, BranchError> {
     let key = timeline::current(archive, (client.cluster().await?.cluster, volume.id)).await?;
-    let name = format!("follower of {} ({})", volume.name, volume.id);
+    let (tag, name) = Registry::follower_mark(volume.id, &volume.name);
     if let Some(mark) = retention_marks(archive, key).await?.into_iter().find(|mark| mark.why == name) {
         return Ok(mark);
     }
     let first = Group { cluster: key.0, segment: SegmentId { volume: volume.id, pg: PgId(0) } };
     let end = read_newest::<RunList>(archive, &first).await?.and_then(|list| list.document.whole);
-    Ok(create_retention_mark(archive, key, end.unwrap_or_default(), volume.id.0, &name).await?)
+    Ok(create_retention_mark(archive, key, end.unwrap_or_default(), tag, &name).await?)
 }

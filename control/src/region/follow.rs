@@ -8,7 +8,7 @@ use sextant_history::archive::LocalFuture;
 use sextant_history::timeline::{self, is_same_cluster};
 use sextant_meta::region::{RegionChange, Upstream};
 use sextant_meta::{MetaClient, MetaError};
-use sextant_redo::Lsn;
+use sextant_redo::{BranchCopyMode, Lsn};
 
 use super::RegionError;
 use crate::archive_key::ArchiveKeys;
@@ -123,7 +123,9 @@ pub fn follow<'a>(
             let made = new.as_deref().unwrap_or(name);
             let encrypted = is_encrypted || there.encryption.volumes.contains(&wanted.id);
             let shape = (wanted.geometry, wanted.segments, encrypted);
-            client.create_follower(made, shape, upstream(begin.source.0, Some(begin.point))).await?;
+            let upstream = upstream(begin.source.0, Some(begin.point));
+            let create = async |_| client.create_follower(made, shape, upstream).await;
+            begin.make_with(client, (made, BranchCopyMode::All), create).await?;
             // The copy needs the source's archive long before it connects to the source's writer.
             if let Err(error) = other.record_follower(wanted.id).await {
                 notices.send(&format!(

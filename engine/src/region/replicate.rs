@@ -1,6 +1,7 @@
 //! The main loop of cross-region replication: copies the pages, catches up from the archive, then streams the log until the volume
 //! is promoted.
 
+use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -15,6 +16,7 @@ use sextant_volume::follow::{
 use sextant_volume::past::VolumeHistoryError;
 use sextant_volume::{LogStore, OpenReport, Volume, VolumeError, past};
 use tokio::io::AsyncWriteExt;
+use tokio::sync::Notify;
 use tokio::time::sleep;
 
 use super::append::Append;
@@ -22,6 +24,7 @@ use super::status::RegionStatus;
 use super::{Next, Stop};
 use crate::config::EngineConfig;
 use crate::front::EngineStatus;
+use crate::origin_reference::OriginReference;
 use crate::replica::{Link, ReplicationSource, now_micros};
 
 /// The delay before a retry.
@@ -54,6 +57,8 @@ struct RegionFollower<'a> {
     /// The LSN below which the other region has invalidated snapshots. It takes effect only with further log,
     /// because it may stem from a history that this volume will never get.
     void: Mutex<Lsn>,
+    /// Signals that the first pages are copied and durable.
+    has_pages: Notify,
 }
 
 /// Replicates the log for as long as the volume follows another region, then returns what to do with the volume.
@@ -88,12 +93,19 @@ pub(super) async fn run(
         source,
         shown,
         void: Mutex::default(),
+        has_pages: Notify::new(),
+    };
+    let end_reference = async {
+        life.has_pages.notified().await;
+        OriginReference::new(config, id).end().await;
+        std::future::pending::<Infallible>().await
     };
     let stop = tokio::select! {
         biased;
         stop = life.watch() => stop,
         stop = life.follow(probe) => stop,
         never = life.tend() => match never {},
+        never = end_reference => match never {},
     };
     match stop {
         Stop::Ends => life.leave().await,
@@ -197,6 +209,7 @@ self.config.volume)));
     async fn take_all(&self, start_relay: impl FnOnce(), append: &mut Append) -> Result<(), Stop> {
         if let Some(begins) = self.upstream.begins {
             self.copy_pages(begins, append).await?;
+            self.has_pages.notify_one();
         }
         let end = self.volume.vdl();
         self.relay(DurablePoint { vdl: end, catalog: end, at: now_micros() });

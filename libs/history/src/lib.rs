@@ -10,7 +10,8 @@
 //! | [`archive`] | the object store interface (folder, cloud or memory) and encryption |
 //! | [`page`] | reconstructing a page as of an LSN from runs |
 //! | [`mod@fold`] | merging adjacent runs |
-//! | [`retention`] | which objects are needed, and which may be deleted |
+//! | [`references`] | who needs archived data, which every expiry and deletion asks |
+//! | [`retention`] | which objects a point needs, and how the others are deleted |
 //! | [`volume`] | all groups of a volume together, and which LSNs can be restored |
 //! | `groups` | reading the groups' run lists on demand |
 //! | `newest` | the LSN up to which all groups are archived |
@@ -43,6 +44,7 @@ pub mod missing;
 pub mod name;
 mod newest;
 pub mod page;
+pub mod references;
 pub mod retention;
 pub mod run;
 pub mod survey;

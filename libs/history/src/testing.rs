@@ -75,6 +75,7 @@ pub(crate) async fn archive_runs(archive: &dyn Archive, volume: &mut Volume, run
 
 /// A model volume that retains its log and every version of its pages.
 pub(crate) struct Volume {
+    segment: SegmentId,
     last: Lsn,
     next: Lsn,
     versions: BTreeMap<PageId, Vec<Page>>,
@@ -84,7 +85,11 @@ pub(crate) struct Volume {
 
 impl Volume {
     pub(crate) fn new() -> Volume {
-        Volume { last: Lsn::ZERO, next: Lsn(100), versions: BTreeMap::new(), batches: Vec::new() }
+        Volume::starting_at(group().segment, Lsn::ZERO)
+    }
+
+    pub(crate) fn starting_at(segment: SegmentId, last: Lsn) -> Volume {
+        Volume { segment, last, next: last.advance(100), versions: BTreeMap::new(), batches: Vec::new() }
     }
 
     /// Modifies these pages in one mini-transaction, and returns its consistency point.
@@ -138,7 +143,7 @@ impl Volume {
     }
 
     fn log(&mut self, mtr: &Mtr) -> Lsn {
-        let mut builder = BatchBuilder::new(group().segment, VolumeEpoch(1));
+        let mut builder = BatchBuilder::new(self.segment, VolumeEpoch(1));
         for (at, change) in mtr.changes().iter().enumerate() {
             let (lsn, is_cpl) = (self.next, at + 1 == mtr.changes().len());
             let links = RecordLinks { lsn, prev_volume: self.last, prev_pg: self.last, is_cpl };

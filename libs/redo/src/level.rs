@@ -161,8 +161,12 @@ impl FeatureLevel {
     /// older engines refuse the volume based on its control page.
     pub const FOREIGN_DATA: FeatureLevel = FeatureLevel(38);
 
+    /// The registries of format 29: the metadata group stores the processes that should run, and storage nodes keep the log that a
+    /// restore point needs from a volume's copy.
+    pub const REGISTRIES: FeatureLevel = FeatureLevel(39);
+
     /// The feature level of this build: the highest level defined in this module.
-    pub const CURRENT: FeatureLevel = FeatureLevel::FOREIGN_DATA;
+    pub const CURRENT: FeatureLevel = FeatureLevel::REGISTRIES;
 
     /// Whether a build of this level supports `feature`.
     #[must_use]

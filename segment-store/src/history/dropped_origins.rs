@@ -18,7 +18,7 @@ use super::{AUDIT_BYTES, Archiver};
 /// The number of protection groups of each origin whose runs are looked for in one audit.
 const GROUPS_PER_AUDIT: u32 = 16;
 
-/// A clone whose origin was dropped.
+/// A clone or an unfinished copy whose origin was dropped.
 #[derive(Debug, Clone)]
 pub(crate) struct OrphanedClone {
     id: VolumeId,
@@ -49,7 +49,7 @@ impl OrphanedClone {
     fn of(view: &ClusterView, volume: &VolumeInfo) -> Option<OrphanedClone> {
         let live: BTreeSet<VolumeId> = view.volumes.iter().map(|volume| volume.id).collect();
         let origin = volume.origin.clone().filter(|origin| {
-            origin.copying == BranchCopyMode::OnWrite
+            origin.copying != BranchCopyMode::Done
                 && is_same_cluster(origin.cluster, view.cluster)
                 && !live.contains(&origin.volume)
         })?;
@@ -119,12 +119,12 @@ impl ArchiveWriter {
         let groups = first..(first + GROUPS_PER_AUDIT).min(clone.groups.max(1));
         let (archive, mut seen, mut next) =
             (self.archive().await?, clone.live.clone(), Some(clone.origin.clone()));
-        while let Some(origin) = next.filter(|origin| {
-            origin.copying == BranchCopyMode::OnWrite && is_same_cluster(origin.cluster, clone.origin.cluster)
-        }) && seen.insert(origin.volume)
+        while let Some(origin) = next.filter(|origin| is_same_cluster(origin.cluster, clone.origin.cluster))
+            && seen.insert(origin.volume)
         {
             next = match self.check_origin(&*archive, &origin, groups.clone()).await? {
-                Ok(earlier) => earlier,
+                // The description of a dropped copy may not say that it had finished.
+                Ok(earlier) => earlier.filter(|origin| origin.copying == BranchCopyMode::OnWrite),
                 Err(why) => return self.describe_loss(clone, &origin, &why).await,
             };
         }

@@ -5,6 +5,7 @@ use std::time::Duration;
 use sextant_history::list::{RunList, read_newest};
 use sextant_history::marker::ArchiveMarker;
 use sextant_history::name::Group;
+use sextant_history::references::retention_policy;
 use sextant_history::run::MICROS_PER_SECOND;
 use sextant_history::timeline;
 use sextant_node::conditions::{self, Kind};
@@ -13,7 +14,7 @@ use sextant_redo::{Lsn, PgId, SegmentId};
 
 use super::archive_schedule::{ArchiveSchedule, ListSummary};
 use super::archive_writer::{ArchiveWriter, HistoryError};
-use super::{AUDIT, AUDIT_GROUPS, Archiver, retention_policy};
+use super::{AUDIT, AUDIT_GROUPS, Archiver};
 use crate::disk::join_all;
 use crate::peers::Peers;
 
@@ -107,7 +108,7 @@ impl ArchiveWriter {
             return Ok(Some((span, None)));
         };
         let (archive, now) = (self.archive().await?, self.clock.agreed_micros().await / MICROS_PER_SECOND);
-        let floor = retention_policy::retention_needs(&*archive, self.group(id), &list, now).await?;
+        let floor = retention_policy(&*archive, self.group(id), &list, now).await?;
         let floor = floor.map_or(Lsn::MAX, |needs| needs.floor);
         let [from, _] = gaps().find(|[_, to]| *to >= floor).unwrap_or(last);
         let before = list.runs.iter().rev().filter(|run| run.to <= from).find_map(|run| run.seconds);

@@ -12,6 +12,7 @@ use std::time::Duration;
 use sextant_history::fold::{FoldError, SMALL_MERGE_BYTES, merge_runs, next_merge};
 use sextant_history::list::NewestVersion;
 use sextant_history::name::volume_folder;
+use sextant_history::references::expire_runs;
 use sextant_history::retention::{
     PageSample, RetentionPolicy, apply_retention_policy, collect_garbage, delete_expired_marks,
     requested_sweep,
@@ -22,7 +23,7 @@ use tokio::sync::Semaphore;
 use super::archive_schedule::ListSummary;
 use super::archive_writer::{ArchiveWriter, CLEAN_AGAIN_S, HistoryError};
 use super::small_drops::DropSearch;
-use super::{AUDIT, Archiver, retention_policy};
+use super::{AUDIT, Archiver};
 use crate::metrics::METRICS;
 
 /// The number of runs that may accumulate while merging is postponed: 32 GiB of log.
@@ -180,13 +181,17 @@ impl ArchiveWriter {
         if has_garbage && collect_garbage(&*archive, &group, self.node, &BTreeSet::new(), now).await?.1 {
             self.pace(id).clean_list = Some(number);
         }
-        if may_expire
-            && let Some(needs) = retention_policy::retention_needs(&*archive, group, &list, now).await?
-        {
-            let kept = apply_retention_policy(&list, &needs);
-            if kept != list {
-                self.publish(id, NewestVersion { number: number + 1, document: kept }).await?;
-            }
+        if may_expire {
+            let restore_pins = async || match self.described(id.volume).await? {
+                Some(described) => self.restore_lost_pins(&described.branches).await,
+                None => Ok(()),
+            };
+            let mut number = number;
+            let publish = async |document| {
+                number += 1;
+                Ok(self.publish(id, NewestVersion { number, document }).await?.is_some())
+            };
+            expire_runs(&*archive, (group, &list), now, restore_pins, publish).await?;
         }
         self.pace(id).cleaned = Some(self.now());
         Ok(())

@@ -8,6 +8,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use sextant_history::archive::Archive;
+use sextant_history::references::GRACE_S;
 use sextant_history::retention::expire_timelines;
 use sextant_history::run::MICROS_PER_SECOND;
 use sextant_history::timeline::{Lineage, Timeline, archived_end, lineage_of, record_opening};
@@ -18,7 +19,6 @@ use tokio::sync::Mutex;
 use super::Archiver;
 use super::archive_schedule::ArchiveStep;
 use super::archive_writer::{ArchiveWriter, CLEAN_AGAIN_S, HistoryError};
-use super::retention_policy::GRACE_S;
 
 /// An admitted opening is compared again after this time, in case the archive has lost its record.
 const RECHECK: Duration = Duration::from_secs(60);
@@ -195,10 +195,9 @@ impl ArchiveWriter {
         let Some(now) = self.clock.expiry_second().await else { return Ok(()) };
         self.timelines_expired.borrow_mut().insert(volume, self.now());
         let Some(described) = self.described(volume).await? else { return Ok(()) };
-        let origins: Vec<_> =
-            described.branches.iter().map(|it| (it.origin.cluster, it.origin.volume)).collect();
+        self.restore_lost_pins(&described.branches).await?;
         let archive = self.archive().await?;
-        if !expire_timelines(&*archive, first, &origins, now.saturating_sub(GRACE_S)).await? {
+        if !expire_timelines(&*archive, first, &[], now.saturating_sub(GRACE_S)).await? {
             self.timelines_expired.borrow_mut().remove(&volume);
         }
         Ok(())

@@ -2,6 +2,7 @@
 //! operations fail at random and time passes. Every page must remain correctly reconstructible at every retained LSN.
 
 mod keeper;
+mod lifetimes;
 mod weeks;
 mod world;
 

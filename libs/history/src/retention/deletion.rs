@@ -46,7 +46,8 @@ impl ArchivedVolume {
             .await
     }
 
-    async fn read(archive: &dyn Archive, of: (ClusterId, VolumeId)) -> Result<Self, DocumentError> {
+    /// Reads the name and the origin of one timeline.
+    pub async fn read(archive: &dyn Archive, of: (ClusterId, VolumeId)) -> Result<Self, DocumentError> {
         let objects = archive.list(&volume_folder(of.0, of.1)).await?.objects;
         let about = match read_newest_in::<VolumeDescription>(archive, &of, &objects).await {
             Err(error) if error.corrupt_version().is_some() => None,
@@ -63,6 +64,10 @@ impl ArchivedVolume {
     }
 
     /// Returns something in the archive that needs this volume. `all` are the volumes of its cluster.
+    #[deprecated(
+        since = "0.5.0",
+        note = "use `references::Registry::references`, which also finds unfinished copies"
+    )]
     pub async fn dependent(
         &self,
         archive: &dyn Archive,
@@ -95,7 +100,7 @@ impl ArchivedVolume {
         Ok(sum)
     }
 
-    /// Deletes all objects of the volume.
+    /// Deletes all objects of the volume, whatever needs them. [`crate::references::Registry::delete`] asks first.
     pub async fn delete(&self, archive: &dyn Archive) -> Result<(), ArchiveError> {
         let folder = &self.folder();
         let mut top = archive.list(folder).await?;

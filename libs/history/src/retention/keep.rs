@@ -22,6 +22,16 @@ pub struct RetentionMark {
     pub object: String,
 }
 
+impl RetentionMark {
+    /// Returns the number that distinguishes the mark from others for the same LSN.
+    pub(crate) fn tag(&self) -> Option<u64> {
+        match ObjectName::parse(self.object.rsplit('/').next()?)? {
+            ObjectName::Keep { random, .. } => Some(random),
+            _ => None,
+        }
+    }
+}
+
 /// Creates a retention mark for `point`. `random` distinguishes it from other marks for the same LSN.
 pub async fn create_retention_mark(
     archive: &dyn Archive,
@@ -45,7 +55,15 @@ pub async fn retention_marks(
     for found in archive.list(&folder).await?.objects {
         if let Some(ObjectName::Keep { point, .. }) = ObjectName::parse(&found.name) {
             let object = format!("{folder}/{}", found.name);
-            let why = archive.whole(&object, found.bytes.min(BYTES_MAX)).await?;
+            let why = match archive.whole(&object, found.bytes.min(BYTES_MAX)).await {
+                // The mark was released or replaced after the listing, so that is out of date.
+                Err(ArchiveError::Missing { .. })
+                    if archive.list(&folder).await?.objects.iter().all(|it| it.name != found.name) =>
+                {
+                    return Box::pin(retention_marks(archive, (cluster, volume))).await;
+                }
+                why => why?,
+            };
             let why = String::from_utf8_lossy(&why[..why.len().min(WHY_MAX)]).into_owned();
             kept.push(RetentionMark { point, why, object });
         }

@@ -20,6 +20,7 @@ pub use abandoned::expire_timelines;
 pub use clean::{LIST_RETENTION_SECS, collect_garbage, delete_garbage, find_garbage, retained_lists};
 pub use deletion::{ArchivedVolume, Dependent};
 pub use keep::{RetentionMark, create_retention_mark, delete_retention_mark, retention_marks};
+pub(crate) use pins::pin_tag;
 pub use pins::{
     PIN_TEXT_PREFIX, delete_expired_marks, is_pin_lost, pin_branch_point, pin_text, unpin_branch_point,
 };

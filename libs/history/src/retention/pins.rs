@@ -21,7 +21,8 @@ pub fn pin_text(name: &str) -> String {
     format!("{PIN_TEXT_PREFIX}{name}\"")
 }
 
-fn tag((cluster, volume): (ClusterId, VolumeId)) -> u64 {
+/// Returns the number in the name of a branch's pin. It is the same on all timelines.
+pub(crate) fn pin_tag((cluster, volume): (ClusterId, VolumeId)) -> u64 {
     cluster.0 as u64 ^ volume.0
 }
 
@@ -36,7 +37,7 @@ pub async fn pin_branch_point(
         archive,
         (origin.cluster, origin.volume),
         origin.lsn,
-        tag(branch),
+        pin_tag(branch),
         &pin_text(name),
     )
     .await
@@ -55,7 +56,7 @@ pub async fn is_pin_lost(
     folder: &[ObjectInfo],
 ) -> Result<bool, ArchiveError> {
     let counts = |object: &ObjectInfo| match ObjectName::parse(&object.name) {
-        Some(ObjectName::Keep { point, random }) => point == origin.lsn && random == tag(branch),
+        Some(ObjectName::Keep { point, random }) => point == origin.lsn && random == pin_tag(branch),
         Some(ObjectName::Hold { point, .. }) => point == origin.lsn,
         _ => false,
     };
@@ -78,7 +79,7 @@ pub async fn unpin_branch_point(
 ) -> Result<bool, ArchiveError> {
     let (folder, point) = (volume_folder(origin.cluster, origin.volume), origin.lsn);
     let marks = retention_marks(archive, (origin.cluster, origin.volume)).await?;
-    let own = format!("{folder}/{}", ObjectName::Keep { point, random: tag(branch) });
+    let own = format!("{folder}/{}", ObjectName::Keep { point, random: pin_tag(branch) });
     let is_named =
         |mark: &&RetentionMark| mark.point == point && name.is_some_and(|name| mark.why == pin_text(name));
     let Some(mark) = marks.iter().find(|mark| mark.object == own).or_else(|| marks.iter().find(is_named))

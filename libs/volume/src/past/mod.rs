@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | `archived` | reads a volume's pages from its archive and, where needed, its origin's |
 //! | `copied` | the archive reads of a follower in another region |
+//! | `origin_reference` | ends a full copy's reference to its origin's archive |
 //! | `point` | resolves a name and a time to a volume and an LSN |
 //! | `catch_up` | waits until the archive has a volume's current log |
 //! | `fork` | notices that the archive has another history than the copies |
@@ -20,6 +21,7 @@ mod catch_up;
 mod copied;
 mod fork;
 mod nodes;
+mod origin_reference;
 mod point;
 pub mod salvage;
 mod settle;
@@ -42,6 +44,9 @@ use crate::{BoxFuture, VolumeError};
 
 pub use catch_up::{LiveCluster, send_vdl_without_writer};
 pub use copied::{has_later_timeline, log_after, pages_as_of, read_log, read_pages};
+pub use origin_reference::{
+    OriginNeed, follower_branch, live_volumes, update_origin_reference, update_origin_reference_for_engine,
+};
 pub use point::{
     PointError, RecoveryTarget, VolumeHistoryError, now_micros, restore_point_at_lsn, restore_point_at_time,
     restore_point_for_engine, restore_point_of_live_volume, wait_until, wait_until_by,

@@ -1,0 +1,116 @@
+//! Tests that an archive stays while a volume copies from it, and no longer.
+
+use std::process::Command;
+
+use serde_json::Value;
+use sextant_testkit::cluster::{Cluster, ClusterHandle};
+use sextant_testkit::{connect_to, program, wait_for_log, wait_for_ok};
+
+use crate::replicas::{run, text};
+
+const COPIED: &str = "all pages are copied";
+
+async fn with_restore_point() -> Cluster {
+    let cluster = Cluster::started();
+    run(&cluster.connect().await, "create table t as select generate_series(1, 1000) a").await;
+    cluster.sextant(&["history", "keep", "main", "--name", "filled"]).expect("kept");
+    cluster
+}
+
+/// Returns the kinds of the references to a volume, except those that end by themselves.
+fn kinds(cluster: &ClusterHandle, volume: &str) -> Vec<String> {
+    let listed = cluster.sextant(&["history", "references", volume, "--output", "json"]).expect("a list");
+    let listed: Vec<Value> = serde_json::from_str(&listed).expect("JSON");
+    listed
+        .iter()
+        .filter_map(|it| it["kind"].as_str())
+        .filter(|kind| *kind != "window")
+        .map(str::to_owned)
+        .collect()
+}
+
+/// Runs a volume's engine until it has copied its pages, and counts the rows.
+async fn copy(cluster: &ClusterHandle, volume: &str, flags: &[&str]) -> String {
+    let (engine, port) = cluster.engine_for(volume, volume, 1, flags);
+    wait_for_log(&cluster.log(volume), COPIED);
+    let rows = text(&connect_to(port).await, "select count(*)::text from t").await;
+    engine.stop();
+    rows
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn the_backups_that_a_rewound_volume_copies_from_stay_until_it_has_its_pages() {
+    let mut cluster = with_restore_point().await;
+    let done = |words: &[&str]| cluster.sextant(words).expect("done");
+    done(&["clone", "main", "--to", "shop", "--copy", "--no-endpoint"]);
+    assert_eq!(copy(&cluster, "shop", &[]).await, "1000");
+    assert_eq!(kinds(&cluster, "main"), ["restore_point"]);
+
+    done(&["history", "keep", "shop", "--name", "before"]);
+    let rewound = done(&["rewind", "shop", "--restore-point", "before", "--yes", "--output", "json"]);
+    let rewound: Value = serde_json::from_str(&rewound).expect("JSON");
+    let old = rewound["left"].as_str().expect("a name");
+    done(&["history", "release", "before"]);
+    wait_for_ok("the drop", || cluster.sextant(&["volume", "drop", old, "--yes"]));
+    assert_eq!(kinds(&cluster, old), ["unfinished_copy"]);
+    let pin = format!("beginning of volume \"{old}\"");
+    for command in [&["history", "delete", old, "--yes"], &["history", "release", &pin, "--yes"]] {
+        let refusal = cluster.sextant(command).expect_err("needed");
+        assert!(refusal.contains("volume \"shop\" has not copied all its pages"), "{refusal}");
+    }
+
+    std::fs::remove_file(cluster.log("shop")).expect("the first engine's log");
+    assert_eq!(copy(&cluster, "shop", &[]).await, "1000");
+    wait_for_ok("the deletion", || cluster.sextant(&["history", "delete", old, "--yes"]));
+    done(&["restore", "shop", "--to", "again", "--no-endpoint"]);
+    assert_eq!(copy(&cluster, "again", &[]).await, "1000");
+    cluster.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn a_finished_drill_leaves_no_reference_whether_or_not_it_has_backups() {
+    let production = with_restore_point().await;
+    let source = production.data().join("archive").display().to_string();
+    for has_backups in [true, false] {
+        let mut drill = Cluster::new();
+        drill.start(if has_backups { &[] } else { &["--no-archive"] });
+        drill
+            .sextant(&["restore", "main", "--to", "drill", "--no-endpoint", "--archive", &source])
+            .expect("restored");
+        assert!(kinds(&production, "main").contains(&"other_cluster".to_owned()));
+        let own = drill.data().join("archive").display().to_string();
+        let flags = ["--archive", &own];
+        assert_eq!(copy(&drill, "drill", if has_backups { &flags } else { &[] }).await, "1000");
+        assert_eq!(kinds(&production, "main"), ["restore_point"]);
+        drill.stop();
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn a_read_only_archive_is_restored_with_a_notice() {
+    let (mut lost, mut cluster) = (with_restore_point().await, Cluster::started());
+    lost.stop();
+    let source = lost.data().join("archive").display().to_string();
+    let chmod =
+        |mode| assert!(Command::new("chmod").args(["-R", mode, &source]).status().expect("chmod").success());
+    // Root ignores permissions unless it gives up that capability.
+    let is_root = std::os::unix::fs::MetadataExt::uid(&std::fs::metadata(&source).expect("the archive")) == 0;
+    let mut restore = Command::new(if is_root { "setpriv" } else { "env" });
+    restore.args(if is_root {
+        &["--bounding-set=-dac_override", "--inh-caps=-dac_override"][..]
+    } else {
+        &[]
+    });
+    restore.arg(program()).args(["restore", "main", "--to", "old", "--no-endpoint", "--archive", &source]);
+    chmod("a-w");
+    let output = restore.arg("--data").arg(cluster.data()).output();
+    chmod("u+w");
+    let output = output.expect("it runs");
+    let said = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.success() && said.contains("Keep the archive unchanged"), "{said}");
+    assert_eq!(copy(&cluster, "old", &[]).await, "1000");
+    cluster.stop();
+}
