@@ -239,20 +239,31 @@ async fn compare(kind: &Kind, name: &str) -> Option<String> {
             let hall = format!("{name}{seed}_{round}");
             let hall = postgres.create_database(&hall, &["enable_seqscan", "enable_bitmapscan"]).await;
             theirs = postgres::plain(&play(&hall, &script, &level).await);
-            if ours == theirs {
+            if agree(&ours, &theirs) {
                 if round > 0 {
                     println!("seed {seed}: PostgreSQL did otherwise in {round} rounds before");
                 }
                 break;
             }
         }
-        if ours != theirs {
+        if !agree(&ours, &theirs) {
             wrong.push(difference(seed, &script, &ours, &theirs));
         }
         all.push_str(&ours);
     }
     assert!(wrong.is_empty(), "PostgreSQL does otherwise:\n\n{}", wrong.join("\n\n"));
     Some(all)
+}
+
+/// Whether two runs are equal, or part at a step that docs/reference/sql-differences.md lists for NOWAIT and SKIP LOCKED.
+fn agree(ours: &str, theirs: &str) -> bool {
+    let same = ours.lines().zip(theirs.lines()).take_while(|(a, b)| a == b).count();
+    let (Some(own), Some(their)) = (ours.lines().nth(same), theirs.lines().nth(same)) else {
+        return ours == theirs;
+    };
+    let has_waited = ours.lines().take(same).any(|line| line.ends_with("-> waits"));
+    (has_waited && own.ends_with(" mode nowait -> ok 0") && their.ends_with("-> ! 55P03"))
+        || (own.ends_with("for key share skip locked -> no rows") && their.ends_with("-> waits"))
 }
 
 fn difference(seed: u64, script: &Script, ours: &str, theirs: &str) -> String {
