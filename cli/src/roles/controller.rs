@@ -129,6 +129,7 @@ pub(crate) async fn run(options: Options) -> Result<(), RoleError> {
     let engines = match required(options.runner.or(file.runner), "runner")? {
         RunnerKind::Processes => {
             let config = required(options.engine_config.or(file.engine_config), "engine_config")?;
+            super::present(&config, "engine_config")?;
             from_file::<super::engine::Options>(Some(&config))?;
             let arguments: Vec<OsString> = vec!["engine".into(), "--config".into(), config.into()];
             Engines::Processes(Processes::new(arguments, options.log_dir.or(file.log_dir)), host)
@@ -136,6 +137,7 @@ pub(crate) async fn run(options: Options) -> Result<(), RoleError> {
         RunnerKind::Systemd => Engines::Systemd(host),
         RunnerKind::Kubernetes => {
             let template = required(options.pod_template.or(file.pod_template), "pod_template")?;
+            super::present(&template, "pod_template")?;
             let account =
                 options.kubernetes_account_dir.or(file.kubernetes_account_dir).unwrap_or(ACCOUNT_DIR.into());
             let runner = Kubernetes::new(&template, account).map_err(RoleError::Wrong)?;

@@ -15,7 +15,9 @@ use sextant_volume::IfMissing;
 use super::config_file::from_file;
 use super::shared_flags::{AdvertisedHttp, ConfigFile, HttpAddress, MetaAddresses};
 use super::tls::Tls;
-use super::{RoleError, address, endpoint, list, password, required, sessions_within, settings, token};
+use super::{
+    RoleError, address, endpoint, list, password, present, required, sessions_within, settings, token,
+};
 use crate::address::Address;
 use crate::archive_key_flags::ArchiveKeyFlags;
 use crate::memory_defaults::{ENDPOINT_CACHE, ENGINE_CACHE};
@@ -287,6 +289,20 @@ fn processors() -> usize {
     std::thread::available_parallelism().map_or(1, usize::from)
 }
 
+/// Fails if a file or folder that the engine needs is missing.
+fn check_paths(config: &EngineConfig) -> Result<(), RoleError> {
+    let paths = [
+        ("temp_dir", Some(&config.temp_dir)),
+        ("local_cache_dir", config.local_cache_dir.as_ref()),
+        ("hba_file", config.hba_file.as_ref()),
+        ("ssl_cert_file", config.ssl_cert_file.as_ref()),
+        ("ssl_key_file", config.ssl_key_file.as_ref()),
+        ("ssl_ca_file", config.ssl_ca_file.as_ref()),
+        ("ssl_crl_file", config.ssl_crl_file.as_ref()),
+    ];
+    paths.into_iter().try_for_each(|(key, path)| path.map_or(Ok(()), |path| present(path, key)))
+}
+
 /// Serves until SIGINT or SIGTERM, or until another writer has taken the volume.
 pub(crate) async fn run(options: Options) -> Result<(), RoleError> {
     options.tls.start(options.config.path())?;
@@ -295,6 +311,7 @@ pub(crate) async fn run(options: Options) -> Result<(), RoleError> {
     let mut if_missing = options.if_missing()?;
     let is_endpoint = options.endpoint.is_some() || from_file::<Options>(file.path())?.endpoint.is_some();
     let mut config = options.resolve()?;
+    check_paths(&config)?;
     if is_endpoint {
         if !endpoint::configure(&mut config).await? {
             tracing::info!(instance = config.instance, "no endpoint needs this engine any more");

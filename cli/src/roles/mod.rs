@@ -3,9 +3,12 @@
 //!
 //! The option structs define the file format: `sextant ROLE --help` lists every key with its unit, default and rationale.
 //!
-//! Invariants: an invalid configuration exits with [`exit::USAGE`] before anything is opened.
+//! Invariants: an invalid configuration exits with [`exit::USAGE`] before anything is opened. A file or folder that it names
+//! and that does not exist is an ordinary failure, because a supervisor must try again until its disk is mounted.
 
+use std::io::ErrorKind;
 use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use sextant_control::archive_key::ArchiveKeyError;
@@ -47,6 +50,11 @@ pub(crate) enum RoleError {
     Lookup { key: &'static str, source: LookupError },
     #[error("configuration: {0}")]
     Wrong(String),
+    #[error(
+        "{key}: {path} does not exist, so the process has not started. Mount its disk, create it, or correct \
+         the setting"
+    )]
+    Absent { key: &'static str, path: PathBuf },
     #[error("tls_dir: {0}")]
     Tls(#[from] TlsError),
     #[error(transparent)]
@@ -100,6 +108,16 @@ pub(crate) fn exit(outcome: Result<(), RoleError>) -> ExitCode {
 
 fn required<T>(value: Option<T>, key: &'static str) -> Result<T, RoleError> {
     value.ok_or(RoleError::Missing { key })
+}
+
+/// Fails if the file or folder given for `key` does not exist. Its reader reports any other fault.
+fn present(path: &Path, key: &'static str) -> Result<(), RoleError> {
+    match path.metadata() {
+        Err(error) if error.kind() == ErrorKind::NotFound => {
+            Err(RoleError::Absent { key, path: path.to_owned() })
+        }
+        _ => Ok(()),
+    }
 }
 
 /// Resolves the address given for `key`.

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use sextant_engine::types::password::{SALT_BYTES, Verifier};
 
-use super::RoleError;
+use super::{RoleError, present};
 
 /// The environment variable used if no password file is given.
 const VARIABLE: &str = "SEXTANT_SUPERUSER_PASSWORD";
@@ -14,6 +14,7 @@ const VARIABLE: &str = "SEXTANT_SUPERUSER_PASSWORD";
 pub(crate) fn initial_verifier(file: Option<&Path>) -> Result<Option<Verifier>, RoleError> {
     let (text, place) = match file {
         Some(path) => {
+            present(path, "superuser_password_file")?;
             let place = format!("superuser_password_file {}", path.display());
             let text = std::fs::read_to_string(path);
             (text.map_err(|error| RoleError::Wrong(format!("cannot read {place}: {error}")))?, place)

@@ -74,7 +74,7 @@ impl DataFolder {
 #[serde(transparent)]
 pub(super) struct MetaAddresses {
     /// Address of a metadata process; repeat for each member (a list in the file). Required
-    #[arg(long, value_name = "HOST:PORT")]
+    #[arg(long, value_name = "HOST:PORT", value_delimiter = ',')]
     pub(super) meta: Vec<Address>,
 }
 

@@ -4,10 +4,10 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use serde::Deserialize;
-use sextant_node::cluster_transport::Mode;
+use sextant_node::cluster_transport::{CA_FILE, CERTIFICATE_FILE, Mode, PRIVATE_KEY_FILE};
 use sextant_node::{cluster_transport, config};
 
-use super::RoleError;
+use super::{RoleError, present};
 
 /// TLS options shared by all roles.
 #[derive(Debug, Default, Args, Deserialize)]
@@ -30,7 +30,12 @@ impl Tls {
         let file: Tls = file.map_or_else(|| Ok(Tls::default()), config::load)?;
         let mode = self.tls_mode.or(file.tls_mode);
         match self.tls_dir.as_ref().or(file.tls_dir.as_ref()) {
-            Some(dir) => Ok(cluster_transport::enable_tls(dir, mode.unwrap_or_default())?),
+            Some(dir) => {
+                for name in [CA_FILE, CERTIFICATE_FILE, PRIVATE_KEY_FILE] {
+                    present(&dir.join(name), "tls_dir")?;
+                }
+                Ok(cluster_transport::enable_tls(dir, mode.unwrap_or_default())?)
+            }
             None if mode.is_some() => Err(RoleError::Wrong(
                 "tls_mode has no effect without a certificate: set tls_dir, too".to_owned(),
             )),

@@ -56,6 +56,34 @@ fn wrong_configurations_end_every_role_with_code_2() {
     assert!(!dir.path().join("data/identity.json").exists(), "no folder was taken");
 }
 
+/// The units do not restart a process that exits with 2.
+#[test]
+fn a_path_on_a_disk_that_is_not_mounted_yet_ends_a_role_with_code_1() {
+    let dir = tempfile::tempdir().expect("tempdir");
+    let absent = dir.path().join("unmounted/name").display().to_string();
+    let engine = "engine --instance a --listen localhost:1";
+    let router = "router --listen localhost:1 --listen-reader localhost:4";
+    let controller = "controller --url postgresql://postgres@localhost:1/postgres --runner";
+    let cases = [
+        (engine, "--temp-dir"),
+        (engine, "--local-cache-dir"),
+        (engine, "--hba-file"),
+        (engine, "--superuser-password-file"),
+        (engine, "--archive-key-file"),
+        (engine, "--tls-dir"),
+        (&format!("{engine} --ssl-key-file /dev/null"), "--ssl-cert-file"),
+        (router, "--tls-dir"),
+        (&format!("{router} --proxy-protocol --ssl-key-file /dev/null"), "--ssl-cert-file"),
+        (&format!("{controller} processes"), "--engine-config"),
+        (&format!("{controller} kubernetes"), "--pod-template"),
+    ];
+    for (role, flag) in cases {
+        let rest = ["--http", "localhost:2", "--meta", "localhost:3,localhost:5", flag, &absent];
+        let (code, printed) = start(&Vec::from_iter(role.split(' ').chain(rest)));
+        assert!(code == Some(1) && printed.contains(&absent), "{role} {flag}: {code:?} {printed}");
+    }
+}
+
 #[test]
 fn localhost_is_an_address() {
     let dir = tempfile::tempdir().expect("tempdir");
