@@ -6,6 +6,8 @@ use std::path::PathBuf;
 use clap::Args;
 use sextant_node::encryption::{DataKey, KeyError, KeySource};
 
+use crate::folder_owner::KeepOwner;
+
 /// Change the key of an encrypted data folder. Only one small file is rewritten; the node may keep running
 #[derive(Debug, Args)]
 pub(crate) struct ChangeKey {
@@ -54,6 +56,7 @@ impl Keys {
 pub(crate) async fn run(change: ChangeKey) -> Result<(), KeyError> {
     let [old, new] = change.keys.sources();
     let (old, new) = (old.read().await?, new.read().await?);
+    let _owner = KeepOwner::of(&change.data);
     DataKey::load(&change.data, &old)?.save(&change.data, &new)?;
     println!(
         "{} is protected by the new key. Set it in the node's configuration before the node's next start, and keep the old key as long as \

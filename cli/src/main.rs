@@ -65,6 +65,7 @@ mod dev;
 mod doctor;
 mod events;
 mod extension;
+mod folder_owner;
 mod health;
 mod history;
 mod instance;

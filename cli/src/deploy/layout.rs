@@ -50,6 +50,15 @@ pub(super) struct Host {
     pub(super) drives: Vec<String>,
 }
 
+/// What has become of the hosts that were planned and are no longer listed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Departure {
+    /// They may still run, and hand their work over.
+    Planned,
+    /// They are lost for good, with their disks.
+    Lost,
+}
+
 impl Host {
     pub(super) fn runs(&self, role: Role) -> bool {
         self.roles.contains(&role)
@@ -73,10 +82,24 @@ impl Layout {
     pub(super) fn members(&self) -> BTreeMap<u32, &Host> {
         self.hosts.iter().filter_map(|host| Some((host.member?, host))).collect()
     }
+
+    /// Returns the hosts that `after` no longer has.
+    pub(super) fn departed<'a>(&'a self, after: &'a Layout) -> impl Iterator<Item = &'a Host> {
+        self.hosts.iter().filter(|host| after.host(&host.name).is_none())
+    }
+
+    /// Whether the metadata members on the hosts that `after` still has are no majority.
+    pub(super) fn loses_majority(&self, after: &Layout) -> bool {
+        2 * self.departed(after).filter(|host| host.member.is_some()).count() >= self.members().len()
+    }
 }
 
 /// Lays out the listed hosts, as a change of `before` if the cluster was planned already.
-pub(super) fn assign(listed: &[ListedHost], before: Option<&Layout>) -> Result<Layout, String> {
+pub(super) fn assign(
+    listed: &[ListedHost],
+    before: Option<&Layout>,
+    departure: Departure,
+) -> Result<Layout, String> {
     let mut layout = Layout {
         archive: None,
         hosts: Vec::new(),
@@ -94,7 +117,7 @@ pub(super) fn assign(listed: &[ListedHost], before: Option<&Layout>) -> Result<L
         layout.last_member = layout.last_member.checked_add(1).ok_or("no member ID is left")?;
         host.member = Some(layout.last_member);
     }
-    check(&layout, before)?;
+    check(&layout, before, departure)?;
     Ok(layout)
 }
 
@@ -196,12 +219,25 @@ fn complete_storage(hosts: &mut [Host], listed: &[&ListedHost]) -> Result<(), St
     }
 }
 
-fn check(layout: &Layout, before: Option<&Layout>) -> Result<(), String> {
+fn check(layout: &Layout, before: Option<&Layout>, departure: Departure) -> Result<(), String> {
     if let Some(role) = ONCE_PER_ZONE.into_iter().find(|role| layout.running(*role).next().is_none()) {
         return Err(format!("no host has the role \"{role}\". Add it to the `roles` of a host in each zone"));
     }
     if layout.running(Role::Engine).count() > ENGINES_MAX {
         return Err(format!("at most {ENGINES_MAX} hosts can have the role \"engine\""));
+    }
+    let loses_majority = before.is_some_and(|before| before.loses_majority(layout));
+    if departure == Departure::Lost {
+        if before.is_none_or(|before| before.departed(layout).next().is_none()) {
+            return Err("--lost is for hosts that were planned in the folder of --dir and are no longer \
+                        listed, but there are none. Remove the lost hosts from the file, and list their \
+                        replacements under new names"
+                .to_owned());
+        }
+        // The group is rebuilt, with any members.
+        if loses_majority {
+            return Ok(());
+        }
     }
     let (had, has) = (before.map(Layout::members).unwrap_or_default(), layout.members());
     let gone = had.iter().filter(|(id, _)| !has.contains_key(*id));
@@ -209,10 +245,11 @@ fn check(layout: &Layout, before: Option<&Layout>) -> Result<(), String> {
     let added = has.keys().filter(|id| !had.contains_key(*id)).count();
     // New members that are a majority of their own `peer` list could found a second group.
     if !had.is_empty() && (2 * gone.len() >= had.len() || 2 * added > has.len()) {
+        let if_lost = if loses_majority { " If those hosts are lost for good, pass --lost." } else { "" };
         return Err(format!(
             "it removes {} of the {} metadata members [{}] and adds {added}, but the members that stay must \
-             be a majority. Change one at a time. If the cluster has never run, give an empty folder with \
-             --dir",
+             be a majority. Change one at a time.{if_lost} If the cluster has never run, give an empty \
+             folder with --dir",
             gone.len(),
             had.len(),
             gone.join(", ")

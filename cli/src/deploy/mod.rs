@@ -6,6 +6,7 @@
 //! | [`layout`] | gives hosts their zone numbers, roles, member IDs and data folders |
 //! | [`survival`] | computes which failures a layout survives |
 //! | [`steps`] | lists what a running cluster needs to reach a changed layout |
+//! | [`recovery`] | lists what a cluster needs after the loss of hosts |
 //! | [`render`] | produces the text of a host's files |
 //! | [`folder`] | keeps the plan's folder: the secrets, the last layout and the hosts' files |
 //! | [`report`] | the command's output |
@@ -23,6 +24,7 @@ use clap::{Args, Subcommand};
 use sextant_node::pem::TlsError;
 
 use self::folder::PlanFolder;
+use self::layout::Departure;
 use self::report::Report;
 use self::spec::Spec;
 use crate::certs::CertsError;
@@ -31,6 +33,7 @@ use crate::target::Output;
 mod folder;
 mod layout;
 mod names;
+mod recovery;
 pub(crate) mod render;
 mod report;
 mod spec;
@@ -59,6 +62,10 @@ pub(crate) struct Plan {
     /// Folder of the plan; created if missing. It holds the cluster's secrets, and later plans need it
     #[arg(long, value_name = "DIR", default_value = "./sextant-plan")]
     dir: PathBuf,
+    /// Confirm that the hosts which are no longer listed are lost for good, with their disks. The steps then
+    /// recover the cluster without them
+    #[arg(long)]
+    lost: bool,
     /// Show the layout and the failures that it survives, and write nothing
     #[arg(long)]
     dry_run: bool,
@@ -96,17 +103,18 @@ pub(crate) fn run(Verb::Plan(plan): Verb) -> Result<(), Box<dyn std::error::Erro
     Ok(plan.output.print(&make(&plan)?)?)
 }
 
-fn make(Plan { file, dir, dry_run, .. }: &Plan) -> Result<Report, DeployError> {
+fn make(Plan { file, dir, lost, dry_run, .. }: &Plan) -> Result<Report, DeployError> {
     let refused = |reason| DeployError::Refused { path: file.clone(), reason };
     let look_up = |name: &str| sextant_node::names::resolve(&format!("{name}:0")).map(|found| found.ip());
     let spec = Spec::parse(&read(file)?, &look_up).map_err(refused)?;
     let mut folder = PlanFolder::open(dir)?;
     let before = folder.last_layout()?;
-    let mut layout = layout::assign(&spec.hosts, before.as_ref()).map_err(refused)?;
+    let departure = if *lost { Departure::Lost } else { Departure::Planned };
+    let mut layout = layout::assign(&spec.hosts, before.as_ref(), departure).map_err(refused)?;
     render::check_settings(&spec, &layout).map_err(refused)?;
     layout.archive = Some(spec.archive.clone());
     let changes = if *dry_run { None } else { Some(folder.write(&spec, &layout, before.as_ref())?) };
-    Ok(Report::new(dir, &spec, (before.as_ref(), &layout), changes.as_deref()))
+    Ok(Report::new(dir, &spec, (before.as_ref(), &layout), departure, changes.as_deref()))
 }
 
 fn read(path: &Path) -> Result<Vec<u8>, DeployError> {

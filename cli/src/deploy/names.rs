@@ -102,6 +102,14 @@ pub(super) fn with_port(address: &str, port: u16) -> String {
     }
 }
 
+/// Quotes `text` if a shell would not take it as one literal word.
+pub(super) fn shell_word(text: &str) -> String {
+    match text.chars().all(|c| c.is_alphanumeric() || "/-_.+@:,=".contains(c)) {
+        true => text.to_owned(),
+        false => format!("'{}'", text.replace('\'', "'\\''")),
+    }
+}
+
 /// Returns the canonical form of a folder that a service uses.
 pub(super) fn folder(text: &str) -> Result<String, String> {
     let parts: Vec<&str> = text.trim().split('/').filter(|part| !["", "."].contains(part)).collect();

@@ -1,5 +1,6 @@
 //! Produces the text of a host's configuration files and units. The units are those of `deploy/systemd`,
-//! which take the host's address, zone and member ID from `host.env`.
+//! which take the host's address, zone and member ID from `host.env`. The configuration files have these
+//! values too, so that each works without its unit.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
@@ -21,6 +22,8 @@ pub(crate) const STATE_DIR: &str = "/var/lib/sextant";
 pub(crate) const CACHE_DIR: &str = "/var/cache/sextant";
 /// The file that lists the cluster's processes for `sextant doctor`.
 pub(crate) const PEERS_FILE: &str = "peers.toml";
+/// The file with the variables that the units pass as flags.
+pub(crate) const HOST_ENV_FILE: &str = "host.env";
 pub(super) const PASSWORD_FILE: &str = "superuser-password";
 pub(super) const HBA_FILE: &str = "pg_hba.conf";
 pub(super) const ARCHIVE_ENV_FILE: &str = "archive.env";
@@ -56,7 +59,7 @@ impl Cluster<'_> {
     pub(super) fn files(&self, host: &Host) -> Files {
         let mut files =
             Files::from([("install".to_owned(), include_str!("../../../deploy/install").to_owned())]);
-        let mut etc = vec![("host.env", host_env(host)), (PEERS_FILE, self.peers(host))];
+        let mut etc = vec![(HOST_ENV_FILE, host_env(host)), (PEERS_FILE, self.peers(host))];
         if host.runs(Role::Engine) || host.runs(Role::Controller) {
             etc.push((PASSWORD_FILE, format!("{}\n", self.shared.password)));
             etc.push((HBA_FILE, self.shared.hba.clone()));
@@ -91,7 +94,13 @@ impl Cluster<'_> {
         all
     }
 
+    /// Returns all planned keys of a role's file.
     fn keys(&self, role: Role, host: &Host) -> Keys {
+        [self.common_keys(role, host), identity(role, host)].concat()
+    }
+
+    /// Returns the keys that would hold for any process of the role on this host.
+    fn common_keys(&self, role: Role, host: &Host) -> Keys {
         let in_etc = |name: &str| json!(format!("{CONFIG_DIR}/{name}"));
         let in_tls = |name: &str| in_etc(&format!("tls/{name}"));
         let members = self.layout.members();
@@ -141,7 +150,7 @@ impl Cluster<'_> {
     }
 
     fn endpoint_keys(&self, host: &Host) -> Keys {
-        let mut keys = self.keys(Role::Engine, host);
+        let mut keys = self.common_keys(Role::Engine, host);
         keys.extend([("cache_bytes", json!(1 << 30)), ("cache_bytes_min", json!(64 << 20))]);
         keys
     }
@@ -162,6 +171,10 @@ impl Cluster<'_> {
             drives.iter().map(String::as_str).partition(is_created);
         let given = self.spec.settings.get(section);
         writable.extend(FOLDER_KEYS.iter().filter_map(|key| given?.get(*key)?.as_str()));
+        // A process with several drives waits for each of them itself, and must start even if one is broken.
+        // No process needs the archive to start.
+        let required = if drives.len() > 1 { &[] } else { writable.as_slice() };
+        let mounts: String = required.iter().map(|path| format!("RequiresMountsFor={path}\n")).collect();
         let mut unit = HEADER.to_owned();
         for line in template.lines().filter(|line| !line.starts_with('#')) {
             match line.split_once('=') {
@@ -184,6 +197,7 @@ impl Cluster<'_> {
         // With the hyphen, a missing folder does not keep the service from starting.
         let paths: String = writable.iter().map(|path| format!("ReadWritePaths=-{path}\n")).collect();
         unit.replace("ProtectSystem=strict\n", &format!("ProtectSystem=strict\n{paths}"))
+            .replace("\n[Service]\n", &format!("{mounts}\n[Service]\n"))
     }
 
     fn peers(&self, own: &Host) -> String {
@@ -208,21 +222,26 @@ impl Cluster<'_> {
     }
 }
 
+/// Returns the keys that tell a role's process from all others. Its unit passes the same values as flags.
+fn identity(role: Role, host: &Host) -> Keys {
+    let at = |port: u16| json!(SocketAddr::new(host.ip, port).to_string());
+    let mut keys: Keys = vec![("http", at(role.http_port()))];
+    keys.extend(["listen", "listen_reader"].into_iter().zip(role.ports().iter().copied().map(at)));
+    match role {
+        Role::Meta => keys.push(("id", json!(host.member))),
+        Role::Segment => keys.push(("az", json!(host.az))),
+        Role::Engine => keys.extend([("az", json!(host.az)), ("instance", json!(host.name))]),
+        Role::Router | Role::Controller => {}
+    }
+    keys
+}
+
 /// Checks that each planned process would start with the operator's settings.
 pub(super) fn check_settings(spec: &Spec, layout: &Layout) -> Result<(), String> {
     let shared = Shared { http_token: "not-yet-generated".to_owned(), ..Shared::default() };
     let cluster = Cluster { spec, layout, shared: &shared };
     for host in &layout.hosts {
-        let check = |section: &str, role: Role, mut keys: Keys| {
-            // The units pass these as flags. A role ignores those of other roles.
-            let at = |port: u16| json!(SocketAddr::new(host.ip, port).to_string());
-            keys.extend(["listen", "listen_reader"].into_iter().zip(role.ports().iter().copied().map(at)));
-            keys.extend([
-                ("http", at(role.http_port())),
-                ("az", json!(host.az)),
-                ("instance", json!(host.name)),
-            ]);
-            keys.extend(host.member.map(|id| ("id", json!(id))));
+        let check = |section: &str, role: Role, keys: Keys| {
             roles::check_values(role, &cluster.config(section, keys)).map_err(|error| {
                 format!("with [{section}], the {role} on {} would not start: {error}", host.name)
             })
@@ -231,7 +250,11 @@ pub(super) fn check_settings(spec: &Spec, layout: &Layout) -> Result<(), String>
             check(role.name(), role, cluster.keys(role, host))?;
         }
         if host.runs(Role::Controller) {
-            check(ENDPOINT, Role::Engine, cluster.endpoint_keys(host))?;
+            check(
+                ENDPOINT,
+                Role::Engine,
+                [cluster.endpoint_keys(host), identity(Role::Engine, host)].concat(),
+            )?;
         }
     }
     Ok(())
@@ -245,6 +268,17 @@ pub(super) fn client_url(spec: &Spec, layout: &Layout) -> String {
     };
     let hosts: Vec<String> = hosts.iter().map(|host| names::with_port(host, Role::ROUTER_PORT)).collect();
     format!("postgresql://postgres@{}/postgres", hosts.join(","))
+}
+
+/// Returns the value of `--meta` for the administration commands.
+pub(super) fn meta_addresses(layout: &Layout) -> String {
+    let at = |host: &Host| SocketAddr::new(host.ip, Role::META_PORT).to_string();
+    Vec::from_iter(layout.members().into_values().map(at)).join(",")
+}
+
+/// Returns the flags with which an administration command on one of the hosts reaches the cluster.
+pub(super) fn admin_flags(layout: &Layout) -> String {
+    format!("--meta {} --tls-dir {CONFIG_DIR}/tls", names::shell_word(&meta_addresses(layout)))
 }
 
 /// Returns the roles of a host that read any of the `changed` files only when they start.

@@ -1,19 +1,18 @@
 //! The output of `sextant deploy plan`: the layout, the failures that it survives, and what to do next.
 
 use std::fmt::{self, Display, Formatter};
-use std::net::SocketAddr;
 use std::path::Path;
 
 use serde::Serialize;
 use sextant_node::cluster_transport::CA_FILE;
 
 use super::folder::{CERTS_DIR, HOSTS_DIR};
-use super::layout::{Host, Layout};
-use super::render::{self, ARCHIVE_ENV_FILE, CONFIG_DIR, HBA_FILE, PASSWORD_FILE};
+use super::layout::{Departure, Host, Layout};
+use super::recovery::Recovery;
+use super::render::{self, ARCHIVE_ENV_FILE, PASSWORD_FILE};
 use super::spec::Spec;
 use super::steps;
 use super::survival::{self, Survival};
-use crate::roles::Role;
 use crate::table::{Table, or_dash, printable};
 
 #[derive(Debug, Serialize)]
@@ -26,8 +25,10 @@ pub(super) struct Report {
     zones_without_spare: Vec<String>,
     /// The value of `--meta` for the administration commands.
     meta: String,
+    #[serde(skip)]
+    admin_flags: String,
     url: String,
-    steps: Vec<String>,
+    pub(super) steps: Vec<String>,
 }
 
 impl Report {
@@ -36,11 +37,10 @@ impl Report {
         dir: &Path,
         spec: &Spec,
         (before, layout): (Option<&Layout>, &Layout),
+        departure: Departure,
         changes: Option<&[Vec<String>]>,
     ) -> Report {
         let dir = dir.display().to_string();
-        let members =
-            layout.members().into_values().map(|host| SocketAddr::new(host.ip, Role::META_PORT).to_string());
         let changed: Vec<(&Host, &Vec<String>)> = layout
             .hosts
             .iter()
@@ -66,24 +66,37 @@ impl Report {
                 spec.archive
             ));
         }
-        if !changed.is_empty() {
+        let install = |script: &str| {
             let names = Vec::from_iter(changed.iter().map(|(host, _)| host.name.as_str())).join(", ");
-            steps.push(format!(
-                "Copy {dir}/{HOSTS_DIR}/NAME to its host, and run its `install` as root: {names}"
-            ));
+            let step =
+                format!("Copy {dir}/{HOSTS_DIR}/NAME to its host, and run its `{script}` as root: {names}");
+            (!changed.is_empty()).then_some(step)
+        };
+        match (before, departure) {
+            (None, _) => steps.extend(install("install")),
+            (Some(before), Departure::Planned) => {
+                steps.extend(install("install"));
+                steps.extend(steps::change_members(before, layout));
+                steps.extend(steps::retire(before.hosts.iter(), layout));
+            }
+            (Some(before), Departure::Lost) => {
+                // Services that start too early would form another cluster, or create an empty volume.
+                steps.extend(install("install --no-start"));
+                steps.extend(Recovery { before, after: layout, archive: &spec.archive }.steps());
+            }
         }
-        if let Some(before) = before {
-            steps.extend(steps::after_installing(before, layout));
-            steps.extend(
-                changed.iter().filter_map(|&(host, files)| restart(before.host(&host.name)?, host, files)),
-            );
-        }
+        steps.extend(
+            changed
+                .iter()
+                .filter_map(|&(host, files)| steps::restart(before?.host(&host.name)?, host, files)),
+        );
         Report {
             is_written: changes.is_some(),
             hosts: layout.hosts.clone(),
             survival: survival::compute(layout),
             zones_without_spare: survival::zones_without_spare(layout),
-            meta: Vec::from_iter(members).join(","),
+            meta: render::meta_addresses(layout),
+            admin_flags: render::admin_flags(layout),
             url: render::client_url(spec, layout),
             steps,
             dir,
@@ -118,24 +131,6 @@ impl Report {
     }
 }
 
-/// Returns the step that makes a host's running services use its changed files.
-fn restart(was: &Host, host: &Host, changed: &[String]) -> Option<String> {
-    let mut roles = match was.ip == host.ip {
-        true => render::roles_to_restart(host, changed),
-        false => host.roles.iter().copied().collect(),
-    };
-    roles.retain(|role| was.runs(*role));
-    if roles.is_empty() {
-        let has_new_rules = was.runs(Role::Engine) && changed.contains(&format!("etc/{HBA_FILE}"));
-        return has_new_rules.then(|| format!("On {}, run `systemctl reload sextant-engine`", host.name));
-    }
-    let units = Vec::from_iter(roles.iter().map(|role| format!("sextant-{role}"))).join(" ");
-    Some(format!(
-        "On {}, run `systemctl restart {units}`, and wait until `sextant health` finds no problem",
-        host.name
-    ))
-}
-
 impl Display for Report {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         let mut table = Table::new(["HOST", "ADDRESS", "ZONE", "AZ", "MEMBER", "STORAGE NODES", "ROLES"]);
@@ -164,7 +159,7 @@ impl Display for Report {
             writeln!(f, "  {number}. {}", printable(step))?;
         }
         if self.is_written {
-            writeln!(f, "\nhealth    sextant health --meta {} --tls-dir {CONFIG_DIR}/tls", self.meta)?;
+            writeln!(f, "\nhealth    sextant health {}", self.admin_flags)?;
             writeln!(f, "clients   {}?sslmode=verify-full", self.url)?;
             writeln!(
                 f,

@@ -5,6 +5,8 @@
 use std::net::SocketAddr;
 
 use super::layout::{Host, Layout};
+use super::names::shell_word;
+use super::render::{self, HBA_FILE};
 use crate::roles::Role;
 
 /// Returns the steps that must precede the installation of the new files.
@@ -23,10 +25,10 @@ pub(super) fn before_installing(before: &Layout, after: &Layout) -> Vec<String> 
     steps
 }
 
-/// Returns the steps that follow the installation, in order.
-pub(super) fn after_installing(before: &Layout, after: &Layout) -> Vec<String> {
-    let mut steps = change_members(before, after);
-    for was in &before.hosts {
+/// Returns the steps that take from `hosts`, which still run, the roles that they no longer have.
+pub(super) fn retire<'a>(hosts: impl Iterator<Item = &'a Host>, after: &Layout) -> Vec<String> {
+    let mut steps = Vec::new();
+    for was in hosts {
         let host = after.host(&was.name);
         let dropped = was.roles.iter().filter(|role| !host.is_some_and(|host| host.runs(**role)));
         let dropped: Vec<Role> = dropped.copied().collect();
@@ -37,24 +39,47 @@ pub(super) fn after_installing(before: &Layout, after: &Layout) -> Vec<String> {
             ));
         }
         if !dropped.is_empty() {
-            let units: Vec<String> = dropped.iter().map(|role| format!("sextant-{role}")).collect();
-            steps.push(format!("On {}, run `systemctl disable --now {}`", was.name, units.join(" ")));
+            steps.push(format!("On {}, run `systemctl disable --now {}`", was.name, units(&dropped)));
         }
     }
     steps
 }
 
-fn change_members(before: &Layout, after: &Layout) -> Vec<String> {
+/// Returns the steps that change the members of a working metadata group.
+pub(super) fn change_members(before: &Layout, after: &Layout) -> Vec<String> {
     let (had, has) = (before.members(), after.members());
     let mut gone = had.keys().filter(|id| !has.contains_key(*id));
-    let mut steps = Vec::new();
+    let mut changes = Vec::new();
     for (id, Host { ip, .. }) in has.iter().filter(|(id, _)| !had.contains_key(*id)) {
-        let new = format!("{id}={}", SocketAddr::new(*ip, Role::META_PORT));
-        steps.push(match gone.next() {
-            Some(old) => format!("Run `sextant meta replace {old} {new}`"),
-            None => format!("Run `sextant meta add {new}`"),
+        let new = shell_word(&format!("{id}={}", SocketAddr::new(*ip, Role::META_PORT)));
+        changes.push(match gone.next() {
+            Some(old) => format!("replace {old} {new}"),
+            None => format!("add {new}"),
         });
     }
-    steps.extend(gone.map(|old| format!("Run `sextant meta remove {old}`")));
-    steps
+    changes.extend(gone.map(|old| format!("remove {old}")));
+    let flags = render::admin_flags(after);
+    changes.iter().map(|change| format!("On any host, run `sextant meta {change} {flags}`")).collect()
+}
+
+/// Returns the step that makes a host's running services use its changed files.
+pub(super) fn restart(was: &Host, host: &Host, changed: &[String]) -> Option<String> {
+    let mut roles = match was.ip == host.ip {
+        true => render::roles_to_restart(host, changed),
+        false => host.roles.iter().copied().collect(),
+    };
+    roles.retain(|role| was.runs(*role));
+    if roles.is_empty() {
+        let has_new_rules = was.runs(Role::Engine) && changed.contains(&format!("etc/{HBA_FILE}"));
+        return has_new_rules.then(|| format!("On {}, run `systemctl reload sextant-engine`", host.name));
+    }
+    Some(format!(
+        "On {}, run `systemctl restart {}`, and wait until `sextant health` finds no problem",
+        host.name,
+        units(&roles)
+    ))
+}
+
+pub(super) fn units(roles: &[Role]) -> String {
+    Vec::from_iter(roles.iter().map(|role| format!("sextant-{role}"))).join(" ")
 }

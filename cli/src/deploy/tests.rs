@@ -4,10 +4,9 @@
 use std::io;
 use std::net::IpAddr;
 
-use super::layout::{self, Layout};
+use super::layout::{self, Departure, Layout};
 use super::render::{Cluster, Shared, check_settings};
 use super::spec::Spec;
-use super::steps;
 use super::survival::{self, Service};
 use crate::roles::Role;
 
@@ -28,7 +27,28 @@ fn look_up(name: &str) -> io::Result<IpAddr> {
 }
 
 fn plan(text: &str, before: Option<&Layout>) -> Result<Layout, String> {
-    layout::assign(&Spec::parse(text.as_bytes(), &look_up)?.hosts, before)
+    layout::assign(&Spec::parse(text.as_bytes(), &look_up)?.hosts, before, Departure::Planned)
+}
+
+/// Returns the steps that lead from the file `from` to the file `to`, without that of the installation.
+fn steps(from: &str, to: &str, departure: Departure) -> Result<Vec<String>, String> {
+    let (before, spec) = (plan(from, None)?, Spec::parse(to.as_bytes(), &look_up)?);
+    let after = layout::assign(&spec.hosts, Some(&before), departure)?;
+    Ok(super::Report::new("plan".as_ref(), &spec, (Some(&before), &after), departure, None).steps)
+}
+
+/// Replaces each of the hosts with one whose number, and so its address, is higher by 100.
+fn replacing(text: &str, numbers: &[u8]) -> String {
+    let host = |n: u8| format!("\"db{n}\", address = \"10.0.0.{n}\"");
+    numbers.iter().fold(text.to_owned(), |text, n| text.replace(&host(*n), &host(n + 100)))
+}
+
+#[track_caller]
+fn assert_steps(found: &[String], wanted: &[&str]) {
+    assert_eq!(found.len(), wanted.len(), "{found:#?}");
+    for (step, part) in found.iter().zip(wanted) {
+        assert!(step.contains(part), "{part}: {found:#?}");
+    }
 }
 
 /// Returns a file with `count` hosts in each zone, of which the first are those of [`THREE`].
@@ -111,7 +131,7 @@ fn settings_with_which_a_process_would_not_start_are_refused() {
     let all_roles = "\"c\", roles = [\"meta\", \"segment\", \"engine\", \"router\", \"controller\"]";
     let check = |settings: &str| {
         let spec = Spec::parse((THREE.replace("\"c\"", all_roles) + settings).as_bytes(), &look_up)?;
-        check_settings(&spec, &layout::assign(&spec.hosts, None)?)
+        check_settings(&spec, &layout::assign(&spec.hosts, None, Departure::Planned)?)
     };
     // The folders and the memory are those of other hosts.
     assert_eq!(check("[engine]\ntemp_dir = '/mnt/absent'\ncache_bytes_min = 1099511627776"), Ok(()));
@@ -170,7 +190,7 @@ fn hosts_keep_their_identities() {
     let nine = plan(&hosts_per_zone(3), Some(&three)).expect("valid");
     assert!(three.hosts.iter().all(|host| nine.host(&host.name) == Some(host)));
     assert_eq!(summary(&nine)[1], "db4 az0 m0 d1 segment");
-    assert!(steps::after_installing(&three, &nine).is_empty());
+    assert_steps(&steps(THREE, &hosts_per_zone(3), Departure::Planned).expect("valid"), &[]);
 
     let renamed = plan(&THREE.replace("\"a\"", "\"z\""), Some(&three)).expect("valid");
     assert_eq!(summary(&renamed), summary(&three));
@@ -183,10 +203,108 @@ fn a_member_id_is_never_used_again() {
     let first = plan(THREE, None).expect("valid");
     let second = plan(&THREE.replace("db3", "db4"), Some(&first)).expect("valid");
     assert_eq!(summary(&second)[2], "db4 az2 m4 d2 meta segment engine router");
-    assert_eq!(steps::after_installing(&first, &second)[0], "Run `sextant meta replace 3 4=10.0.0.3:5451`");
+    assert_eq!(
+        steps(THREE, &THREE.replace("db3", "db4"), Departure::Planned).expect("valid")[0],
+        "On any host, run `sextant meta replace 3 4=10.0.0.3:5451 --meta \
+         10.0.0.1:5451,10.0.0.2:5451,10.0.0.3:5451 --tls-dir /etc/sextant/tls`"
+    );
     assert_eq!(plan(THREE, Some(&second)).expect("valid").hosts[2].member, Some(5));
     let refusal = plan(&THREE.replace("db3", "db4").replace("db2", "db5"), Some(&first)).expect_err("two");
-    assert!(refusal.contains("[db2, db3]"), "{refusal}");
+    assert!(refusal.contains("[db2, db3]") && refusal.contains("--lost"), "{refusal}");
+}
+
+#[test]
+fn a_lost_host_is_replaced_without_its_help() {
+    let wanted = [
+        "On db103, run `systemctl enable --now sextant-meta sextant-segment`",
+        "sextant meta replace 3 4=10.0.0.103:5451",
+        "On db103, run `systemctl enable --now sextant-engine sextant-router`",
+        "six copies of every group. Then run `sextant node remove` for each storage node of db3",
+    ];
+    assert_steps(&steps(THREE, &replacing(THREE, &[3]), Departure::Lost).expect("valid"), &wanted);
+    let storage_only = replacing(THREE, &[3]).replace("\"c\"", "\"c\", roles = ['meta', 'segment']");
+    let wanted = ["On db103,", "meta replace", "sextant process forget --gone", "six copies"];
+    assert_steps(&steps(THREE, &storage_only, Departure::Lost).expect("valid"), &wanted);
+    let refusal = steps(THREE, THREE, Departure::Lost).expect_err("no host has left");
+    assert!(refusal.contains("there are none"), "{refusal}");
+}
+
+#[test]
+fn two_lost_hosts_of_three_lead_to_a_rebuild_and_a_salvage() {
+    let wanted = [
+        "On db2, run `systemctl stop sextant-engine sextant-router`",
+        "On db2, run `systemctl stop sextant-meta`",
+        "On db2, as the user sextant, run `sextant meta rebuild --config /etc/sextant/meta.toml --archive \
+         s3://bucket/sextant --without-silent-nodes --yes`",
+        "On db2, run `systemctl enable --now sextant-meta`",
+        "On db101, db103, run `systemctl enable --now sextant-meta sextant-segment`",
+        "sextant salvage main --to main",
+        "On db101, db2, db103, run `systemctl enable --now sextant-engine sextant-router`",
+        "for each storage node of db1, db3",
+    ];
+    assert_steps(&steps(THREE, &replacing(THREE, &[1, 3]), Departure::Lost).expect("valid"), &wanted);
+}
+
+#[test]
+fn three_lost_hosts_of_three_lead_to_a_restore() {
+    let wanted = [
+        "On db101, db102, db103, run `systemctl enable --now sextant-meta sextant-segment`",
+        "sextant restore main --to main --no-endpoint --archive s3://bucket/sextant --meta 10.0.0.101:5451,",
+        "On db101, db102, db103, run `systemctl enable --now sextant-engine sextant-router`",
+    ];
+    assert_steps(&steps(THREE, &replacing(THREE, &[1, 2, 3]), Departure::Lost).expect("valid"), &wanted);
+}
+
+#[test]
+fn surviving_processes_get_the_address_of_a_rebuild_on_a_new_host() {
+    let nine = hosts_per_zone(3);
+    let wanted = [
+        "On db4, db5, db6, run `systemctl stop sextant-engine`",
+        "On db7, db8, db9, run `systemctl stop sextant-router`",
+        "On db4, db7, db5, db8, db6, db9, run `systemctl restart sextant-segment`",
+        "On db101, as the user sextant, run `sextant meta rebuild",
+        "On db101, run `systemctl enable --now sextant-meta`",
+        "On db102, db103, run `systemctl enable --now sextant-meta sextant-segment`",
+        "On db101, run `systemctl enable --now sextant-segment`",
+        "On db4, db5, db6, run `systemctl enable --now sextant-engine`",
+        "On db7, db8, db9, run `systemctl enable --now sextant-router`",
+        "six copies",
+    ];
+    assert_steps(&steps(&nine, &replacing(&nine, &[1, 2, 3]), Departure::Lost).expect("valid"), &wanted);
+}
+
+#[test]
+fn only_one_surviving_member_keeps_its_folder() {
+    let all = hosts_per_zone(2).replace(" },", ", roles = ['meta', 'segment', 'engine', 'router'] },");
+    let found = steps(&all, &replacing(&all, &[1, 2, 3]), Departure::Lost).expect("valid");
+    let with = |part: &str| Vec::from_iter(found.iter().filter(|step| step.contains(part)).cloned());
+    assert_steps(&with("meta rebuild"), &["On db4,"]);
+    assert_steps(&with("`mv -T /var/lib/sextant/meta "), &["On db5,", "On db6,"]);
+}
+
+#[test]
+fn a_unit_requires_the_mounts_without_which_its_process_cannot_work() {
+    let text = hosts_per_zone(2)
+        .replace(
+            "\"10.0.0.1\",",
+            "\"10.0.0.1\", drives = ['/mnt/a'], roles = ['meta', 'segment', 'controller'],",
+        )
+        .replace("\"10.0.0.4\",", "\"10.0.0.4\", drives = ['/mnt/a', '/mnt/b'],")
+        + "[engine]\ntemp_dir = '/mnt/tmp'\nlocal_cache_dir = '/mnt/cache'\n[endpoint]\ntemp_dir = '/mnt/e'\n";
+    let spec = Spec::parse(text.as_bytes(), &look_up).expect("valid");
+    let layout = plan(&text, None).expect("valid");
+    let required = |host: usize, unit: &str| {
+        let files =
+            Cluster { spec: &spec, layout: &layout, shared: &Shared::default() }.files(&layout.hosts[host]);
+        let section =
+            files[&format!("systemd/sextant-{unit}.service")].lines().take_while(|line| *line != "[Service]");
+        Vec::from_iter(section.filter_map(|line| line.strip_prefix("RequiresMountsFor="))).join(" ")
+    };
+    assert_eq!(required(0, "segment"), "/mnt/a");
+    assert_eq!(required(0, "endpoint@"), "/mnt/e");
+    assert_eq!(required(0, "controller"), "");
+    assert_eq!(required(1, "segment"), "");
+    assert_eq!(required(1, "engine"), "/mnt/tmp /mnt/cache");
 }
 
 #[test]
@@ -196,7 +314,7 @@ fn drives_and_settings_reach_the_files() {
         .replace("zone = \"a\"", "zone = \"a\", drives = [\"/mnt/a/\", \"/var/lib/sextant/b\"]")
         + "[engine]\ntemp_dir = \"/mnt/tmp\"\nprocessors_max = 1.5\n";
     let spec = Spec::parse(text.as_bytes(), &look_up).expect("valid");
-    let layout = layout::assign(&spec.hosts, None).expect("valid");
+    let layout = layout::assign(&spec.hosts, None, Departure::Planned).expect("valid");
     let files = Cluster { spec: &spec, layout: &layout, shared: &Shared::default() }.files(&layout.hosts[0]);
     for (file, line) in [
         ("systemd/sextant-segment.service", "StateDirectory=sextant/b"),
@@ -218,7 +336,8 @@ fn another_archive_must_get_the_contents_of_the_last() {
     let layout = plan(THREE, None).expect("valid");
     for (last, is_copied) in [(spec.archive.as_str(), false), ("/srv/archive", true)] {
         let before = Layout { archive: Some(last.to_owned()), ..layout.clone() };
-        let report = super::Report::new("plan".as_ref(), &spec, (Some(&before), &layout), None);
+        let report =
+            super::Report::new("plan".as_ref(), &spec, (Some(&before), &layout), Departure::Planned, None);
         assert_eq!(report.to_string().contains("copy all of the archive"), is_copied);
     }
 }

@@ -13,6 +13,7 @@ use sextant_redo::{Geometry, VolumeId};
 
 use super::ids;
 use crate::archive_key_flags::ArchiveKeyFlags;
+use crate::folder_owner::KeepOwner;
 use crate::roles::{RoleError, meta};
 use crate::target::Output;
 
@@ -144,7 +145,8 @@ impl Display for Report {
 }
 
 pub(super) async fn run(flags: RebuildFlags) -> Result<(), RebuildError> {
-    let config = flags.member.prepare()?;
+    let config = flags.member.with_flags_of_unit()?.prepare()?;
+    let _owner = KeepOwner::of(&config.data);
     let (keys, notices) = (flags.keys.to_keys(), crate::progress::notices());
     let place = match &flags.archive {
         Some(address) => Some(ArchiveLocation::open_with_keys(address, &keys, &notices).await?),

@@ -11,6 +11,14 @@ use crate::{Cli, Meta, Segment, Verb, deploy, instance};
 
 /// Parses the command line of a unit, with the files that a host has in `etc`.
 fn started(unit: &Path, etc: &Path) -> Verb {
+    parse(&command_of(unit, etc))
+}
+
+fn parse(command: &[String]) -> Verb {
+    Cli::try_parse_from(command).unwrap_or_else(|error| panic!("{command:?}: {error}")).verb
+}
+
+fn command_of(unit: &Path, etc: &Path) -> Vec<String> {
     let (unit, etc) = (read_to_string(unit).expect("a unit"), format!("{}/", etc.display()));
     let of_unit = |key: &str| unit.lines().find_map(|line| line.strip_prefix(key)).expect(key);
     let host = read_to_string(of_unit("EnvironmentFile=").replace("/etc/sextant/", &etc)).expect("variables");
@@ -23,7 +31,7 @@ fn started(unit: &Path, etc: &Path) -> Verb {
     };
     let command: Vec<String> = of_unit("ExecStart=").split_whitespace().map(word).collect();
     assert!(!command.iter().any(|word| word.contains("${") || word.contains('%')), "{command:?}");
-    Cli::try_parse_from(&command).unwrap_or_else(|error| panic!("{command:?}: {error}")).verb
+    command
 }
 
 /// Plans three hosts in `dir`, and makes the first host's files refer to their own folder.
@@ -98,6 +106,23 @@ fn check_units(network: &str) {
 fn units_and_planned_files_fit_together() {
     check_units("192.0.2.");
     check_units("2001:db8::");
+}
+
+#[test]
+fn a_planned_file_has_the_values_that_its_unit_passes() {
+    let dir = tempfile::tempdir().expect("a folder");
+    plan(dir.path(), "2001:db8::");
+    let host = dir.path().join("hosts/db2");
+    for role in Role::ALL {
+        let command = command_of(&host.join(format!("systemd/sextant-{role}.service")), &host.join("etc"));
+        let [_, _, _, file, flags @ ..] = command.as_slice() else { panic!("{command:?}") };
+        let keys: serde_json::Value = sextant_node::config::load(file.as_ref()).expect("a valid file");
+        assert!(!flags.is_empty());
+        for pair in flags.chunks(2) {
+            let value = &keys[pair[0].trim_start_matches('-').replace('-', "_")];
+            assert_eq!(sextant_node::settings::format_value(value), pair[1], "{role} {}", pair[0]);
+        }
+    }
 }
 
 #[test]

@@ -15,8 +15,9 @@ use sextant_node::shutdown;
 use super::config_file::from_file;
 use super::shared_flags::{ConfigFile, DataFolder, HttpAddress};
 use super::tls::Tls;
-use super::{RoleError, address, list, look_up, required, settings, token};
+use super::{Role, RoleError, address, list, look_up, required, settings, token};
 use crate::address::Address;
+use crate::deploy::render::HOST_ENV_FILE;
 
 /// Run one metadata process: membership, epochs, writer leases. A cluster has three
 #[derive(Debug, Default, Args, Deserialize)]
@@ -98,6 +99,25 @@ impl Options {
     pub(crate) fn prepare(self) -> Result<MetaConfig, RoleError> {
         self.tls.start(self.config.path())?;
         self.resolve()
+    }
+
+    /// Adds the flags that the member's unit would pass, where neither a flag nor the file has the value. The unit
+    /// takes them from `host.env`, which is beside the file.
+    pub(crate) fn with_flags_of_unit(mut self) -> Result<Options, RoleError> {
+        let Some(path) = self.config.path() else { return Ok(self) };
+        let (file, path): (Options, _) = (from_file(Some(path))?, path.with_file_name(HOST_ENV_FILE));
+        // Without that file, the missing values are reported by their names.
+        let text = std::fs::read_to_string(path).unwrap_or_default();
+        let variable = |name: &str| {
+            let value =
+                text.lines().rev().find_map(|line| line.trim().strip_prefix(name)?.strip_prefix('='))?;
+            Some(value.trim().trim_matches(['"', '\'']))
+        };
+        let at = |port: u16| format!("{}:{port}", variable("ADDRESS")?).parse().ok();
+        self.id = self.id.or(file.id).or_else(|| variable("MEMBER")?.parse().ok());
+        self.listen = self.listen.or(file.listen).or_else(|| at(Role::META_PORT));
+        self.http.http = self.http.http.or(file.http.http).or_else(|| at(Role::Meta.http_port()));
+        Ok(self)
     }
 
     fn rebalancing(&self) -> Result<RebalanceSettings, RoleError> {
@@ -217,6 +237,21 @@ mod tests {
         };
         let config = options.resolve().expect("complete");
         assert_eq!((config.id, config.lease_ms), (3, 700));
+    }
+
+    #[test]
+    fn a_file_that_relies_on_its_unit_is_completed_from_host_env() {
+        let (dir, path) = file("data = 'meta'\npeer = ['1=[fd00::1]:5451', '2=[fd00::2]:5451']\n");
+        let resolve = |id| {
+            let config = ConfigFile { config: Some(path.clone()) };
+            Options { config, id, ..Options::default() }.with_flags_of_unit()?.resolve()
+        };
+        assert!(resolve(None).expect_err("incomplete").to_string().contains("--id"));
+        let variables = "# MEMBER=7\nADDRESS=[fd00::2]\nZONE=1\nMEMBER=\"2\"\n";
+        std::fs::write(dir.path().join(HOST_ENV_FILE), variables).expect("write");
+        let config = resolve(None).expect("complete");
+        assert_eq!((config.id, config.listen, config.http.port()), (2, config.peers[&2], 5461));
+        assert_eq!(resolve(Some(1)).expect("complete").id, 1);
     }
 
     #[test]
