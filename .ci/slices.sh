@@ -155,6 +155,7 @@ slice installed-git nothing .ci/installed --git
 slice s3 dist .ci/packaged-s3 "$target/dist/sextant"
 slice package release as_root .ci/packaged "$sextant"
 slice rehearsal release as_root deploy/rehearse "$sextant"
+slice runbooks release as_root deploy/runbooks "$sextant"
 slice systemd release as_root systemd
 slice kubernetes release as_root kubernetes
 slice side-by-side last_release .ci/side-by-side "$target/$last_release/target/release/sextant" "$sextant"

@@ -21,6 +21,14 @@ fn every_command_block_has_a_test() {
     }
 }
 
+/// The script plays the pages on planned hosts, which needs root. Listing its scenarios does not.
+#[test]
+fn every_block_on_disasters_and_backups_has_a_scenario_on_planned_hosts() {
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../deploy/runbooks");
+    let (status, printed) = sextant_testkit::output(std::process::Command::new(script).arg("--list"));
+    assert!(status.success(), "{printed}");
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn a_volume_without_an_engine_is_reported_and_served_again() {
     let mut cluster = Cluster::new();
@@ -29,8 +37,11 @@ async fn a_volume_without_an_engine_is_reported_and_served_again() {
     assert!(of_kind(&until_healthy(&cluster)["notices"], "no_backups").is_some());
     sextant_testkit::signal(cluster.engine().pid.expect("it runs"), libc::SIGTERM);
     assert_eq!(until_problem(&cluster, "no_sql")["runbook"], "docs/operations.md#no-sql");
+    let config = cluster.folder().join("engine.toml");
+    let members = Vec::from_iter(cluster.meta_addresses().iter().map(ToString::to_string));
+    std::fs::write(&config, format!("meta = {members:?}")).expect("written");
     let _engine = Procedure::of("All engines are lost")
-        .on(&cluster)
+        .set("CONFIG", config)
         .set("LISTEN", cluster.address(1).to_string())
         .set("HTTP", cluster.address(51).to_string())
         .start_next(&cluster.log("spare"));
