@@ -12,6 +12,8 @@ use parking_lot::RwLock;
 use rustls::crypto::aws_lc_rs;
 use rustls::pki_types::{CertificateDer, ServerName};
 use rustls::{ClientConfig, ClientConnection, RootCertStore, ServerConfig, ServerConnection};
+use sextant_node::certificate_expiry::{Purpose, record_loaded};
+use sextant_node::conditions::{self, Kind};
 use sextant_node::pem::{self, FileStamp, TlsError};
 use sextant_node::sql_certificates::{Presented, ServerPolicy, common_name, server_verifier};
 use sextant_node::sql_startup::server_config;
@@ -67,6 +69,8 @@ impl TlsFiles {
             .dangerous()
             .with_custom_certificate_verifier(server_verifier(verifier))
             .with_no_client_auth();
+        record_loaded(Purpose::Clients, &self.certificate);
+        self.engine_authorities.iter().for_each(|path| record_loaded(Purpose::EngineAuthority, path));
         Ok(Tls { certificate, replaced, for_clients, for_engines: Arc::new(for_engines) })
     }
 
@@ -127,10 +131,13 @@ impl WatchedTls {
         let tls = match self.files.load(replaced) {
             Ok(tls) => {
                 tracing::info!(file = %self.files.certificate.display(), "certificate reloaded; it applies to new connections");
+                conditions::clear(Kind::Certificate, "clients");
                 Arc::new(tls)
             }
             Err(error) => {
                 tracing::error!("could not reload the certificate; keeping the previous one: {error}");
+                let what = format!("its new certificate files for SQL clients cannot be loaded: {error}");
+                conditions::raise(Kind::Certificate, "clients", what);
                 before
             }
         };

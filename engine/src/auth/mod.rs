@@ -35,6 +35,8 @@ use std::time::{Duration, Instant};
 pub(crate) use login::{Authenticated, LoginRequest};
 pub(crate) use metrics::{HANDSHAKES, register as register_metrics};
 use rules::{ClientCertificate, ConnectionType, Network, Rules};
+use sextant_node::certificate_expiry::{Purpose, record_loaded};
+use sextant_node::conditions::{self, Kind};
 use sextant_node::pem;
 use sextant_node::pem::FileStamp;
 use sextant_resources::sync::{Mutex, RwLock};
@@ -157,6 +159,11 @@ impl Authenticator {
     fn set_tls(&self, tls: Option<Tls>) {
         metrics::certificate_ends(tls.as_ref().and_then(|tls| tls.ends));
         *self.tls.write() = tls.map(Arc::new);
+        if let Some(files) = &self.files.tls {
+            record_loaded(Purpose::Clients, &files.certificate);
+            files.authorities.iter().for_each(|path| record_loaded(Purpose::ClientAuthority, path));
+            conditions::clear(Kind::Certificate, "clients");
+        }
     }
 
     /// Makes [`Authenticator::watch_files`] reload all files, if there are any.
@@ -222,6 +229,8 @@ impl Authenticator {
                 }
                 Err(error) => {
                     tracing::error!("could not reload the certificate; keeping the previous one: {error}");
+                    let what = format!("its new certificate files for SQL clients cannot be loaded: {error}");
+                    conditions::raise(Kind::Certificate, "clients", what);
                     self.trail.record_reload("certificate read again", Err(&error.to_string()));
                 }
             }

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use serde::{Deserialize, Serialize};
 
-use crate::drive_scope;
+use crate::{certificate_expiry, drive_scope};
 
 /// The most conditions of one kind that a process reports.
 const REPORTED_PER_KIND_MAX: usize = 16;
@@ -172,14 +172,18 @@ pub fn set(kind: Kind, key: &str, what: Option<String>) {
 /// Returns the conditions that hold now, ordered by kind.
 #[must_use]
 pub fn current() -> Vec<Condition> {
+    let is_real = ENTERED.with_borrow(Option::is_none);
     with_own(None, |own, now| {
         own.0.retain(|_, entry| now < entry.until);
         let mut all = own.at(now);
         if drive_scope::current().is_some() {
             // A condition of the process affects each of its drives.
             all.extend(PROCESS.lock().unwrap_or_else(PoisonError::into_inner).at(now));
-            all.sort_by_key(|condition| condition.kind);
         }
+        if is_real {
+            all.extend(certificate_expiry::conditions(SystemTime::now()));
+        }
+        all.sort_by_key(|condition| condition.kind);
         all
     })
 }

@@ -4,7 +4,8 @@
 //!
 //! [`proxy`] implements the PROXY protocol. [`sql_port`] probes for an SQL server. [`router_key`], [`router_protocol`], [`sql_startup`] and
 //! [`client_switch`] have what routers and engines share. [`settings`] reports a process's settings, and [`live`] changes them at run time.
-//! [`routes`] is the table of HTTP routes, and [`small_file`] reads the files that SQL can name.
+//! [`routes`] is the table of HTTP routes, and [`small_file`] reads the files that SQL can name. [`certificate_expiry`] watches the
+//! certificates in use.
 //!
 //! This crate is independent of process roles. Invariants: a data folder is used by at most one process at a time, and only by the
 //! role and cluster that first wrote to it ([`identity`]). Unknown configuration keys are rejected ([`config`]). Invalid data from
@@ -15,6 +16,7 @@ use std::pin::Pin;
 
 pub mod access;
 pub mod build_info;
+pub mod certificate_expiry;
 pub mod client_switch;
 pub mod cluster_transport;
 pub mod conditions;

@@ -15,6 +15,7 @@ use hyper_util::rt::TokioIo;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
 use sextant_meta::managed::{WantedEngine, is_endpoint_engine};
+use sextant_node::certificate_expiry::{Purpose, record_loaded};
 use sextant_node::pem;
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
@@ -90,10 +91,12 @@ impl Kubernetes {
         body: String,
     ) -> Result<(StatusCode, Value), Box<dyn Error>> {
         let (host, port) = &self.server;
+        let authorities = self.account.join("ca.crt");
         let tls = ClientConfig::builder_with_provider(Arc::new(default_provider()))
             .with_safe_default_protocol_versions()?
-            .with_root_certificates(pem::load_root_store(&self.account.join("ca.crt"))?)
+            .with_root_certificates(pem::load_root_store(&authorities)?)
             .with_no_client_auth();
+        record_loaded(Purpose::KubernetesAuthority, &authorities);
         let stream = TcpStream::connect((host.as_str(), *port)).await?;
         let stream = TlsConnector::from(Arc::new(tls)).connect(host.clone().try_into()?, stream).await?;
         let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await?;

@@ -36,6 +36,7 @@ use tokio::net::{TcpStream, ToSocketAddrs};
 use tokio::time::timeout;
 use tokio_rustls::TlsAcceptor;
 
+use crate::certificate_expiry::{Purpose, record_loaded};
 use crate::conditions::{self, Kind};
 use crate::net::NetError;
 use crate::pem::TlsError;
@@ -230,10 +231,17 @@ struct ClusterTls {
     plain: Mutex<BTreeMap<SocketAddr, Instant>>,
 }
 
+/// Tells the metrics and `sextant health` when the certificates that were loaded from `dir` expire.
+fn publish_expiry(keys: &Keys, dir: &Path) {
+    keys.show_end();
+    record_loaded(Purpose::Cluster, &dir.join(CERTIFICATE_FILE));
+    record_loaded(Purpose::ClusterAuthority, &dir.join(CA_FILE));
+}
+
 impl ClusterTls {
     fn load(dir: &Path, mode: Mode) -> Result<ClusterTls, TlsError> {
         let keys = Keys::load(dir)?;
-        keys.show_end();
+        publish_expiry(&keys, dir);
         Ok(ClusterTls {
             dir: dir.to_owned(),
             mode,
@@ -260,7 +268,7 @@ impl ClusterTls {
         match Keys::load(&self.dir) {
             Ok(keys) => {
                 tracing::info!(dir = %self.dir.display(), "cluster certificate reloaded; it applies to new connections");
-                keys.show_end();
+                publish_expiry(&keys, &self.dir);
                 conditions::clear(Kind::Certificate, "cluster");
                 *self.keys.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(keys);
             }
