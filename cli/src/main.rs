@@ -24,6 +24,7 @@
 //! | [`inventory`] | `sextant node list`, `volume list` and `show`, `instance list` |
 //! | [`node`], [`az`] | `sextant node` and `az`: maintenance, draining and removal of storage nodes |
 //! | [`members`] | `sextant meta list`, `add`, `remove` and `replace`: metadata group membership |
+//! | [`processes`] | `sextant process list` and `forget`: the routers, engines and controllers that should run |
 //! | [`config`] | `sextant config`: settings of running processes |
 //! | [`manual`] | `sextant completions` and `man` |
 //! | [`instance`] | `sextant instance switchover`, `promote` and `autoscale` |
@@ -78,6 +79,7 @@ mod memory_defaults;
 mod migrate;
 mod node;
 mod private_file;
+mod processes;
 mod progress;
 mod recovery;
 mod region;
@@ -157,6 +159,9 @@ enum Verb {
     /// List engines, change the writer, or autoscale replicas
     #[command(subcommand)]
     Instance(instance::Verb),
+    /// List the routers, engines and controllers that should run, or forget those that are gone for good
+    #[command(subcommand)]
+    Process(processes::Verb),
     /// Show or change the settings of running processes, or compare them with the configuration files
     #[command(subcommand)]
     Config(config::Verb),
@@ -319,6 +324,9 @@ fn main() -> ExitCode {
             let code = report(outcome);
             if wrong_use { ExitCode::from(exit::USAGE) } else { code }
         }),
+        Verb::Process(verb) => {
+            on(Builder::new_current_thread(), |runtime| report(runtime.block_on(processes::run(verb))))
+        }
         Verb::Verify(verify) => on(Builder::new_current_thread(), |runtime| {
             match runtime.block_on(verify::run(verify, None)) {
                 // The report has already named the violated invariant.

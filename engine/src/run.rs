@@ -5,6 +5,7 @@ use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 
+use sextant_meta::registry::{Process, Reporter};
 use sextant_meta::{MetaClient, MetaError, WriterInfo};
 use sextant_node::{BoxFuture, disk_space, shutdown};
 use sextant_pages::buffer::BufferPool;
@@ -147,19 +148,14 @@ async fn serve(
     let port = Arc::new(Port::new(&config));
     // Detect a port conflict before taking the volume over from another engine.
     port.check().await?;
-    loop {
-        let life = RoleCycle { config: &config, if_missing, meta, probe: &probe, port: &port };
-        match life.live(stop).await? {
-            Next::Ends => return Ok(()),
-            Next::Follows => tracing::info!("the volume was handed over; this engine is a replica now"),
-            Next::Rests(wrote) => {
-                tokio::select! {
-                    woken = auto_pause::pause_until_client((&config, meta), &probe, &port, wrote) => woken?,
-                    () = &mut *stop => return Ok(()),
-                }
-            }
-        }
+    let reporter = Reporter::new(meta, Process::engine(&config.instance, &config.volume));
+    let life = RoleCycle { config: &config, if_missing, meta, probe: &probe, port: &port };
+    tokio::select! {
+        ended = life.repeat(stop) => ended?,
+        never = reporter.run() => match never {},
     }
+    reporter.stop().await;
+    Ok(())
 }
 
 /// What an engine does next.
@@ -181,6 +177,23 @@ struct RoleCycle<'a> {
 }
 
 impl RoleCycle<'_> {
+    /// Repeats the cycle until the engine is asked to stop, or fails.
+    async fn repeat(&self, stop: &mut BoxFuture<'static, ()>) -> Result<(), EngineError> {
+        let RoleCycle { config, meta, probe, port, .. } = *self;
+        loop {
+            match self.live(stop).await? {
+                Next::Ends => return Ok(()),
+                Next::Follows => tracing::info!("the volume was handed over; this engine is a replica now"),
+                Next::Rests(wrote) => {
+                    tokio::select! {
+                        woken = auto_pause::pause_until_client((config, meta), probe, port, wrote) => woken?,
+                        () = &mut *stop => return Ok(()),
+                    }
+                }
+            }
+        }
+    }
+
     async fn live(&self, stop: &mut BoxFuture<'static, ()>) -> Result<Next, EngineError> {
         let RoleCycle { config, if_missing, meta, probe, port } = self;
         let candidacy = config.candidacy();

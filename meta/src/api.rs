@@ -446,6 +446,22 @@ pub enum Request {
     Clock,
 }
 
+/// The requests that were added after [`Request`] was released as an exhaustive enum. On the wire, they look like
+/// further variants of it.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) enum LaterRequest {
+    Registry(crate::registry::RegistryRequest),
+}
+
+impl LaterRequest {
+    /// Returns the feature level that a member needs to parse this request.
+    pub(crate) fn required_level(&self) -> FeatureLevel {
+        match self {
+            LaterRequest::Registry(_) => FeatureLevel::REGISTRIES,
+        }
+    }
+}
+
 /// Raises a requirement to `floor`. It must not be inlined, because Rust 1.95 miscompiles a function that
 /// returns the maximum of its own recursive call and a constant; see `docs/internals/build.md`.
 #[inline(never)]
@@ -628,6 +644,8 @@ pub enum Reply {
     Topology(Topology),
     /// The reply to [`Request::Clock`].
     Clock(crate::clock::ClockReading),
+    /// The reply to [`crate::MetaClient::processes`].
+    Processes(Vec<crate::registry::ProcessStatus>),
 }
 
 /// A snapshot of one member's state machine at some position in the Raft log.

@@ -21,6 +21,7 @@ mod node_admin;
 mod pool;
 mod promotion;
 mod regions;
+mod registry;
 mod topology;
 mod vitals;
 mod witness;
@@ -31,7 +32,7 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use pool::{Attempt, Pool, Registered, TimedOutAttempts};
+use pool::{Attempt, Encode, Pool, Registered, TimedOutAttempts};
 use sextant_node::BoxFuture;
 use sextant_redo::{
     AzId, ClusterId, Feature, FeatureLevel, Geometry, MembershipEpoch, NodeId, PgId, SegmentLayout,
@@ -532,7 +533,7 @@ impl MetaClient {
         })
     }
 
-    async fn ask_leader(&self, request: &Request, overdue: &mut TimedOutAttempts) -> Result<Reply> {
+    async fn ask_leader(&self, request: &dyn Encode, overdue: &mut TimedOutAttempts) -> Result<Reply> {
         let deadline = Instant::now() + self.deadline;
         let mut pause = PAUSE.0;
         let mut redirects = 0;

@@ -19,6 +19,7 @@
 //! | [`mod@room`] | ranking storage nodes for the placement of new segments: a pure decision |
 //! | [`mod@region`] | a volume's cross-region replication state |
 //! | [`mod@managed`] | the endpoints, expiry times and protection of volumes |
+//! | [`mod@registry`] | the routers, engines and controllers that should run |
 //! | [`mod@clock`] | the time on which the members agree |
 //! | [`mod@backup`] | the backup of the metadata that storage nodes store |
 //! | [`mod@witness`] | noticing metadata that went backwards: a pure decision |
@@ -62,6 +63,7 @@ pub mod rebalance;
 pub mod rebuild;
 mod reconfiguration;
 pub mod region;
+pub mod registry;
 pub mod replacement;
 pub mod room;
 mod server;

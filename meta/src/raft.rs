@@ -29,6 +29,7 @@
 //!     a term at most once, so (this process, term) identifies one leadership.
 //! 12. *Data is fenced by the volume epoch*, never by leadership: [`crate::state::Command::Acquire`] compares and sets it.
 
+mod acknowledgements;
 mod directory;
 mod disk;
 mod disk_health;
@@ -40,6 +41,7 @@ mod log_store;
 mod machine;
 mod members;
 mod network;
+mod proposal;
 mod rollback;
 mod store;
 #[cfg(test)]
@@ -49,15 +51,16 @@ mod wire;
 pub(crate) use generation::superseded;
 pub(crate) use group::{COMMAND_MAX, Group, Leadership, starting_reply};
 pub(crate) use members::RaftMember;
+pub(crate) use proposal::Proposal;
 pub(crate) use store::Store;
 pub(crate) use wire::{KIND_RAFT_REPLY, SNAPSHOT_MAX, is_rpc, is_snapshot_part};
 
-use crate::state::{Command, CommandResult};
+use crate::state::CommandResult;
 
 openraft::declare_raft_types!(
     /// The openraft type configuration of the metadata group.
     pub(crate) Types:
-        D = Command,
+        D = Proposal,
         R = CommandResult,
         NodeId = u64,
         Node = openraft::BasicNode,

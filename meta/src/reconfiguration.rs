@@ -25,7 +25,7 @@ pub(crate) struct MembershipStatus {
     pub(crate) is_joint: bool,
     /// The members that have nearly all of the log.
     pub(crate) up_to_date: BTreeSet<u64>,
-    /// The members that responded recently, including the leader.
+    /// The members that acknowledged the log recently, including the leader.
     pub(crate) alive: BTreeSet<u64>,
 }
 

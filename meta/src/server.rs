@@ -28,6 +28,7 @@ mod nodes;
 mod observe;
 mod placement;
 mod regions;
+mod registry;
 mod requests;
 mod startup;
 #[cfg(test)]
@@ -158,6 +159,8 @@ struct Member {
     /// The controller that polled last, and when it did.
     controller: Mutex<Option<(crate::managed::ControllerInfo, MonotonicTime)>>,
     observed: Mutex<vitals::Observed>,
+    /// Lock order: `watched` first, then the state.
+    watched: Mutex<registry::Watched>,
     /// The processes that this member has heard from.
     presence: Mutex<Presence>,
     /// The backup that was last sent to a storage node.
@@ -191,6 +194,7 @@ impl Member {
             managed_changed: Notify::new(),
             controller: Mutex::default(),
             observed: Mutex::default(),
+            watched: Mutex::default(),
             presence: Mutex::default(),
             backup: Mutex::default(),
             process: process::random_process_id(),

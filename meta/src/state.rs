@@ -49,7 +49,7 @@ pub use encryption::EncryptionState;
 pub use folders::{FolderRecord, FolderReport};
 pub use history::{ClusterStateChange, Event, EventHistory};
 pub use membership::REPLACEMENTS_MAX;
-pub(crate) use nodes::removed_member_message;
+pub(crate) use nodes::{check_name, removed_member_message};
 pub use placement::{AZ_COUNT, COPIES_PER_AZ};
 pub use roster::MembershipChanges;
 use serde::{Deserialize, Serialize};
@@ -116,7 +116,7 @@ pub struct MetaState {
     /// The volumes that another region should follow, because one has done so.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub followed: BTreeSet<VolumeId>,
-    /// The hosts of storage nodes, and what the rebalancer must remember.
+    /// The hosts of storage nodes, what the rebalancer must remember, and the registry of processes.
     #[serde(default, skip_serializing_if = "SpreadState::is_empty")]
     pub spread: SpreadState,
 }

@@ -102,8 +102,8 @@ pub struct MetaMember {
     pub addr: SocketAddr,
     /// The UUID of the member's data folder, once it has joined.
     pub uuid: Option<String>,
-    /// The time since the leader last heard from the member, in milliseconds; a lower bound if the current leader never has. Older
-    /// builds send `None`.
+    /// The time since the member last acknowledged the leader's log, in milliseconds. If the current leader has had no
+    /// acknowledgement, it is that leader's time in office, and at least three seconds. Older builds send `None`.
     #[serde(default)]
     pub silent_ms: Option<u64>,
     /// Whether the member is still joining: it receives the log but does not vote yet.
@@ -115,6 +115,17 @@ pub struct MetaMember {
     /// The number of log entries by which the member lags, as far as the leader knows.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lacks: Option<u64>,
+}
+
+impl MetaMember {
+    /// How long a member counts after it has acknowledged the log.
+    pub(crate) const COUNTED_FOR: std::time::Duration = std::time::Duration::from_secs(3);
+
+    /// Whether the member acknowledges the log, and so counts towards a majority. `None` if the leader's build does not say.
+    #[must_use]
+    pub fn acknowledges_log(&self) -> Option<bool> {
+        self.silent_ms.map(|ms| u128::from(ms) < MetaMember::COUNTED_FOR.as_millis())
+    }
 }
 
 /// An operator's request to change the membership of the metadata group.

@@ -5,6 +5,8 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use sextant_meta::MetaClient;
+use sextant_meta::registry::{Process, Reporter};
 use sextant_node::http::{self, Health};
 use sextant_node::net::{self, AcceptOutcome, Acceptor};
 use sextant_node::{BoxFuture, shutdown};
@@ -240,7 +242,11 @@ async fn run_until(
     let places = router.config.connections_max;
     let room = Arc::new(Semaphore::new(places));
     let reloading = router.tls.clone().map(|tls| tokio::spawn(tls.watch()));
+    let volume = (!router.options.serves_all_volumes).then_some(router.config.volume.as_str());
+    let process = Process::router(router.config.listen, volume);
+    let reporter = Reporter::new(&MetaClient::new(router.config.meta.clone()), process);
     tokio::select! {
+        never = reporter.run() => match never {},
         () = Arc::clone(&router).accept(writers, RouterPort::Writer, Arc::clone(&room)) => {}
         () = Arc::clone(&router).accept(readers, RouterPort::Reader, Arc::clone(&room)) => {}
         () = router.volumes.sweep() => {}
@@ -248,7 +254,7 @@ async fn run_until(
     }
     router.stop.send_replace(true);
     let all = room.acquire_many(u32::try_from(places).unwrap_or(u32::MAX));
-    let _ = timeout(DRAIN, all).await;
+    let _ = tokio::join!(timeout(DRAIN, all), reporter.stop());
     reloading.iter().for_each(|task| task.abort());
     router.volumes.all().iter().for_each(|volume| volume.stop_following());
     Ok(())

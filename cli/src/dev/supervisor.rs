@@ -22,6 +22,7 @@ use crate::cluster_file::{self, ClusterFile, Role};
 use crate::region;
 
 mod controller;
+mod registry;
 mod scaling;
 
 /// How long to wait for a port to become free: the processes of a killed cluster take a moment to exit.
@@ -270,6 +271,7 @@ impl Supervisor<'_> {
             let replicas = |index: &usize| self.children[*index].spec.is_replica();
             let replicas: Vec<usize> = (0..self.children.len()).filter(replicas).collect();
             replicas.into_iter().for_each(|index| self.start_or_later(index));
+            self.forget_unused_processes();
             self.watch_load();
         }
     }

@@ -7,7 +7,6 @@ use serde::Serialize;
 use sextant_meta::{ClusterView, MetaClient, MetaMember};
 
 use super::MembersError;
-use crate::status::collect::UNRESPONSIVE_AFTER_MS;
 use crate::table::{Table, or_dash};
 use crate::target::Ask;
 
@@ -27,7 +26,7 @@ struct Listed {
     address: SocketAddr,
     role: Role,
     alive: bool,
-    /// Seconds since the leader last heard from the member.
+    /// Seconds since the member last acknowledged the log.
     silent_s: Option<u64>,
     /// Number of Raft log entries that the member is missing.
     lacks: Option<u64>,
@@ -61,7 +60,7 @@ impl Group {
         let listed = |member: &MetaMember| {
             // Treat the member as alive if `silent_ms` is missing: a leader of an older build does not report
             // it.
-            let alive = member.silent_ms.is_none_or(|ms| ms < UNRESPONSIVE_AFTER_MS);
+            let alive = member.acknowledges_log().unwrap_or(true);
             let role = match member {
                 MetaMember { joining: true, .. } => Role::Joining,
                 MetaMember { leaving: true, .. } => Role::Leaving,

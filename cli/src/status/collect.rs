@@ -5,7 +5,6 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use sextant_control::health::Inspector;
-pub(crate) use sextant_health::UNRESPONSIVE_AFTER_MS;
 use sextant_health::{Limits, Report};
 use sextant_meta::Standby;
 use sextant_node::http_get;

@@ -203,11 +203,11 @@ async fn certificates_are_replaced_while_it_runs() {
             sextant(&["certs", "issue", "--dir", &certs, "--name", "all", "--renew", "--days", days]);
         assert!(made, "{printed}");
     };
-    // Count the expiry warnings for the certificates presented to new connections.
+    // Count the expiry warnings for the certificates that the processes have loaded.
     let warned = || sextant(&["health", "--data", &data]).1.matches("its certificate expires on").count();
     assert_eq!(warned(), 0);
     renew("10");
-    wait_until("all ten processes show the new one", || warned() == 10);
+    wait_until("all ten processes and the controller have the new one", || warned() == 11);
     client.batch_execute("CREATE TABLE t (id int)").await.expect("open connections go on");
     renew("300");
     wait_until("and the next", || warned() == 0);

@@ -1,12 +1,12 @@
 //! Tests that health reports a lack of progress while every process runs, and that all its users agree.
 
 use serde_json::Value;
-use sextant_meta::vitals::VitalsRequest;
 use sextant_node::http_get;
 use sextant_testkit::cluster::{Cluster, StandaloneProcess};
 use sextant_testkit::faults::WrongClock;
 use sextant_testkit::{DEADLINE, connect_to, eventually, signal, wait_for_ok, wait_until};
 
+use crate::processes::until_registered;
 use crate::replicas::run;
 
 /// Returns the report of `sextant health`, which does not depend on the free space of the host.
@@ -137,7 +137,7 @@ async fn a_failing_runner_and_a_host_without_a_controller_are_reported() {
     wait_until("health names the host", || {
         until_problem(&cluster, "no_controller").to_string().contains("2/2")
     });
-    drop(controller);
+    controller.stop();
     // An engine starts even if its log file cannot be opened.
     std::fs::create_dir(cluster.data().join("logs/endpoint-test-1.log")).expect("a folder");
     signal(supervisor, libc::SIGCONT);
@@ -157,25 +157,18 @@ async fn a_writer_without_a_free_connection_slot_is_reported() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "ci tier"]
-async fn a_frozen_router_is_critical_and_a_frozen_replica_is_a_notice() {
+async fn a_frozen_router_is_critical_and_a_frozen_replica_is_a_warning() {
     let mut cluster = Cluster::new();
     cluster.start(&["--replicas", "1"]);
     let meta = sextant_meta::MetaClient::new(cluster.meta_addresses());
     let standby = eventually("a replica", async || meta.cluster().await.ok()?.standbys.pop()).await;
     let replica = cluster.role("engine").into_iter().find(|engine| engine.http.to_string() == standby.http);
     let pids = [replica.expect("its process").pid, cluster.role("router")[0].pid];
-    // Each of the leader's checks overwrites this mark. The second has begun while both processes ran.
-    for _ in 0..2 {
-        let mark = VitalsRequest::Publish(serde_json::json!({}));
-        meta.vitals(mark).await.expect("published");
-        eventually("the leader has checked", async || {
-            meta.vitals(VitalsRequest::Leader).await.ok()?.findings?.get("absences").cloned()
-        })
-        .await;
-    }
+    until_registered(&cluster, "engine", 2);
+    until_registered(&cluster, "router", 1);
     pids.into_iter().flatten().for_each(|pid| signal(pid, libc::SIGSTOP));
     assert_eq!(until_problem(&cluster, "no_router")["severity"], "critical");
-    wait_until("the replica is missed", || of_kind(&health(&cluster)["notices"], "no_replica").is_some());
+    assert_eq!(until_problem(&cluster, "no_replica")["severity"], "warning");
     pids.into_iter().flatten().for_each(|pid| signal(pid, libc::SIGCONT));
-    wait_until("both are back", || of_kind(&until_healthy(&cluster)["notices"], "no_replica").is_none());
+    until_healthy(&cluster);
 }

@@ -10,6 +10,7 @@
 //! | [`deploying`] | `sextant deploy plan`, the installation of its files, and `sextant doctor` |
 //! | [`status`] | the output of `sextant status` |
 //! | [`health`], [`disasters`] | findings while every process runs; the commands of the manual's page on disasters |
+//! | [`processes`] | health misses routers and replicas that should run, and knows when their certificates expire |
 //! | [`purge_holders`], [`writer_changes`] | health names what holds purge back; replicas keep their snapshots under a new writer |
 //! | [`faults`] | SIGKILL of a zone, of the engine, of everything; a paused engine is fenced |
 //! | [`failover`] | the choice of the next writer: tiers, switchover, promotion |
@@ -116,6 +117,7 @@ mod operating;
 mod panels;
 mod pooling;
 mod prewarm;
+mod processes;
 mod prometheus;
 mod purge_holders;
 mod pushdown;

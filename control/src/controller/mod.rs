@@ -31,6 +31,7 @@ use runner::{Runner, Systemd};
 use sextant_history::archive::LocalFuture;
 use sextant_meta::MetaError;
 use sextant_meta::managed::{ControllerInfo, ManagedVolumes};
+use sextant_meta::registry::{Process, Reporter};
 use sextant_node::http::{self, Health};
 use tokio::sync::watch;
 use tokio::task::LocalSet;
@@ -115,8 +116,10 @@ fn start_with<'a>(
             move || Health { ok: shown.load(Relaxed), detail: serde_json::json!({ "role": "controller" }) };
         http::serve_routes(listen, health, routes).await?;
         let name = format!("controller {host} at {listen}");
+        let reporter = Reporter::new(&manager.client, Process::controller(listen));
         let work = async {
             tokio::select! {
+                never = reporter.run() => match never {},
                 () = follow(&manager, info, &sender, (&is_connected, on_volumes)) => {}
                 () = run_engines(&mut runner, host, desired.clone(), &manager) => {}
                 () = cleanup::run(&manager, desired) => {}
@@ -127,7 +130,7 @@ fn start_with<'a>(
         };
         // An archive must be used on the thread that opened it.
         LocalSet::new().run_until(work).await;
-        runner.close().await;
+        tokio::join!(runner.close(), reporter.stop());
         Ok(())
     })
 }

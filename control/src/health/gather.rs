@@ -1,17 +1,16 @@
 //! Asks all processes of a cluster for their facts, concurrently and with a timeout.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
-use std::time::UNIX_EPOCH;
 
 use serde_json::Value;
-use sextant_health::facts::{Answer, MemberFacts, Unanswered};
+use sextant_health::facts::{Answer, FurtherFacts, MemberFacts, Unanswered};
 use sextant_health::report::Disk;
 use sextant_health::{EngineFacts, Facts, Limits, NodeFacts, ProcessFacts, PurgeFacts};
 use sextant_meta::vitals::VitalsRequest;
 use sextant_meta::{ClusterView, MetaClient, MetaError};
-use sextant_node::conditions::SelfReport;
-use sextant_node::{cluster_transport, http_get};
+use sextant_node::conditions::{self, Kind, SelfReport};
+use sextant_node::http_get;
 use sextant_redo::NodeId;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
@@ -20,20 +19,21 @@ use super::TIMEOUT;
 use crate::moment::now_ms;
 use crate::segment_states::fetch_segment_states;
 
-/// Returns the facts, and what each engine says about purge by its HTTP address.
 pub(super) async fn facts(
     client: &MetaClient,
     view: &ClusterView,
     limits: Limits,
-) -> Result<(Facts, BTreeMap<String, PurgeFacts>), MetaError> {
+) -> Result<(Facts, FurtherFacts), MetaError> {
     let nodes = view.nodes.iter().map(|info| (info.id, node(info.id, info.http.to_string()))).collect();
-    let engines = engines_of(view).into_keys().map(|http| (http.clone(), engine(http, limits))).collect();
+    let engines = engines_of(view).into_iter().map(|http| (http.clone(), engine(http, limits))).collect();
     let addresses = view.members.iter().map(|member| (member.id, member.addr)).collect();
     // These go in turn over the open connection, because a busy leader is slowest at handshakes.
     let of_leader = async {
         let managed = unless_older(client.poll_managed_volumes(None, None).await.map(|reply| reply.volumes))?;
         let vitals = unless_older(client.vitals(VitalsRequest::Leader).await)?;
-        Ok::<_, MetaError>((managed.unwrap_or_default(), vitals, client.events().await.unwrap_or_default()))
+        let registered = unless_older(client.processes().await)?;
+        let events = client.events().await.unwrap_or_default();
+        Ok::<_, MetaError>((managed.unwrap_or_default(), vitals, registered, events))
     };
     let (of_leader, segments, nodes, engines, members) = tokio::join!(
         of_leader,
@@ -42,12 +42,16 @@ pub(super) async fn facts(
         all(engines),
         members(client, addresses),
     );
-    let (managed, vitals, events) = of_leader?;
+    let (managed, vitals, registered, events) = of_leader?;
+    // A leader of an older build has no registry, and publishes what it misses.
     let absences = vitals.findings.and_then(|all| serde_json::from_value(all["absences"].clone()).ok());
-    let mut purge = BTreeMap::new();
+    let mut further = FurtherFacts::default();
+    further.registered = registered;
+    further.own_certificates = conditions::current();
+    further.own_certificates.retain(|condition| condition.kind == Kind::Certificate);
     let split = |(http, answer): (String, Answer<(EngineFacts, PurgeFacts)>)| {
         let answer = answer.map(|(facts, of_purge)| {
-            purge.insert(http.clone(), of_purge);
+            further.purge.insert(http.clone(), of_purge);
             facts
         });
         (http, answer)
@@ -66,7 +70,7 @@ pub(super) async fn facts(
         now_ms: now_ms(),
         ..Facts::new(view.clone())
     };
-    Ok((facts, purge))
+    Ok((facts, further))
 }
 
 /// Treats what a leader of an older build does not know as empty.
@@ -77,12 +81,12 @@ pub(crate) fn unless_older<T: Default>(answer: Result<T, MetaError>) -> Result<T
     }
 }
 
-/// Returns the instance names of all engines by HTTP address. A caretaker has no port.
-fn engines_of(view: &ClusterView) -> BTreeMap<String, String> {
+/// Returns the HTTP addresses of all engines. A caretaker has no port.
+fn engines_of(view: &ClusterView) -> BTreeSet<String> {
     let writers = view.volumes.iter().flat_map(|volume| volume.writer.iter().chain(&volume.paused));
-    let writers = writers.map(|writer| (writer.http.clone(), writer.instance.clone()));
-    let standbys = view.standbys.iter().map(|standby| (standby.http.clone(), standby.instance.clone()));
-    writers.chain(standbys).filter(|(http, _)| http.contains(':')).collect()
+    let writers = writers.map(|writer| writer.http.clone());
+    let standbys = view.standbys.iter().map(|standby| standby.http.clone());
+    writers.chain(standbys).filter(|http| http.contains(':')).collect()
 }
 
 async fn all<K, T, F>(questions: Vec<(K, F)>) -> BTreeMap<K, T>
@@ -174,22 +178,4 @@ async fn member(client: MetaClient, address: SocketAddr) -> Result<MemberFacts, 
     let vitals = client.member_vitals(address).await.unwrap_or_default();
     let disk = vitals.disk_bytes.map(|(total_bytes, free_bytes)| Disk { total_bytes, free_bytes });
     Ok(MemberFacts { process: process(vitals.process, asked_ms), problem: status.problem, disk })
-}
-
-/// Returns when each reachable process's certificate expires, if this process uses TLS itself.
-pub(super) async fn certificates(view: &ClusterView) -> Vec<(String, u64)> {
-    if !cluster_transport::is_tls_enabled() {
-        return Vec::new();
-    }
-    let mut named = Vec::new();
-    named.extend(view.members.iter().map(|of| (format!("metadata member {}", of.id), of.addr.to_string())));
-    named.extend(view.nodes.iter().map(|of| (format!("storage node {}", of.id), of.addr.to_string())));
-    named.extend(engines_of(view).into_iter().map(|(http, instance)| (format!("engine {instance}"), http)));
-    let questions = named.into_iter().map(|(who, at)| (format!("{who} at {at}"), expiry(at))).collect();
-    all(questions).await.into_iter().filter_map(|(who, ends_s)| Some((who, ends_s?))).collect()
-}
-
-async fn expiry(address: String) -> Option<u64> {
-    let stream = timeout(TIMEOUT, cluster_transport::connect(&address)).await.ok()?.ok()?;
-    Some(stream.peer_certificate_expiry()?.duration_since(UNIX_EPOCH).ok()?.as_secs())
 }

@@ -2,26 +2,24 @@
 //!
 //! | module | purpose |
 //! | --- | --- |
-//! | `absences` | notices that routers or replicas have gone |
 //! | `gather` | asks all processes at once |
 //! | [`monitor`] | repeats the check in the metadata leader's process, for the alerts and the console |
 //!
 //! Invariants: a check changes nothing, and finishes within seconds even if processes hang.
 
-mod absences;
 mod gather;
 pub mod monitor;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use serde::Serialize;
 use sextant_health::facts::{Answer, MemberFacts};
 use sextant_health::report::Restorable;
 use sextant_health::{Limits, Problem, Report, without_metadata};
 use sextant_meta::{MetaClient, MetaError};
-use sextant_node::BoxFuture;
+use sextant_node::{BoxFuture, conditions};
 
 pub(crate) use gather::unless_older;
 
@@ -29,8 +27,6 @@ pub(crate) use gather::unless_older;
 const TIMEOUT: Duration = Duration::from_secs(2);
 /// The pause before a second look. A switchover takes less.
 const SECOND_LOOK_AFTER: Duration = Duration::from_secs(1);
-/// How long the expiry times of certificates are reused, because each costs a handshake.
-const CERTIFICATES_KEPT: Duration = Duration::from_secs(60);
 
 /// The result of a check, and the JSON output of `sextant health`.
 #[derive(Debug, Default, Serialize)]
@@ -57,31 +53,21 @@ pub struct Inspector {
     members: Vec<SocketAddr>,
     client: MetaClient,
     limits: Limits,
-    certificates: Vec<(String, u64)>,
-    certificates_read: Option<Instant>,
 }
 
 impl Inspector {
     #[must_use]
     pub fn new(members: Vec<SocketAddr>, limits: Limits) -> Inspector {
         let client = MetaClient::new(members.clone()).with_call_timeout(TIMEOUT * 2);
-        Inspector { members, client, limits, certificates: Vec::new(), certificates_read: None }
+        Inspector { members, client, limits }
     }
 
     /// Returns the state of the cluster at this moment.
     pub fn look(&mut self) -> BoxFuture<'_, Result<Report, MetaError>> {
         Box::pin(async move {
             let view = self.client.cluster().await?;
-            let certificates = async {
-                if self.certificates_read.is_none_or(|at| at.elapsed() >= CERTIFICATES_KEPT) {
-                    self.certificates = gather::certificates(&view).await;
-                    self.certificates_read = Some(Instant::now());
-                }
-            };
-            let (facts, ()) = tokio::join!(gather::facts(&self.client, &view, self.limits), certificates);
-            let (mut facts, purge) = facts?;
-            facts.certificates.clone_from(&self.certificates);
-            Ok(Report::with_purge_facts(&facts, &purge, self.limits))
+            let (facts, further) = gather::facts(&self.client, &view, self.limits).await?;
+            Ok(Report::with_further_facts(&facts, &further, self.limits))
         })
     }
 
@@ -139,5 +125,6 @@ fn has_replica(report: &Report) -> BTreeMap<String, bool> {
 }
 
 fn is_well(member: &MemberFacts) -> bool {
-    member.problem.is_none() && member.process.conditions.is_empty()
+    let mut found = member.process.conditions.iter();
+    member.problem.is_none() && found.all(|condition| condition.kind == conditions::Kind::Certificate)
 }

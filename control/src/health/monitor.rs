@@ -1,6 +1,5 @@
 //! Repeats the health check in the metadata leader's process. It exports the findings as metrics for the
-//! alerts, and gives them to the leader for the console. Other checks read from there what only repeated
-//! checks can see: that a router or a replica has gone.
+//! alerts, and gives them to the leader for the console.
 
 use std::io;
 use std::net::SocketAddr;
@@ -12,7 +11,6 @@ use sextant_health::{Kind, Limits, Severity, summarise};
 use sextant_meta::vitals::VitalsRequest;
 use sextant_node::conditions;
 
-use super::absences::AbsenceWatch;
 use super::{Inspector, Verdict};
 
 /// The shortest and the longest pause between checks.
@@ -68,11 +66,8 @@ pub fn start(members: Vec<SocketAddr>, member: u64) -> io::Result<()> {
 
 async fn run(members: Vec<SocketAddr>, member: u64, gauges: &Gauges) {
     let (mut inspector, mut pause) = (Inspector::new(members, Limits::default()), PAUSE.0);
-    let mut watch = AbsenceWatch::default();
     loop {
         tokio::time::sleep(pause).await;
-        // Every member probes, so that a new leader also knows that a router has run.
-        watch.probe_router(&inspector.client).await;
         // A member whose disk hangs sends no replies, so this thread tells the leader why it is silent.
         let mut conditions = conditions::current();
         conditions.retain(|condition| condition.kind == conditions::Kind::DiskHung);
@@ -86,11 +81,7 @@ async fn run(members: Vec<SocketAddr>, member: u64, gauges: &Gauges) {
         let verdict = inspector.check().await;
         gauges.show(Some(&verdict));
         pause = PAUSE_PER_GROUP.saturating_mul(verdict.group_count as u32).clamp(PAUSE.0, PAUSE.1);
-        if let Some(has_replica) = &verdict.has_replica {
-            watch.note_replicas(has_replica);
-        }
-        let mut published = for_console(&verdict);
-        published["absences"] = json!(watch.absences());
+        let published = for_console(&verdict);
         if let Err(error) = inspector.client.vitals(VitalsRequest::Publish(published)).await {
             tracing::debug!(target: "sextant::health", %error, "cannot publish the findings for the console");
         }

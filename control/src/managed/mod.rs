@@ -29,7 +29,6 @@ use sextant_meta::managed::{
 use sextant_meta::{MetaClient, MetaError};
 use tokio::time::{Instant, sleep};
 pub use url::check_router_url;
-pub(crate) use url::router_address;
 
 use crate::archive_key::ArchiveKeys;
 use crate::branch::{ArchiveLocation, BranchError};

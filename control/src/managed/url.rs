@@ -58,13 +58,6 @@ pub(super) fn with_settings(router: &str, volume: &str, settings: &[(&str, &str)
     }
 }
 
-/// Returns the `host:port` in a router URL, unless it has several hosts or one for each volume.
-pub(crate) fn router_address(router: &str) -> Option<String> {
-    let host = router.split_once("://")?.1.split(['/', '?']).next()?.rsplit('@').next()?;
-    let port = if host.contains(':') && !host.ends_with(']') { "" } else { ":5432" };
-    (!host.is_empty() && !host.contains([',', '{'])).then(|| format!("{host}{port}"))
-}
-
 /// Returns the `host:port` of a router on this host.
 fn local_address(router: &str) -> Option<&str> {
     router.split(['@', '/', '?']).find(|part| part.starts_with("127.0.0.1:"))
@@ -103,13 +96,6 @@ pub(super) async fn without_router(
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn only_a_single_host_has_an_address() {
-        for (host, address) in [("h:1", Some("h:1")), ("[::1]", Some("[::1]:5432")), ("{volume}.h", None)] {
-            assert_eq!(router_address(&format!("postgresql://u@{host}/db")).as_deref(), address);
-        }
-    }
 
     #[test]
     fn a_name_stays_one_value() {

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use sextant_meta::registry::{ProcessStatus, Role};
 use sextant_meta::{MetaMember, NodeInfo, PgInfo, Standby, VolumeInfo, WriterInfo, recent_failover_counts};
 use sextant_node::conditions;
 use sextant_redo::{FeatureLevel, Lsn, NodeId, PgId, SegmentId, VolumeEpoch, VolumeId};
 use sextant_volume::progress::CopyProgress;
 
-use crate::facts::{Answer, EngineFacts, Facts, NodeFacts, ProcessFacts, Unanswered};
+use crate::facts::{Answer, EngineFacts, Facts, FurtherFacts, NodeFacts, ProcessFacts, Unanswered};
 use crate::purge_facts::{EnginePurge, PurgeFacts};
 use crate::report::{
     Leftover, Member, Node, Observations, Paused, PgStatus, Process, Report, Restorable, Segment, Volume,
@@ -22,12 +23,13 @@ impl Report {
     /// Builds the report, with its findings.
     #[must_use]
     pub fn new(facts: &Facts, limits: Limits) -> Report {
-        Report::with_purge_facts(facts, &BTreeMap::new(), limits)
+        Report::with_further_facts(facts, &FurtherFacts::default(), limits)
     }
 
-    /// Like [`Report::new`], and also judges what the engines say about purge. `purge` has that by HTTP address.
+    /// Like [`Report::new`], and also judges purge and the registry of processes.
     #[must_use]
-    pub fn with_purge_facts(facts: &Facts, purge: &BTreeMap<String, PurgeFacts>, limits: Limits) -> Report {
+    pub fn with_further_facts(facts: &Facts, further: &FurtherFacts, limits: Limits) -> Report {
+        let FurtherFacts { purge, registered, .. } = further;
         let view = &facts.view;
         let mut report = Report {
             cluster: view.cluster,
@@ -48,7 +50,7 @@ impl Report {
         let has_data = view.volumes.iter().any(|volume| volume.epoch.0 > 0);
         let needs_hosts = has_endpoints && view.level >= FeatureLevel::DISASTER_RECOVERY;
         report.observations = Observations {
-            processes: processes(&report, facts),
+            processes: processes(&report, facts, further),
             failovers: recent_failover_counts(&facts.events, facts.now_ms),
             certificates: facts.certificates.clone(),
             controller_silent_s: if has_endpoints { facts.endpoints.controller_silent_s } else { 0 },
@@ -57,6 +59,7 @@ impl Report {
             replica_lags_s: view.standbys.iter().filter_map(|standby| replica_lag(standby, facts)).collect(),
             is_upgrade_unfinished: has_data && view.level < FeatureLevel::DISASTER_RECOVERY,
             absences: facts.absences.clone(),
+            registered: registered.clone(),
             purge: view.volumes.iter().flat_map(|volume| purge_of(volume, facts, purge)).collect(),
             now_s: facts.now_ms / 1000,
         };
@@ -73,7 +76,7 @@ fn error_of<T>(answer: Option<&Answer<T>>) -> Option<String> {
 }
 
 /// Lists the processes that have answered, and the live ones that have not.
-fn processes(report: &Report, facts: &Facts) -> Vec<Process> {
+fn processes(report: &Report, facts: &Facts, further: &FurtherFacts) -> Vec<Process> {
     fn one<T>(
         (who, is_alive): (String, bool),
         answer: Option<&Answer<T>>,
@@ -82,7 +85,7 @@ fn processes(report: &Report, facts: &Facts) -> Vec<Process> {
         let facts = answer?.as_ref().map(|facts| part(facts).clone()).map_err(Clone::clone);
         (is_alive || facts.is_ok()).then_some(Process { who, facts })
     }
-    let mut all = Vec::new();
+    let mut all = Vec::<Process>::new();
     for member in &report.members {
         all.extend(one((member.name(), member.alive), facts.members.get(&member.id), |of| &of.process));
     }
@@ -106,7 +109,34 @@ fn processes(report: &Report, facts: &Facts) -> Vec<Process> {
         let facts = Ok(ProcessFacts { conditions: conditions.clone(), clock_ahead_ms: None });
         all.push(Process { who: name.clone(), facts });
     }
+    for ProcessStatus { process, conditions, .. } in
+        further.registered.iter().filter(|one| !one.conditions.is_empty())
+    {
+        // A controller's conditions are among the reported ones.
+        if process.role != Role::Controller && !has_answered(process, report, facts) {
+            let facts = Ok(ProcessFacts { conditions: conditions.clone(), clock_ahead_ms: None });
+            all.push(Process { who: process.to_string(), facts });
+        }
+    }
+    // The observer may be one of the processes, or share its files.
+    let known = || all.iter().flat_map(|process| &process.facts).flat_map(|facts| &facts.conditions);
+    let mut conditions = further.own_certificates.clone();
+    conditions.retain(|own| known().all(|other| other.what != own.what));
+    if !conditions.is_empty() {
+        let facts = Ok(ProcessFacts { conditions, clock_ahead_ms: None });
+        all.push(Process { who: "this command".to_owned(), facts });
+    }
     all
+}
+
+/// Whether a registered process is a writer or a standby that has answered on its HTTP port.
+fn has_answered(process: &sextant_meta::registry::Process, report: &Report, facts: &Facts) -> bool {
+    let volume = report.volumes.iter().find(|volume| Some(&volume.name) == process.volume.as_ref());
+    let Some(volume) = volume.filter(|_| process.role == Role::Engine) else { return false };
+    let standbys = report.standbys.iter().filter(|standby| standby.volume == volume.id);
+    let writer = volume.writer.iter().map(|writer| (&writer.instance, &writer.http));
+    let mut engines = writer.chain(standbys.map(|standby| (&standby.instance, &standby.http)));
+    engines.any(|(instance, http)| *instance == process.name && facts.engine(http).is_some())
 }
 
 fn purge_of(volume: &VolumeInfo, facts: &Facts, purge: &BTreeMap<String, PurgeFacts>) -> Vec<EnginePurge> {
@@ -138,7 +168,7 @@ fn member(info: &MetaMember, facts: &Facts) -> Member {
         address: info.addr,
         joining: info.joining,
         // An older leader does not report `silent_ms`; then only the member's own response counts.
-        alive: info.silent_ms.map_or(told.is_some(), |ms| ms < UNRESPONSIVE_AFTER_MS),
+        alive: info.acknowledges_log().unwrap_or(told.is_some()),
         silent_s: info.silent_ms.map(seconds),
         lag_entries: info.lacks,
         disk: told.and_then(|told| told.disk),

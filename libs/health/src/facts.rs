@@ -6,6 +6,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use sextant_meta::managed::ManagedVolumes;
+use sextant_meta::registry::ProcessStatus;
 use sextant_meta::vitals::Endpoints;
 use sextant_meta::{ClusterView, Event};
 use sextant_node::conditions::Condition;
@@ -14,6 +15,7 @@ use sextant_redo::{Lsn, NodeId, PgId, SegmentId, VolumeId};
 use sextant_volume::progress::Progress;
 use sextant_volume::status::VolumeStatus;
 
+use crate::PurgeFacts;
 use crate::report::{Admission, ArchiveProblem, BrokenDefinition, Disk, OldestTransaction, Space};
 
 /// Everything that is known about a cluster at one moment.
@@ -33,7 +35,8 @@ pub struct Facts {
     pub followed: BTreeSet<VolumeId>,
     pub absences: Absences,
     pub events: Vec<Event>,
-    /// The name of each process with a certificate, and the Unix second at which that expires.
+    /// Certificates that the caller has seen, each with its process's name and the Unix second at which it
+    /// expires. Those that a process has loaded are among its conditions, and need not be listed.
     pub certificates: Vec<(String, u64)>,
     /// The observer's wall clock, as Unix time in milliseconds.
     pub now_ms: u64,
@@ -68,7 +71,19 @@ impl Facts {
     }
 }
 
-/// What the metadata leader's process has seen before and misses now, each for a number of seconds.
+/// The facts that were added after [`Facts`] was released as an exhaustive struct.
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct FurtherFacts {
+    /// What each engine says about purge, by its HTTP address.
+    pub purge: BTreeMap<String, PurgeFacts>,
+    /// The routers, engines and controllers that should run.
+    pub registered: Vec<ProcessStatus>,
+    /// The conditions of the certificates with which the observer connects.
+    pub own_certificates: Vec<Condition>,
+}
+
+/// What a metadata leader of a build without the registry of processes misses, each for a number of seconds.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Absences {

@@ -36,6 +36,7 @@ kinds! {
     REPLICA_LAGS "replica_lags" "a-replica-lags",
     NO_REPLICA "no_replica" "the-last-replica-is-gone",
     NO_ROUTER "no_router" "no-router-answers",
+    PROCESS_GONE "process_gone" "a-process-is-gone",
     SLOTS_FULL "slots_full" "an-engine-takes-no-clients",
     SESSIONS_STUCK "sessions_stuck" "an-engine-takes-no-clients",
     FEW_ZONES "few_zones" "a-volume-spans-too-few-zones",
@@ -164,14 +165,16 @@ impl Problem {
         Problem { for_s, ..self }
     }
 
-    /// Whether a healthy cluster can show this for a moment: during a switchover, while a volume is dropped,
+    /// Whether a healthy cluster can show this for a moment: during a switchover or an election, while a volume is dropped,
     /// or when one reply is slow.
     #[must_use]
     pub fn may_be_momentary(&self) -> bool {
         let kinds =
             [Kind::NO_SQL, Kind::NOT_ANSWERING, Kind::COPY_STALLED, Kind::NO_WRITE_QUORUM, Kind::NODE_SILENT];
-        kinds.contains(&self.kind)
-            && self.for_s.is_none_or(|seconds| seconds * 1000 < crate::UNRESPONSIVE_AFTER_MS)
+        let limit_s = crate::UNRESPONSIVE_AFTER_MS / 1000;
+        // A new leader shows a member that has yet to acknowledge its log as silent for just that long.
+        (self.kind == Kind::MEMBER_SILENT && self.for_s == Some(limit_s))
+            || (kinds.contains(&self.kind) && self.for_s.is_none_or(|seconds| seconds < limit_s))
     }
 }
 

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 
 use serde::{Deserialize, Serialize};
+use sextant_meta::registry::ProcessStatus;
 use sextant_meta::vitals::ControllerHost;
 use sextant_meta::{PgInfo, Replacement, Standby};
 use sextant_redo::{
@@ -55,6 +56,7 @@ pub struct Observations {
     /// Whether the cluster has data, and a feature level that does not detect state that went backwards.
     pub(crate) is_upgrade_unfinished: bool,
     pub(crate) absences: Absences,
+    pub(crate) registered: Vec<ProcessStatus>,
     pub(crate) purge: Vec<EnginePurge>,
     pub(crate) now_s: u64,
 }

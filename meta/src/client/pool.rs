@@ -18,7 +18,7 @@ use tokio::io::AsyncWriteExt;
 use tokio::sync::{Semaphore, oneshot};
 use tokio::time::Instant;
 
-use crate::api::{KIND_REPLY, KIND_REPLY_PART, KIND_REQUEST, Reply, Request};
+use crate::api::{KIND_REPLY, KIND_REPLY_PART, KIND_REQUEST, LaterRequest, Reply, Request};
 use crate::{MetaError, Result};
 
 /// The timeout for establishing a TCP connection.
@@ -189,14 +189,14 @@ impl Pool {
     pub(super) async fn attempt(
         self: &Arc<Self>,
         addr: SocketAddr,
-        request: &Request,
+        request: &dyn Encode,
         limit: Instant,
         overdue: &mut TimedOutAttempts,
     ) -> Attempt {
         let earlier = overdue.0.remove(&addr).filter(|(deadline, _)| Instant::now() < *deadline);
         let (deadline, mut exchange) = match earlier {
             Some(earlier) => earlier,
-            None => match encode(request) {
+            None => match request.encode() {
                 Ok(message) => {
                     let pool = Arc::clone(self);
                     let patience = OVERDUE_FOR + cluster_transport::extra_patience(self.state().last_opening);
@@ -291,7 +291,7 @@ impl Pool {
     /// Returns the member's feature level, sending a `Hello` if it is unknown. The reply also updates the member addresses.
     async fn level_of(&self, connection: &mut Connection) -> Result<FeatureLevel, String> {
         if connection.level.is_none() {
-            let hello = encode(&Request::Hello { from: 0 }).map_err(|error| error.to_string())?;
+            let hello = Request::Hello { from: 0 }.encode().map_err(|error| error.to_string())?;
             // Any reply reveals the feature level, because every frame carries it.
             if let Ok(Reply::Hello(hello)) = connection.exchange(&hello.payload).await?
                 && !hello.members.is_empty()
@@ -310,7 +310,7 @@ impl Pool {
 }
 
 /// An encoded request.
-struct Message {
+pub(super) struct Message {
     payload: Vec<u8>,
     /// The feature level that a member must support to parse `payload`.
     needs: Option<FeatureLevel>,
@@ -318,15 +318,31 @@ struct Message {
     plain: Option<Vec<u8>>,
 }
 
-fn encode(request: &Request) -> Result<Message> {
+/// A request of either kind.
+pub(super) trait Encode: Sync {
+    fn encode(&self) -> Result<Message>;
+}
+
+impl Encode for Request {
+    fn encode(&self) -> Result<Message> {
+        let needs = self.required_level();
+        let plain = needs.and_then(|_| self.legacy_equivalent());
+        Ok(Message { payload: payload_of(self)?, needs, plain: plain.as_ref().map(payload_of).transpose()? })
+    }
+}
+
+impl Encode for LaterRequest {
+    fn encode(&self) -> Result<Message> {
+        Ok(Message { payload: payload_of(self)?, needs: Some(self.required_level()), plain: None })
+    }
+}
+
+fn payload_of<T: serde::Serialize>(request: &T) -> Result<Vec<u8>> {
     let payload = serde_json::to_vec(request).map_err(MetaError::refused)?;
     if payload.len() > frame::MAX_PAYLOAD {
         return Err(MetaError::refused("the request is too long"));
     }
-    let needs = request.required_level();
-    let plain = needs.and_then(|_| request.legacy_equivalent());
-    let plain = plain.map(|plain| serde_json::to_vec(&plain)).transpose().map_err(MetaError::refused)?;
-    Ok(Message { payload, needs, plain })
+    Ok(payload)
 }
 
 impl Connection {

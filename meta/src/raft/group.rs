@@ -15,12 +15,13 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use sextant_redo::FeatureLevel;
 
+use super::acknowledgements::Acknowledgements;
 use super::directory::Directory;
 use super::levels::PeerLevels;
 use super::network::Network;
 use super::rollback::RollbackGuard;
 use super::wire::{APPEND, Envelope, PRE_VOTE, Refusal, SNAPSHOT, SnapshotEnd, TRANSFER, VOTE};
-use super::{Raft, Store, Types};
+use super::{Proposal, Raft, Store, Types};
 use crate::lease::MonotonicTime;
 use crate::metrics::METRICS;
 use crate::overload::{PROBE, SchedulingDelay};
@@ -77,6 +78,7 @@ pub(crate) struct Group {
     pub(super) store: Store,
     pub(super) guard: Arc<RollbackGuard>,
     levels: PeerLevels,
+    acknowledgements: Acknowledgements,
     scheduling: Arc<Mutex<SchedulingDelay>>,
     pub(super) raft: Raft,
 }
@@ -86,18 +88,28 @@ impl Group {
     pub(crate) async fn start(id: u64, peers: BTreeMap<u64, SocketAddr>, store: Store) -> Result<Group> {
         let directory = Directory { configured: Arc::new(peers), machine: store.machine.clone() };
         let config = config().validate().map_err(MetaError::fatal)?;
-        let levels = PeerLevels::default();
+        let (levels, acknowledgements) = (PeerLevels::default(), Acknowledgements::default());
         let network = Network {
             id,
             directory: directory.clone(),
             levels: levels.clone(),
+            acknowledgements: acknowledgements.clone(),
             idle: Arc::default(),
             disk: store.disk.health.clone(),
         };
         let raft = Raft::new(id, Arc::new(config), network, store.log.clone(), store.machine.clone())
             .await
             .map_err(MetaError::fatal)?;
-        Ok(Group { id, directory, store, guard: Arc::default(), levels, scheduling: Arc::default(), raft })
+        Ok(Group {
+            id,
+            directory,
+            store,
+            guard: Arc::default(),
+            levels,
+            acknowledgements,
+            scheduling: Arc::default(),
+            raft,
+        })
     }
 
     /// Locks and returns the measurements of how late this process's timers fire, which indicates overload.
@@ -138,13 +150,16 @@ impl Group {
     }
 
     /// Proposes `command`, and returns its result once a quorum has stored it durably and this member has applied it.
-    pub(crate) async fn propose(&self, command: Command) -> Result<Applied> {
+    pub(crate) async fn propose(&self, command: impl Into<Proposal>) -> Result<Applied> {
+        let command: Proposal = command.into();
         if let Err(behind) = self.check_known(&command) {
             // Only the leader knows every member's feature level, so a follower redirects the caller.
             let now = self.leadership();
             return Err(if now.leads { behind } else { self.led_by(now.leader, None) });
         }
-        self.await_witnesses(&command).await?;
+        if let Proposal::Command(command) = &command {
+            self.await_witnesses(command).await?;
+        }
         let began = Instant::now();
         let (outcome, label) = match tokio::time::timeout(WAIT, self.raft.client_write(command)).await {
             Ok(Ok(written)) => {
@@ -164,17 +179,23 @@ impl Group {
     }
 
     /// Rejects a command that some member's build could not parse, so that it never enters the log.
-    fn check_known(&self, command: &Command) -> Result<()> {
-        let level = command.required_level();
+    fn check_known(&self, proposal: &Proposal) -> Result<()> {
+        let level = proposal.required_level();
         let (used, by_members) =
             self.store.read(|state| (state.level, state.required_member_feature_level()));
-        let known = match command {
+        let known = match proposal {
             _ if level <= used => Ok(()),
             // A new cluster places its first volume before it has a level.
-            Command::RaiseLevel { .. } | Command::NodeHost { .. } if self.may_start_at(level) => Ok(()),
+            Proposal::Command(Command::RaiseLevel { .. } | Command::NodeHost { .. })
+                if self.may_start_at(level) =>
+            {
+                Ok(())
+            }
             // Only metadata members read this command, so only their feature levels matter.
-            _ if command.is_metadata_internal() && level <= by_members => Ok(()),
-            _ if command.is_metadata_internal() || matches!(command, Command::RaiseLevel { .. }) => {
+            Proposal::Command(command) if command.is_metadata_internal() && level <= by_members => Ok(()),
+            Proposal::Command(command)
+                if command.is_metadata_internal() || matches!(command, Command::RaiseLevel { .. }) =>
+            {
                 self.others_know(level, command.level_exempt_member())
             }
             _ => Err(format!("the cluster is still at feature level {used}")),
@@ -213,9 +234,10 @@ impl Group {
         behind.next().map_or(Ok(()), |(id, why)| Err(format!("metadata member {id} {why}")))
     }
 
-    /// Returns the time since `member` last replied to this member, or `Duration::MAX` if it never did.
+    /// Returns the time since `member` last acknowledged this member's log, or `Duration::MAX` if it never did.
+    /// Every count of voters rests on this.
     pub(crate) fn silence(&self, member: u64) -> Duration {
-        if member == self.id { Duration::ZERO } else { self.levels.silence(member).unwrap_or(Duration::MAX) }
+        if member == self.id { Duration::ZERO } else { self.acknowledgements.silence(member) }
     }
 
     /// Performs a ReadIndex barrier and returns the term. On return, this member was the leader of that term at some moment after

@@ -40,11 +40,6 @@ impl PeerLevels {
         self.lock().values().any(|(known, _)| *known < level)
     }
 
-    /// Returns the time since `member` last replied, if it ever did.
-    pub(super) fn silence(&self, member: u64) -> Option<Duration> {
-        self.lock().get(&member).map(|(_, at)| at.elapsed())
-    }
-
     fn lock(&self) -> MutexGuard<'_, BTreeMap<u64, (FeatureLevel, Instant)>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }

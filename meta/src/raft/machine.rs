@@ -18,7 +18,7 @@ use tokio::sync::watch;
 
 use super::disk::{Disk, Write, encode_with_checksum, fact};
 use super::generation::position_of;
-use super::{Entry, LogId, Membership, SnapshotMeta, Types};
+use super::{Entry, LogId, Membership, Proposal, SnapshotMeta, Types};
 use crate::api::StateSnapshot;
 use crate::backup::MetadataBackup;
 use crate::state::{Applied, CommandResult, MetaState};
@@ -157,11 +157,15 @@ impl Current {
     fn apply(
         &mut self,
         id: LogId,
-        payload: &EntryPayload<crate::state::Command, u64, openraft::BasicNode>,
+        payload: &EntryPayload<Proposal, u64, openraft::BasicNode>,
     ) -> CommandResult {
         self.applied = Some(id);
         match payload {
-            EntryPayload::Normal(command) => {
+            // This is bookkeeping: storage nodes do not witness it, and it calls for no new backup.
+            EntryPayload::Normal(Proposal::Registry(change)) => {
+                CommandResult(self.state.change_registry(id.index, change))
+            }
+            EntryPayload::Normal(Proposal::Command(command)) => {
                 let is_bookkeeping = self.state.is_bookkeeping(command);
                 let result = self.state.apply_without_volume_info(id.index, command);
                 if result.0.is_ok() && !is_bookkeeping {

@@ -2,17 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
-use std::time::Duration;
 
 use openraft::{BasicNode, ChangeMembers};
 
 use super::Group;
 use super::group::WAIT;
 use crate::reconfiguration::{MembershipStatus, Step};
-use crate::{MetaError, Result};
+use crate::{MetaError, MetaMember, Result};
 
-/// A member counts as alive for this long after its last reply.
-const ALIVE: Duration = Duration::from_secs(3);
 /// The maximum number of log entries by which a member may lag and still count as up to date.
 const BEHIND_MAX: u64 = 100;
 
@@ -61,7 +58,7 @@ impl Group {
             up_to_date: those(&|id, member| {
                 id == self.id || member.lag_entries.is_some_and(|lacks| lacks <= BEHIND_MAX)
             }),
-            alive: those(&|id, _| self.silence(id) < ALIVE),
+            alive: those(&|id, _| self.silence(id) < MetaMember::COUNTED_FOR),
         }
     }
 

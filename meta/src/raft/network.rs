@@ -24,6 +24,7 @@ use serde::de::DeserializeOwned;
 use sextant_redo::{FeatureLevel, frame};
 use tokio::task::JoinHandle;
 
+use super::acknowledgements::Acknowledgements;
 use super::directory::Directory;
 use super::disk_health::DiskHealth;
 use super::group::too_old;
@@ -51,6 +52,7 @@ pub(super) struct Network {
     pub(super) id: u64,
     pub(super) directory: Directory,
     pub(super) levels: PeerLevels,
+    pub(super) acknowledgements: Acknowledgements,
     pub(super) idle: Idle,
     pub(super) disk: DiskHealth,
 }
@@ -78,6 +80,7 @@ impl RaftNetworkFactory<Types> for Network {
             directory: self.directory.clone(),
             machine: self.directory.machine.clone(),
             levels: self.levels.clone(),
+            acknowledgements: self.acknowledgements.clone(),
             is_inherited: kept.is_some(),
             connection: kept,
             idle: Arc::clone(&self.idle),
@@ -101,6 +104,7 @@ pub(super) struct Peer {
     /// The state machine, from which the cluster's id and feature level are read.
     machine: Machine,
     levels: PeerLevels,
+    acknowledgements: Acknowledgements,
     connection: Option<Connection>,
     /// Whether the connection was taken from the idle pool, and so may have broken while it was unused.
     is_inherited: bool,
@@ -270,7 +274,12 @@ impl RaftNetworkV2<Types> for Peer {
         option: RPCOption,
     ) -> Result<AppendEntriesResponse<Types>, RPCError<Types>> {
         let limit = option.soft_ttl().max(APPEND_LIMIT);
+        // A heartbeat names what the member already has, so one that cannot store the rest accepts it too.
+        let is_proof = !rpc.entries.is_empty() || rpc.prev_log_id >= self.machine.applied();
         let answer = self.call(APPEND, rpc, &[], limit).await;
+        if is_proof && matches!(answer, Ok(AppendEntriesResponse::Success)) {
+            self.acknowledgements.record(self.to);
+        }
         answer.map_err(|failure| self.error(failure, RPCTypes::AppendEntries, limit))
     }
 
@@ -307,6 +316,9 @@ impl RaftNetworkV2<Types> for Peer {
             closed = cancel => return Err(closed.into()),
             sent = self.call(SNAPSHOT, end, &snapshot.snapshot, limit) => sent,
         };
+        if matches!(&sent, Ok(SnapshotResponse { vote: theirs }) if *theirs == vote) {
+            self.acknowledgements.record(self.to);
+        }
         sent.map_err(|failure| self.error(failure, RPCTypes::InstallSnapshot, limit).into())
     }
 

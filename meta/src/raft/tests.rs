@@ -33,7 +33,7 @@ fn id(term: u64, index: u64) -> LogId {
 
 fn entry(term: u64, index: u64) -> Entry {
     let command = Command::InitCluster { cluster: ClusterId(u128::from(index)) };
-    Entry::new(id(term, index), EntryPayload::Normal(command))
+    Entry::new(id(term, index), EntryPayload::Normal(command.into()))
 }
 
 async fn store(dir: &TempDir) -> Store {
@@ -95,7 +95,7 @@ async fn a_snapshot_survives_a_restart_and_is_a_copy() {
         machine.apply(futures_util::stream::iter([responderless(entry(1, 1))])).await.unwrap();
         let mut builder = machine.get_snapshot_builder().await;
         let join = Command::JoinMember { id: 1, uuid: "later".to_owned() };
-        let later = Entry::new(id(1, 2), EntryPayload::Normal(join));
+        let later = Entry::new(id(1, 2), EntryPayload::Normal(join.into()));
         machine.apply(futures_util::stream::iter([responderless(later)])).await.unwrap();
         let snapshot = builder.build_snapshot().await.unwrap();
         assert_eq!(snapshot.meta.last_log_id, Some(id(1, 1)));
@@ -189,7 +189,7 @@ fn members_of_the_first_build_and_of_this_one_read_each_other() {
 #[tokio::test]
 async fn a_file_says_which_build_it_needs() {
     let dir = tempfile::tempdir().unwrap();
-    let raise = |index, to| Entry::new(id(1, index), EntryPayload::Normal(Command::RaiseLevel { to }));
+    let raise = |index, to| Entry::new(id(1, index), EntryPayload::Normal(Command::RaiseLevel { to }.into()));
     {
         let Store { mut log, disk, .. } = store(&dir).await;
         log.blocking_append([entry(1, 1)]).await.unwrap();
@@ -381,7 +381,7 @@ async fn an_installed_snapshot_is_the_state_and_is_stored() {
     let members: BTreeSet<u64> = (0..300).collect();
     let joins = members.iter().map(|member| {
         let command = Command::JoinMember { id: *member, uuid: format!("{member:0>150}") };
-        Ok::<_, io::Error>((Entry::new(id(1, member + 1), EntryPayload::Normal(command)), None))
+        Ok::<_, io::Error>((Entry::new(id(1, member + 1), EntryPayload::Normal(command.into())), None))
     });
     machine.apply(futures_util::stream::iter(joins)).await.unwrap();
     let snapshot = machine.get_snapshot_builder().await.build_snapshot().await.unwrap();

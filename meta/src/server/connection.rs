@@ -17,7 +17,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
 
 use super::{Caller, Member};
-use crate::api::{KIND_REPLY, KIND_REPLY_PART, KIND_REQUEST, REPLY_PART_BYTES, Reply};
+use crate::api::{KIND_REPLY, KIND_REPLY_PART, KIND_REQUEST, LaterRequest, REPLY_PART_BYTES, Reply};
 use crate::metrics::METRICS;
 use crate::raft::{COMMAND_MAX, KIND_RAFT_REPLY, SNAPSHOT_MAX, is_rpc, is_snapshot_part, starting_reply};
 use crate::{MetaError, Result};
@@ -210,14 +210,17 @@ async fn client(member: &Member, caller: Caller, payload: &[u8]) -> Vec<u8> {
             payload.len()
         )))
     } else {
-        match serde_json::from_slice(payload) {
-            Ok(request) => tokio::time::timeout(ANSWER_LIMIT, member.handle_request(request, caller))
-                .await
-                .unwrap_or_else(|_| {
-                    Err(MetaError::unavailable("the request timed out in the metadata group"))
-                }),
-            Err(error) => Err(MetaError::refused(format!("not a request: {error}"))),
-        }
+        let answer = async {
+            match serde_json::from_slice(payload) {
+                Ok(request) => member.handle_request(request, caller).await,
+                Err(error) => match serde_json::from_slice(payload) {
+                    Ok(LaterRequest::Registry(request)) => member.registry_request(request, caller).await,
+                    Err(_) => Err(MetaError::refused(format!("not a request: {error}"))),
+                },
+            }
+        };
+        let answer = tokio::time::timeout(ANSWER_LIMIT, answer).await;
+        answer.unwrap_or_else(|_| Err(MetaError::unavailable("the request timed out in the metadata group")))
     };
     let answer = answer.and_then(|reply| match caller.level.supports(Feature::HeavyLoad) {
         true => Ok(reply.packed()),

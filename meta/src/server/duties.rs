@@ -1,5 +1,5 @@
 //! The leader's background work. It generates the cluster ID once, starts tracking the writer leases when its term begins,
-//! publishes and records liveness, replaces dead storage nodes, and carries out metadata membership changes.
+//! publishes and records liveness, keeps the registry of processes, replaces dead storage nodes, and carries out metadata membership changes.
 
 use std::fs::File;
 use std::io::Read;
@@ -87,6 +87,7 @@ pub(super) async fn follow_leadership(member: &Member, group: &Group) {
         }
         member.observe_endpoints(listens);
         observe::update_gauges(member, group, listens);
+        member.watch_processes(group, listens).await;
         if let Some(since) = listens {
             rebalance(member, group, &mut rebalancer, since).await;
             replace_lost(member, group, since).await;

@@ -89,7 +89,10 @@ impl Member {
                 id,
                 addr,
                 uuid: state.members.get(&id).cloned(),
-                silent_ms: Some(ms(group.silence(id).min(now.saturating_sub(led)))),
+                // A new leader gives no member credit for the time before its election.
+                silent_ms: Some(ms(group
+                    .silence(id)
+                    .min(now.saturating_sub(led).max(MetaMember::COUNTED_FOR)))),
                 // A member counts as joining until the change is recorded as complete, since no other change is accepted before
                 // that.
                 joining: state.roster.joining.contains_key(&id)

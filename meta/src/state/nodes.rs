@@ -81,7 +81,7 @@ pub(crate) fn removed_member_message(id: u64) -> String {
 }
 
 /// Rejects a name that is empty or too long.
-pub(super) fn check_name(what: &str, name: &str) -> Result<()> {
+pub(crate) fn check_name(what: &str, name: &str) -> Result<()> {
     if name.is_empty() || name.len() > NAME_MAX {
         return Err(MetaError::refused(format!(
             "{what} must have 1 to {NAME_MAX} bytes, but has {}",

@@ -1,5 +1,6 @@
 //! What the spreading of copies must remember: the hosts of nodes, the rebalancer's moves, and the placements
-//! that an operator has chosen.
+//! that an operator has chosen. It also holds the [registry of processes](crate::registry), because
+//! [`MetaState`] was released as an exhaustive struct, and this is its part that can grow.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,6 +9,7 @@ use sextant_redo::{AzId, FeatureLevel, MembershipEpoch, NodeId, PgId, VolumeId};
 
 use super::nodes::check_name;
 use super::{Applied, MetaState, PgRecord};
+use crate::registry::{Registry, RegistryChange};
 use crate::{Replacement, Result};
 
 /// The replicated state behind placement and rebalancing.
@@ -19,6 +21,8 @@ pub struct SpreadState {
     moves: BTreeSet<(VolumeId, PgId, MembershipEpoch)>,
     /// The nodes that an operator has taken out of a group.
     pins: BTreeSet<(VolumeId, PgId, NodeId)>,
+    #[serde(default, skip_serializing_if = "Registry::is_empty")]
+    processes: Registry,
 }
 
 impl SpreadState {
@@ -55,6 +59,14 @@ impl PgRecord {
 }
 
 impl MetaState {
+    pub(crate) fn registry(&self) -> &Registry {
+        &self.spread.processes
+    }
+
+    pub(crate) fn change_registry(&mut self, index: u64, change: &RegistryChange) -> Result<Applied> {
+        self.spread.processes.apply(index, change).map(|()| Applied::Done)
+    }
+
     pub(super) fn set_host(&mut self, uuid: &str, host: &str) -> Result<Applied> {
         check_name("uuid", uuid)?;
         check_name("a host label", host)?;

@@ -154,3 +154,48 @@ async fn a_member_that_moved_is_found_by_the_others() {
     cluster.kill(stays).await;
     client.create_volume("v", GEOMETRY, SegmentLayout::Full).await.unwrap();
 }
+
+/// Answers like a member that has not started Raft, as one does that exits at every start.
+async fn answer_without_raft(listener: tokio::net::TcpListener) {
+    use sextant_meta::api::{KIND_REPLY, KIND_REQUEST};
+    use tokio::io::AsyncWriteExt;
+
+    while let Ok((stream, _)) = listener.accept().await {
+        tokio::spawn(async move {
+            let (read, mut write) = stream.into_split();
+            let mut reader = sextant_node::net::FrameReader::new(read);
+            while let Ok(Some(request)) = reader.next().await {
+                let (kind, payload) = match request.kind {
+                    KIND_REQUEST => (KIND_REPLY, r#"{"Err":{"Unavailable":{"reason":"starting"}}}"#),
+                    _ => (32, r#"{"Err":"Starting"}"#),
+                };
+                let mut out = Vec::new();
+                sextant_redo::frame::encode(&mut out, kind, request.request, payload.as_bytes());
+                drop(write.write_all(&out).await);
+            }
+        });
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_member_that_answers_without_taking_the_log_is_no_voter() {
+    let mut cluster = Cluster::started(3).await;
+    let client = cluster.client();
+    let leader = client.cluster().await.unwrap().leader.unwrap();
+    let others: Vec<u64> = cluster.ids().into_iter().filter(|id| *id != leader).collect();
+    let (broken, working) = (others[0], others[1]);
+    let counted = async || -> Vec<u64> {
+        let members = client.cluster().await.unwrap().members;
+        members.iter().filter(|member| member.acknowledges_log() == Some(true)).map(|one| one.id).collect()
+    };
+    eventually("all three count", async || (counted().await.len() == 3).then_some(())).await;
+    cluster.kill(broken).await;
+    let addr = cluster.peers[&broken];
+    let listener =
+        eventually("its port is free", async || tokio::net::TcpListener::bind(addr).await.ok()).await;
+    tokio::spawn(answer_without_raft(listener));
+
+    eventually("it no longer counts", async || (!counted().await.contains(&broken)).then_some(())).await;
+    let refused = client.change_members(MemberChange::Remove { id: working }, false).await.unwrap_err();
+    assert!(reason(&refused).contains("would not form a majority"), "{refused}");
+}

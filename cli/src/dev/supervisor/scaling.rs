@@ -16,7 +16,7 @@ use super::{Child, Event, Role, Supervisor, print_line, scrape};
 use crate::dev::layout::REPLICAS_MAX;
 
 /// The name of the volume in a development cluster.
-const VOLUME: &str = "main";
+pub(super) const VOLUME: &str = "main";
 /// Timeout for a replica to shut down. It lets running statements and transactions finish first.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(30);
 

@@ -1,4 +1,4 @@
-//! Finds routers and replicas that have gone.
+//! Explains the routers and replicas that a metadata leader without the registry of processes misses.
 
 use crate::facts::Absences;
 use crate::{Kind, Problem, STALLED_AFTER_S};

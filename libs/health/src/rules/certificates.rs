@@ -1,4 +1,4 @@
-//! Finds processes whose cluster certificate expires soon.
+//! Judges [`crate::Facts::certificates`]. Processes report the certificates that they have loaded as conditions.
 
 use crate::report::Observations;
 use crate::{Kind, Problem, utc};

@@ -69,9 +69,10 @@ fn effects(raised: Raised) -> (&'static str, &'static str) {
         Raised::PastArchiveGap => (CONTINUE, "The volume is intact, but those times cannot be restored"),
         Raised::QuorumRepair => ("Commits wait until a fourth copy is complete", INTACT),
         Raised::RunnerFailing => ("Running engines continue. Clients of stopped endpoints may wait", INTACT),
-        Raised::Certificate => {
-            ("Writes continue while the processes accept each other's certificates", INTACT)
-        }
+        Raised::Certificate => (
+            "Open connections continue. New ones fail once a certificate that they verify has expired",
+            INTACT,
+        ),
         Raised::SizeLimit => ("At the limit, inserts and updates fail. Reads and deletions continue", INTACT),
         Raised::WriteRateLimit => ("Writes continue at the limited rate", INTACT),
         Raised::Unknown => ("This build does not know the effect", "This build does not know the effect"),
@@ -109,7 +110,10 @@ fn remedy(raised: Raised) -> &'static str {
             "If the archive lost log, find out why. Raise archive_hold_bytes for long outages"
         }
         Raised::RunnerFailing => "Look at the controller's log, and at its rights to start engines",
-        Raised::Certificate => "Renew it with `sextant certs`, and put it into the process's tls_dir",
+        Raised::Certificate => {
+            "Replace the file; it is loaded without a restart. `sextant certs issue --renew` renews a cluster \
+             certificate, and `sextant certs init --renew` the cluster's authority"
+        }
         Raised::SizeLimit => "Remove data, or raise the limit with `sextant volume limit`",
         Raised::WriteRateLimit => "If the load is intended, raise the limit with `sextant volume limit`",
         Raised::Unknown => "Run `sextant health` of the cluster's newest build",

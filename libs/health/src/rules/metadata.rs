@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 
 use sextant_meta::MetaError;
+use sextant_node::conditions::Kind as Raised;
 
 use super::{Limits, conditions};
 use crate::facts::{Answer, MemberFacts};
@@ -41,6 +42,9 @@ fn of_member(member: &Member, report: &Report) -> Option<Problem> {
     let look = "Look at its log, its disk and its network";
     let lag = member.lag_entries.filter(|lag| *lag >= LAG_ENTRIES_MAX && !member.joining);
     let (kind, what, todo) = match (member.alive, &member.problem) {
+        (false, _) if member.error.is_none() => {
+            (Kind::MEMBER_SILENT, "silent: it answers, but does not acknowledge the log".to_owned(), restart)
+        }
         (false, _) => (Kind::MEMBER_SILENT, "silent".to_owned(), restart),
         (true, Some(problem)) => (Kind::MEMBER_BEHIND, problem.clone(), look),
         (true, None) => (Kind::MEMBER_BEHIND, format!("it lacks {} entries of the metadata log", lag?), look),
@@ -66,7 +70,8 @@ pub fn without_metadata(members: &[(SocketAddr, Answer<MemberFacts>)], error: &M
         };
         let who = format!("metadata member at {address}");
         found.extend(facts.process.conditions.iter().map(|condition| conditions::explain(&who, condition)));
-        if let Some(what) = facts.problem.as_ref().filter(|_| facts.process.conditions.is_empty()) {
+        let is_unexplained = facts.process.conditions.iter().all(|one| one.kind == Raised::Certificate);
+        if let Some(what) = facts.problem.as_ref().filter(|_| is_unexplained) {
             let texts = ["No engine can open a volume", "Nothing is lost", "Look at this member's log"];
             found.push(Kind::MEMBER_BEHIND.warning(who, what, texts));
         }

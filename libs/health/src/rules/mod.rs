@@ -8,10 +8,11 @@
 //! | `nodes` | silent storage nodes, full disks, damage, copies that do not advance |
 //! | `metadata` | silent and lagging members, and a group without a leader |
 //! | `processes` | processes that do not answer, wrong clocks, a missing controller |
-//! | `absences` | routers and replicas that have gone |
+//! | `registry` | routers, replicas and controllers that should run and do not |
+//! | `absences` | the same, as a metadata leader of an older build reports it |
 //! | `conditions` | what processes have found in themselves |
 //! | `archive` | a missing, unreachable, damaged or lagging archive |
-//! | `failovers`, `certificates` | repeated failovers, and certificates that expire soon |
+//! | `failovers`, `certificates` | repeated failovers, and the expiry of certificates that the caller lists |
 
 mod absences;
 mod archive;
@@ -23,6 +24,7 @@ mod metadata;
 mod nodes;
 mod processes;
 mod purge;
+mod registry;
 mod volumes;
 
 pub use metadata::without_metadata;
@@ -67,6 +69,7 @@ impl Report {
         found.extend(nodes::find(&self, limits));
         found.extend(metadata::find(&self, limits));
         found.extend(processes::find(&self.observations));
+        found.extend(registry::find(&self));
         found.extend(absences::find(&self.observations.absences));
         found.extend(engines::find(&self));
         found.extend(purge::find(&self, limits));

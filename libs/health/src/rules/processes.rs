@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use sextant_meta::registry::Role;
 use sextant_meta::vitals::ControllerHost;
 use sextant_node::conditions::{self, Condition};
 
@@ -34,6 +35,10 @@ pub(super) fn find(observations: &Observations) -> Vec<Problem> {
     // Every node that uses the archive reports these, so only the first is named.
     let (shared, mut seen) = ([Kind::NEW_TIMELINE, Kind::DIVERGED, Kind::METADATA_BACKUP], BTreeSet::new());
     found.retain(|one| !shared.contains(&one.kind) || seen.insert(one.what.clone()));
+    // The registry names the controller that is gone. The rules below also find one that has never run.
+    if observations.registered.iter().any(|one| one.is_gone && one.process.role == Role::Controller) {
+        return found;
+    }
     if observations.controller_silent_s >= STALLED_AFTER_S {
         let texts = [
             "Stopped endpoints do not start, so their clients wait. Expired branches are not deleted",
