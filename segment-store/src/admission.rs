@@ -35,6 +35,8 @@ pub(crate) struct Admission {
     pub(crate) actions: RefCell<Vec<Action>>,
     /// The number of appends that passed a record index that another volume had filled.
     pub(crate) passed: Cell<u64>,
+    /// When an append was last refused for lack of disk space.
+    pub(crate) refused_at: Cell<Option<Duration>>,
 }
 
 impl Admission {
@@ -235,6 +237,9 @@ impl Admission {
     /// Rejects all delayed appends with `DeviceFull`: the disk has no space for more log, or for page images.
     pub(crate) fn refuse_held(&self) {
         let refused = self.queue.backpressure.borrow_mut().take_all();
+        if !refused.is_empty() {
+            self.refused_at.set(Some(self.context.host.now()));
+        }
         for ticket in refused.into_iter().flat_map(|held| held.tickets) {
             self.replies.push(ticket, &Reply::Error(SegmentError::DeviceFull));
             self.replies.flush(ticket.connection);

@@ -67,6 +67,11 @@ impl NodeOptions {
     pub(crate) fn log_files_max(&self) -> usize {
         (self.log_budget_bytes / self.log_file_bytes) as usize * 5 / 4 + 2
     }
+
+    /// Returns how many log files an idle node keeps, including the spare one.
+    pub(crate) fn idle_log_files_max(&self) -> u32 {
+        u32::try_from(self.log_budget_bytes / self.log_file_bytes).unwrap_or(u32::MAX).max(2)
+    }
 }
 
 /// A storage node: its segments, hot log, page store and background tasks.
@@ -133,6 +138,7 @@ impl Node {
             reads: ReadServer::new(reader.clone(), replies.clone()),
             materializer_wake: materializer_wake.clone(),
             actions: RefCell::default(),
+            refused_at: Cell::new(None),
             passed: Cell::new(0),
         });
         let pressure = Rc::new(WritePressure {

@@ -8,7 +8,8 @@
 //! | no room | tells the writers, which stop adding pages; goes on with its reserve |
 //!
 //! *Room* is the space that remains for new pages after the reserve, the pages that the log will become, and
-//! the slack that compaction needs.
+//! the slack that compaction needs. A node whose page store cannot grow has none, however much space the file
+//! system reports, as under a quota.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -39,6 +40,8 @@ pub(crate) struct Space {
     spare: Cell<u64>,
     /// The bytes of page images that the log will become, at most.
     owed: Cell<u64>,
+    /// The room that the file system's figures give.
+    measured_room: Cell<u64>,
     /// The room, rounded down to a power of two so that it rarely changes, or `u64::MAX` if it is ample.
     pub(crate) room: watch::Sender<u64>,
     pub(crate) no_room: Outage,
@@ -54,6 +57,7 @@ impl Space {
             options,
             spare: Cell::new(u64::MAX),
             owed: Cell::new(0),
+            measured_room: Cell::new(u64::MAX),
             room: watch::Sender::new(u64::MAX),
             no_room: Outage::default(),
             lacks_log_file: Cell::new(false),
@@ -67,6 +71,12 @@ impl Space {
         let room = if disk.is_in_use { 0 } else { free.saturating_add(free_slot_bytes).saturating_sub(owed) };
         self.spare.set(room.min(free));
         self.owed.set(owed);
+        self.measured_room.set(room);
+    }
+
+    /// Tells the writers of a change in the room.
+    fn publish(&self, is_store_refused: bool) {
+        let room = if is_store_refused { 0 } else { self.measured_room.get() };
         let rounded = match room {
             0..STEP_BYTES_MIN => 0,
             AMPLE_BYTES.. => u64::MAX,
@@ -79,8 +89,13 @@ impl Space {
     pub(crate) fn count_written(&self, bytes: u64) {
         self.unmeasured.set(self.unmeasured.get().saturating_add(bytes));
         if self.unmeasured.get() >= (self.spare.get() / 32).max(STEP_BYTES_MIN) {
-            self.due.notify_one();
+            self.measure_soon();
         }
+    }
+
+    /// Has the room measured and published at once.
+    pub(crate) fn measure_soon(&self) {
+        self.due.notify_one();
     }
 
     /// Returns how many more log files would fit.
@@ -119,20 +134,30 @@ fn owed_bytes(node: &Node, disk: ReservedSpace) -> u64 {
     (pages.take(by_log as usize / PAGE_SIZE).count() * PAGE_SIZE) as u64
 }
 
+/// Computes the room from a measurement, if the file system has given one, and from the state of the page store.
+pub(crate) fn update_room(node: &Node, measured: Option<ReservedSpace>) {
+    let space = &node.context.space;
+    if let Some(disk) = measured {
+        let slack = node.pages.store.borrow().slack_bytes();
+        space.record(disk, node.page_store_bytes().1, owed_bytes(node, disk) + slack);
+    }
+    space.publish(node.pages.device_full_for().is_some());
+    if !space.is_full() {
+        space.no_room.end();
+    } else if space.no_room.begin(node.context.host.now()) {
+        tracing::warn!("the device is full: this node has no room for new pages. Enlarge the disk");
+    }
+}
+
 /// Measures the disk and manages the reserve until the node fails.
 pub(crate) async fn watch(node: Rc<Node>, reserve: DiskReserve) {
     let (space, mut was_in_use) = (&node.context.space, false);
     while !node.context.has_failed() {
         space.unmeasured.set(0);
         let reserve = reserve.clone();
-        if let Ok(Ok(disk)) = tokio::task::spawn_blocking(move || reserve.adjust()).await {
-            let slack = node.pages.store.borrow().slack_bytes();
-            space.record(disk, node.page_store_bytes().1, owed_bytes(&node, disk) + slack);
-            if !space.is_full() {
-                space.no_room.end();
-            } else if space.no_room.begin(node.context.host.now()) {
-                tracing::warn!("the device is full: this node has no room for new pages. Enlarge the disk");
-            }
+        let measured = tokio::task::spawn_blocking(move || reserve.adjust()).await.ok().and_then(Result::ok);
+        update_room(&node, measured);
+        if let Some(disk) = measured {
             if std::mem::replace(&mut was_in_use, disk.is_in_use) != disk.is_in_use {
                 report_reserve(disk);
             }
@@ -170,6 +195,7 @@ mod tests {
         let at = |free_mib: u64, owed_mib: u64, is_in_use| {
             let disk = ReservedSpace { free_bytes: free_mib << 20, reserve_bytes: 128 << 20, is_in_use };
             space.record(disk, 0, owed_mib << 20);
+            space.publish(false);
             (space.options().log_budget_bytes >> 20, space.is_tight(), *space.room.borrow())
         };
         assert_eq!(at(100_000, 2000, false), (1024, false, u64::MAX));

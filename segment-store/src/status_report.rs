@@ -65,6 +65,8 @@ struct AppendStatus {
     is_log_full: bool,
     /// How long the disk has had no space for page images or checkpoints.
     no_images_for: Option<Duration>,
+    /// Whether an append has been refused during that time.
+    has_refused_for_images: bool,
     /// How long the oldest append has been held back.
     held_for: Option<Duration>,
     /// How long the disk has had no room for new pages beside the reserve.
@@ -75,12 +77,14 @@ struct AppendStatus {
 impl AppendStatus {
     fn of(node: &Node) -> AppendStatus {
         let now = node.context.host.now();
+        let (no_images_for, refused_at) = (node.pages.device_full_for(), node.admission.refused_at.get());
         AppendStatus {
             no_log_file_for: node.preallocator.no_space.duration(now),
             is_log_full: node.log.hot.borrow().needs_file() || node.admission.is_short_of_log(),
             no_room_for: node.context.space.no_room.duration(now),
             is_disk_hung: node.is_disk_hung(),
-            no_images_for: node.pages.device_full_for(),
+            no_images_for,
+            has_refused_for_images: no_images_for.zip(refused_at).is_some_and(|(time, at)| at + time >= now),
             held_for: node.admission.queue.backpressure.borrow().oldest_since().map(|since| now - since),
         }
     }
@@ -90,7 +94,8 @@ impl AppendStatus {
     }
 
     fn takes_log(&self) -> bool {
-        !(self.no_log_file_for.is_some() && self.is_log_full) && self.held_for.is_none() && !self.is_disk_hung
+        let refuses = self.no_log_file_for.is_some() && self.is_log_full || self.has_refused_for_images;
+        !refuses && self.held_for.is_none() && !self.is_disk_hung
     }
 
     /// Returns a message that describes the current problem, its effect and the remedy.
@@ -99,13 +104,17 @@ impl AppendStatus {
             Some("the disk does not complete writes, so the node counts as failed. Check or replace the disk")
         } else if self.no_log_file_for.is_some() && self.is_log_full {
             Some("the device is full: log writes are refused, reads continue. Free disk space")
+        } else if self.has_refused_for_images {
+            Some(
+                "the device has no space for page images: log writes are refused, reads continue. Free disk space, or raise the quota",
+            )
         } else if self.no_log_file_for.is_some() {
             Some(
                 "the device is full: log writes will be refused once the active log file is full. Free disk space",
             )
         } else if self.no_images_for.is_some() {
             Some(
-                "the device has no space for page images: log is retained, and writes will be refused once memory is full. Free disk space",
+                "the device has no space for page images: log is retained, and writes will be refused once memory is full. Free disk space, or raise the quota",
             )
         } else if self.no_room_for.is_some() {
             Some(
@@ -244,14 +253,62 @@ fn update_segments(
 mod tests {
     use std::io::ErrorKind;
 
+    use sextant_node::disk_reserve::ReservedSpace;
+
     use super::*;
     use crate::disk::memory::MemoryDisk;
+    use crate::node::NodeOptions;
+    use crate::space::update_room;
     use crate::testing::{Clock, DUMMY_TICKET, Writer, append, block_on, create, open_with, options, submit};
 
     fn report(node: &Node) -> (bool, Value) {
         let intake = AppendStatus::of(node);
         let detail = describe(node, &intake, "127.0.0.1:1".parse().expect("address"));
         (intake.problem().is_none(), detail)
+    }
+
+    #[test]
+    fn a_page_store_that_cannot_grow_has_no_room_and_its_refusals_are_reported() {
+        block_on(async {
+            let (disk, clock) = (Rc::new(MemoryDisk::default()), Clock::default());
+            let small_index = NodeOptions { pending_records_max: 10, ..options() };
+            let node = open_with(disk.clone(), &clock, small_index).await.expect("opens");
+            submit(&node, vec![create(1)]).await.expect("created");
+            let ample = ReservedSpace { free_bytes: 1 << 40, reserve_bytes: 1 << 20, is_in_use: false };
+            let room = |measured| {
+                update_room(&node, measured);
+                *node.context.space.room.borrow()
+            };
+            assert_eq!(room(Some(ample)), u64::MAX);
+            disk.refuse_space(Some(ErrorKind::QuotaExceeded));
+            let mut writer = Writer::new(1);
+            let mut write = async || {
+                (writer.vdl, writer.pgmrpl) = (writer.last, writer.last);
+                let changes = Vec::from_iter((0..4).map(|page| (page, 1)));
+                node.on_request(DUMMY_TICKET, append(1, writer.batch(&changes)));
+                submit(&node, Vec::new()).await.expect("written");
+                node.materializer.run_once(true).await.expect("works");
+            };
+            write().await;
+            write().await;
+            assert_eq!([room(Some(ample)), room(None)], [0, 0]);
+            let (ok, detail) = report(&node);
+            assert!(!ok && detail["device_full"] == true && detail["takes_log"] == true, "{detail:#}");
+            write().await;
+            let detail = report(&node).1;
+            assert_eq!(detail["takes_log"], false, "{detail:#}");
+            assert!(
+                detail["problem"].as_str().is_some_and(|what| what.contains("are refused")),
+                "{detail:#}"
+            );
+
+            disk.refuse_space(None);
+            clock.pass(Duration::from_secs(10));
+            node.materializer.run_once(true).await.expect("works");
+            assert_eq!(room(Some(ample)), u64::MAX);
+            let (ok, detail) = report(&node);
+            assert!(ok && detail["takes_log"] == true, "{detail:#}");
+        });
     }
 
     #[test]

@@ -2,14 +2,11 @@
 
 use std::fs::File;
 use std::os::unix::fs::{FileExt, symlink};
-use std::path::Path;
 
 use sextant_testkit::cluster::Cluster;
-use sextant_testkit::faults::{SmallDisk, copy_folder};
+use sextant_testkit::faults::{FileSystem, SmallDisk, copy_folder};
 use sextant_testkit::manual::Procedure;
-use sextant_testkit::{
-    DEADLINE, eventually, eventually_ok, installed, skip_unsupported, wait_for_ok, wait_until,
-};
+use sextant_testkit::{DEADLINE, eventually, eventually_ok, installed, wait_for_ok, wait_until};
 use tokio_postgres::Client;
 use tokio_postgres::error::SqlState;
 
@@ -20,19 +17,18 @@ const LOAD: &str = "INSERT INTO big SELECT substr(noise, n % 16 * 992 + 1, 992)
     FROM (SELECT string_agg(sha256(i::text::bytea), '') AS noise FROM generate_series(1, 496) i) once,
         generate_series(1, 2000) n";
 
-fn mount(path: &Path, mib: u64) -> Option<SmallDisk> {
-    SmallDisk::mount(path, mib << 20).inspect_err(|why| skip_unsupported(&why.to_string())).ok()
-}
-
 /// Starts a new cluster, in which each list of processes shares a disk of `mib` MiB.
 fn start_on_disks(
     cluster: &mut Cluster,
     disks: &[&[&str]],
-    mib: u64,
+    (kind, mib): (FileSystem, u64),
     options: &[&str],
 ) -> Option<Vec<SmallDisk>> {
     let paths: Vec<_> = (0..disks.len()).map(|n| cluster.folder().join(format!("disk-{n}"))).collect();
-    let mounted = paths.iter().map(|path| mount(path, mib)).collect::<Option<Vec<_>>>()?;
+    let mounted = paths
+        .iter()
+        .map(|path| SmallDisk::mount_or_skip(kind, path, mib << 20))
+        .collect::<Option<Vec<_>>>()?;
     cluster.start(&[]);
     cluster.stop();
     for (path, names) in paths.iter().zip(disks) {
@@ -72,13 +68,23 @@ async fn load_until_full(client: &Client) -> i64 {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "ci tier"]
-async fn a_full_volume_is_opened_and_read_and_takes_writes_after_a_drop() {
+async fn a_full_volume_is_opened_and_read_and_takes_writes_after_a_drop_on_ext4() {
+    fill_volume_and_drop(FileSystem::Ext4).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn a_full_volume_is_opened_and_read_and_takes_writes_after_a_drop_on_xfs() {
+    fill_volume_and_drop(FileSystem::Xfs).await;
+}
+
+async fn fill_volume_and_drop(kind: FileSystem) {
     if !installed("psql") {
         return;
     }
     let mut cluster = Cluster::new();
     let each: Vec<&[&str]> = NODES.chunks(1).collect();
-    let Some(_disks) = start_on_disks(&mut cluster, &each, 56, &[]) else { return };
+    let Some(_disks) = start_on_disks(&mut cluster, &each, (kind, 56), &[]) else { return };
     let client = cluster.connect().await;
     client.batch_execute("CREATE TABLE big (t bytea)").await.expect("a table");
     let rows = load_until_full(&client).await;
@@ -96,12 +102,35 @@ async fn a_full_volume_is_opened_and_read_and_takes_writes_after_a_drop() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long tier"]
+async fn a_page_store_outgrows_the_free_space_of_its_disk_on_xfs() {
+    let mut cluster = Cluster::new();
+    let each: Vec<&[&str]> = NODES.chunks(1).collect();
+    let Some(_disks) = start_on_disks(&mut cluster, &each, (FileSystem::Xfs, 160), &[]) else { return };
+    let client = cluster.connect().await;
+    client.batch_execute("CREATE TABLE big (t bytea)").await.expect("a table");
+    let rows = tokio::time::timeout(3 * DEADLINE, load_until_full(&client)).await.expect("no commit waits");
+    assert!(rows >= 90_000, "{rows}");
+    cluster.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
 #[ignore = "ci tier"]
-async fn nearly_full_nodes_wait_for_a_slow_archive() {
+async fn nearly_full_nodes_wait_for_a_slow_archive_on_ext4() {
+    fill_volume_beside_a_slow_archive(FileSystem::Ext4).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "long tier"]
+async fn nearly_full_nodes_wait_for_a_slow_archive_on_xfs() {
+    fill_volume_beside_a_slow_archive(FileSystem::Xfs).await;
+}
+
+async fn fill_volume_beside_a_slow_archive(kind: FileSystem) {
     let mut cluster = Cluster::new();
     let names = [&["archive"][..], &NODES[..]].concat();
     let each: Vec<&[&str]> = names.chunks(1).collect();
-    let Some(disks) = start_on_disks(&mut cluster, &each, 64, &[]) else { return };
+    let Some(disks) = start_on_disks(&mut cluster, &each, (kind, 64), &[]) else { return };
     let client = cluster.connect().await;
     client.batch_execute("CREATE TABLE big (t bytea)").await.expect("a table");
     cluster.sextant(&["history", "keep", "main", "--name", "first"]).expect("archived");
@@ -120,10 +149,20 @@ async fn nearly_full_nodes_wait_for_a_slow_archive() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "ci tier"]
-async fn a_cluster_outlives_another_program_that_fills_its_disk() {
+async fn a_cluster_outlives_another_program_that_fills_its_disk_on_ext4() {
+    fill_shared_disk(FileSystem::Ext4).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn a_cluster_outlives_another_program_that_fills_its_disk_on_xfs() {
+    fill_shared_disk(FileSystem::Xfs).await;
+}
+
+async fn fill_shared_disk(kind: FileSystem) {
     let mut cluster = Cluster::new();
     let all = [&NODES[..], &["meta-1", "meta-2", "meta-3"]].concat();
-    let Some(disks) = start_on_disks(&mut cluster, &[&all], 560, &["--no-restart"]) else { return };
+    let Some(disks) = start_on_disks(&mut cluster, &[&all], (kind, 560), &["--no-restart"]) else { return };
     let client = cluster.connect().await;
     client.batch_execute(&format!("CREATE TABLE big (t bytea); {LOAD}; {LOAD}")).await.expect("a table");
     disks[0].fill().expect("full");
@@ -140,9 +179,19 @@ async fn a_cluster_outlives_another_program_that_fills_its_disk() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "ci tier"]
-async fn nodes_that_start_with_a_full_archive_say_which_times_it_has() {
+async fn nodes_that_start_with_a_full_archive_say_which_times_it_has_on_ext4() {
+    fill_archive(FileSystem::Ext4).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "long tier"]
+async fn nodes_that_start_with_a_full_archive_say_which_times_it_has_on_xfs() {
+    fill_archive(FileSystem::Xfs).await;
+}
+
+async fn fill_archive(kind: FileSystem) {
     let mut cluster = Cluster::new();
-    let Some(disks) = start_on_disks(&mut cluster, &[&["archive"]], 56, &[]) else { return };
+    let Some(disks) = start_on_disks(&mut cluster, &[&["archive"]], (kind, 56), &[]) else { return };
     cluster.connect().await.batch_execute("CREATE TABLE big (t bytea)").await.expect("a table");
     cluster.sextant(&["history", "keep", "main", "--name", "last"]).expect("archived");
     disks[0].fill().expect("full");
@@ -170,10 +219,22 @@ async fn processes_whose_open_files_are_deleted_count_as_failed() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "long tier"]
-async fn idle_processes_whose_disk_hangs_count_as_failed_until_it_returns() {
+async fn idle_processes_whose_disk_hangs_count_as_failed_until_it_returns_on_ext4() {
+    hang_idle_disks(FileSystem::Ext4).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "long tier"]
+async fn idle_processes_whose_disk_hangs_count_as_failed_until_it_returns_on_xfs() {
+    hang_idle_disks(FileSystem::Xfs).await;
+}
+
+async fn hang_idle_disks(kind: FileSystem) {
     let mut cluster = Cluster::new();
     let hung: [&[&str]; 4] = [&["segment-1"], &["meta-1"], &["meta-2"], &["meta-3"]];
-    let Some(disks) = start_on_disks(&mut cluster, &hung, 200, &["--nodes-per-az", "3"]) else { return };
+    let Some(disks) = start_on_disks(&mut cluster, &hung, (kind, 200), &["--nodes-per-az", "3"]) else {
+        return;
+    };
     let client = cluster.connect().await;
     let meta = sextant_meta::MetaClient::new(cluster.meta_addresses());
     let (address, leader) =

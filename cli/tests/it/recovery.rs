@@ -5,10 +5,10 @@ use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use sextant_fire::disk::SmallDisk;
 use sextant_node::http_get;
 use sextant_testkit::cluster::{Cluster, Process};
-use sextant_testkit::{DEADLINE, Tier, connect_to, eventually_ok, skip_unsupported, wait_for_ok, wait_until};
+use sextant_testkit::faults::{FileSystem, SmallDisk};
+use sextant_testkit::{DEADLINE, Tier, connect_to, eventually_ok, wait_for_ok, wait_until};
 use tokio_postgres::Client;
 
 use crate::prometheus::Prometheus;
@@ -110,17 +110,24 @@ async fn write_until_full(client: &Client, node: &Process) {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "ci tier"]
 async fn health_alerts_and_panels_name_what_is_lost() {
+    lose_one_part_after_another(FileSystem::Ext4).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "long tier"]
+async fn health_alerts_and_panels_name_what_is_lost_on_xfs() {
+    lose_one_part_after_another(FileSystem::Xfs).await;
+}
+
+async fn lose_one_part_after_another(kind: FileSystem) {
     let mut cluster = Cluster::new();
     let small = cluster.data().with_file_name("small");
     // Mount the disk before starting any process that must see it.
-    let disk = SmallDisk::mount(&small, DISK_BYTES);
-    match &disk {
-        Ok(_) => {
-            cluster.start(&[]);
-            cluster.stop();
-            move_folder(&cluster.data().join("segment-6"), &small.join("node"));
-        }
-        Err(why) => skip_unsupported(&format!("no disk is filled: {why}")),
+    let disk = SmallDisk::mount_or_skip(kind, &small, DISK_BYTES);
+    if disk.is_some() {
+        cluster.start(&[]);
+        cluster.stop();
+        move_folder(&cluster.data().join("segment-6"), &small.join("node"));
     }
     cluster.start(&["--no-restart"]);
     let prometheus = Prometheus::start(&cluster.data());
@@ -138,7 +145,7 @@ async fn health_alerts_and_panels_name_what_is_lost() {
     client.batch_execute("COMMIT").await.expect("over");
 
     let nodes = cluster.role("segment");
-    if let Ok(disk) = &disk {
+    if let Some(disk) = &disk {
         disk.fill().expect("full");
         write_until_full(&client, &nodes[5]).await;
         watched.health_names(&[], &format!("at {}, az 2", nodes[5].address));

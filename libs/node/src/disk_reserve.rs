@@ -3,11 +3,10 @@
 
 use std::fs::File;
 use std::io;
-use std::os::fd::AsRawFd;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
-use crate::disk_space;
+use crate::{disk_space, file_space};
 
 const RESERVE_FILE: &str = "reserve";
 /// The reserve is at most the size of the file system divided by this.
@@ -72,25 +71,16 @@ impl DiskReserve {
 pub fn hold_space(path: &Path, growth_bytes: u64) -> io::Result<()> {
     let file = File::options().write(true).open(path)?;
     let length = file.metadata()?.len();
-    let hold = |more: u64| allocate_in(&file, libc::FALLOC_FL_KEEP_SIZE, length + more);
+    let hold = |more: u64| file_space::allocate(&file, 0..length + more);
     hold(growth_bytes).or_else(|_| hold(growth_bytes / 4)).or_else(|_| hold(0))
 }
 
+/// Creates the reserve. Where the file system cannot allocate in advance, the file takes no space, and the reserve is only free
+/// space that this process leaves alone.
 fn allocate(path: &Path, bytes: u64) -> io::Result<()> {
-    allocate_in(&File::create(path)?, 0, bytes)
-}
-
-fn allocate_in(file: &File, mode: libc::c_int, bytes: u64) -> io::Result<()> {
-    let bytes = libc::off_t::try_from(bytes).map_err(io::Error::other)?;
-    // SAFETY: the arguments are plain integers and a descriptor that `file` keeps open.
-    if unsafe { libc::fallocate(file.as_raw_fd(), mode, 0, bytes) } == 0 {
-        return Ok(());
-    }
-    match io::Error::last_os_error() {
-        // The file stays empty, and the reserve is only free space that this process leaves alone.
-        error if error.raw_os_error() == Some(libc::EOPNOTSUPP) => Ok(()),
-        error => Err(error),
-    }
+    let file = File::create(path)?;
+    file_space::allocate(&file, 0..bytes)?;
+    if file.metadata()?.blocks() > 0 { file.set_len(bytes) } else { Ok(()) }
 }
 
 #[cfg(test)]
@@ -103,17 +93,18 @@ mod tests {
 
     #[test]
     fn held_space_outlasts_a_program_that_fills_the_disk() {
-        let folder = tempfile::tempdir().expect("a folder");
-        let disk = match SmallDisk::mount(&folder.path().join("small"), 16 << 20) {
-            Ok(disk) => disk,
-            Err(why) => return sextant_testkit::skip_unsupported(&why.to_string()),
-        };
-        let path = folder.path().join("small/file");
-        let file = File::create(&path).expect("a file");
-        file.set_len(1 << 20).and_then(|()| hold_space(&path, 1 << 20)).expect("held");
-        assert_eq!(file.metadata().expect("its length").len(), 1 << 20);
-        disk.fill().expect("full");
-        file.set_len(2 << 20).expect("grown");
-        file.write_all_at(&vec![1; 2 << 20], 0).and_then(|()| file.sync_all()).expect("written");
+        SmallDisk::on_each_file_system(16 << 20, |disk| {
+            let path = disk.path().join("file");
+            let file = File::create(&path).expect("a file");
+            // The file is larger than the free space, and ends with a hole.
+            file.write_all_at(&vec![1; 7 << 20], 0).and_then(|()| file.set_len(8 << 20)).expect("written");
+            file.sync_all().and_then(|()| disk.fill_leaving(3 << 20)).expect("nearly full");
+            hold_space(&path, 1 << 20).expect("held");
+            assert_eq!(file.metadata().expect("its length").len(), 8 << 20);
+            disk.fill().expect("full");
+            hold_space(&path, 1 << 20).expect("still held");
+            file.set_len(9 << 20).expect("grown");
+            file.write_all_at(&vec![1; 2 << 20], 7 << 20).and_then(|()| file.sync_all()).expect("written");
+        });
     }
 }

@@ -29,6 +29,7 @@ pub mod drive_scope;
 pub mod encryption;
 pub mod exit;
 pub mod file_lock;
+pub mod file_space;
 pub mod host_memory;
 pub mod http;
 pub mod http_get;

@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use sextant_node::disk_watch::WatchedFile;
+use sextant_node::file_space;
 
 use super::{AlignedBuf, FileId, ZeroFillLimit};
 
@@ -130,16 +131,17 @@ pub(super) fn create_zeroed(path: &Path, len: u64, pace: Option<&ZeroFillLimit>)
     made
 }
 
-/// Allocates disk space for `len` bytes at `offset` without writing, and extends the file if necessary. Blocks.
+/// Allocates the disk space that `len` bytes at `offset` lack, without writing, and extends the file if necessary. Blocks.
 pub(super) fn reserve(file: &File, offset: u64, len: u64) -> io::Result<()> {
-    match fallocate(file, 0, offset, len) {
-        // The file system does not support `fallocate`, so later writes will allocate the space.
-        Err(error) if error.raw_os_error() == Some(libc::EOPNOTSUPP) => {
-            let end = offset.saturating_add(len);
-            if file.metadata()?.len() < end { file.set_len(end) } else { Ok(()) }
-        }
-        reserved => reserved,
-    }
+    let end = offset.saturating_add(len);
+    file_space::allocate(file, offset..end)?;
+    if file.metadata()?.len() < end { file.set_len(end) } else { Ok(()) }
+}
+
+/// Makes the file `len` bytes long, and allocates the new part. The holes of the old part stay. Blocks.
+pub(super) fn extend(file: &File, len: u64) -> io::Result<()> {
+    let old_len = file.metadata()?.len();
+    reserve(file, old_len, len.saturating_sub(old_len))
 }
 
 fn fill_holes(file: &File) -> io::Result<()> {
@@ -149,19 +151,18 @@ fn fill_holes(file: &File) -> io::Result<()> {
 
 /// Punches a hole in the file without changing its length. Blocks.
 pub(super) fn release(file: &File, offset: u64, len: u64) -> io::Result<()> {
-    match fallocate(file, libc::FALLOC_FL_PUNCH_HOLE | libc::FALLOC_FL_KEEP_SIZE, offset, len) {
-        // The file system cannot punch holes. The space stays allocated, so reserving it again is free.
-        Err(error) if error.raw_os_error() == Some(libc::EOPNOTSUPP) => Ok(()),
-        released => released,
-    }
-}
-
-fn fallocate(file: &File, mode: libc::c_int, offset: u64, len: u64) -> io::Result<()> {
     let [offset, len] = [offset, len].map(libc::off_t::try_from);
     let (Ok(offset), Ok(len)) = (offset, len) else { return Err(io::ErrorKind::FileTooLarge.into()) };
+    let mode = libc::FALLOC_FL_PUNCH_HOLE | libc::FALLOC_FL_KEEP_SIZE;
     // SAFETY: the arguments are plain integers and a descriptor that `file` keeps open.
-    let code = unsafe { libc::fallocate(file.as_raw_fd(), mode, offset, len) };
-    if code == 0 { Ok(()) } else { Err(io::Error::last_os_error()) }
+    if unsafe { libc::fallocate(file.as_raw_fd(), mode, offset, len) } == 0 {
+        return Ok(());
+    }
+    match io::Error::last_os_error() {
+        // The file system cannot punch holes. The space stays allocated, so reserving it again is free.
+        error if error.raw_os_error() == Some(libc::EOPNOTSUPP) => Ok(()),
+        error => Err(error),
+    }
 }
 
 /// Fsyncs the directory that contains `path`. Blocks.
@@ -172,7 +173,26 @@ pub(super) fn sync_parent(path: &Path) -> io::Result<()> {
 
 #[cfg(test)]
 mod tests {
+    use sextant_testkit::faults::SmallDisk;
+
     use super::*;
+
+    #[test]
+    fn a_file_that_is_larger_than_the_free_space_grows_and_keeps_its_holes() {
+        SmallDisk::on_each_file_system(32 << 20, |disk| {
+            let file = create_zeroed(&disk.path().join("pages.sxp"), 16 << 20, None).expect("made");
+            release(&file, 1 << 20, 8 << 20).expect("released");
+            disk.fill_leaving(3 << 20).expect("nearly full");
+            extend(&file, 17 << 20).expect("extended");
+            let size = file.metadata().expect("there");
+            assert_eq!((size.len() >> 20, (size.blocks() * 512) >> 20), (17, 9));
+            disk.fill().expect("full");
+            // After a restart, the page store reserves free runs that may still have their space.
+            reserve(&file, 9 << 20, 8 << 20).expect("nothing is missing");
+            assert_eq!(extend(&file, 18 << 20).expect_err("no space").kind(), io::ErrorKind::StorageFull);
+            assert_eq!(file.metadata().expect("there").len(), 17 << 20);
+        });
+    }
 
     #[test]
     fn released_space_is_the_devices_until_it_is_reserved() {
@@ -190,11 +210,13 @@ mod tests {
 
     #[test]
     fn a_sparse_log_file_gets_its_space_back() {
-        let (dir, name) = (tempfile::tempdir().expect("a folder"), crate::log::file_name(1));
-        let file = File::create(dir.path().join(&name)).expect("made");
-        file.set_len(1 << 20).expect("a hole");
-        Files::new(dir.path()).open(&name).expect("opened");
-        assert!(file.metadata().expect("there").blocks() * 512 >= 1 << 20);
+        SmallDisk::on_each_file_system(32 << 20, |disk| {
+            let name = crate::log::file_name(1);
+            let file = create_zeroed(&disk.path().join(&name), 8 << 20, None).expect("made");
+            release(&file, 4 << 20, 1 << 20).and_then(|()| disk.fill_leaving(3 << 20)).expect("a hole");
+            Files::new(disk.path()).open(&name).expect("opened");
+            assert!(file.metadata().expect("there").blocks() * 512 >= 8 << 20);
+        });
     }
 
     #[test]

@@ -7,7 +7,7 @@ use std::os::unix::fs::FileExt;
 use std::path::Path;
 use std::sync::Arc;
 
-use super::files::{Files, create_zeroed, release, reserve, sync_parent};
+use super::files::{Files, create_zeroed, extend, release, reserve, sync_parent};
 use super::{AlignedBuf, Disk, FileId, FlushMethod, LocalFuture, TransferResult, ZeroFillLimit};
 
 /// A disk that runs each operation on one of tokio's blocking threads.
@@ -127,7 +127,7 @@ impl Disk for ThreadDisk {
         Box::pin(async move {
             let file = file?;
             blocking(move || {
-                reserve(&file, 0, len)?;
+                extend(&file, len)?;
                 file.sync_all()
             })
             .await

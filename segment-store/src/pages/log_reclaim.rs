@@ -45,7 +45,25 @@ impl Materializer {
         let (first, active) = (self.log.first_needed_file(), self.log.hot.borrow().position().file);
         let files = options.log_budget_bytes / 4 / options.log_file_bytes;
         let for_space = if self.exceeded_bounds().log { first + 1 + files as u32 } else { first };
-        let goal = for_space.max(self.discard_below.get()).min(active);
+        let pinned = self.free_log_below(for_space.max(self.discard_below.get()).min(active)).await?;
+        let retry = if self.context.space.is_tight() { PINNED_RETRY_TIGHT } else { PINNED_RETRY };
+        self.log.pinned_until.set(pinned.then(|| self.context.host.now() + retry));
+        Ok(())
+    }
+
+    /// Frees log until its files fit in the budget together with the spare file. Log that is still needed stays.
+    pub(super) async fn free_idle_log(self: &Rc<Self>) -> Result<(), NodeError> {
+        let active = self.log.hot.borrow().position().file;
+        let goal = active.saturating_sub(self.context.options.idle_log_files_max() - 2);
+        if goal > self.log.first_needed_file() && !self.pages.is_device_full() {
+            self.free_log_below(goal).await?;
+        }
+        Ok(())
+    }
+
+    /// Frees the log below file `goal`, as far as it can. Returns true if some of it is still needed.
+    async fn free_log_below(self: &Rc<Self>, goal: u32) -> Result<bool, NodeError> {
+        let (first, active) = (self.log.first_needed_file(), self.log.hot.borrow().position().file);
         let mut pinned = false;
         loop {
             let oldest = self.first_file_with_pending_records().filter(|file| *file < goal);
@@ -64,12 +82,10 @@ impl Materializer {
         let needed = self.segments.borrow().oldest_file_needed().unwrap_or(active);
         let free_to = needed.min(goal);
         pinned |= goal > first && free_to <= first;
-        let retry = if self.context.space.is_tight() { PINNED_RETRY_TIGHT } else { PINNED_RETRY };
-        self.log.pinned_until.set(pinned.then(|| self.context.host.now() + retry));
         if free_to > first {
             self.release_log(free_to).await?;
         }
-        Ok(())
+        Ok(pinned)
     }
 
     /// Releases the log below `file`, which no segment needs any more: frees it, or retains it for the archive.

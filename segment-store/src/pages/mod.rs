@@ -14,6 +14,8 @@ pub(crate) mod failed_pages;
 mod hold_tests;
 pub(crate) mod hot;
 pub(crate) mod images;
+#[cfg(test)]
+mod log_budget_tests;
 mod log_reclaim;
 mod materialize_batch;
 pub(crate) mod materializer;

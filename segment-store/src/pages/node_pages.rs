@@ -156,6 +156,7 @@ impl NodePages {
         METRICS.error("disk_full");
         if outage.begin(self.context.host.now()) {
             tracing::warn!("no space for {what}; the log is retained until space is freed");
+            self.context.space.measure_soon();
         }
         self.full_until.set(Some(self.context.host.now() + FULL_RETRY));
     }
@@ -180,7 +181,9 @@ impl NodePages {
     pub(super) async fn provide_runs(&self, count: u64) -> Result<bool, NodeError> {
         while self.store.borrow().space.free_runs() < count {
             let step = if self.context.space.is_tight() { 1 } else { self.growth_runs() };
-            if !self.grow(step).await? {
+            // A quota can refuse a large step although the file system reports ample space.
+            let has_grown = self.grow(step).await? || step > 1 && self.grow(1).await?;
+            if !has_grown {
                 self.on_device_full(&self.no_space_for_images, "page images");
                 return Ok(false);
             }
@@ -311,16 +314,37 @@ impl NodePages {
         self.delete_excess_log_files().await
     }
 
+    /// Deletes the empty log files with which the log would have more than `files_max`, unless the log waits for one.
+    pub(super) async fn delete_empty_log_files(&self, files_max: usize) -> Result<(), NodeError> {
+        self.delete_log_files_while(|all, _| {
+            // The next file may still be being zero-filled, and is then not counted yet.
+            let coming = usize::from(self.log.hot.borrow().spare_file_count() == 0);
+            all + coming > files_max && !self.context.space.lacks_log_file.get()
+        })
+        .await
+    }
+
     /// Deletes empty log files in excess of the log budget. One is kept for when the active file fills, because a recycled file
     /// needs no zero-filling. On a full disk, only two files are kept in all.
     async fn delete_excess_log_files(&self) -> Result<(), NodeError> {
-        let Context { disk, space, .. } = &*self.context;
+        let space = &self.context.space;
+        self.delete_log_files_while(|all, empty| {
+            all > space.options().log_files_max() && empty > 1 || all > 2 && space.spare_files() == 0
+        })
+        .await
+    }
+
+    /// Deletes empty log files for as long as `is_excess` holds for the numbers of all files and of empty ones.
+    async fn delete_log_files_while(
+        &self,
+        is_excess: impl Fn(usize, usize) -> bool,
+    ) -> Result<(), NodeError> {
+        let disk = &self.context.disk;
         loop {
             let excess = {
                 let mut empty = self.log.empty_files.borrow_mut();
                 let all = self.log.hot.borrow().file_count() + empty.len();
-                let is_excess = all > space.options().log_files_max() && empty.len() > 1;
-                if is_excess || all > 2 && space.spare_files() == 0 { empty.pop() } else { None }
+                if is_excess(all, empty.len()) { empty.pop() } else { None }
             };
             let Some((number, file)) = excess else {
                 return Ok(());

@@ -1,5 +1,6 @@
 //! Schedules the materializer's work that only saves space: applying deallocations promptly, materializing
-//! everything while the log is quiet, compaction, and the checkpoints after which their gains are free.
+//! everything while the log is quiet, compaction, the checkpoints after which their gains are free, and
+//! returning the log to its budget while the node is idle.
 //!
 //! None of this state is stored, because the log and the page map imply the work again after a restart.
 
@@ -21,6 +22,9 @@ use super::materializer::Materializer;
 /// The log is quiet if it grew by no more than [`QUIET_BYTES`] in this time.
 const QUIET_TIME: Duration = Duration::from_secs(15);
 const QUIET_BYTES: u64 = 256 << 10;
+/// A node is idle once its log has been quiet for this long. It then deletes log files that a later load has to
+/// zero-fill again, which a short pause does not justify.
+const IDLE_TIME: Duration = Duration::from_secs(45);
 /// The interval at which a node looks for deallocated pages and for runs to compact.
 const SURVEY_INTERVAL: Duration = Duration::from_secs(2);
 /// The interval at which staged images are compressed while clients write.
@@ -46,6 +50,10 @@ pub(super) struct Upkeep {
     /// The time and log position from which the log's growth is measured.
     mark: Option<(Duration, LogPosition)>,
     is_quiet: bool,
+    /// When the log was last found busy.
+    busy_at: Duration,
+    /// When an idle node next tries to free log.
+    free_log_at: Duration,
     /// The page at which the materialization of a quiet log continues.
     settle_from: Option<PageKey>,
     survey_at: Duration,
@@ -66,15 +74,23 @@ impl Materializer {
         let (mut state, now) = (self.upkeep.take(), self.context.host.now());
         let is_packed = self.pages.is_packed();
         let mut has_more = false;
+        self.watch_log(&mut state, now);
         if is_packed {
-            self.watch_log(&mut state, now);
             has_more = self.save_space(&mut state, now - started).await?;
         } else if now >= state.survey_at {
             // A deallocated page takes a whole slot like any other, so it can wait for its turn.
             state.survey_at = now + SURVEY_INTERVAL;
             self.take_deallocated(usize::MAX);
         }
+        let is_idle = state.is_quiet && now >= state.busy_at + IDLE_TIME;
+        if is_idle && now >= state.free_log_at {
+            state.free_log_at = now + QUIET_TIME;
+            self.free_idle_log().await?;
+        }
         self.pages.reclaim_freed_space().await?;
+        if is_idle {
+            self.pages.delete_empty_log_files(self.context.options.idle_log_files_max() as usize).await?;
+        }
         let is_at_rest = state.is_quiet && !has_more;
         has_more |= self.pages.return_free_space(is_at_rest).await?;
         let is_compact =
@@ -91,6 +107,9 @@ impl Materializer {
         let position = self.log.hot.borrow().position();
         let (since, from) = *state.mark.get_or_insert((now, position));
         let is_busy = self.checkpointer.log_bytes_since(from) > QUIET_BYTES;
+        if is_busy {
+            state.busy_at = now;
+        }
         if is_busy || now >= since + QUIET_TIME {
             state.mark = Some((now, position));
             state.is_quiet = !is_busy;

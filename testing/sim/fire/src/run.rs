@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 
 use sextant_node::{cluster_transport, shutdown};
 use sextant_sim::rng::Rng;
+use sextant_testkit::faults::FileSystem;
 use tempfile::TempDir;
 
 use crate::backups::Operator;
@@ -124,15 +125,7 @@ pub fn run_with_options(config: &FireConfig, extras: ExtraOptions) -> Result<Rep
     truth::list_checks(&mut report);
     // Mount the disk before starting any thread that must see it.
     let small = folder.path().join("small");
-    let disk = match SmallDisk::mount(&small, SMALL_DISK_BYTES) {
-        Ok(disk) => Some(disk),
-        Err(why) => {
-            let what = format!("skipping full and hung disks: {why}");
-            println!("SKIPPED: {what}");
-            report.note(what);
-            None
-        }
-    };
+    let disk = mount_small_disk(&small, config.seed, &mut report);
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
     let outcome = runtime.block_on(async {
         let place = disk.as_ref().map(|_| small.as_path());
@@ -160,6 +153,24 @@ pub fn run_with_options(config: &FireConfig, extras: ExtraOptions) -> Result<Rep
         keep_logs(folder.path());
     }
     outcome.map(|()| report)
+}
+
+/// Mounts the disk that fills up and hangs. Odd seeds use XFS where the machine can, and the others ext4.
+fn mount_small_disk(path: &Path, seed: u64, report: &mut Report) -> Option<SmallDisk> {
+    let kinds: &[FileSystem] =
+        if seed.is_multiple_of(2) { &[FileSystem::Ext4] } else { &[FileSystem::Xfs, FileSystem::Ext4] };
+    kinds.iter().find_map(|kind| match SmallDisk::mount_as(*kind, path, SMALL_DISK_BYTES) {
+        Ok(disk) => {
+            println!("the small disk has {}", kind.name());
+            Some(disk)
+        }
+        Err(why) => {
+            let what = format!("skipping full and hung disks on {}: {why}", kind.name());
+            println!("SKIPPED: {what}");
+            report.note(what);
+            None
+        }
+    })
 }
 
 /// Creates the certificate that all processes share, including this one, and returns its directory.

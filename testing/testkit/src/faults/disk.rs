@@ -1,4 +1,4 @@
-//! A small private file system that can fill up or hang: ext4 on a loop device, in a private mount namespace.
+//! A small private file system that can fill up or hang: ext4 or XFS on a loop device, in a private mount namespace.
 //!
 //! Invariant: the mount does not outlive the test. Only this program and the processes that it starts afterwards can see it, so
 //! the kernel unmounts it and frees the loop device when the last of them exits, for any reason.
@@ -10,6 +10,33 @@ use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::{Mutex, PoisonError};
+
+/// `mkfs.xfs` makes no file system below 300 MiB, and its log and metadata take up to a third of that. An XFS image is therefore
+/// larger than the disk by this much, and a file without a name takes the excess.
+const XFS_EXCESS_BYTES: u64 = 300 << 20;
+
+/// The file systems that the manual recommends. They differ in when they refuse to allocate space.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum FileSystem {
+    Ext4,
+    Xfs,
+}
+
+impl FileSystem {
+    /// Returns the name that `mount` uses.
+    #[must_use]
+    pub fn name(self) -> &'static str {
+        match self {
+            FileSystem::Ext4 => "ext4",
+            FileSystem::Xfs => "xfs",
+        }
+    }
+
+    fn mkfs(self) -> String {
+        format!("mkfs.{}", self.name())
+    }
+}
 
 /// The reason why the small file system cannot be created. Disk faults are then skipped.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -27,29 +54,79 @@ impl std::error::Error for MountError {}
 #[derive(Debug)]
 pub struct SmallDisk {
     mount: PathBuf,
+    /// The file that takes the space by which the file system is too large.
+    _excess: Option<File>,
     /// While the disk hangs, the shell that thaws it when its input closes.
     freezer: Mutex<Option<Child>>,
 }
 
 impl SmallDisk {
+    /// Like [`SmallDisk::mount_as`], with ext4.
+    pub fn mount(mount: &Path, bytes: u64) -> Result<SmallDisk, MountError> {
+        SmallDisk::mount_as(FileSystem::Ext4, mount, bytes)
+    }
+
     /// Creates a file system of `bytes` in a file next to `mount`, and mounts it there. Moves the calling thread into a private
     /// mount namespace, so only threads and processes that it starts afterwards see the disk.
-    pub fn mount(mount: &Path, bytes: u64) -> Result<SmallDisk, MountError> {
-        // SAFETY: geteuid touches no memory.
-        if unsafe { libc::geteuid() } != 0 {
+    pub fn mount_as(kind: FileSystem, mount: &Path, bytes: u64) -> Result<SmallDisk, MountError> {
+        if !is_root() {
             return Err(MountError("mounting a loop device needs root".to_owned()));
         }
         let failed = |what: &str, error: io::Error| MountError(format!("{what}: {error}"));
         own_namespace().map_err(|error| failed("cannot create a private mount namespace", error))?;
-        let image = mount.with_extension("ext4");
+        let image = mount.with_extension(kind.name());
         std::fs::create_dir_all(mount).map_err(|error| failed("cannot create the mount point", error))?;
-        let file = File::create(&image).map_err(|error| failed("cannot create the disk image", error))?;
-        file.set_len(bytes).map_err(|error| failed("cannot create the disk image", error))?;
-        run(Command::new("mkfs.ext4").args(["-q", "-m", "0", "-O", "^has_journal"]).arg(&image))?;
-        run(Command::new("mount").args(["-o", "loop"]).arg(&image).arg(mount))?;
-        std::fs::remove_dir(mount.join("lost+found"))
-            .map_err(|error| failed("cannot empty the disk", error))?;
-        Ok(SmallDisk { mount: mount.to_owned(), freezer: Mutex::default() })
+        let (excess_bytes, options): (u64, &[&str]) = match kind {
+            FileSystem::Ext4 => (0, &["-m", "0", "-O", "^has_journal"]),
+            FileSystem::Xfs => (XFS_EXCESS_BYTES, &[]),
+        };
+        File::create(&image)
+            .and_then(|file| file.set_len(bytes + excess_bytes))
+            .map_err(|error| failed("cannot create the disk image", error))?;
+        run(Command::new(kind.mkfs()).arg("-q").args(options).arg(&image))?;
+        run(Command::new("mount").args(["-t", kind.name(), "-o", "loop"]).arg(&image).arg(mount))?;
+        let mut disk = SmallDisk { mount: mount.to_owned(), _excess: None, freezer: Mutex::default() };
+        let prepared = match kind {
+            FileSystem::Ext4 => std::fs::remove_dir(mount.join("lost+found")).map(|()| None),
+            FileSystem::Xfs => disk.take_all_but(bytes).map(Some),
+        };
+        disk._excess = prepared.map_err(|error| failed("cannot prepare the disk", error))?;
+        Ok(disk)
+    }
+
+    /// Like [`SmallDisk::mount_as`], but reports that the test is skipped if the disk cannot be made. When `CI` is set, only a missing
+    /// `mkfs` fails the test, because root, loop devices and the kernel's file systems cannot be installed.
+    #[track_caller]
+    pub fn mount_or_skip(kind: FileSystem, mount: &Path, bytes: u64) -> Option<SmallDisk> {
+        if is_root() && !crate::installed(&kind.mkfs()) {
+            return None;
+        }
+        let skip =
+            |why: &MountError| crate::skip_unsupported(&format!("no small {} disk: {why}", kind.name()));
+        SmallDisk::mount_as(kind, mount, bytes).inspect_err(skip).ok()
+    }
+
+    /// Runs `test` on a new disk of each file system that this machine can mount.
+    pub fn on_each_file_system(bytes: u64, test: impl Fn(&SmallDisk)) {
+        for kind in [FileSystem::Ext4, FileSystem::Xfs] {
+            let folder = tempfile::tempdir().expect("a folder");
+            if let Some(disk) = SmallDisk::mount_or_skip(kind, &folder.path().join("small"), bytes) {
+                println!("on {}", kind.name());
+                test(&disk);
+            }
+        }
+    }
+
+    /// Returns the mount point.
+    #[must_use]
+    pub fn path(&self) -> &Path {
+        &self.mount
+    }
+
+    /// Returns a file without a name that takes the free space beyond `bytes`.
+    fn take_all_but(&self, bytes: u64) -> io::Result<File> {
+        let file = tempfile::tempfile_in(&self.mount)?;
+        fill_file(&file, bytes).map(|()| file)
     }
 
     /// Makes every write wait until [`SmallDisk::resume`]. A process that waits for the disk cannot be killed,
@@ -78,19 +155,12 @@ impl SmallDisk {
 
     /// Fills the remaining space with a ballast file. Another call takes what has been freed since.
     pub fn fill(&self) -> io::Result<()> {
-        let ballast = File::options().create(true).append(true).open(self.ballast())?;
-        let (mut taken, mut step) = (ballast.metadata()?.len() as i64, 64 << 20);
-        while step >= 4096 {
-            // SAFETY: fallocate takes a file descriptor, which `ballast` keeps open, and numbers.
-            match unsafe { libc::fallocate(ballast.as_raw_fd(), 0, taken, step) } {
-                0 => taken += step,
-                _ => match io::Error::last_os_error() {
-                    full if full.kind() == io::ErrorKind::StorageFull => step /= 2,
-                    error => return Err(error),
-                },
-            }
-        }
-        Ok(())
+        self.fill_leaving(0)
+    }
+
+    /// Like [`SmallDisk::fill`], but leaves about `free_bytes`.
+    pub fn fill_leaving(&self, free_bytes: u64) -> io::Result<()> {
+        fill_file(&File::options().create(true).append(true).open(self.ballast())?, free_bytes)
     }
 
     /// Frees the space that `fill` allocated.
@@ -109,6 +179,27 @@ impl Drop for SmallDisk {
         // The unmount is lazy: a process that still uses the file system keeps it until it exits.
         let _ = run(Command::new("umount").arg("--lazy").arg(&self.mount));
     }
+}
+
+fn is_root() -> bool {
+    // SAFETY: geteuid touches no memory.
+    unsafe { libc::geteuid() == 0 }
+}
+
+/// Extends a file until its disk is full, and then gives `free_bytes` of that back.
+fn fill_file(file: &File, free_bytes: u64) -> io::Result<()> {
+    let (mut taken, mut step) = (file.metadata()?.len() as i64, 64 << 20);
+    while step >= 4096 {
+        // SAFETY: fallocate takes a file descriptor, which `file` keeps open, and numbers.
+        match unsafe { libc::fallocate(file.as_raw_fd(), 0, taken, step) } {
+            0 => taken += step,
+            _ => match io::Error::last_os_error() {
+                full if full.kind() == io::ErrorKind::StorageFull => step /= 2,
+                error => return Err(error),
+            },
+        }
+    }
+    if free_bytes > 0 { file.set_len(file.metadata()?.len().saturating_sub(free_bytes)) } else { Ok(()) }
 }
 
 /// Enters a private mount namespace, so that later mounts are invisible to other processes.
@@ -140,18 +231,22 @@ mod tests {
 
     #[test]
     fn it_fills_up_and_has_space_again() {
-        let dir = tempfile::tempdir().expect("tempdir");
-        let disk = match SmallDisk::mount(&dir.path().join("small"), 16 << 20) {
-            Ok(disk) => disk,
-            Err(why) => return crate::skip_unsupported(&why.to_string()),
-        };
-        let file = disk.mount.join("file");
-        disk.fill().expect("full");
-        let refused = std::fs::write(&file, [0; 8192]).expect_err("no space");
-        assert_eq!(refused.kind(), io::ErrorKind::StorageFull);
-        disk.remove_ballast().expect("space");
-        std::fs::write(&file, [0; 8192]).expect("written");
-        drop(disk);
-        assert!(!file.exists(), "unmounted");
+        for kind in [FileSystem::Ext4, FileSystem::Xfs] {
+            let dir = tempfile::tempdir().expect("tempdir");
+            let Some(disk) = SmallDisk::mount_or_skip(kind, &dir.path().join("small"), 16 << 20) else {
+                continue;
+            };
+            assert_eq!(std::fs::read_dir(disk.path()).expect("a folder").count(), 0);
+            let file = disk.mount.join("file");
+            disk.fill().expect("full");
+            let taken_mib = disk.ballast().metadata().expect("the ballast").len() >> 20;
+            assert!((12..=16).contains(&taken_mib), "{kind:?} has {taken_mib} MiB");
+            let refused = std::fs::write(&file, vec![0; 1 << 20]).expect_err("no space");
+            assert_eq!(refused.kind(), io::ErrorKind::StorageFull);
+            disk.remove_ballast().expect("space");
+            std::fs::write(&file, [0; 8192]).expect("written");
+            drop(disk);
+            assert!(!file.exists(), "unmounted");
+        }
     }
 }

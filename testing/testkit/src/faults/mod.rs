@@ -12,7 +12,7 @@ use std::path::Path;
 use std::process::Command;
 
 pub use clock::WrongClock;
-pub use disk::{MountError, SmallDisk};
+pub use disk::{FileSystem, MountError, SmallDisk};
 pub use processors::ProcessorCount;
 
 /// Replaces the folder `to` with a copy of `from`, as taking or restoring a disk snapshot does.
