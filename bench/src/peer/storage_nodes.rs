@@ -85,9 +85,17 @@ impl StorageNodes<'_> {
 
     /// Returns the bytes that the file system has allocated to the nodes, apart from their hot logs.
     pub(crate) fn page_store_bytes(&self) -> Result<f64, BenchError> {
+        self.bytes_of(&|name| !name.starts_with("log-"))
+    }
+
+    /// Returns the bytes that the file system has allocated to the nodes' whole folders.
+    pub(crate) fn folder_bytes(&self) -> Result<f64, BenchError> {
+        self.bytes_of(&|_| true)
+    }
+
+    fn bytes_of(&self, is_counted: &dyn Fn(&str) -> bool) -> Result<f64, BenchError> {
         let folders = self.with_role(STORAGE_ROLE)?.into_iter().map(|node| node.name);
-        let is_counted = |name: &str| !name.starts_with("log-");
-        Ok(folders.map(|name| allocated_bytes(&self.cluster.data_dir().join(name), &is_counted) as f64).sum())
+        Ok(folders.map(|name| allocated_bytes(&self.cluster.data_dir().join(name), is_counted) as f64).sum())
     }
 
     pub(crate) fn archive_bytes(&self) -> f64 {

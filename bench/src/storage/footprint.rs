@@ -1,5 +1,5 @@
 //! Compares the disk space of all six page stores with that of one PostgreSQL server, and measures how
-//! much of it the file system gets back after DROP.
+//! much of it the file system gets back after DROP. It also reports the nodes' whole folders, with their logs.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -54,7 +54,10 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, Bench
     let mut table = ResultTable::new("Footprint: six page stores, compared with one PostgreSQL server");
     let (rows, scale) = (args.rows(), tpch::scale_factor(args)?);
     let mut sets = vec![Data::Documents { rows }];
-    table.configuration.push(format!("{rows} JSON documents; {} segments; logs not counted", args.segments));
+    table.configuration.push(format!(
+        "{rows} JSON documents; {} segments; only the whole folders count logs",
+        args.segments
+    ));
     if cfg!(feature = "tpch") {
         table.configuration.push(format!("TPC-H at scale factor {scale}, with its indexes"));
         sets.push(Data::Tpch { scale });
@@ -79,12 +82,16 @@ fn measure(
     let pages_mib = data.load(&target)?;
     nodes.wait_until_repaired(STORE_LIMIT)?;
     nodes.wait_until_stored(STORE_LIMIT)?;
-    let stored = nodes.page_store_bytes()?;
+    let (stored, folders) = (nodes.page_store_bytes()?, nodes.folder_bytes()?);
     table.row(format!(
-        "{name}: {pages_mib:.0} MiB of pages take {:.0} MiB on all nodes; PostgreSQL takes {postgres_mib:.0} MiB",
-        stored / MIB
+        "{name}: {pages_mib:.0} MiB of pages take {:.0} MiB in all page stores, and the whole folders {:.0} MiB; \
+         PostgreSQL takes {postgres_mib:.0} MiB",
+        stored / MIB,
+        folders / MIB
     ));
     table.figure(format!("footprint_{name}_vs_pg"), stored / MIB / postgres_mib, "ratio");
+    table.figure(format!("footprint_{name}_page_stores_mib"), stored / MIB, "MiB");
+    table.figure(format!("footprint_{name}_folders_mib"), folders / MIB, "MiB");
 
     sql::execute(&target, "DROP SCHEMA public CASCADE")?;
     let (dropped, mut returned) = (Instant::now(), 0.0);
@@ -93,7 +100,12 @@ fn measure(
         returned = 1.0 - nodes.page_store_bytes()? / stored;
     }
     let seconds = dropped.elapsed().as_secs_f64();
-    table.row(format!("{name}: {:.0} % of the space was back {seconds:.0} s after DROP", returned * 100.0));
+    let left_mib = nodes.folder_bytes()? / MIB;
+    table.row(format!(
+        "{name}: {:.0} % of the page stores' space was back {seconds:.0} s after DROP; the whole folders took {left_mib:.0} MiB",
+        returned * 100.0
+    ));
+    table.figure(format!("footprint_{name}_folders_after_drop_mib"), left_mib, "MiB");
     table.figure(format!("footprint_{name}_returned"), returned, "ratio");
     table.figure(format!("footprint_{name}_return_s"), seconds, "s");
     Ok(())

@@ -151,6 +151,8 @@ fn aged_tables_have_postgresqls_rows_in_less_space() {
 fn six_copies_are_compressed_and_their_space_returns() {
     let Some(printed) = run(&["footprint", "--quick", "--rows", "50000"]) else { return };
     assert!(figure(&printed, "footprint_documents_vs_pg") <= 2.0, "{printed}");
+    let mib = |of: &str| figure(&printed, &format!("footprint_documents_{of}_mib"));
+    assert!(mib("folders") > mib("page_stores"), "{printed}");
     assert!(figure(&printed, "footprint_documents_returned") >= 0.8, "{printed}");
 }
 
