@@ -3,7 +3,7 @@
 use crate::harness::{Migration, Servers, Source};
 
 /// Subscribes the target to the source's publication `p`, and waits for the initial copy.
-fn subscribe(pair: &Migration, name: &str) {
+pub(crate) fn subscribe(pair: &Migration, name: &str) {
     pair.to.sql(&format!("create subscription {name} connection $${}$$ publication p", pair.from.url()));
     pair.to.wait_for("select state = 'streaming' from sextant_subscriptions");
 }
@@ -18,14 +18,14 @@ fn mirrored(servers: &Servers, name: &str, schema: &str, rows: &str) -> Migratio
 }
 
 #[track_caller]
-fn wait_until_equal(pair: &Migration, table: &str) {
+pub(crate) fn wait_until_equal(pair: &Migration, table: &str) {
     let rows =
         format!("select md5(concat(string_agg(r::text, ' ' order by r::text collate \"C\"))) from {table} r");
     pair.to.wait_for(&format!("({rows}) = '{}'", pair.from.sql(&rows)));
 }
 
 #[track_caller]
-fn wait_for_error(pair: &Migration, text: &str) {
+pub(crate) fn wait_for_error(pair: &Migration, text: &str) {
     pair.to.wait_for(&format!("select strpos(last_error, '{text}') > 0 from sextant_subscriptions"));
 }
 

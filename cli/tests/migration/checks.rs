@@ -18,7 +18,8 @@ fn the_printed_grants_let_a_plain_role_migrate() {
         r#"create role "The Mover" login; create role app; create schema sales;
         create table sales.orders (id serial primary key); insert into sales.orders default values;
         alter table sales.orders owner to app, enable row level security, force row level security;
-        revoke insert on sales.orders from app;
+        create function sales.is_valid(int) returns bool language sql as 'select true';
+        revoke execute on function sales.is_valid from public; alter table sales.orders add check (sales.is_valid(id));
         create table notes (id int primary key); revoke usage on language plpgsql from public;
         revoke execute on function pg_logical_emit_message(bool, text, text) from public"#,
     );

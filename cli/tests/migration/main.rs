@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | [`harness`] | the servers, SQL sessions and the command |
 //! | [`applying`] | a subscription changes exactly the right row, or stops |
+//! | [`owners`] | changes that a table's owner may not make, and the role as which its code runs |
 //! | [`consumers`] | what the consumers of slots rely on |
 //! | [`following`] | tables and replica identities change during a migration |
 //! | [`carried`], [`jobs`] | what replication does not carry, and scheduled jobs |
@@ -22,6 +23,7 @@ mod cutover;
 mod following;
 mod harness;
 mod jobs;
+mod owners;
 mod roles;
 mod round_trip;
 mod schemas;

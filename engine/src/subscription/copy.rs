@@ -13,7 +13,7 @@ use sextant_values::{SqlError, SqlResult, now_micros, sqlstate};
 use tokio::sync::mpsc;
 
 use super::Job;
-use super::target::untrusted_table;
+use super::owner::untrusted_table;
 use crate::server::WorkerSession;
 
 /// The number of tables that are copied at once, which is shown as `max_sync_workers_per_subscription`.
@@ -127,7 +127,7 @@ async fn copy_table(
     let columns =
         if remote.columns.is_empty() { String::new() } else { format!("({})", remote.column_list()) };
     let sql = format!("COPY {} {columns} FROM STDIN", qualified_name(&table.schema, &table.name));
-    let as_owner_of = untrusted_table(&worker.session.catalog_snapshot(), table.oid);
+    let as_owner_of = untrusted_table(&worker.session.catalog_snapshot(), table)?;
     let search_path = worker
         .session
         .search_path_of_owner(&worker.session.catalog_snapshot(), as_owner_of.unwrap_or(table.oid));

@@ -9,6 +9,7 @@
 //! | `targets` | maps the publisher's tables to local ones |
 //! | `target` | turns changed rows into a statement on the local table |
 //! | `identity` | decides how the row of an UPDATE or DELETE is found |
+//! | `owner` | decides as which role a table's code runs |
 //!
 //! Invariants: the publisher's position is stored by the transaction that applies the changes, and a table's position by the one
 //! that copies it. A position is reported to the publisher only when it is durable. So no crash loses or repeats a change.
@@ -17,6 +18,7 @@ mod apply;
 mod copy;
 mod identity;
 mod metrics;
+mod owner;
 mod schedule;
 mod target;
 mod targets;

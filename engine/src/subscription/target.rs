@@ -7,13 +7,14 @@ use sextant_client::pgoutput::{Message, Relation, RowChange, Value};
 use sextant_client::{qualified_name, quote_identifier};
 use sextant_logical::RowAction;
 use sextant_redo::Lsn;
-use sextant_sql::catalog::{CatalogSnapshot, IndexInfo, NameResolver, ObjectAddress, TableInfo, should_fire};
+use sextant_sql::catalog::{CatalogSnapshot, IndexInfo, NameResolver, TableInfo, should_fire};
 use sextant_sql::{PreparedPlan, subscription_target};
 use sextant_values::{
     Datum, FormatContext, SqlError, SqlResult, SqlType, decode_binary, decode_text, sqlstate, to_text,
 };
 
 use super::identity::Identity;
+use super::owner::untrusted_table;
 use super::schedule::Combining;
 use crate::session::Session;
 
@@ -43,14 +44,6 @@ pub(super) struct Target {
     pub(super) statements: foldhash::HashMap<Vec<u8>, Arc<PreparedPlan>>,
 }
 
-/// Returns the table as whose owner a statement on `table` must run, if any. Its triggers, defaults and constraints are that role's
-/// code, which must not get a superuser's privileges.
-pub(super) fn untrusted_table(view: &CatalogSnapshot, table: u32) -> Option<u32> {
-    let is_untrusted = |oid: &u32| !view.is_superuser(view.owner_of(ObjectAddress::Relation(*oid, 0)));
-    let family = if view.is_partitioned(table) { view.table_and_descendants(table) } else { vec![table] };
-    family.into_iter().find(is_untrusted)
-}
-
 fn unusable(message: String) -> SqlError {
     SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message)
 }
@@ -76,7 +69,7 @@ impl Target {
             .filter(|_| applies_from.is_some())
             .map(|column| position(&column.name))
             .collect::<SqlResult<_>>()?;
-        let as_owner_of = untrusted_table(&view, table.oid);
+        let as_owner_of = untrusted_table(&view, &table)?;
         Ok(Target {
             identity: Identity::new(&view, &table, remote, &columns),
             search_path: session.search_path_of_owner(&view, as_owner_of.unwrap_or(table.oid)),

@@ -12,7 +12,7 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::metrics;
 use super::schedule::Combining;
-use super::target::{Target, untrusted_table};
+use super::target::Target;
 use crate::session::Session;
 
 /// The start of the names of the subscriptions of `sextant migrate`. Their tables are exact copies, so a missing row means that data
@@ -184,14 +184,9 @@ impl Targets {
         restarts_identity: bool,
         commit: Lsn,
     ) -> SqlResult<()> {
-        let (mut names, mut as_owner_of) = (Vec::new(), None);
+        let mut names = Vec::new();
         for oid in relations {
             let (_, target) = self.resolve(session, *oid)?;
-            // Only triggers run an owner's code here, and the tables may have different owners.
-            let has_triggers = |oid: &u32| !target.view.triggers_on(*oid).is_empty();
-            let mut with_triggers =
-                target.view.table_and_descendants(target.table.oid).into_iter().filter(has_triggers);
-            as_owner_of = as_owner_of.or(with_triggers.find_map(|oid| untrusted_table(&target.view, oid)));
             names.extend(target.applies_from.filter(|from| commit >= *from).map(|_| target.name()));
         }
         if names.is_empty() {
@@ -203,9 +198,10 @@ impl Targets {
             if restarts_identity { " RESTART IDENTITY" } else { "" }
         );
         session.use_search_path("")?;
-        let plan = session.prepare_plan(&sql, &[], as_owner_of).await?;
+        // Only triggers run an owner's code here, and TRUNCATE fires each as the owner of its table.
+        let plan = session.prepare_plan(&sql, &[], None).await?;
         session
-            .run_plan(&plan, Vec::new(), as_owner_of)
+            .run_plan(&plan, Vec::new(), None)
             .await
             .map(drop)
             .map_err(|error| error.with_context_line(format!("applying {sql}")))

@@ -138,23 +138,40 @@ impl Server {
         self.report_lacking(report, &sql).await.map(drop)
     }
 
-    /// The target applies changes as each table's owner. The copy needs only INSERT, and an owner that has given up the
-    /// other privileges usually has a table that is only appended to.
+    /// The target needs no privileges on a table, but runs the functions that check and complete its rows as its owner.
     pub(super) async fn check_owners(&mut self, report: &mut CheckReport) -> Result<()> {
-        let is_copied = format!("{OF_USER} AND {NOT_OF_CRON} AND c.relkind = 'r' AND c.relpersistence = 'p'");
         let sql = format!(
-            "SELECT DISTINCT c.relowner::regrole, format('USAGE ON SCHEMA %I', n.nspname), true FROM {RELATIONS}
-             WHERE {is_copied} AND NOT has_schema_privilege(c.relowner, n.oid, 'USAGE') ORDER BY 1, 2;
-             SELECT c.relowner::regrole, format('%s ON %s', string_agg(p, ', ' ORDER BY p), c.oid::regclass), bool_or(p = 'INSERT')
-             FROM {RELATIONS}, unnest(ARRAY['SELECT', 'INSERT', 'UPDATE', 'DELETE']) p
-             WHERE {is_copied} AND NOT has_table_privilege(c.relowner, c.oid, p) GROUP BY c.relowner, c.oid ORDER BY 1, 2"
+            "WITH RECURSIVE tables AS (
+                 SELECT c.oid, c.relowner FROM {RELATIONS} JOIN pg_roles r ON r.oid = c.relowner
+                 WHERE {OF_USER} AND {NOT_OF_CRON} AND c.relkind = 'r' AND c.relpersistence = 'p' AND NOT r.rolsuper),
+             types (relation, type) AS (
+                 SELECT attrelid, atttypid FROM pg_attribute WHERE attrelid IN (SELECT oid FROM tables) AND atttypid >= 16384
+                 UNION SELECT relation, coalesce(a.atttypid, greatest(t.typbasetype, t.typelem)) FROM types JOIN pg_type t ON t.oid = type
+                       LEFT JOIN pg_attribute a ON a.attrelid = t.typrelid AND a.attnum > 0),
+             ancestors (relation, ancestor) AS (
+                 SELECT oid, oid FROM tables
+                 UNION SELECT relation, inhparent FROM ancestors JOIN pg_inherits ON inhrelid = ancestor),
+             expressions (relation, classid, objid) AS (
+                 SELECT conrelid, 'pg_constraint'::regclass::oid, oid FROM pg_constraint WHERE contype = 'c'
+                 UNION ALL SELECT relation, 'pg_constraint'::regclass::oid, oid FROM types JOIN pg_constraint ON contypid = type AND type <> 0
+                 UNION ALL SELECT adrelid, 'pg_attrdef'::regclass::oid, oid FROM pg_attrdef
+                           JOIN pg_attribute ON (attrelid, attnum) = (adrelid, adnum) WHERE attgenerated <> ''
+                 UNION ALL SELECT relation, 'pg_class'::regclass::oid, ancestor FROM ancestors),
+             calls (relation, function) AS (
+                 SELECT relation, coalesce(o.oprcode::oid, d.refobjid) FROM expressions JOIN pg_depend d USING (classid, objid)
+                 LEFT JOIN pg_operator o ON d.refclassid = 'pg_operator'::regclass AND o.oid = d.refobjid
+                 WHERE d.refclassid IN ('pg_proc'::regclass, 'pg_operator'::regclass))
+             SELECT t.oid::regclass::text, t.relowner::regrole::text, string_agg(DISTINCT function::regprocedure::text, ', ')
+             FROM tables t JOIN calls ON relation = t.oid WHERE NOT has_function_privilege(t.relowner, function, 'EXECUTE')
+             GROUP BY 1, 2 ORDER BY 1"
         );
         for row in self.query(&sql).await? {
-            let (owner, privilege) = (row.text(0), row.text(1));
+            let (table, owner, functions) = (row.text(0), row.text(1), row.text(2));
             let problem = format!(
-                "the target applies changes as the table's owner, and stops at one that this role may not make. Run: GRANT {privilege} TO {owner}"
+                "the target checks its rows as its owner, who may not call the functions that this needs. \
+                 Run: GRANT EXECUTE ON FUNCTION {functions} TO {owner}"
             );
-            report.add(row.flag(2), "owner_privileges", format!("ROLE {owner}"), problem);
+            report.add(true, "owner_privileges", format!("TABLE {table}"), problem);
         }
         Ok(())
     }

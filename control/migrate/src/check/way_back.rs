@@ -62,6 +62,7 @@ impl Server {
                 report.add(false, "way_back", "--way-back", problem);
             }
         }
+        self.check_applying_privileges(report).await?;
         self.check_worker_settings(report).await?;
         self.check_setting_sequences(report).await?;
         if let Some(note) = self.ambiguous_rows().await? {
@@ -177,6 +178,25 @@ impl Server {
              FROM {tables} AND NOT pg_has_role(r.oid, 'SET');
              SELECT format('it cannot apply changes under row-level security. Run on both sides: ALTER TABLE %s NO FORCE ROW LEVEL SECURITY', c.oid::regclass)
              FROM {tables} AND c.relrowsecurity AND c.relforcerowsecurity AND NOT r.rolbypassrls"
+        );
+        self.column(&sql).await?.into_iter().for_each(|problem| add(report, problem));
+        Ok(())
+    }
+
+    /// PostgreSQL 15 checks a change against the privileges of the subscription's owner. Later versions check those of the
+    /// table's owner instead, except for TRUNCATE. Privileges on columns do not count.
+    async fn check_applying_privileges(&mut self, report: &mut CheckReport) -> Result<()> {
+        let version = self.major_version();
+        if version < 15 || self.is_sextant().await? {
+            return Ok(());
+        }
+        let sql = format!(
+            "SELECT format('the source would stop at a change of %1$s that %2$I may not make. Run on both sides: GRANT %3$s ON %1$s TO %2$I',
+                           c.oid::regclass, r.rolname, string_agg(p, ', ' ORDER BY p))
+             FROM {RELATIONS}, unnest(ARRAY['SELECT', 'INSERT', 'UPDATE', 'DELETE', 'TRUNCATE']) p, pg_roles r
+             WHERE {OF_USER} AND {NOT_OF_CRON} AND c.relkind IN ('r', 'p') AND c.relpersistence = 'p'
+             AND r.rolname = CASE WHEN {version} >= 16 AND p <> 'TRUNCATE' THEN pg_get_userbyid(c.relowner) ELSE current_user END
+             AND NOT has_table_privilege(r.oid, c.oid, p) GROUP BY c.oid, r.rolname ORDER BY 1"
         );
         self.column(&sql).await?.into_iter().for_each(|problem| add(report, problem));
         Ok(())

@@ -710,7 +710,10 @@ pub fn lookup_relation(
     ctx: &SessionContext,
     name: LocalName<'_>,
 ) -> SqlResult<Option<Relation>> {
-    Ok(ctx.names_in(Some(view)).lookup_relation(name)?.cloned())
+    let names = ctx.names_in(Some(view));
+    let names =
+        if ctx.applies_for_superuser(view) { names.for_role(ctx.session().login_role) } else { names };
+    Ok(names.lookup_relation(name)?.cloned())
 }
 
 pub fn undefined_table(name: &ast::ObjectName) -> SqlError {

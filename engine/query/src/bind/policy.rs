@@ -179,10 +179,7 @@ impl Binder<'_> {
             return Ok(None);
         };
         let Some(owns) = self.catalog_snapshot.row_security_applies(table, role) else { return Ok(None) };
-        // A superuser's subscription acts as the table's owner only so that the owner's code gains no privileges.
-        if self.ctx.applies_remote_change()
-            && self.catalog_snapshot.is_superuser(self.ctx.session().login_role)
-        {
+        if self.ctx.applies_for_superuser(&self.catalog_snapshot) {
             return Ok(None);
         }
         if !self.ctx.row_security_enabled() {

@@ -110,8 +110,10 @@ impl RequiredPrivileges {
         }
     }
 
-    /// Fails with 42501 for the first use that is not permitted.
-    fn check(&self, view: &CatalogSnapshot, session: PrivilegeRole) -> SqlResult<()> {
+    /// Fails with 42501 for the first use that is not permitted. With `trusts_target`, every use of the modified table is.
+    fn check(&self, view: &CatalogSnapshot, session: PrivilegeRole, trusts_target: bool) -> SqlResult<()> {
+        let is_target =
+            |oid: u32| self.relations.iter().any(|one| (one.oid, one.place) == (oid, Place::Target));
         let mut needed = Vec::with_capacity(self.relations.len());
         for one in &self.relations {
             let above: Option<&PrivilegeSet> = match one.place {
@@ -120,7 +122,8 @@ impl RequiredPrivileges {
             };
             let needs = one.needs | above.map_or(PrivilegeSet::NONE, |above| *above & PrivilegeSet::SELECT);
             needed.push(needs);
-            if !one.is_allowed(needs, view) {
+            let is_allowed = (trusts_target && is_target(one.oid)) || one.is_allowed(needs, view);
+            if !is_allowed {
                 return Err(view.permission_denied(ObjectAddress::Relation(one.oid, 0)));
             }
         }
@@ -191,7 +194,7 @@ impl Binder<'_> {
     /// uses a temporary table of another session, or of the past.
     pub fn check_privileges(&self) -> SqlResult<()> {
         let view = &self.catalog_snapshot;
-        self.uses.borrow().check(view, self.session)?;
+        self.uses.borrow().check(view, self.session, self.ctx.applies_for_superuser(view))?;
         let mut tables = self.table_locks.iter().filter_map(|(oid, _)| view.table(*oid));
         tables.try_for_each(|table| {
             self.ctx.refuse_others_temporary_schema(view, table.namespace)?;

@@ -562,6 +562,12 @@ impl SessionContext {
         self.applies_subscription && !self.is_in_routine()
     }
 
+    /// Whether the statement applies a change for a superuser's subscription. It runs as the table's owner only so that the
+    /// owner's code gains no privileges, and so needs none on the table or its schema, and ignores row-level security.
+    pub fn applies_for_superuser(&self, view: &CatalogSnapshot) -> bool {
+        self.applies_remote_change() && view.is_superuser(self.session.login_role)
+    }
+
     /// Returns the nesting depth of trigger calls.
     pub fn trigger_depth(&self) -> u32 {
         self.triggers

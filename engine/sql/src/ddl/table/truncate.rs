@@ -6,7 +6,7 @@ use std::sync::Arc;
 use sextant_catalog::{ObjectAddress, TableInfo, TriggerEventSet, TriggerFiringTime};
 use sextant_executor::FireTriggers;
 use sextant_parser::ast::Truncate;
-use sextant_query::bind::undefined_table;
+use sextant_query::bind::{Binder, undefined_table};
 use sextant_session::Notice;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
@@ -86,9 +86,17 @@ impl Ddl<'_> {
 
     async fn fire_truncate(&mut self, tables: &[Arc<TableInfo>], time: TriggerFiringTime) -> SqlResult<()> {
         for table in tables {
-            let Some(triggers) = self.binder()?.bind_triggers(table)? else { continue };
+            let (view, caller) = (self.view(), self.ctx);
+            // A subscription truncates the tables of several owners at once, and no owner's code may gain privileges.
+            let is_untrusted = caller.applies_remote_change()
+                && !view.is_superuser(view.owner_of(ObjectAddress::Relation(table.oid, 0)));
+            let owner = is_untrusted.then(|| caller.restricted_to_owner_of(&view, table.oid)).transpose()?;
+            let ctx = owner.as_deref().unwrap_or(caller);
+            let Some(triggers) = Binder::new(self.db, ctx, view, &[])?.bind_triggers(table)? else {
+                continue;
+            };
             let snapshot = self.txn.snapshot();
-            let mut cx = plain_cx(self.db, self.ctx, self.txn, &snapshot);
+            let mut cx = plain_cx(self.db, ctx, self.txn, &snapshot);
             triggers.fire_statement_triggers(time, TriggerEventSet::TRUNCATE, None, None, &mut cx).await?;
         }
         Ok(())
