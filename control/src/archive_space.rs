@@ -129,6 +129,7 @@ pub fn delete_archive<'a>(
         }
         // Listing takes a while, so the checks follow it.
         let (id, view) = (folders[0].volume.id, manager.client.cluster().await?);
+        check_dropped(&view, id).await?;
         let (live, now) = (live_volumes(&view), manager.client.cluster_time().await.now_ms() / 1000);
         let registry = Registry::new(&archive, now).with_live_volumes(&live);
         let timelines: Vec<_> = folders.iter().map(|folder| folder.volume.clone()).collect();
@@ -138,17 +139,11 @@ pub fn delete_archive<'a>(
             // If this fails, the reference stays and is reported below.
             let _ = update_origin_reference((&view, copy), Some(&address), now).await;
         }
-        let is_stored = check_dropped(&view, id).await;
-        if is_confirmed && is_stored.is_ok() {
+        if is_confirmed {
             registry.delete(&timelines, &all, Deleter::Operator).await?;
         } else {
-            // A reference is the better reason, because waiting does not end it.
-            if matches!(is_stored, Ok(()) | Err(SpaceError::Stored(_))) {
-                registry
-                    .check_unneeded(timelines.iter().map(|it| (it.cluster, it.id)), &all, Deleter::Operator)
-                    .await?;
-            }
-            is_stored?;
+            let keys = timelines.iter().map(|it| (it.cluster, it.id));
+            registry.check_unneeded(keys, &all, Deleter::Operator).await?;
         }
         Ok(folders)
     })

@@ -4,7 +4,7 @@ use std::process::Command;
 
 use serde_json::Value;
 use sextant_testkit::cluster::{Cluster, ClusterHandle};
-use sextant_testkit::{connect_to, program, wait_for_log, wait_for_ok};
+use sextant_testkit::{connect_to, program, wait_for_log, wait_for_ok, wait_until};
 
 use crate::replicas::{run, text};
 
@@ -49,15 +49,22 @@ async fn the_backups_that_a_rewound_volume_copies_from_stay_until_it_has_its_pag
 
     done(&["history", "keep", "shop", "--name", "before"]);
     let rewound = done(&["rewind", "shop", "--restore-point", "before", "--yes", "--output", "json"]);
-    let rewound: Value = serde_json::from_str(&rewound).expect("JSON");
+    // The output also has the command's log.
+    let rewound: Value =
+        serde_json::from_str(&rewound[rewound.find("{\n").expect("an object")..]).expect("JSON");
     let old = rewound["left"].as_str().expect("a name");
     done(&["history", "release", "before"]);
     wait_for_ok("the drop", || cluster.sextant(&["volume", "drop", old, "--yes"]));
     assert_eq!(kinds(&cluster, old), ["unfinished_copy"]);
     let pin = format!("beginning of volume \"{old}\"");
     for command in [&["history", "delete", old, "--yes"], &["history", "release", &pin, "--yes"]] {
-        let refusal = cluster.sextant(command).expect_err("needed");
-        assert!(refusal.contains("volume \"shop\" has not copied all its pages"), "{refusal}");
+        // Until the storage nodes have freed the volume, they are the reason.
+        wait_until("the copy is the reason", || {
+            cluster
+                .sextant(command)
+                .expect_err("needed")
+                .contains("volume \"shop\" has not copied all its pages")
+        });
     }
 
     std::fs::remove_file(cluster.log("shop")).expect("the first engine's log");
