@@ -277,15 +277,17 @@ play_full_disks() {
 
 scenario hung-disk "disasters.md: A disk hangs"
 play_hung_disk() {
-    local node
+    local node folder
     settings+=("meta.replace_after_s = 10")
     more_keys[db11]=", drives = ['/var/lib/sextant/segment', '/var/lib/sextant/segment-2', '/var/lib/sextant/spare']"
     plan_hosts 1
-    small_disk 200 segment db11
+    for folder in segment segment-2; do small_disk 200 $folder db11; done
     begin
-    node=$(node_of db11 segment)
-    if has_no_copies "$node" > /dev/null; then fail "storage node $node has no copy to lose"; fi
-    frozen=("$(data_of db11 segment)")
+    # A node that has registered late may have no copy, but then the other two have.
+    folder=segment
+    if has_no_copies "$(node_of db11 $folder)" > /dev/null; then folder=segment-2; fi
+    node=$(node_of db11 $folder)
+    frozen=("$(data_of db11 $folder)")
     fsfreeze --freeze "${frozen[0]}"
     diagnosed disk_hung "node $node at"
     commits_go_on
