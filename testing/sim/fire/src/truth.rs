@@ -138,10 +138,12 @@ pub(crate) async fn expect_problem(storm: &mut FaultInjector<'_>, kind: &str) ->
 
 /// Waits until health finds no fault in the healed cluster, which is still under load.
 pub(crate) async fn expect_healthy(storm: &mut FaultInjector<'_>) -> io::Result<()> {
-    // The failovers were real, and the operator leaves volumes without an engine.
+    // The failovers were real, an engine that was replaced stays down, and the operator leaves volumes without an engine.
     let is_true = |problem: &Value| {
         let is_of_bank = problem["who"].as_str().is_some_and(|who| who.starts_with("volume \"main\""));
-        problem["kind"] == "failovers_repeat" || (problem["kind"] == "no_sql" && !is_of_bank)
+        problem["kind"] == "failovers_repeat"
+            || problem["kind"] == "no_replica"
+            || (problem["kind"] == "no_sql" && !is_of_bank)
     };
     let objection = |problems: &[Value]| {
         let wrong = problems.iter().find(|problem| !is_true(problem))?;
