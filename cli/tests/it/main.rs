@@ -36,6 +36,7 @@
 //! | [`kept_aging`] | the data folder of format 25 opens intact, and its garbage is purged |
 //! | [`kept_partitions`] | the data folder of format 26 keeps its hash routing and its pending detach |
 //! | [`kept_search`] | the data folder of format 27 finds prefixes through its index |
+//! | [`kept_registries`] | the data folder of format 29 misses its replica, and has a finished copy |
 //! | [`kept_data`] | data folders of earlier formats open intact |
 //! | [`kept_encodings`] | messages and archive objects keep their encodings |
 //! | [`checking`] | a broken definition affects no others, and `sextant check` shows how to repair it |
@@ -98,6 +99,7 @@ mod kept_aging;
 mod kept_data;
 mod kept_encodings;
 mod kept_partitions;
+mod kept_registries;
 mod kept_search;
 mod kubernetes_runner;
 mod large_calls;
