@@ -96,7 +96,7 @@ fn the_code_of_an_owner_keeps_the_privileges_of_that_owner() {
 }
 
 #[test]
-#[ignore = "ci tier"]
+#[ignore = "long tier"]
 fn the_check_names_the_tables_whose_owner_may_not_call_their_functions() {
     let Some(servers) = Servers::start(Source::Postgres15, &[]) else { return };
     let migration = servers.create("shop");
@@ -139,7 +139,7 @@ fn way_back_notes(source: Source, user: &str) -> Option<Vec<String>> {
 }
 
 #[test]
-#[ignore = "ci tier"]
+#[ignore = "long tier"]
 fn the_way_back_names_the_privileges_that_postgresql_would_check() {
     let Some(notes) = way_back_notes(Source::Postgres15, "app") else { return };
     assert_eq!(notes, ["GRANT DELETE, TRUNCATE ON public.audit TO app"]);
