@@ -188,7 +188,9 @@ slice models tests tests --test models --
 for level in read_committed repeatable_read serializable; do
     slice "isolation-$level" tests tests --test server -- "isolation::append::run::$level"
 done
-slice isolation-schedules tests tests --test server -- isolation::schedules::
+for n in 1 2 3 4; do
+    slice "isolation-schedules-$n" tests with "SEXTANT_SCHEDULES=$((60 * n - 60))..$((60 * n))" tests --test server -- isolation::schedules::
+done
 slice isolation-scripts tests tests --test server -- isolation:: --skip isolation::schedules:: \
     --skip append::run::read_committed --skip append::run::repeatable_read --skip append::run::serializable
 slice server tests tests --test server -- --skip isolation::
