@@ -23,9 +23,10 @@ pub struct Reporter {
 }
 
 impl Reporter {
+    /// The reporter has its own connection, so that it does not change which members `client` asks.
     #[must_use]
     pub fn new(client: &MetaClient, process: Process) -> Reporter {
-        Reporter { client: client.clone(), process, run: random_process_id() }
+        Reporter { client: client.with_own_connections(), process, run: random_process_id() }
     }
 
     async fn send(&self, client: &MetaClient, is_stopping: bool) -> Result<()> {
