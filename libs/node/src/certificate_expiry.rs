@@ -108,7 +108,11 @@ impl Loaded {
     }
 
     fn condition(&self, purpose: Purpose, now: SystemTime) -> Option<Condition> {
-        let mut soon = self.ends.iter().filter(|(ends, ..)| *ends < now + SOON);
+        // A bundle of authorities often has some that expired long ago. They would hide one that is about to.
+        let is_bundle = !matches!(purpose, Purpose::Cluster | Purpose::Clients)
+            && self.ends.last().is_some_and(|(last, ..)| *last >= self.at);
+        let is_unused = |ends: SystemTime| is_bundle && ends + SOON < self.at;
+        let mut soon = self.ends.iter().filter(|(ends, ..)| *ends < now + SOON && !is_unused(*ends));
         let (ends, position, name) = soon.next()?;
         let day = DateTime::from_system_time(*ends).ok()?;
         let day = format!("{}-{:02}-{:02}", day.year(), day.month(), day.day());
@@ -160,6 +164,18 @@ mod tests {
         assert_eq!(on(7), Some(format!("{issuer} expires on 2040-01-20, in 13 days: \"CN=issuer\" in FILE")));
         let late = format!("{issuer} expired on 2040-01-20: \"CN=issuer\" in FILE, and 1 more in that file");
         assert_eq!(on(21), Some(late));
+    }
+
+    #[test]
+    fn an_authority_that_expired_long_ago_counts_only_if_it_is_the_last() {
+        let (key, mut params) = (KeyPair::generate().expect("a key"), CertificateParams::default());
+        params.not_after = date_time_ymd(2020, 1, 1);
+        let bundle = [params.self_signed(&key).expect("a certificate").pem(), certificate("next", &key, 20)];
+        let on = |day| told(&bundle, Purpose::ClientAuthority, day);
+        assert_eq!(on(1), None);
+        assert!(on(10).is_some_and(|what| what.ends_with("\"CN=next\" in FILE")));
+        assert!(told(&bundle[..1], Purpose::ClientAuthority, 1).is_some());
+        assert!(told(&bundle, Purpose::Clients, 1).is_some());
     }
 
     #[test]
