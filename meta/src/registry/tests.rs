@@ -93,6 +93,19 @@ fn only_coming_going_and_returning_are_logged() {
 }
 
 #[test]
+fn a_process_that_exits_at_every_start_is_gone_until_a_run_lasts() {
+    let a = router(1);
+    let mut leader = Leader::with(&[&a]);
+    for run in 2..10 {
+        leader.hear(&a, run, false).unwrap();
+        leader.pass(4, &[]);
+    }
+    assert_eq!(leader.states(), ["gone"]);
+    leader.pass(4, &[&a]);
+    assert_eq!(leader.states(), ["up"]);
+}
+
+#[test]
 fn a_new_leader_misses_what_died_before_it_and_with_its_predecessor() {
     let (a, b) = (router(1), router(2));
     let mut leader = Leader::with(&[&a, &b]);

@@ -21,6 +21,8 @@ use crate::{MetaError, Result};
 pub(super) const GONE_AFTER: Duration = Duration::from_secs(15);
 /// The silence after which an engine that was stopped cleanly leaves, although it could not be spared.
 pub(super) const STOPPED_ENGINE_KEPT: Duration = Duration::from_secs(3600);
+/// The time for which a process that has died must run again before it counts. One that exits at every start stays gone.
+const PROVEN_AFTER: Duration = Duration::from_secs(3);
 /// The most changes of one plan. The next plan has the rest.
 const CHANGES_MAX: usize = 16;
 /// The most conditions that are kept of one report, and the most characters of each.
@@ -46,9 +48,25 @@ struct Contact {
     /// Whether the registry has had the process. If it no longer does, the process has left and is not new.
     was_entered: bool,
     conditions: Vec<Condition>,
+    /// A later run that does not count yet, with the time of its first report.
+    restart: Option<(u64, MonotonicTime)>,
 }
 
 impl Contact {
+    /// Takes the later report of the same process. A run that follows a crash is ignored until it has lasted.
+    fn advance(&mut self, next: Contact) {
+        let since = self.restart.filter(|(run, _)| *run == next.run).map_or(next.last, |(_, since)| since);
+        let is_unproven = next.run != self.run
+            && !self.has_stopped
+            && !next.has_stopped
+            && next.last.saturating_sub(since) < PROVEN_AFTER;
+        if is_unproven {
+            self.restart = Some((next.run, since));
+        } else {
+            *self = Contact { first: self.first, ..next };
+        }
+    }
+
     fn is_recent(&self, now: MonotonicTime) -> bool {
         now.saturating_sub(self.last) < GONE_AFTER
     }
@@ -74,19 +92,29 @@ impl Watch {
     pub(crate) fn hear(&mut self, report: Report, registry: &Registry, now: MonotonicTime) -> Result<()> {
         let Report { process, run, is_stopping, conditions } = report;
         let conditions = bounded(conditions);
-        let mut contact =
-            Contact { run, first: now, last: now, has_stopped: is_stopping, was_entered: false, conditions };
+        let (first, last, has_stopped) = (now, now, is_stopping);
+        let contact =
+            Contact { run, first, last, has_stopped, was_entered: false, conditions, restart: None };
         if process.role == Role::Engine && is_endpoint_engine(&process.name) {
-            self.wanted.entry(process).and_modify(|(_, heard)| *heard = Some(contact));
+            match self.wanted.get_mut(&process) {
+                Some((_, Some(known))) => known.advance(contact),
+                Some((_, unheard)) => *unheard = Some(contact),
+                None => {}
+            }
             return Ok(());
         }
-        match self.contacts.get(&process) {
+        if let Some(known) = self.contacts.get_mut(&process) {
             // A report that was under way can arrive after the last one.
-            Some(known) if known.run == run && known.has_stopped => return Ok(()),
-            Some(known) => contact.first = known.first,
-            None if registry.id_of(&process).is_some() => {}
-            None if self.contacts.len() >= 2 * ENTRIES_MAX => return Err(full()),
-            None => registry.check_room()?,
+            if known.run != run || !known.has_stopped {
+                known.advance(contact);
+            }
+            return Ok(());
+        }
+        if registry.id_of(&process).is_none() {
+            if self.contacts.len() >= 2 * ENTRIES_MAX {
+                return Err(full());
+            }
+            registry.check_room()?;
         }
         self.contacts.insert(process, contact);
         Ok(())
