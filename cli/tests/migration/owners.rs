@@ -107,9 +107,10 @@ fn the_check_names_the_tables_whose_owner_may_not_call_their_functions() {
         create table checked (n int check (same(n) > 0)); create table by_operator (n int check (### n > 0));
         create table computed (n int, m int generated always as (same(n)) stored); create table nested (n int, p pair);
         create table parts (n int) partition by range (same(n)); create table part partition of parts default;
-        create table plain (n int default same(1)); create index on plain (same(n))",
+        create table indexed (n int); create index on indexed (same(n));
+        create table partial (n int); create index on partial (n) where same(n) > 0; create table plain (n int default same(1))",
     );
-    let named = ["by_operator", "checked", "computed", "nested", "part"];
+    let named = ["by_operator", "checked", "computed", "indexed", "nested", "part", "partial"];
     for table in named.iter().chain(&["plain"]) {
         migration.from.sql(&format!("alter table {table} owner to app; insert into {table} values (1)"));
     }
@@ -122,6 +123,25 @@ fn the_check_names_the_tables_whose_owner_may_not_call_their_functions() {
     }
     migration.succeeds("start --replica-identity-full");
     migration.succeeds("verify");
+}
+
+#[test]
+#[ignore = "ci tier"]
+fn the_check_names_a_materialized_view_that_its_owner_cannot_refresh() {
+    let Some(servers) = Servers::start(Source::Postgres15, &[]) else { return };
+    let migration = servers.create("shop");
+    migration.from.sql(
+        "create role app; create table t (id int primary key, secret int); grant select (id) on t to app;
+        create materialized view ids as select id from t; alter materialized view ids owner to app;
+        create materialized view secrets as select secret from t; alter materialized view secrets owner to app",
+    );
+    let printed = migration.fails("check", "may not read");
+    let [obstacle] = Vec::from_iter(printed.lines().filter(|line| line.starts_with("obstacle: ")))[..] else {
+        panic!("{printed}")
+    };
+    assert!(obstacle.contains("secrets: "), "{printed}");
+    migration.from.sql(obstacle.split_once("Run: ").expect(obstacle).1);
+    migration.succeeds("check");
 }
 
 /// Returns what the check says of the way back for a table whose owner has given up DELETE and TRUNCATE.

@@ -138,7 +138,8 @@ impl Server {
         self.report_lacking(report, &sql).await.map(drop)
     }
 
-    /// The target needs no privileges on a table, but runs the functions that check and complete its rows as its owner.
+    /// The target needs no privileges on a table, but runs the functions that check, complete and index its rows as its owner. It also
+    /// refreshes each materialized view as its owner.
     pub(super) async fn check_owners(&mut self, report: &mut CheckReport) -> Result<()> {
         let sql = format!(
             "WITH RECURSIVE tables AS (
@@ -156,6 +157,7 @@ impl Server {
                  UNION ALL SELECT relation, 'pg_constraint'::regclass::oid, oid FROM types JOIN pg_constraint ON contypid = type AND type <> 0
                  UNION ALL SELECT adrelid, 'pg_attrdef'::regclass::oid, oid FROM pg_attrdef
                            JOIN pg_attribute ON (attrelid, attnum) = (adrelid, adnum) WHERE attgenerated <> ''
+                 UNION ALL SELECT indrelid, 'pg_class'::regclass::oid, indexrelid FROM pg_index
                  UNION ALL SELECT relation, 'pg_class'::regclass::oid, ancestor FROM ancestors),
              calls (relation, function) AS (
                  SELECT relation, coalesce(o.oprcode::oid, d.refobjid) FROM expressions JOIN pg_depend d USING (classid, objid)
@@ -172,6 +174,23 @@ impl Server {
                  Run: GRANT EXECUTE ON FUNCTION {functions} TO {owner}"
             );
             report.add(true, "owner_privileges", format!("TABLE {table}"), problem);
+        }
+        let sql = format!(
+            "SELECT c.oid::regclass::text, c.relowner::regrole::text, string_agg(DISTINCT d.refobjid::regclass::text, ', ')
+             FROM {RELATIONS} JOIN pg_rewrite w ON w.ev_class = c.oid
+             JOIN pg_depend d ON d.classid = 'pg_rewrite'::regclass AND d.objid = w.oid AND d.refclassid = 'pg_class'::regclass
+             JOIN pg_class used ON used.oid = d.refobjid AND used.oid <> c.oid AND used.relkind IN ('r', 'p', 'v', 'm', 'f')
+             WHERE {OF_USER} AND c.relkind = 'm' AND c.relispopulated
+             AND NOT CASE WHEN d.refobjsubid > 0 THEN has_column_privilege(c.relowner, d.refobjid, d.refobjsubid::int2, 'SELECT')
+                          ELSE has_any_column_privilege(c.relowner, d.refobjid, 'SELECT') END
+             GROUP BY 1, 2 ORDER BY 1"
+        );
+        for row in self.query(&sql).await? {
+            let (view, owner, tables) = (row.text(0), row.text(1), row.text(2));
+            let problem = format!(
+                "the cutover refreshes it as its owner, who may not read what it selects from. Run: GRANT SELECT ON {tables} TO {owner}"
+            );
+            report.add(true, "owner_privileges", format!("MATERIALIZED VIEW {view}"), problem);
         }
         Ok(())
     }
