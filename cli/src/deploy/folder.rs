@@ -8,9 +8,11 @@ use std::io::{self, ErrorKind};
 use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
+use sextant_control::moment;
 use sextant_node::cluster_transport::{CA_FILE, CERTIFICATE_FILE, PRIVATE_KEY_FILE};
 use sextant_node::file_lock::FileLock;
 use sextant_node::pem;
+use sextant_node::printable::printable;
 
 use super::DeployError;
 use super::layout::Layout;
@@ -20,6 +22,7 @@ use crate::{certs, private_file};
 
 pub(super) const CERTS_DIR: &str = "certs";
 pub(super) const HOSTS_DIR: &str = "hosts";
+pub(super) const RECOVERY_FILE: &str = "recovery.txt";
 const LAYOUT_FILE: &str = "plan.json";
 const TOKEN_FILE: &str = "http-token";
 const ID_FILE: &str = "plan-id";
@@ -59,6 +62,16 @@ impl PlanFolder {
                 "it is damaged: {error}. It holds the hosts' identities, so restore it from a copy"
             ),
         })
+    }
+
+    /// Appends the steps of a plan for lost hosts to those of earlier ones, because the next plan cannot print them again.
+    pub(super) fn add_recovery_steps(&self, steps: &[String]) -> Result<(), DeployError> {
+        let path = self.dir.join(RECOVERY_FILE);
+        let numbered = (1..).zip(steps).map(|(number, step)| format!("  {number}. {}\n", printable(step)));
+        let (earlier, time) =
+            (read_text(&path)?.unwrap_or_default(), moment::time(u64::from(moment::now()) * 1000));
+        put(&path, &format!("{earlier}The plan of {time}:\n{}\n", String::from_iter(numbered)), 0o600)
+            .map(drop)
     }
 
     /// Writes the plan. Returns the paths of the changed files of each of the layout's hosts.

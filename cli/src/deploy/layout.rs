@@ -231,7 +231,7 @@ fn check(layout: &Layout, before: Option<&Layout>, departure: Departure) -> Resu
         if before.is_none_or(|before| before.departed(layout).next().is_none()) {
             return Err("--lost is for hosts that were planned in the folder of --dir and are no longer \
                         listed, but there are none. Remove the lost hosts from the file, and list their \
-                        replacements under new names"
+                        replacements under new names. If that was planned already, its steps are in recovery.txt there"
                 .to_owned());
         }
         // The group is rebuilt, with any members.

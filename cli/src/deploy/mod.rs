@@ -114,7 +114,11 @@ fn make(Plan { file, dir, lost, dry_run, .. }: &Plan) -> Result<Report, DeployEr
     render::check_settings(&spec, &layout).map_err(refused)?;
     layout.archive = Some(spec.archive.clone());
     let changes = if *dry_run { None } else { Some(folder.write(&spec, &layout, before.as_ref())?) };
-    Ok(Report::new(dir, &spec, (before.as_ref(), &layout), departure, changes.as_deref()))
+    let report = Report::new(dir, &spec, (before.as_ref(), &layout), departure, changes.as_deref());
+    if *lost && !dry_run {
+        folder.add_recovery_steps(&report.steps)?;
+    }
+    Ok(report)
 }
 
 fn read(path: &Path) -> Result<Vec<u8>, DeployError> {

@@ -6,7 +6,7 @@ use std::path::Path;
 use serde::Serialize;
 use sextant_node::cluster_transport::CA_FILE;
 
-use super::folder::{CERTS_DIR, HOSTS_DIR};
+use super::folder::{CERTS_DIR, HOSTS_DIR, RECOVERY_FILE};
 use super::layout::{Departure, Host, Layout};
 use super::recovery::Recovery;
 use super::render::{self, ARCHIVE_ENV_FILE, PASSWORD_FILE};
@@ -28,6 +28,8 @@ pub(super) struct Report {
     #[serde(skip)]
     admin_flags: String,
     url: String,
+    #[serde(skip)]
+    departure: Departure,
     pub(super) steps: Vec<String>,
 }
 
@@ -98,6 +100,7 @@ impl Report {
             meta: render::meta_addresses(layout),
             admin_flags: render::admin_flags(layout),
             url: render::client_url(spec, layout),
+            departure,
             steps,
             dir,
         }
@@ -157,6 +160,12 @@ impl Display for Report {
         }
         for (number, step) in (1..).zip(&self.steps) {
             writeln!(f, "  {number}. {}", printable(step))?;
+        }
+        if self.is_written && self.departure == Departure::Lost {
+            writeln!(
+                f,
+                "A later plan does not print these steps again. They are kept in {dir}/{RECOVERY_FILE}."
+            )?;
         }
         if self.is_written {
             writeln!(f, "\nhealth    sextant health {}", self.admin_flags)?;

@@ -74,7 +74,7 @@ pub(super) fn restart(was: &Host, host: &Host, changed: &[String]) -> Option<Str
         return has_new_rules.then(|| format!("On {}, run `systemctl reload sextant-engine`", host.name));
     }
     Some(format!(
-        "On {}, run `systemctl restart {}`, and wait until `sextant health` finds no problem",
+        "On {}, run `systemctl restart {}`, check that each service stays active, and wait until `sextant health` finds no problem",
         host.name,
         units(&roles)
     ))
