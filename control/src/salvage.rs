@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use serde::Serialize;
 use sextant_history::archive::{self, Archive, LocalFuture};
-use sextant_history::retention::pin_branch_point;
+use sextant_history::timeline;
 use sextant_history::volume::VolumeHistory;
 use sextant_meta::{ClusterView, MetaError, VolumeInfo};
 use sextant_redo::{BranchCopyMode, Lsn, Origin, VolumeId};
@@ -136,10 +136,22 @@ pub fn salvage<'a>(
 }
 
 /// Returns the origin from which the salvaged state still reads the pages that it has not written.
-async fn needed_origin(damaged: &VolumeInfo, found: &Salvage<'_>) -> Option<Origin> {
+async fn needed_origin(
+    manager: &Manager,
+    view: &ClusterView,
+    (damaged, found): (&VolumeInfo, &Salvage<'_>),
+) -> Option<Origin> {
     let origin = damaged.origin.clone()?;
     if origin.copying != BranchCopyMode::Done {
         return Some(origin);
+    }
+    let copy_end = async {
+        let own = manager.open_archive(None).await.ok()?;
+        let key = timeline::current(&own.archive, (view.cluster, damaged.id)).await.ok()?;
+        own.registry(&manager.client).await.recorded_copy_end(key).await.ok()?
+    };
+    if copy_end.await.is_some_and(|end| end <= found.lsn()) {
+        return None;
     }
     // The salvaged point may precede the end of the copying. An origin that is gone was released long before.
     let archive = archive::open(&origin.archive).ok()?;
@@ -161,14 +173,13 @@ async fn create_draft(
     }
     let (geometry, segments) = (damaged.geometry, damaged.segments);
     let is_encrypted = view.encryption.volumes.contains(&damaged.id);
-    let draft = match needed_origin(damaged, found).await {
+    let draft = match needed_origin(manager, view, (damaged, found)).await {
         Some(origin) => {
             let place =
                 ArchiveLocation::open_with_keys(&origin.archive, &manager.keys, &manager.notices).await?;
-            let draft =
-                client.create_branch(&name, (geometry, segments, is_encrypted), origin.clone()).await?;
-            pin_branch_point(&place.archive, &origin, (view.cluster, draft.id), to).await?;
-            draft
+            let create = client.create_branch(&name, (geometry, segments, is_encrypted), origin.clone());
+            // The damaged volume's own reference protects the point, or `needed_origin` has just checked it.
+            place.make_branch(client, (to, &origin), true, create).await?
         }
         None if is_encrypted => client.create_encrypted_volume(&name, geometry, segments).await?,
         None => client.create_volume(&name, geometry, segments).await?,

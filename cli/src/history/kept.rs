@@ -38,6 +38,9 @@ pub(crate) struct Release {
     /// Also release the starting point of a volume that the archive cannot check, such as one in another cluster
     #[arg(long)]
     yes: bool,
+    /// Select one of several points of this name, by the mark that `sextant history references` shows
+    #[arg(long, value_name = "MARK", value_parser = |text: &str| u64::from_str_radix(text, 16))]
+    mark: Option<u64>,
     #[command(flatten)]
     options: Options,
 }
@@ -104,9 +107,9 @@ pub(super) async fn list(options: &Options) -> Result<(), HistoryError> {
 }
 
 /// Releases a restore point.
-pub(super) async fn release(Release { name, yes, options }: &Release) -> Result<(), HistoryError> {
+pub(super) async fn release(Release { name, yes, mark, options }: &Release) -> Result<(), HistoryError> {
     let archive = options.open_existing().await?;
-    let released = Registry::new(&archive, moment::now().into()).release(name, *yes).await?;
+    let released = Registry::new(&archive, moment::now().into()).release((name, *mark), *yes).await?;
     let points = released.iter().filter_map(|(volume, reference)| Point::of(volume, reference));
     Ok(options.output.print(&Released(Points(points.collect())))?)
 }

@@ -8,7 +8,6 @@ use sextant_control::moment;
 use sextant_history::archive::{self, Archive};
 use sextant_history::catalog::parse_volume_id;
 use sextant_history::references::{Holder, Reference, Registry};
-use sextant_history::retention::ArchivedVolume;
 use sextant_meta::MetaClient;
 use sextant_node::printable::printable;
 use sextant_redo::{ClusterId, Lsn, VolumeId};
@@ -36,6 +35,8 @@ pub(crate) struct References {
 
 #[derive(Debug, Serialize)]
 struct Row {
+    /// The archive that is needed, if it is not this one or no longer has the volume.
+    archive: Option<String>,
     volume: Option<String>,
     id: VolumeId,
     cluster: ClusterId,
@@ -45,6 +46,9 @@ struct Row {
     holder_id: Option<VolumeId>,
     /// The name under which `history kept` lists the reference.
     name: Option<String>,
+    /// The number that tells it from others of that name, and when it was written (UTC).
+    mark: Option<String>,
+    since: Option<String>,
     reason: String,
     advice: String,
     /// Why the point may not be restorable.
@@ -55,7 +59,7 @@ struct Row {
 #[serde(transparent)]
 struct Rows(Vec<Row>);
 
-fn row(volume: &ArchivedVolume, reference: Reference, doubt: Option<String>) -> Row {
+fn row(volume: Option<String>, reference: Reference, doubt: Option<String>) -> Row {
     let (holder_id, advice) = match reference.holder {
         Holder::Volume { id, .. } | Holder::Backups { id, .. } => (Some(id), reference.advice()),
         Holder::Window { until } => {
@@ -64,9 +68,12 @@ fn row(volume: &ArchivedVolume, reference: Reference, doubt: Option<String>) -> 
         _ => (None, reference.advice()),
     };
     Row {
-        volume: volume.name.clone(),
-        id: volume.id,
-        cluster: volume.cluster,
+        archive: None,
+        volume,
+        id: reference.volume.1,
+        cluster: reference.volume.0,
+        mark: reference.tag().map(|tag| format!("{tag:016x}")),
+        since: reference.since.map(|second| moment::text(second.saturating_mul(1_000_000))),
         lsn: reference.point,
         kind: reference.holder.kind(),
         holder_id,
@@ -96,14 +103,24 @@ pub(super) async fn list(References { volume, archive, keys, ask }: &References)
     }
     let (live, registry) =
         (view.ok().map(|view| live_volumes(&view)), Registry::new(&archive, moment::now().into()));
-    let mut all = live.as_ref().map_or(registry, |live| registry.with_live_volumes(live)).all().await?;
+    let registry = live.as_ref().map_or(registry, |live| registry.with_live_volumes(live));
+    let mut all = registry.all().await?;
+    let archived: Vec<_> = all.iter().map(|(it, _)| (it.cluster, it.id)).collect();
+    let mut elsewhere = registry.references_elsewhere(&archived).await?;
     if let Some(text) = volume {
-        all.retain(|(it, _)| it.name.as_ref() == Some(text) || Some(it.id) == parse_volume_id(text));
-        if all.is_empty() {
+        let is_meant = |name: Option<&String>, id| name == Some(text) || Some(id) == parse_volume_id(text);
+        all.retain(|(it, _)| is_meant(it.name.as_ref(), it.id));
+        elsewhere.retain(
+            |(_, it, _)| matches!(&it.holder, Holder::Volume { id, name, .. } if is_meant(Some(name), *id)),
+        );
+        if all.is_empty() && elsewhere.is_empty() {
             return Err(HistoryError::NotArchived { name: text.clone() });
         }
     }
     let mut rows = Vec::new();
+    for (address, reference, doubt) in elsewhere {
+        rows.push(Row { archive: Some(address), ..row(None, reference, doubt) });
+    }
     for (volume, references) in all {
         // A follower needs the log after its mark, and a window protects nothing that is known to be in use.
         let is_read = |it: &Reference| !matches!(it.holder, Holder::Follower | Holder::Window { .. });
@@ -116,7 +133,7 @@ pub(super) async fn list(References { volume, archive, keys, ask }: &References)
         let mut doubts = doubts.into_iter();
         for reference in references {
             let doubt = if is_read(&reference) { doubts.next().flatten() } else { None };
-            rows.push(row(&volume, reference, doubt));
+            rows.push(row(volume.name.clone(), reference, doubt));
         }
     }
     Ok(ask.output.print(&Rows(rows))?)
@@ -128,11 +145,21 @@ impl Display for Rows {
             return writeln!(f, "nothing needs the archive beyond each volume's retention window");
         }
         for rows in self.0.chunk_by(|a, b| (a.cluster, a.id) == (b.cluster, b.id)) {
-            let Row { volume, id, cluster, .. } = &rows[0];
-            let name = printable(volume.as_deref().unwrap_or_default());
-            writeln!(f, "archive of volume \"{name}\" (ID {id} of cluster {cluster})")?;
-            for Row { lsn, reason, advice, doubt, .. } in rows {
+            let Row { archive, volume, id, cluster, .. } = &rows[0];
+            match (archive, volume.as_deref().unwrap_or_default()) {
+                (Some(archive), _) => {
+                    writeln!(f, "volume {id} of cluster {cluster} in the archive {}", printable(archive))?
+                }
+                (None, name) => {
+                    writeln!(f, "archive of volume \"{}\" (ID {id} of cluster {cluster})", printable(name))?
+                }
+            }
+            for Row { lsn, mark, since, reason, advice, doubt, .. } in rows {
                 writeln!(f, "  LSN {lsn}: {}\n    {}", printable(reason), printable(advice))?;
+                if let Some(mark) = mark {
+                    let since = since.as_ref().map(|since| format!(", written at {since} UTC"));
+                    writeln!(f, "    mark {mark}{}", since.unwrap_or_default())?;
+                }
                 if let Some(doubt) = doubt {
                     writeln!(f, "    MAY BE LOST: {}", printable(doubt))?;
                 }

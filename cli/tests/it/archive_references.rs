@@ -1,10 +1,17 @@
 //! Tests that an archive stays while a volume copies from it, and no longer.
 
+use std::path::Path;
 use std::process::Command;
 
 use serde_json::Value;
+use sextant_history::archive;
+use sextant_history::list::{RunList, publish, read_newest};
+use sextant_history::name::{Group, ObjectName, volume_folder};
+use sextant_meta::MetaClient;
+use sextant_redo::{Origin, PAGE_BODY_SIZE, PAGE_HEADER_SIZE, Page, PageId, PgId, SegmentId};
 use sextant_testkit::cluster::{Cluster, ClusterHandle};
 use sextant_testkit::{connect_to, program, wait_for_log, wait_for_ok, wait_until};
+use sextant_volume::past::PointInTimeReader;
 
 use crate::replicas::{run, text};
 
@@ -77,6 +84,39 @@ async fn the_backups_that_a_rewound_volume_copies_from_stay_until_it_has_its_pag
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "ci tier"]
+async fn a_reader_of_an_early_point_finds_the_log_that_the_copy_has_archived_since() {
+    let mut cluster = with_restore_point().await;
+    cluster.sextant(&["clone", "main", "--to", "new", "--copy", "--no-endpoint"]).expect("cloned");
+    copy(&cluster, "new", &[]).await;
+    let new = MetaClient::new(cluster.meta_addresses()).volume("new").await.expect("the copy");
+    cluster.stop();
+    let (origin, page) = (new.origin.expect("an origin"), PageId(1));
+    let expected = PointInTimeReader::new(origin.clone(), new.geometry).read_page(page).await.expect("read");
+
+    // The origin is deleted, and the reader starts with a list from before the copy.
+    let archive = archive::open(&origin.archive).expect("the archive");
+    let folder = |id| Path::new(&origin.archive).join(volume_folder(origin.cluster, id));
+    std::fs::remove_dir_all(folder(origin.volume)).expect("removed");
+    for object in std::fs::read_dir(folder(new.id)).expect("listed").flatten() {
+        if matches!(ObjectName::parse(&object.file_name().to_string_lossy()), Some(ObjectName::Groups { .. }))
+        {
+            std::fs::remove_file(object.path()).expect("removed");
+        }
+    }
+    let group = Group { cluster: origin.cluster, segment: SegmentId { volume: new.id, pg: PgId(0) } };
+    let newest = read_newest::<RunList>(&archive, &group).await.expect("readable").expect("a list");
+    let early = RunList::empty(newest.document.keeper, origin.lsn);
+    assert_eq!(publish(&archive, &group, newest.number + 1, &early).await, Ok(true));
+    let reader = PointInTimeReader::new(Origin { volume: new.id, ..origin.clone() }, new.geometry);
+    reader.read_page(page).await.expect_err("the page is nowhere");
+
+    assert_eq!(publish(&archive, &group, newest.number + 2, &newest.document).await, Ok(true));
+    let body = |page: Page| page.0[PAGE_HEADER_SIZE..][..PAGE_BODY_SIZE].to_vec();
+    assert!(body(reader.read_page(page).await.expect("the copy's log has it")) == body(expected));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
 async fn a_finished_drill_leaves_no_reference_whether_or_not_it_has_backups() {
     let production = with_restore_point().await;
     let source = production.data().join("archive").display().to_string();
@@ -93,6 +133,32 @@ async fn a_finished_drill_leaves_no_reference_whether_or_not_it_has_backups() {
         assert_eq!(kinds(&production, "main"), ["restore_point"]);
         drill.stop();
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn one_of_two_drills_of_the_same_name_is_released() {
+    let production = with_restore_point().await;
+    let source = production.data().join("archive").display().to_string();
+    let mut marks = Vec::new();
+    for _ in 0..2 {
+        let mut drill = Cluster::started();
+        drill
+            .sextant(&["restore", "main", "--to", "drill", "--no-endpoint", "--archive", &source])
+            .expect("restored");
+        let own = drill.json(&["history", "references", "drill"]);
+        assert!(
+            own[0]["kind"] == "unfinished_copy" && own[0]["archive"].is_string() && own[0]["doubt"].is_null(),
+            "{own}"
+        );
+        marks.push(own[0]["mark"].as_str().expect("a mark").to_owned());
+        drill.stop();
+    }
+    let release = ["history", "release", "beginning of volume \"drill\"", "--yes"];
+    assert!(production.sextant(&release).expect_err("ambiguous").contains("--mark"));
+    production.sextant(&[&release[..], &["--mark", &marks[0]]].concat()).expect("released");
+    let left = production.sextant(&["history", "references"]).expect("a list");
+    assert!(!left.contains(&marks[0]) && left.contains(&marks[1]), "{left}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

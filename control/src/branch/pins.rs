@@ -28,19 +28,23 @@ pub fn update_for_drop<'a>(
             Registry::new(&archive::open(&origin.archive)?, agreed_second(view).await).leave(&branch).await?;
         }
         let Some(origin) = &volume.origin else { return Ok(()) };
+        let (address, branch) = (
+            archive.unwrap_or(&origin.archive),
+            Branch::new((view.cluster, volume.id), &volume.name, origin),
+        );
         // Only the volume's own archive shows whether it has restore points. One that was never opened has none.
-        if archive.is_none()
+        let is_unknown = archive.is_none()
             && !is_same_cluster(origin.cluster, view.cluster)
-            && volume.epoch > VolumeEpoch(0)
-        {
-            return Err(BranchError::NoArchive);
-        }
-        let address = archive.unwrap_or(&origin.archive);
+            && volume.epoch > VolumeEpoch(0);
         keys.start_for(address).await?;
         let (archive, live) = (archive::open(address)?, live_volumes(view));
         let live = if is_dropped { live.without(volume.id) } else { live };
         let registry = Registry::new(&archive, agreed_second(view).await).with_live_volumes(&live);
-        registry.update(&Branch::new((view.cluster, volume.id), &volume.name, origin)).await?;
+        if !is_unknown {
+            registry.update(&branch).await?;
+        } else if registry.has_pin(&branch).await? {
+            return Err(BranchError::NoArchive);
+        }
         Ok(())
     })
 }

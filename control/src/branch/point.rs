@@ -46,13 +46,9 @@ impl BranchPoint {
         name: &'a str,
     ) -> LocalFuture<'a, Result<RetentionMark, BranchError>> {
         Box::pin(async move {
-            let registry = self.registry(client).await;
+            let registry = self.place.registry(client).await;
             Ok(registry.enter((self.source, self.point), (random(), name), self.is_present).await?)
         })
-    }
-
-    async fn registry(&self, client: &MetaClient) -> Registry<'_> {
-        Registry::new(&self.place.archive, client.cluster_time().await.now_ms() / 1000)
     }
 
     /// Creates the volume and returns it with an updated view of the cluster.
@@ -63,25 +59,42 @@ impl BranchPoint {
         copying: BranchCopyMode,
     ) -> Result<(VolumeInfo, ClusterView), BranchError> {
         let shape = (self.about.geometry, self.about.segments, self.is_encrypted);
-        let create = async |origin| client.create_branch(name, shape, origin).await;
-        Ok((self.make_with(client, (name, copying), create).await?, client.cluster().await?))
+        let origin = self.origin(copying);
+        let create = client.create_branch(name, shape, origin.clone());
+        Ok((
+            self.place.make_branch(client, (name, &origin), self.is_present, create).await?,
+            client.cluster().await?,
+        ))
     }
 
-    /// Enters the reference of a new volume to this point, and lets `create` make that volume.
-    pub(crate) async fn make_with(
+    pub(crate) fn origin(&self, copying: BranchCopyMode) -> Origin {
+        let (cluster, volume) = self.source;
+        Origin { archive: self.place.address.clone(), cluster, volume, lsn: self.point, copying }
+    }
+}
+
+impl ArchiveLocation {
+    pub(crate) async fn registry(&self, client: &MetaClient) -> Registry<'_> {
+        Registry::new(&self.archive, client.cluster_time().await.now_ms() / 1000)
+    }
+
+    /// Enters the reference of a new volume to its origin in this archive, and then lets `create` make that volume. If `is_protected`,
+    /// nothing can be removing the origin's point.
+    pub(crate) async fn make_branch(
         &self,
         client: &MetaClient,
-        (name, copying): (&str, BranchCopyMode),
-        create: impl AsyncFnOnce(Origin) -> Result<VolumeInfo, MetaError>,
+        (name, origin): (&str, &Origin),
+        is_protected: bool,
+        create: impl Future<Output = Result<VolumeInfo, MetaError>>,
     ) -> Result<VolumeInfo, BranchError> {
         let (own, registry) = (client.cluster().await?.cluster, self.registry(client).await);
-        let mark = match registry
-            .begin_branch((self.source, self.point), (own, name, random()), self.is_present)
-            .await
-        {
+        let point = ((origin.cluster, origin.volume), origin.lsn);
+        let mark = match registry.begin_branch(point, (own, name, random()), is_protected).await {
             // After a disaster, the only archive may be a snapshot or a locked bucket.
-            Err(EnterError::Unwritable(error)) if copying == BranchCopyMode::All && !error.is_key_error() => {
-                self.place.notices.send(&format!(
+            Err(EnterError::Unwritable(error))
+                if origin.copying == BranchCopyMode::All && !error.is_key_error() =>
+            {
+                self.notices.send(&format!(
                     "cannot record in the archive that \"{name}\" reads from it, so nothing protects that point from expiry or \
                      deletion there. Keep the archive unchanged until the volume's engine logs that all pages are copied: {error}"
                 ));
@@ -89,17 +102,14 @@ impl BranchPoint {
             }
             mark => Some(mark?),
         };
-        let (cluster, volume) = self.source;
-        let origin =
-            Origin { archive: self.place.address.clone(), cluster, volume, lsn: self.point, copying };
-        let made = create(origin.clone()).await;
+        let made = create.await;
         match (&made, &mark) {
             (Ok(made), Some(mark)) => {
-                registry.finish_branch(mark, &Branch::new((own, made.id), name, &origin)).await
+                registry.finish_branch(mark, &Branch::new((own, made.id), name, origin)).await
             }
             // After any other error, the volume may exist.
             (Err(error), Some(mark)) if !error.is_retryable() => {
-                delete_retention_mark(&self.place.archive, mark).await?
+                delete_retention_mark(&self.archive, mark).await?
             }
             _ => {}
         }

@@ -124,8 +124,10 @@ pub fn follow<'a>(
             let encrypted = is_encrypted || there.encryption.volumes.contains(&wanted.id);
             let shape = (wanted.geometry, wanted.segments, encrypted);
             let upstream = upstream(begin.source.0, Some(begin.point));
-            let create = async |_| client.create_follower(made, shape, upstream).await;
-            begin.make_with(client, (made, BranchCopyMode::All), create).await?;
+            let (origin, create) =
+                (begin.origin(BranchCopyMode::All), client.create_follower(made, shape, upstream));
+            // The mark has the name that the follower is about to get.
+            begin.place.make_branch(client, (name, &origin), begin.is_present, create).await?;
             // The copy needs the source's archive long before it connects to the source's writer.
             if let Err(error) = other.record_follower(wanted.id).await {
                 notices.send(&format!(

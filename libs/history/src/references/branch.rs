@@ -143,6 +143,12 @@ impl Registry<'_> {
         self.unpin(self.archive, branch, true).await.map(drop)
     }
 
+    /// Whether this archive, which is the origin's, has the pin of a branch.
+    pub async fn has_pin(&self, branch: &Branch) -> Result<bool, ArchiveError> {
+        let marks = retention_marks(self.archive, key_of(&branch.origin)).await?;
+        Ok(marks.iter().any(|mark| branch.has_pin_tag(mark) || branch.has_pin_text(mark)))
+    }
+
     /// Ends the reference of a branch whose backups are about to be deleted.
     pub(super) async fn leave_deleted(&self, branch: &Branch) -> Result<(), DocumentError> {
         let other = match self.other_archive_of(branch).await {

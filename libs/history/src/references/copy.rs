@@ -80,9 +80,12 @@ async fn has_whole_copy(
 }
 
 impl Registry<'_> {
-    /// Whether the archive records that this timeline of a volume no longer needs its origin.
-    pub async fn is_copy_recorded(&self, key: (ClusterId, VolumeId)) -> Result<bool, VolumeHistoryError> {
-        Ok(recorded_copy_end(&objects_of(self.archive, key).await?).is_some())
+    /// Returns the end of a volume's copy, if the archive records that this timeline no longer needs its origin.
+    pub async fn recorded_copy_end(
+        &self,
+        key: (ClusterId, VolumeId),
+    ) -> Result<Option<Lsn>, VolumeHistoryError> {
+        Ok(recorded_copy_end(&objects_of(self.archive, key).await?))
     }
 
     /// Records the end of a volume's copy, if no retained point needs the origin any more. The volume had copied all its pages

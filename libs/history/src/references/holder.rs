@@ -16,6 +16,8 @@ pub struct Reference {
     pub holder: Holder,
     /// The mark that stores the reference, unless it is lost or expires by itself.
     pub mark: Option<RetentionMark>,
+    /// When the mark was written, as Unix time in seconds by the store's clock.
+    pub since: Option<u64>,
 }
 
 /// The holder of a [`Reference`].
@@ -54,8 +56,8 @@ pub enum Holder {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Remedy<'a> {
     Release(&'a str),
-    /// Releases a mark whose holder the registry cannot check.
-    ReleaseConfirmed(&'a str),
+    /// Releases the mark with this name and tag, whose holder the registry cannot check.
+    ReleaseConfirmed(&'a str, u64),
     DropVolume(VolumeId),
     FinishCopy(VolumeId),
     /// Runs the volume's writer. If that is not enough, ends the references to the volume and lets its window pass.
@@ -93,10 +95,18 @@ impl Reference {
         self.mark.as_ref().map_or("", |mark| &mark.why)
     }
 
+    /// Returns the number that tells the reference's mark from others of the same name.
+    #[must_use]
+    pub fn tag(&self) -> Option<u64> {
+        self.mark.as_ref()?.tag()
+    }
+
     pub(crate) fn remedy(&self) -> Remedy<'_> {
         match self.holder {
             Holder::RestorePoint | Holder::Follower => Remedy::Release(self.name()),
-            Holder::OtherCluster | Holder::Unclaimed => Remedy::ReleaseConfirmed(self.name()),
+            Holder::OtherCluster | Holder::Unclaimed => {
+                Remedy::ReleaseConfirmed(self.name(), self.tag().unwrap_or(0))
+            }
             Holder::Volume { id, copying: BranchCopyMode::OnWrite, .. } => Remedy::DropVolume(id),
             Holder::Volume { id, copying: BranchCopyMode::All, .. } => Remedy::FinishCopy(id),
             Holder::Backups { id, .. } => Remedy::DeleteBackups(id),
@@ -112,19 +122,23 @@ impl Reference {
             Holder::RestorePoint => "If you no longer need that point",
             Holder::Follower => "Once that region is promoted, is dropped or follows anew",
             Holder::OtherCluster => {
-                "That cluster ends the reference when its copy is complete and archived. Only if the \
-                 cluster is gone or has dropped the volume"
+                "That cluster ends the reference when its copy is complete and archived, and until then its own \
+                 `sextant history references` lists the mark. Only if no cluster that still exists does"
             }
             Holder::Unclaimed => "If no clone, restore or rewind is running",
             _ => "That ends by itself",
         };
-        let delete = |id| format!("`sextant history delete id:{id}`");
+        // Several clusters can share an archive, and each numbers its own volumes.
+        let delete = |id| format!("`sextant history delete id:{id}` on the cluster {}", self.volume.0);
         let advice = match self.remedy() {
             Remedy::Release(name) => {
                 format!("{condition}, run `sextant history release {}`", shell_word(name))
             }
-            Remedy::ReleaseConfirmed(name) => {
-                format!("{condition}, run `sextant history release {} --yes`", shell_word(name))
+            Remedy::ReleaseConfirmed(name, tag) => {
+                format!(
+                    "{condition}, run `sextant history release {} --mark {tag:016x} --yes`",
+                    shell_word(name)
+                )
             }
             Remedy::DropVolume(_) => "If you no longer need that volume, drop it".to_owned(),
             Remedy::FinishCopy(_) => {

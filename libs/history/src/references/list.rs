@@ -5,7 +5,7 @@ use sextant_redo::{BranchCopyMode, ClusterId, VolumeId};
 
 use super::branch::{Branch, is_tag_of_cluster};
 use super::{Holder, Reference, Registry, VolumeKey, key_of, objects_of};
-use crate::archive::MAX_CONCURRENT_REQUESTS;
+use crate::archive::{MAX_CONCURRENT_REQUESTS, ObjectInfo};
 use crate::list::DocumentError;
 use crate::name::ObjectName;
 use crate::retention::{ArchivedVolume, PIN_TEXT_PREFIX, RetentionMark, retention_marks};
@@ -59,6 +59,17 @@ impl Registry<'_> {
             _ => None,
         });
         let (windows, mut found): (Vec<_>, _) = (windows.collect(), Vec::new());
+        let reference = |point, holder, mark: Option<RetentionMark>| {
+            let is_mark =
+                |object: &&ObjectInfo| mark.as_ref().is_some_and(|mark| mark.object.ends_with(&object.name));
+            Reference {
+                volume: key,
+                point,
+                holder,
+                since: objects.iter().find(is_mark).map(|it| it.modified),
+                mark,
+            }
+        };
         for branch in self.branches_of(key, archived) {
             let exists = self.exists_as(&branch);
             if !branch.needs_origin(self.archive, exists == Some(true)).await? {
@@ -78,18 +89,47 @@ impl Registry<'_> {
                 Some(false) => Holder::Backups { id, name, has_lapsed },
                 _ => Holder::Volume { id, name, copying, is_confirmed: exists.is_some() },
             };
-            found.push(Reference { volume: key, point, holder, mark });
+            found.push(reference(point, holder, mark));
         }
-        for mark in marks {
-            found.push(Reference {
-                volume: key,
-                point: mark.point,
-                holder: holder_of(key, &mark),
-                mark: Some(mark),
-            });
-        }
-        for (point, until) in windows {
-            found.push(Reference { volume: key, point, holder: Holder::Window { until }, mark: None });
+        found.extend(marks.into_iter().map(|mark| reference(mark.point, holder_of(key, &mark), Some(mark))));
+        found.extend(
+            windows.into_iter().map(|(point, until)| reference(point, Holder::Window { until }, None)),
+        );
+        Ok(found)
+    }
+
+    /// Returns the references of live volumes to origins that are not among the `archived` volumes of this archive. Each comes with
+    /// the address of its archive, and with the reason why its point may not be restorable.
+    pub async fn references_elsewhere(
+        &self,
+        archived: &[(ClusterId, VolumeId)],
+    ) -> Result<Vec<(String, Reference, Option<String>)>, DocumentError> {
+        let mut found = Vec::new();
+        for branch in self.live.into_iter().flat_map(|live| live.branches()) {
+            let (volume, point) = (key_of(&branch.origin), branch.origin.lsn);
+            if archived.contains(&volume) || !branch.needs_origin(self.archive, true).await? {
+                continue;
+            }
+            let (mark, doubt) = match (self.open)(&branch.origin.archive) {
+                Ok(other) => {
+                    // An archive that cannot be read is reported as a doubt.
+                    let marks = retention_marks(&*other, volume).await.unwrap_or_default();
+                    let doubt =
+                        Registry { archive: &*other, ..*self }.doubts(volume, &[point]).await.pop().flatten();
+                    (
+                        marks.into_iter().find(|mark| branch.has_pin_tag(mark) || branch.has_pin_text(mark)),
+                        doubt,
+                    )
+                }
+                Err(error) => (None, Some(error.to_string())),
+            };
+            let (id, copying) = (branch.key.1, branch.origin.copying);
+            let holder = Holder::Volume { id, name: branch.name, copying, is_confirmed: true };
+            found.push((
+                branch.origin.archive,
+                Reference { volume, point, holder, mark, since: None },
+                doubt,
+            ));
         }
         Ok(found)
     }

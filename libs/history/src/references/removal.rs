@@ -50,6 +50,11 @@ pub enum RemovalError {
     Needed(Box<Reference>),
     #[error("there is no restore point named \"{0}\": see `sextant history kept`")]
     UnknownName(String),
+    #[error(
+        "nothing was changed: {1} references are named \"{0}\", and may belong to different volumes or clusters. \
+         Select one with --mark; `sextant history references` lists them"
+    )]
+    Ambiguous(String, usize),
     #[error("{0}. The archive may be partly deleted; to finish, run `sextant history delete id:{1} --yes`")]
     Interrupted(ArchiveError, VolumeId),
 }
@@ -61,31 +66,43 @@ impl From<ArchiveError> for RemovalError {
 }
 
 impl Registry<'_> {
-    /// Releases the references with this name, and returns them with their volumes. A reference that a branch or its backups are
-    /// known to need is never released, and one whose holder cannot be checked only if `is_confirmed`.
+    /// Releases the reference with this name, and returns it with its volume. `tag` selects one of several. A reference that a branch
+    /// or its backups are known to need is never released, and one whose holder cannot be checked only if `is_confirmed`.
     pub async fn release(
         &self,
-        name: &str,
+        (name, tag): (&str, Option<u64>),
         is_confirmed: bool,
     ) -> Result<Vec<(ArchivedVolume, Reference)>, RemovalError> {
         let (mut released, mut refused) = (Vec::new(), None);
         for (volume, references) in self.all().await? {
-            for reference in references {
-                let Some(mark) = reference.mark.as_ref().filter(|mark| mark.why == name) else { continue };
+            let is_meant = |it: &Reference| {
+                it.mark.is_some() && it.name() == name && tag.is_none_or(|_| it.tag() == tag)
+            };
+            for reference in references.into_iter().filter(is_meant) {
                 match reference.holder {
-                    Holder::RestorePoint | Holder::Follower => {}
-                    Holder::OtherCluster | Holder::Unclaimed if is_confirmed => {}
-                    _ => {
-                        refused.get_or_insert(RemovalError::Needed(Box::new(reference)));
-                        continue;
+                    Holder::RestorePoint | Holder::Follower | Holder::OtherCluster | Holder::Unclaimed => {
+                        released.push((volume.clone(), reference));
                     }
+                    _ => _ = refused.get_or_insert(RemovalError::Needed(Box::new(reference))),
                 }
-                delete_retention_mark(self.archive, mark).await?;
-                released.push((volume.clone(), reference));
             }
         }
-        if released.is_empty() {
-            return Err(refused.unwrap_or_else(|| RemovalError::UnknownName(name.to_owned())));
+        let is_unchecked = |it: &&Reference| matches!(it.holder, Holder::OtherCluster | Holder::Unclaimed);
+        match released.iter().map(|(_, reference)| reference).find(is_unchecked) {
+            // Every drill may restore under the same name.
+            Some(_) if released.len() > 1 && tag.is_none() => {
+                return Err(RemovalError::Ambiguous(name.to_owned(), released.len()));
+            }
+            Some(reference) if !is_confirmed => {
+                return Err(RemovalError::Needed(Box::new(reference.clone())));
+            }
+            None if released.is_empty() => {
+                return Err(refused.unwrap_or_else(|| RemovalError::UnknownName(name.to_owned())));
+            }
+            _ => {}
+        }
+        for mark in released.iter().filter_map(|(_, reference)| reference.mark.as_ref()) {
+            delete_retention_mark(self.archive, mark).await?;
         }
         Ok(released)
     }

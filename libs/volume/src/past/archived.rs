@@ -141,22 +141,44 @@ impl<'a> Archived<'a> {
             PastPage::Whole(whole) if whole.lsn() > Lsn::ZERO => return Ok(whole),
             PastPage::Whole(whole) => whole,
             PastPage::OnOrigin(changes) => {
-                let own = if changes.is_empty() {
-                    let history = Rc::clone(&self.history.borrow());
-                    history.own_copy_of_origin_page(page, self.origin.lsn).await.map_err(text)?
+                let ground = if changes.is_empty() {
+                    self.unchanged_page(page).await?
                 } else {
-                    None
-                };
-                let ground = match (own, &self.before) {
-                    (Some(own), _) => own,
-                    (None, Some(before)) => before.read_page(page).await.map_err(text)?,
-                    (None, None) => Page::zero(),
+                    self.page_of_origin(page).await?
                 };
                 if changes.is_empty() { ground } else { self.build(page, changes, ground)? }
             }
         };
         page::set_checksum(&mut whole.0);
         Ok(whole)
+    }
+
+    /// Reads a page that the branch had not logged by the point, from its later log or else from its origin.
+    async fn unchanged_page(&self, page: PageId) -> Result<Page, String> {
+        let history = Rc::clone(&self.history.borrow());
+        let failure = match history.own_copy_of_origin_page(page, self.origin.lsn).await {
+            Ok(Some(own)) => return Ok(own),
+            Ok(None) => match self.page_of_origin(page).await {
+                Ok(found) => return Ok(found),
+                Err(failure) => failure,
+            },
+            Err(error) if error.is_run_list_stale() => text(error),
+            Err(error) => return Err(text(error)),
+        };
+        // Since the lists were read, the branch may have finished its copy and released its origin.
+        let history = open(self.origin, self.archive).await?;
+        self.history.replace(Rc::clone(&history));
+        match history.own_copy_of_origin_page(page, self.origin.lsn).await.map_err(text)? {
+            Some(own) => Ok(own),
+            None => self.page_of_origin(page).await.map_err(|_| failure),
+        }
+    }
+
+    async fn page_of_origin(&self, page: PageId) -> Result<Page, String> {
+        match &self.before {
+            Some(before) => before.read_page(page).await.map_err(text),
+            None => Ok(Page::zero()),
+        }
     }
 
     fn build(&self, page: PageId, changes: PageChain, ground: Page) -> Result<Page, String> {

@@ -96,7 +96,8 @@ pub async fn update_origin_reference(
     } else if view.level < FeatureLevel::REGISTRIES {
         OriginNeed::Upgrade
     } else {
-        if !registry.is_copy_recorded(timeline::current(&archive, (view.cluster, volume.id)).await?).await? {
+        let key = timeline::current(&archive, (view.cluster, volume.id)).await?;
+        if registry.recorded_copy_end(key).await?.is_none() {
             let cluster = LiveCluster { view, events: &[], on_progress: &|_, _| () };
             let present = restore_point_of_live_volume(address, cluster, volume, None).await?;
             if present.volume_key.1 == volume.id

@@ -124,7 +124,7 @@ impl World {
         let (crash, volume) = (self.plan_crash(), &self.volumes[at]);
         let settle = self.command((site, Some(site)), async |registry| {
             if volume.copying() == Some(BranchCopyMode::Done)
-                && !registry.is_copy_recorded(volume.key).await.ok()?
+                && registry.recorded_copy_end(volume.key).await.ok()?.is_none()
             {
                 registry.record_copy(volume.key, volume.list.archived).await.ok()?;
             }
@@ -150,10 +150,17 @@ impl World {
         self.recover(&crash).await;
     }
 
-    async fn release(&mut self, site: usize, name: &str, is_confirmed: bool) -> Result<(), RemovalError> {
+    async fn release(
+        &mut self,
+        site: usize,
+        (name, tag): (&str, Option<u64>),
+        is_confirmed: bool,
+    ) -> Result<(), RemovalError> {
         self.restore_points.retain(|(other, ..)| other != name);
-        self.command((site, None), async |registry| registry.release(name, is_confirmed).await.map(drop))
-            .await
+        self.command((site, None), async |registry| {
+            registry.release((name, tag), is_confirmed).await.map(drop)
+        })
+        .await
     }
 
     /// Releases whatever `history kept` lists, and confirms that unless the message says that a drill needs it.
@@ -163,7 +170,7 @@ impl World {
         let Some(reference) = self.draw(&references).filter(|it| it.mark.is_some()) else { return };
         let is_drill = |it: &Reference| it.holder == Holder::OtherCluster && it.name() == reference.name();
         let crash = self.plan_crash();
-        let _refused = self.release(site, reference.name(), !references.iter().any(is_drill)).await;
+        let _refused = self.release(site, (reference.name(), None), !references.iter().any(is_drill)).await;
         self.recover(&crash).await;
     }
 
@@ -245,16 +252,18 @@ impl World {
         let object = reference.mark.as_ref().map(|mark| mark.object.clone()).unwrap_or_default();
         let refused = |error| format!("the advice \"{}\" fails: {error}", reference.advice());
         match reference.remedy() {
-            Remedy::Release(name) => self.release(site, name, false).await.map_err(refused)?,
-            Remedy::ReleaseConfirmed(_) if reference.holder == Holder::OtherCluster && self.has_drill() => {
+            Remedy::Release(name) => self.release(site, (name, None), false).await.map_err(refused)?,
+            Remedy::ReleaseConfirmed(..) if reference.holder == Holder::OtherCluster && self.has_drill() => {
                 self.finish_drill().await;
             }
-            Remedy::ReleaseConfirmed(_)
+            Remedy::ReleaseConfirmed(..)
                 if reference.holder == Holder::OtherCluster && !self.abandoned.contains(&object) =>
             {
                 return Err(format!("nothing needs the mark of a finished drill: {reference}"));
             }
-            Remedy::ReleaseConfirmed(name) => self.release(site, name, true).await.map_err(refused)?,
+            Remedy::ReleaseConfirmed(name, tag) => {
+                self.release(site, (name, Some(tag)), true).await.map_err(refused)?
+            }
             Remedy::DropVolume(id) => self.drop_volume(index(id)).await,
             Remedy::FinishCopy(id) => self.copy(index(id), PAGES).await,
             Remedy::DeleteBackups(id) => _ = self.delete(index(id), ADVICE_MAX).await?,
