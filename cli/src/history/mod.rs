@@ -83,14 +83,19 @@ impl Options {
         Ok(archive::open(&self.address())?)
     }
 
-    /// Like `open`, but rejects an empty location, such as an unmounted folder. Storage nodes create their cluster's folder at startup.
     async fn open_existing(&self) -> Result<EncryptedArchive, HistoryError> {
-        let archive = self.open().await?;
-        if archive.list("").await?.folders.is_empty() {
-            return Err(HistoryError::Empty { address: self.address() });
-        }
-        Ok(archive)
+        open_existing(self.address(), &self.keys).await
     }
+}
+
+/// Opens an archive, and rejects an empty location, such as an unmounted folder. Storage nodes create their cluster's folder at startup.
+async fn open_existing(address: String, keys: &ArchiveKeyFlags) -> Result<EncryptedArchive, HistoryError> {
+    keys.to_keys().start_for(&address).await?;
+    let archive = archive::open(&address)?;
+    if archive.list("").await?.folders.is_empty() {
+        return Err(HistoryError::Empty { address });
+    }
+    Ok(archive)
 }
 
 /// A failure of `sextant history`. Nothing was changed unless the message states otherwise.

@@ -5,7 +5,6 @@ use std::fmt::{self, Display, Formatter};
 use clap::Args;
 use serde::Serialize;
 use sextant_control::moment;
-use sextant_history::archive::{self, Archive};
 use sextant_history::catalog::parse_volume_id;
 use sextant_history::references::{Holder, Reference, Registry};
 use sextant_meta::MetaClient;
@@ -87,11 +86,7 @@ fn row(volume: Option<String>, reference: Reference, doubt: Option<String>) -> R
 pub(super) async fn list(References { volume, archive, keys, ask }: &References) -> Result<(), HistoryError> {
     let address = archive.clone().or_else(|| ask.target.archive());
     let address = address.ok_or(sextant_control::branch::BranchError::NoArchive)?;
-    keys.to_keys().start_for(&address).await?;
-    let archive = archive::open(&address)?;
-    if archive.list("").await?.folders.is_empty() {
-        return Err(HistoryError::Empty { address });
-    }
+    let archive = super::open_existing(address, keys).await?;
     let view = match ask.target.addresses() {
         Ok(addresses) => MetaClient::new(addresses).cluster().await.map_err(|error| error.to_string()),
         Err(error) => Err(error.to_string()),

@@ -57,12 +57,18 @@ impl Branch {
         pin_tag(self.key) == pin_tag(other.key) && self.starts_at(&other.origin)
     }
 
-    pub(super) fn has_pin_tag(&self, mark: &RetentionMark) -> bool {
+    /// Finds the mark that stores this branch's reference: its pin, or else what an interrupted command has left.
+    pub(super) fn position_of_pin(&self, marks: &[RetentionMark]) -> Option<usize> {
+        let pin = marks.iter().position(|mark| self.has_pin_tag(mark));
+        pin.or_else(|| marks.iter().position(|mark| self.has_pin_text(mark)))
+    }
+
+    fn has_pin_tag(&self, mark: &RetentionMark) -> bool {
         mark.point == self.origin.lsn && mark.tag() == Some(pin_tag(self.key))
     }
 
     /// Whether an interrupted command has left this mark in place of the pin.
-    pub(super) fn has_pin_text(&self, mark: &RetentionMark) -> bool {
+    fn has_pin_text(&self, mark: &RetentionMark) -> bool {
         let number = mark.tag().and_then(|tag| number_in(tag, self.key.0));
         number.is_some_and(|number| number & CREATION_BIT != 0)
             && mark.point == self.origin.lsn
@@ -146,7 +152,7 @@ impl Registry<'_> {
     /// Whether this archive, which is the origin's, has the pin of a branch.
     pub async fn has_pin(&self, branch: &Branch) -> Result<bool, ArchiveError> {
         let marks = retention_marks(self.archive, key_of(&branch.origin)).await?;
-        Ok(marks.iter().any(|mark| branch.has_pin_tag(mark) || branch.has_pin_text(mark)))
+        Ok(branch.position_of_pin(&marks).is_some())
     }
 
     /// Ends the reference of a branch whose backups are about to be deleted.

@@ -75,9 +75,8 @@ impl Registry<'_> {
             if !branch.needs_origin(self.archive, exists == Some(true)).await? {
                 continue;
             }
-            let pin = marks.iter().position(|mark| branch.has_pin_tag(mark));
-            let pin = pin.or_else(|| marks.iter().position(|mark| branch.has_pin_text(mark)));
-            let (mark, point) = (pin.map(|at| marks.remove(at)), branch.origin.lsn);
+            let (mark, point) =
+                (branch.position_of_pin(&marks).map(|at| marks.remove(at)), branch.origin.lsn);
             let has_lapsed = exists == Some(false)
                 && mark.is_none()
                 && windows.iter().all(|window| window.0 != point)
@@ -113,13 +112,10 @@ impl Registry<'_> {
             let (mark, doubt) = match (self.open)(&branch.origin.archive) {
                 Ok(other) => {
                     // An archive that cannot be read is reported as a doubt.
-                    let marks = retention_marks(&*other, volume).await.unwrap_or_default();
+                    let mut marks = retention_marks(&*other, volume).await.unwrap_or_default();
                     let doubt =
                         Registry { archive: &*other, ..*self }.doubts(volume, &[point]).await.pop().flatten();
-                    (
-                        marks.into_iter().find(|mark| branch.has_pin_tag(mark) || branch.has_pin_text(mark)),
-                        doubt,
-                    )
+                    (branch.position_of_pin(&marks).map(|at| marks.swap_remove(at)), doubt)
                 }
                 Err(error) => (None, Some(error.to_string())),
             };
