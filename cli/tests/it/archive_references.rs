@@ -4,6 +4,7 @@ use std::path::Path;
 use std::process::Command;
 
 use serde_json::Value;
+use sextant_control::moment;
 use sextant_history::archive;
 use sextant_history::list::{RunList, publish, read_newest};
 use sextant_history::name::{Group, ObjectName, volume_folder};
@@ -11,8 +12,9 @@ use sextant_meta::MetaClient;
 use sextant_redo::{Origin, PAGE_BODY_SIZE, PAGE_HEADER_SIZE, Page, PageId, PgId, SegmentId};
 use sextant_testkit::cluster::{Cluster, ClusterHandle};
 use sextant_testkit::{connect_to, program, wait_for_log, wait_for_ok, wait_until};
-use sextant_volume::past::PointInTimeReader;
+use sextant_volume::past::{PointInTimeReader, now_micros};
 
+use crate::health::until_problem;
 use crate::replicas::{run, text};
 
 const COPIED: &str = "all pages are copied";
@@ -60,6 +62,7 @@ async fn the_backups_that_a_rewound_volume_copies_from_stay_until_it_has_its_pag
     let rewound: Value =
         serde_json::from_str(&rewound[rewound.find("{\n").expect("an object")..]).expect("JSON");
     let old = rewound["left"].as_str().expect("a name");
+    let before_opening = moment::text(now_micros());
     done(&["history", "release", "before"]);
     wait_for_ok("the drop", || cluster.sextant(&["volume", "drop", old, "--yes"]));
     assert_eq!(kinds(&cluster, old), ["unfinished_copy"]);
@@ -77,6 +80,9 @@ async fn the_backups_that_a_rewound_volume_copies_from_stay_until_it_has_its_pag
     std::fs::remove_file(cluster.log("shop")).expect("the first engine's log");
     assert_eq!(copy(&cluster, "shop", &[]).await, "1000");
     wait_for_ok("the deletion", || cluster.sextant(&["history", "delete", old, "--yes"]));
+    let early = ["restore", "shop", "--at", &before_opening, "--to", "early", "--no-endpoint"];
+    let refused = cluster.sextant(&early).expect_err("that time ended with the old backups");
+    assert!(refused.contains("the archive does not cover that time"), "{refused}");
     done(&["restore", "shop", "--to", "again", "--no-endpoint"]);
     assert_eq!(copy(&cluster, "again", &[]).await, "1000");
     cluster.stop();
@@ -133,6 +139,23 @@ async fn a_finished_drill_leaves_no_reference_whether_or_not_it_has_backups() {
         assert_eq!(kinds(&production, "main"), ["restore_point"]);
         drill.stop();
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn health_reports_a_restore_whose_source_is_deleted_before_it_has_its_pages() {
+    let (mut lost, cluster) = (with_restore_point().await, Cluster::started());
+    lost.stop();
+    let source = lost.data().join("archive").display().to_string();
+    cluster
+        .sextant(&["restore", "main", "--to", "old", "--no-endpoint", "--archive", &source])
+        .expect("restored");
+    std::fs::remove_dir_all(&source).expect("removed");
+    assert!(cluster.json(&["history", "references", "old"])[0]["doubt"].is_string());
+    let (mut engine, _) = cluster.engine_for("old", "old", 1, &[]);
+    assert!(!engine.ended().success());
+    wait_for_log(&cluster.log("old"), "is only in the archive");
+    assert_eq!(until_problem(&cluster, "no_sql")["who"], "volume \"old\"");
 }
 
 #[tokio::test(flavor = "multi_thread")]

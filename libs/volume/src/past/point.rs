@@ -16,7 +16,7 @@ use sextant_history::volume::VolumeHistory;
 pub use sextant_history::volume::VolumeHistoryError;
 use sextant_meta::clock::ClusterTime;
 use sextant_meta::{MetaClient, MetaError, VolumeInfo};
-use sextant_redo::{ClusterId, Geometry, Lsn, Origin, VolumeId};
+use sextant_redo::{BranchCopyMode, ClusterId, Geometry, Lsn, Origin, VolumeId};
 
 use super::catch_up::{LiveCluster, catch_up};
 use super::nodes::Nodes;
@@ -299,7 +299,16 @@ pub async fn restore_point_at_time(
     let created =
         entry.and_then(|entry| entry.name_history.first().and_then(|first| first.observed_at_micros));
     let existed = at.is_none_or(|at| created.is_some_and(|created| created <= at));
-    in_origin(address, origin, at.filter(|_| !existed), (existed && is_complete).then_some(at)).await
+    let has_left_origin = origin.copying == BranchCopyMode::Done;
+    let found =
+        in_origin(address, origin, at.filter(|_| !existed), (existed && is_complete).then_some(at)).await;
+    match (found, history) {
+        // A finished copy allows the deletion of its origin's backups, so their absence is not damage.
+        (Err(PointError::History(VolumeHistoryError::Unknown { .. })), Some(history)) if has_left_origin => {
+            Err(history.time_not_covered_error().into())
+        }
+        (found, _) => found,
+    }
 }
 
 /// Fails if the position of `at` rests on commits whose times are unknown.
