@@ -56,6 +56,7 @@ mod address;
 mod archive_key_flags;
 mod audit;
 mod az;
+mod certificate_warning;
 mod certs;
 mod change_key;
 mod check;
@@ -229,6 +230,10 @@ fn main() -> ExitCode {
     let quiet = matches!(cli.verb, Verb::Branch(_)).then(|| "warn".to_owned());
     let logs = logs::Logs { log: logs.log.or(quiet), ..logs };
     logs.start();
+    if let Err(error) = certificate_warning::read_from_environment() {
+        eprintln!("sextant: {error}");
+        return ExitCode::from(exit::USAGE);
+    }
     match cli.verb {
         // Stay on the main thread: the kernel kills children when the thread that started them exits.
         Verb::Dev(dev) => on(Builder::new_current_thread(), |runtime| {

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Mutex, OnceLock, PoisonError};
 use std::time::{Duration, SystemTime};
 
 use x509_cert::Certificate;
@@ -14,8 +14,16 @@ use crate::conditions::{Condition, Kind};
 use crate::pem;
 
 const DAY_S: u64 = 86_400;
-/// A certificate is reported once it expires within this time.
+const HOUR_S: u64 = 3600;
+/// A certificate is reported once it expires within this time, unless [`set_warning_hours`] has chosen another.
 const SOON: Duration = Duration::from_secs(14 * DAY_S);
+
+static WARNING_TIME: OnceLock<Duration> = OnceLock::new();
+
+/// Sets how long before its expiry a certificate is reported. Only the first call has an effect.
+pub fn set_warning_hours(hours: u16) {
+    let _ = WARNING_TIME.set(Duration::from_secs(u64::from(hours) * HOUR_S));
+}
 
 /// What a process uses a file of certificates for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -74,7 +82,8 @@ pub fn record_loaded(purpose: Purpose, path: &Path) {
 /// Returns a condition for each loaded file with a certificate that has expired at `now`, or soon will.
 pub(crate) fn conditions(now: SystemTime) -> Vec<Condition> {
     let in_use = IN_USE.lock().unwrap_or_else(PoisonError::into_inner);
-    in_use.iter().filter_map(|(purpose, loaded)| loaded.condition(*purpose, now)).collect()
+    let warning = WARNING_TIME.get().copied().unwrap_or(SOON);
+    in_use.iter().filter_map(|(purpose, loaded)| loaded.condition(*purpose, now, warning)).collect()
 }
 
 impl Loaded {
@@ -107,16 +116,19 @@ impl Loaded {
         Ok(Loaded { path: path.display().to_string(), at: SystemTime::now(), ends })
     }
 
-    fn condition(&self, purpose: Purpose, now: SystemTime) -> Option<Condition> {
+    fn condition(&self, purpose: Purpose, now: SystemTime, warning: Duration) -> Option<Condition> {
         // A bundle of authorities often has some that expired long ago. They would hide one that is about to.
         let is_bundle = !matches!(purpose, Purpose::Cluster | Purpose::Clients)
             && self.ends.last().is_some_and(|(last, ..)| *last >= self.at);
         let is_unused = |ends: SystemTime| is_bundle && ends + SOON < self.at;
-        let mut soon = self.ends.iter().filter(|(ends, ..)| *ends < now + SOON && !is_unused(*ends));
+        let mut soon = self.ends.iter().filter(|(ends, ..)| *ends < now + warning && !is_unused(*ends));
         let (ends, position, name) = soon.next()?;
         let day = DateTime::from_system_time(*ends).ok()?;
         let day = format!("{}-{:02}-{:02}", day.year(), day.month(), day.day());
         let when = match ends.duration_since(now) {
+            Ok(left) if left.as_secs() < DAY_S => {
+                format!("expires on {day}, in {} hours", left.as_secs() / HOUR_S)
+            }
             Ok(left) => format!("expires on {day}, in {} days", left.as_secs() / DAY_S),
             Err(_) => format!("expired on {day}"),
         };
@@ -125,7 +137,7 @@ impl Loaded {
             count => format!(", and {count} more in that file"),
         };
         let what = format!("{} {when}: \"{name}\" in {}{more}", purpose.subject(*position), self.path);
-        let since = ends.checked_sub(SOON).map_or(self.at, |since| since.max(self.at));
+        let since = ends.checked_sub(warning).map_or(self.at, |since| since.max(self.at));
         let for_s = now.duration_since(since).unwrap_or_default().as_secs();
         Some(Condition { kind: Kind::Certificate, what, for_s })
     }
@@ -150,7 +162,7 @@ mod tests {
         std::fs::write(&file, certificates.concat()).expect("written");
         let now =
             SystemTime::UNIX_EPOCH + Duration::from_secs(date_time_ymd(2040, 1, day).unix_timestamp() as u64);
-        let condition = Loaded::read(file.path()).expect("read").condition(purpose, now);
+        let condition = Loaded::read(file.path()).expect("read").condition(purpose, now, SOON);
         Some(condition?.what.replace(&file.path().display().to_string(), "FILE"))
     }
 
