@@ -8,6 +8,8 @@ use sextant_testkit::faults::copy_folder;
 use sextant_testkit::manual::Procedure;
 use sextant_testkit::{connect_to, eventually, wait_for_ok, wait_until};
 
+use crate::processes::{registered, start_router, until_registered};
+
 /// A cluster whose metadata members the test restarts itself.
 struct Site {
     running: Vec<StandaloneProcess>,
@@ -87,8 +89,11 @@ fn has_logged(process: &Process, text: &str) -> bool {
 #[ignore = "ci tier"]
 async fn one_member_rebuilds_the_group_and_the_others_cannot_return() {
     let mut site = Site::start(&[]).await;
+    let router = start_router(&site.cluster, 1, &[]);
+    until_registered(&site.cluster, "router", 1);
     site.grow().await;
     site.members.iter().for_each(Process::kill);
+    drop(router);
     site.rebuild(Procedure::of("One metadata member survives"), 2);
     let survivor = site.start_member(2);
     for (at, mut old) in [0, 1].map(|at| (at, site.start_member(at))) {
@@ -100,6 +105,7 @@ async fn one_member_rebuilds_the_group_and_the_others_cannot_return() {
     site.running = vec![survivor, site.start_member(0), site.start_member(1)];
     site.assert_whole().await;
     assert!(site.cluster.sextant(&["audit"]).unwrap().contains("audit trail started"));
+    assert_eq!(registered(&site.cluster, "router").len(), 1, "the registry still has the dead router");
 }
 
 #[tokio::test(flavor = "multi_thread")]

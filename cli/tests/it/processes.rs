@@ -1,6 +1,7 @@
 //! Tests the registry of the processes that should run, and the expiry of the certificates that they have loaded.
 
 use std::path::Path;
+use std::time::{Duration, UNIX_EPOCH};
 
 use serde_json::Value;
 use sextant_testkit::cluster::{Cluster, StandaloneProcess};
@@ -24,7 +25,7 @@ pub(crate) fn until_registered(cluster: &Cluster, role: &str, count: usize) {
     });
 }
 
-fn start_router(cluster: &Cluster, nth: u16, options: &[&str]) -> StandaloneProcess {
+pub(crate) fn start_router(cluster: &Cluster, nth: u16, options: &[&str]) -> StandaloneProcess {
     let ports = [("--listen", 14 + nth), ("--listen-reader", 24 + nth), ("--http", 54 + nth)];
     cluster.start_process(&format!("router-{nth}"), &[&["router"], options].concat(), &ports)
 }
@@ -83,6 +84,21 @@ async fn routers_leave_by_a_clean_stop_or_a_successor_but_the_last_one_is_missed
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn a_restart_whose_start_fails_is_not_a_scale_down() {
+    let cluster = Cluster::started();
+    let [restarted, _other] = [1, 2].map(|nth| start_router(&cluster, nth, &[]));
+    let [(replica, _), _other] =
+        [1, 2].map(|nth| cluster.engine_for("main", &format!("replica-{nth}"), nth, &[]));
+    until_registered(&cluster, "router", 2);
+    until_registered(&cluster, "engine", 3);
+    [restarted, replica].into_iter().for_each(|process| process.stop_with(libc::SIGINT));
+    until_problem_count(&cluster, "process_gone", 2);
+    let _returned = start_router(&cluster, 1, &[]);
+    until_problem_count(&cluster, "process_gone", 1);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_development_cluster_does_not_miss_what_an_earlier_start_ran() {
     let mut cluster = Cluster::new();
     cluster.start(&["--replicas", "1"]);
@@ -98,6 +114,10 @@ async fn a_development_cluster_does_not_miss_what_an_earlier_start_ran() {
 fn write_certificate(stem: &Path, year: i32) {
     let mut params = rcgen::CertificateParams::new(["localhost".to_owned()]).expect("a name");
     params.not_after = rcgen::date_time_ymd(year, 1, 1);
+    write_self_signed(stem, &params);
+}
+
+fn write_self_signed(stem: &Path, params: &rcgen::CertificateParams) {
     let key = rcgen::KeyPair::generate().expect("a key");
     std::fs::write(stem.with_extension("key"), key.serialize_pem()).expect("written");
     std::fs::write(stem.with_extension("crt"), params.self_signed(&key).expect("signed").pem())
@@ -127,4 +147,30 @@ async fn the_certificates_of_engines_and_routers_are_checked_as_they_are_loaded(
     wait_until("both say so", || told("cannot be loaded") == 2 && told("expired on") == 2);
     write_certificate(&own, 2200);
     until_healthy(&cluster);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_short_lived_certificate_is_reported_only_within_the_chosen_time() {
+    let cluster = Cluster::started();
+    let mut params = rcgen::CertificateParams::new(["localhost".to_owned()]).expect("a name");
+    let now = rcgen::date_time_ymd(1970, 1, 1) + UNIX_EPOCH.elapsed().expect("a clock");
+    params.not_after = now + Duration::from_secs(10 * 3600);
+    let stem = cluster.folder().join("own");
+    write_self_signed(&stem, &params);
+    let start = |nth: u16, hours: &str| {
+        let file = |extension| stem.with_extension(extension).display().to_string();
+        let ports = [("listen", 14), ("listen-reader", 24), ("http", 54)];
+        let mut words = vec!["router".to_owned(), "--proxy-protocol".to_owned()];
+        words.extend([format!("--ssl-cert-file={}", file("crt")), format!("--ssl-key-file={}", file("key"))]);
+        words.extend(ports.map(|(flag, offset)| format!("--{flag}={}", cluster.address(offset + nth))));
+        words.extend(cluster.meta_flags());
+        let env = [("SEXTANT_CERTIFICATE_WARNING_HOURS".to_owned(), hours.to_owned())];
+        StandaloneProcess::start_with_env(&words, &cluster.log(&format!("router-{nth}")), &env)
+    };
+    assert_eq!(start(1, "2 days").ended().code(), Some(2));
+    let _quiet = start(1, "6");
+    until_registered(&cluster, "router", 1);
+    assert!(of_kind(&health(&cluster)["problems"], "certificate").is_none());
+    let _warning = start(2, "12");
+    assert!(until_problem(&cluster, "certificate")["what"].to_string().contains("in 9 hours"));
 }

@@ -1,11 +1,20 @@
 //! Signal handling for graceful shutdown.
 
 use std::future::Future;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use tokio::signal::unix::{SignalKind, signal as listen};
 use tokio::sync::oneshot;
 
 use crate::BoxFuture;
+
+static WAS_INTERRUPTED: AtomicBool = AtomicBool::new(false);
+
+/// Whether SIGINT, rather than SIGTERM, has asked the process to stop. It is then expected to start again.
+#[must_use]
+pub fn is_restarting() -> bool {
+    WAS_INTERRUPTED.load(Relaxed)
+}
 
 /// Waits for SIGINT or SIGTERM. The signal handlers are installed when the future is first polled. From then
 /// on these signals no longer kill the process, so the caller must shut down.
@@ -14,7 +23,7 @@ pub async fn wait_for_signal() {
     match (interrupt, terminate) {
         (Ok(mut interrupt), Ok(mut terminate)) => {
             tokio::select! {
-                _ = interrupt.recv() => {}
+                _ = interrupt.recv() => WAS_INTERRUPTED.store(true, Relaxed),
                 _ = terminate.recv() => {}
             }
         }

@@ -3,7 +3,7 @@
 use std::convert::Infallible;
 use std::time::Duration;
 
-use sextant_node::{BoxFuture, conditions};
+use sextant_node::{BoxFuture, conditions, shutdown};
 
 use super::watch::bounded;
 use super::{Process, Report};
@@ -53,9 +53,13 @@ impl Reporter {
         })
     }
 
-    /// Reports that the process was asked to stop. A process that fails must not call this.
+    /// Reports that the process was asked to stop. A process that fails must not call this. One that
+    /// [restarts](shutdown::is_restarting) reports nothing, so that it is missed if its next start fails.
     pub fn stop(&self) -> BoxFuture<'_, ()> {
         Box::pin(async move {
+            if shutdown::is_restarting() {
+                return;
+            }
             match self.send(&self.client.with_call_timeout(STOP_TIMEOUT), true).await {
                 Ok(()) | Err(MetaError::NotKnownYet { .. }) => {}
                 Err(error) => {

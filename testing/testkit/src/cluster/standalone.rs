@@ -58,8 +58,14 @@ impl StandaloneProcess {
 
     /// Stops the process with SIGTERM and asserts a clean exit.
     #[track_caller]
-    pub fn stop(mut self) {
-        signal(self.pid(), libc::SIGTERM);
+    pub fn stop(self) {
+        self.stop_with(libc::SIGTERM);
+    }
+
+    /// Stops the process with the signal `number` and asserts a clean exit.
+    #[track_caller]
+    pub fn stop_with(mut self, number: i32) {
+        signal(self.pid(), number);
         let status = self.ended();
         assert!(status.success(), "stopped with {status}");
     }
