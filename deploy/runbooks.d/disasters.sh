@@ -298,7 +298,7 @@ play_hung_disk() {
 }
 
 # overwrite FILE BLOCK COUNT: fills blocks of 4 KiB with noise.
-overwrite() { dd if=/dev/urandom of="$1" bs=4096 seek="$2" count="$3" conv=notrunc,fsync status=none; }
+overwrite() { dd if=/dev/urandom of="$1" bs=4096 seek="$2" count="$3" conv=nocreat,notrunc,fsync status=none; }
 has_repaired() {
     curl -sS --max-time 10 --noproxy '*' --cacert "$work/certificate/ca.crt" --cert "$work/certificate/node.crt" --key "$work/certificate/node.key" \
         "https://$1:5481/metrics" | grep '^sextant_segment_damage_repaired_total.* [1-9]'
