@@ -15,4 +15,4 @@ dev *arguments:
 
 # Runs all tests, or those whose name contains the given word.
 test *arguments:
-    cargo test --workspace {{arguments}}
+    cargo test --release --workspace {{arguments}}

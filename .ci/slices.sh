@@ -17,7 +17,10 @@ build_release_and_tests() {
     build_release
     build_tests
 }
-build_release_tests() { cargo test --release -p sextant --test it --no-run; }
+build_release_tests() {
+    .ci/run --install
+    cargo test --release --workspace --no-run
+}
 build_dist() { cargo build --locked --profile dist -p sextant --features clouds; }
 build_dist_and_tests() {
     build_dist
@@ -117,6 +120,14 @@ quick_tests_and_fire() {
     return "$status"
 }
 
+# Runs the README's test command while another process keeps one processor busy.
+readme_tests() {
+    sha256sum /dev/zero &
+    busy=$!
+    trap 'kill "$busy"' EXIT
+    cargo test --release --workspace --no-fail-fast
+}
+
 fire_with_backups() {
     "$fire" --backups --seconds 180
     "$fire" --backups --tls --seconds 180 --seed 2
@@ -148,6 +159,7 @@ slice word-lists release .ci/word-lists "$sextant"
 slice own-text release .ci/own-text "$sextant"
 
 # What ships.
+slice readme-tests release_tests readme_tests
 slice shipped-release release_and_tests shipped "$sextant"
 slice shipped-dist dist_and_tests shipped "$target/dist/sextant"
 slice installed-path nothing .ci/installed
@@ -176,7 +188,7 @@ slice disasters-2 release .ci/disasters "$fire" "$target/disasters" {18..34}
 slice disasters-3 release .ci/disasters "$fire" "$target/disasters" {35..50}
 slice router release "$fire" --switchovers 100 --kills 100
 slice online-rewrite release .ci/online-rewrite "$sextant" 20
-slice large-calls release_tests env SEXTANT_TEST_TIER=long SEXTANT_ARGUMENT_MIB=64 cargo test --release -p sextant --test it large_calls
+slice large-calls release_tests env SEXTANT_TEST_TIER=long SEXTANT_ARGUMENT_MIB=64 cargo test --release --workspace --test it large_calls
 slice mutants tests .ci/models-bite
 for n in 32 96; do
     slice "processors-$n" tests with_processors "$n" quick_tests_and_fire
