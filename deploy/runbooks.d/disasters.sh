@@ -320,6 +320,7 @@ play_damage() {
 
     # Damage that is repaired at once is no finding, unlike damage that a node finds at its start.
     node=$(node_of db11 segment)
+    eventually "the node has a checkpoint" test -e "$(data_of db11 segment)/checkpoint.sxc"
     stop KILL segment db11
     overwrite "$(data_of db11 segment)/checkpoint.sxc" 0 1
     start_service segment db11
