@@ -7,16 +7,20 @@ use std::process::Stdio;
 use std::time::{Duration, Instant};
 
 use sextant_node::identity::{DataDir, IdentityError};
+use sextant_node::sql_port;
 use tokio::process::Command;
 use tokio::time::sleep;
 
 use super::DevError;
 use super::layout::Layout;
 use super::supervisor::{postgres_url, print_line};
-use crate::cluster_file::ClusterFile;
+use crate::cluster_file::{ClusterFile, Role};
 
 /// Timeout for the cluster to accept SQL connections. Startup normally takes one or two seconds.
 const READY_TIMEOUT: Duration = Duration::from_secs(60);
+/// How long the replicas and the router are awaited once the writer is ready. The cluster is usable without them.
+const OTHERS_TIMEOUT: Duration = Duration::from_secs(30);
+const PROBE_TIMEOUT: Duration = Duration::from_secs(1);
 /// Timeout for a cluster to stop. The three roles stop in sequence, and each is killed after ten seconds.
 const STOP_TIMEOUT: Duration = Duration::from_secs(40);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -44,6 +48,7 @@ pub(crate) async fn start(dir: &Path, layout: &Layout) -> Result<(), DevError> {
             return Err(DevError::NotStarted { reason: said_since(&mut log, from) });
         }
         if ClusterFile::read(dir)?.is_some_and(|file| file.ready && file.supervisor_pid == pid) {
+            wait_for_all_sql_ports(dir).await?;
             let dir = dir.display();
             let router = layout.router().map_or_else(String::new, |[writer, reader]| {
                 format!("router: {writer} for read-write clients, {reader} for read-only clients\n")
@@ -55,6 +60,27 @@ pub(crate) async fn start(dir: &Path, layout: &Layout) -> Result<(), DevError> {
         sleep(POLL_INTERVAL).await;
     }
     Err(DevError::NotReady { dir: dir.to_owned(), seconds: READY_TIMEOUT.as_secs() })
+}
+
+/// Waits until the replicas and the router accept connections too. Replicas start only once the writer is ready.
+async fn wait_for_all_sql_ports(dir: &Path) -> Result<(), DevError> {
+    let deadline = Instant::now() + OTHERS_TIMEOUT;
+    let children = ClusterFile::read(dir)?.into_iter().flat_map(|file| file.children);
+    for child in children.filter(|child| matches!(child.role, Role::Engine | Role::Router) && !child.stopped)
+    {
+        while sql_port::probe(child.address, PROBE_TIMEOUT).await.is_err() {
+            if Instant::now() >= deadline {
+                print_line(&format!(
+                    "{} accepts no connections yet; see {}",
+                    child.name,
+                    child.log.display()
+                ));
+                break;
+            }
+            sleep(POLL_INTERVAL).await;
+        }
+    }
+    Ok(())
 }
 
 /// Builds the current command line without `--detach`.

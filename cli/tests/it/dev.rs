@@ -110,6 +110,20 @@ fn a_detached_cluster_outlives_the_command_and_stops_on_request() {
     assert!(status.success() && printed.contains("no cluster runs"), "{printed}");
 }
 
+#[tokio::test]
+async fn the_replicas_of_a_detached_cluster_answer_as_soon_as_the_command_returns() {
+    let cluster = Cluster::new();
+    let (status, printed) = output(&mut cluster.command(&["--detach", "--replicas", "2"]));
+    assert!(status.success(), "{printed}");
+    let mut connected = Vec::new();
+    for port in [1, 2].map(|replica| cluster.port() + replica) {
+        let address = format!("host=127.0.0.1 port={port} user=postgres");
+        connected.push(tokio_postgres::connect(&address, tokio_postgres::NoTls).await.map(drop));
+    }
+    assert!(cluster.run(&["dev", "stop"]).0.success());
+    assert!(connected.iter().all(Result::is_ok), "{connected:?}");
+}
+
 #[test]
 fn another_base_port_for_existing_data_is_refused() {
     let mut cluster = Cluster::started();
