@@ -281,6 +281,8 @@ mod tests {
         // Retry, because the thread may be preempted during a short statement.
         let mut at = told(0).await;
         for _ in 0..100 {
+            // A session moves only when it waits, which it never does if its next statement has always arrived.
+            tokio::time::sleep(Duration::from_millis(2)).await;
             at = told(0).await;
             if at == home {
                 break;

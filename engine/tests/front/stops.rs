@@ -292,7 +292,6 @@ async fn statements_with_long_lists_obey_the_timeout() {
         .await
         .unwrap();
     assert_eq!(code(&client, &format!("select {}1 from wide", "*,".repeat(5000))).await, "54011");
-    client.batch_execute("set statement_timeout = 300").await.unwrap();
     for sql in [
         "do $$ begin execute 'select 1 ' || repeat('+-', 500000) || ' 1'; end $$".to_owned(),
         format!("grant select on {}t to {}reader", "t,".repeat(10_000), "reader,".repeat(10_000)),
@@ -304,8 +303,16 @@ async fn statements_with_long_lists_obey_the_timeout() {
         ),
     ] {
         ends_soon(&sql[..20], async || {
-            let due = Instant::now() + Duration::from_millis(300);
-            (code(&client, &sql).await, due)
+            // A long timeout reaches the later phases of a statement, but a fast machine finishes some within it.
+            for timeout_ms in [300, 30] {
+                let limited = front.connect().await;
+                limited.batch_execute(&format!("set statement_timeout = {timeout_ms}")).await.unwrap();
+                let due = Instant::now() + Duration::from_millis(timeout_ms);
+                if let Err(error) = in_time(limited.batch_execute(&sql)).await {
+                    return (error.code().map_or("none", SqlState::code).to_owned(), due);
+                }
+            }
+            panic!("{} was never interrupted", &sql[..20]);
         })
         .await;
     }
