@@ -1,13 +1,19 @@
 //! `sextant finish-upgrade`: raises the cluster's feature level to that of this build, which ends a rolling upgrade.
 
 use std::fmt::{self, Display, Formatter};
+use std::time::{Duration, Instant};
 
 use clap::Args;
 use serde::Serialize;
-use sextant_meta::MetaError;
+use sextant_meta::{MetaClient, MetaError};
 use sextant_redo::FeatureLevel;
 
 use crate::target::{Change, TargetError};
+
+/// How long the command waits for every process to report the new level. A storage node reports only once it has opened its data,
+/// which may be after its volumes have opened, and a new metadata leader has no reports at first.
+const REPORTS_TIMEOUT: Duration = Duration::from_secs(30);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// End a rolling upgrade: let the cluster use the formats of this version, and reject older versions from now on
 #[derive(Debug, Args)]
@@ -75,7 +81,24 @@ pub(crate) async fn run(FinishUpgrade { yes, change }: FinishUpgrade) -> Result<
         return Err(UpgradeError::Unconfirmed);
     }
     if changed {
-        meta.raise_cluster_level(level).await?;
+        raise_level_once_supported(&meta, level).await?;
     }
     Ok(change.ask.output.print(&Finished { before, level, changed })?)
+}
+
+async fn raise_level_once_supported(meta: &MetaClient, level: FeatureLevel) -> Result<(), MetaError> {
+    let deadline = Instant::now() + REPORTS_TIMEOUT;
+    let mut announced = String::new();
+    loop {
+        match meta.raise_cluster_level(level).await {
+            Err(MetaError::NotKnownYet { who, .. }) if Instant::now() < deadline => {
+                if who != announced {
+                    eprintln!("waiting, because {who}");
+                    announced = who;
+                }
+                tokio::time::sleep(POLL_INTERVAL).await;
+            }
+            raised => return raised.map(drop),
+        }
+    }
 }

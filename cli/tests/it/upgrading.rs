@@ -1,7 +1,7 @@
 //! Tests the migration of the catalog to format 16, and that every kind of object which it moves is intact before and after.
 
-use sextant_testkit::any_engine;
 use sextant_testkit::cluster::Cluster;
+use sextant_testkit::{any_engine, signal, wait_for_log, wait_until};
 use tokio_postgres::Client;
 
 use crate::kept_data::{check, database, unpacked};
@@ -78,6 +78,20 @@ fn sextant(cluster: &Cluster, words: &[&str]) -> (bool, String) {
     (status.success(), printed)
 }
 
+/// Finishes the upgrade while a storage node has not reported yet, as one that is still opening its data has not.
+fn finish_upgrade_beside_a_late_node(cluster: &Cluster) {
+    let node = cluster.role("segment")[0].pid.expect("the node runs");
+    signal(node, libc::SIGSTOP);
+    wait_until("the node is silent", || {
+        cluster.status()["nodes"].as_array().expect("nodes").iter().any(|node| node["alive"] == false)
+    });
+    let mut command = cluster.start_process("finish", &["finish-upgrade", "--yes"], &[]);
+    wait_for_log(&cluster.log("finish"), "waiting, because ");
+    signal(node, libc::SIGCONT);
+    assert!(command.ended().success());
+    wait_for_log(&cluster.log("finish"), "raised");
+}
+
 async fn check_writer(cluster: &Cluster, is_migrated: &str) -> Client {
     let (client, shop) = (cluster.connect().await, database(cluster, "shop").await);
     check(&client, OBJECTS).await;
@@ -102,8 +116,7 @@ async fn the_catalog_of_release_0_2_0_is_migrated_once_the_upgrade_is_finished()
 
     let (is_done, printed) = sextant(&cluster, &["finish-upgrade"]);
     assert!(!is_done && printed.contains("--yes"), "{printed}");
-    let (is_done, printed) = sextant(&cluster, &["finish-upgrade", "--yes"]);
-    assert!(is_done && printed.contains("raised"), "{printed}");
+    finish_upgrade_beside_a_late_node(&cluster);
     check(&writer, &[(IS_MIGRATED, "f")]).await;
     let (is_done, printed) = sextant(&cluster, &["instance", "switchover", "--to", "engine-2"]);
     assert!(is_done, "{printed}");
