@@ -10,6 +10,7 @@
 //! | module | shows |
 //! | --- | --- |
 //! | `relations` | tables, columns, indexes, constraints |
+//! | `descriptions` | comments on objects |
 //! | `locked_classes` | `pg_class` under a locking clause |
 //! | `properties` | storage parameters and other properties of relations and columns |
 //! | `types` | types, enum labels, operator classes |
@@ -46,6 +47,7 @@ mod cluster;
 mod connections;
 mod dependencies;
 pub mod dependency_views;
+mod descriptions;
 mod empty;
 mod events;
 mod extensions;
@@ -123,6 +125,7 @@ type Definition = (u32, &'static str, &'static str, Rows);
 static ALL: Lazy<BTreeMap<&'static str, SystemRelation>> = Lazy::new(|| {
     let defined = [
         relations::ALL,
+        descriptions::ALL,
         dependencies::ALL,
         ownership::ALL,
         types::ALL,

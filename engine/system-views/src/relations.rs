@@ -5,16 +5,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use sextant_catalog::rows::CatalogRow;
-use sextant_catalog::shown_oids::{shown_key, shown_oid};
+use sextant_catalog::shown_oids::shown_oid;
 use sextant_catalog::stored_expr::to_stored;
 use sextant_catalog::{
-    AccessMethod, EXTENSIONS, FIRST_USER_OID, ForeignKeyInfo, IndexClauses, IndexInfo, ObjectAddress,
-    ObjectKey, OperatorClass, PG_CATALOG, PG_EXTENSION, PUBLIC_NAMESPACE, PartitionBound, Relation, Strategy,
-    TEMP_SCHEMA_PREFIX, TableInfo, TypeKind, ViewInfo, attrdef_oid, from_stored_type, is_shared_class, rows,
+    AccessMethod, FIRST_USER_OID, ForeignKeyInfo, IndexClauses, IndexInfo, ObjectAddress, OperatorClass,
+    PG_CATALOG, PartitionBound, Relation, Strategy, TEMP_SCHEMA_PREFIX, TableInfo, TypeKind, ViewInfo,
+    attrdef_oid, from_stored_type, rows,
 };
 use sextant_functions::{
-    FIRST_MULTIXACT_ID, PUBLIC_SCHEMA_COMMENT, binder_of, derived_columns, frozen_id, shown_default,
-    with_declared_literal_type,
+    FIRST_MULTIXACT_ID, binder_of, derived_columns, frozen_id, shown_default, with_declared_literal_type,
 };
 use sextant_resources::Lazy;
 use sextant_resources::sync::Mutex;
@@ -89,11 +88,6 @@ pub(super) const ALL: &[Definition] = &[
          partcollation oidvector, partexprs pg_node_tree",
         partitioned_tables,
     ),
-    (2609, "pg_description", "objoid oid, classoid oid, objsubid int4, description text", comments),
-    (2396, "pg_shdescription", "objoid oid, classoid oid, description text", |relation, seen| {
-        let shared = seen.comments().filter(|(place, _)| is_shared_class(place.0));
-        Ok(shared.map(|comment| commented(relation, comment)).collect())
-    }),
 ];
 
 /// Returns the stored catalog rows of the selected user-defined relations and types. Rows that do not belong to the scanned
@@ -742,55 +736,6 @@ fn partitioned_tables(relation: &SystemRelation, seen: &SystemScanContext<'_>) -
         if let Some(part) = seen.view.direct_partitions(oid).iter().find(|part| is_default(part)) {
             put(relation, row, "partdefid", Datum::Oid(part.oid));
         }
-    }
-    Ok(rows)
-}
-
-/// The OID of `pg_proc`, followed by those of the other catalogs whose objects are stored as routines.
-const ROUTINES: u32 = 1255;
-const CASTS: u32 = 2605;
-const OPERATORS: u32 = 2617;
-const RULES: u32 = 2618;
-
-fn commented(
-    relation: &SystemRelation,
-    ((class, object, part), text): (&ObjectKey, &Arc<str>),
-) -> Vec<Datum> {
-    relation.row(&[
-        ("objoid", Datum::Oid(*object)),
-        ("classoid", Datum::Oid(*class)),
-        ("objsubid", Datum::Int4(*part)),
-        ("description", Datum::text(&**text)),
-    ])
-}
-
-fn comments(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
-    let table_of = |oid: u32| match seen.view.routine(oid).map(|routine| routine.prokind()) {
-        Some("o") => OPERATORS,
-        Some("c") => CASTS,
-        Some("r") => RULES,
-        _ => ROUTINES,
-    };
-    let row = |((class, oid, part), text): (&ObjectKey, &Arc<str>)| {
-        let class = if *class == ROUTINES { table_of(*oid) } else { *class };
-        commented(relation, (&shown_key((class, *oid, *part)), text))
-    };
-    let own = seen.comments().filter(|(place, _)| !is_shared_class(place.0));
-    let mut rows: Vec<Vec<Datum>> = own.map(row).collect();
-    let public: (ObjectKey, Arc<str>) =
-        (ObjectAddress::Schema(PUBLIC_NAMESPACE).object_key(), PUBLIC_SCHEMA_COMMENT.into());
-    if seen.view.namespace_name(PUBLIC_NAMESPACE).is_some() && seen.view.comment(public.0).is_none() {
-        rows.push(row((&public.0, &public.1)));
-    }
-    for extension in seen.view.installed_extensions().filter(|extension| !extension.comment.is_empty()) {
-        rows.push(row((&(PG_EXTENSION, extension.oid, 0), &extension.comment.into())));
-    }
-    for extension in EXTENSIONS {
-        rows.extend(
-            seen.view
-                .extension_comment(extension)
-                .map(|text| row((&(PG_EXTENSION, extension.oid, 0), &text.into()))),
-        );
     }
     Ok(rows)
 }
