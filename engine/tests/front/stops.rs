@@ -304,13 +304,19 @@ async fn statements_with_long_lists_obey_the_timeout() {
     ] {
         ends_soon(&sql[..20], async || {
             // A long timeout reaches the later phases of a statement, but a fast machine finishes some within it.
+            let limited = front.connect().await;
             for timeout_ms in [300, 30] {
-                let limited = front.connect().await;
                 limited.batch_execute(&format!("set statement_timeout = {timeout_ms}")).await.unwrap();
                 let due = Instant::now() + Duration::from_millis(timeout_ms);
                 if let Err(error) = in_time(limited.batch_execute(&sql)).await {
                     return (error.code().map_or("none", SqlState::code).to_owned(), due);
                 }
+                let late = due.elapsed();
+                assert!(
+                    Tier::current() < Tier::Long || late < SOON,
+                    "{} succeeded {late:?} late",
+                    &sql[..20]
+                );
             }
             panic!("{} was never interrupted", &sql[..20]);
         })
