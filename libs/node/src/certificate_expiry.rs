@@ -125,11 +125,10 @@ impl Loaded {
         let (ends, position, name) = soon.next()?;
         let day = DateTime::from_system_time(*ends).ok()?;
         let day = format!("{}-{:02}-{:02}", day.year(), day.month(), day.day());
-        let when = match ends.duration_since(now) {
-            Ok(left) if left.as_secs() < DAY_S => {
-                format!("expires on {day}, in {} hours", left.as_secs() / HOUR_S)
-            }
-            Ok(left) => format!("expires on {day}, in {} days", left.as_secs() / DAY_S),
+        let when = match ends.duration_since(now).map(|left| left.as_secs()) {
+            Ok(left_s) if left_s < 2 * HOUR_S => format!("expires on {day}, within 2 hours"),
+            Ok(left_s) if left_s < 2 * DAY_S => format!("expires on {day}, in {} hours", left_s / HOUR_S),
+            Ok(left_s) => format!("expires on {day}, in {} days", left_s / DAY_S),
             Err(_) => format!("expired on {day}"),
         };
         let more = match soon.count() {
