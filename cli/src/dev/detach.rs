@@ -47,8 +47,8 @@ pub(crate) async fn start(dir: &Path, layout: &Layout) -> Result<(), DevError> {
         if let Ok(Some(_)) = process.try_wait() {
             return Err(DevError::NotStarted { reason: said_since(&mut log, from) });
         }
-        if ClusterFile::read(dir)?.is_some_and(|file| file.ready && file.supervisor_pid == pid) {
-            wait_for_all_sql_ports(dir).await?;
+        if let Some(file) = ClusterFile::read(dir)?.filter(|file| file.ready && file.supervisor_pid == pid) {
+            wait_for_all_sql_ports(&file).await;
             let dir = dir.display();
             let router = layout.router().map_or_else(String::new, |[writer, reader]| {
                 format!("router: {writer} for read-write clients, {reader} for read-only clients\n")
@@ -63,11 +63,10 @@ pub(crate) async fn start(dir: &Path, layout: &Layout) -> Result<(), DevError> {
 }
 
 /// Waits until the replicas and the router accept connections too. Replicas start only once the writer is ready.
-async fn wait_for_all_sql_ports(dir: &Path) -> Result<(), DevError> {
+async fn wait_for_all_sql_ports(file: &ClusterFile) {
     let deadline = Instant::now() + OTHERS_TIMEOUT;
-    let children = ClusterFile::read(dir)?.into_iter().flat_map(|file| file.children);
-    for child in children.filter(|child| matches!(child.role, Role::Engine | Role::Router) && !child.stopped)
-    {
+    let servers = file.children.iter().filter(|child| matches!(child.role, Role::Engine | Role::Router));
+    for child in servers.filter(|child| !child.stopped) {
         while sql_port::probe(child.address, PROBE_TIMEOUT).await.is_err() {
             if Instant::now() >= deadline {
                 print_line(&format!(
@@ -80,7 +79,6 @@ async fn wait_for_all_sql_ports(dir: &Path) -> Result<(), DevError> {
             sleep(POLL_INTERVAL).await;
         }
     }
-    Ok(())
 }
 
 /// Builds the current command line without `--detach`.

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 /// How much a run tests. Each tier includes the ones before it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Tier {
-    /// `cargo test --workspace`.
+    /// The README's test command.
     Quick,
     /// `.ci/run`.
     Ci,
