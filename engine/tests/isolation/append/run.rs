@@ -68,11 +68,16 @@ impl Run {
         let mut history = Vec::new();
         let mut connected: Option<(u64, Arc<Client>)> = None;
         loop {
+            let (kills, stage) = self.stage.read().clone();
+            // The killed engine still answers. A slow restart must not use up the history with unknown outcomes.
+            if self.kills.load(Ordering::SeqCst) != kills {
+                tokio::time::sleep(Duration::from_millis(2)).await;
+                continue;
+            }
             let n = self.next.fetch_add(1, Ordering::SeqCst);
             if n >= self.total {
                 return history;
             }
-            let (kills, stage) = self.stage.read().clone();
             let client = match &connected {
                 Some((then, client)) if *then == kills => client.clone(),
                 _ => {
