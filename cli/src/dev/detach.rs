@@ -7,7 +7,7 @@ use std::process::Stdio;
 use std::time::{Duration, Instant};
 
 use sextant_node::identity::{DataDir, IdentityError};
-use sextant_node::sql_port;
+use sextant_node::{http_get, sql_port};
 use tokio::process::Command;
 use tokio::time::sleep;
 
@@ -20,6 +20,8 @@ use crate::cluster_file::{ClusterFile, Role};
 const READY_TIMEOUT: Duration = Duration::from_secs(60);
 /// How long the replicas and the router are awaited once the writer is ready. The cluster is usable without them.
 const OTHERS_TIMEOUT: Duration = Duration::from_secs(30);
+/// How long the router may take to find the replicas. It never does in a region that has no writer.
+const ROUTING_TIMEOUT: Duration = Duration::from_secs(3);
 const PROBE_TIMEOUT: Duration = Duration::from_secs(1);
 /// Timeout for a cluster to stop. The three roles stop in sequence, and each is killed after ten seconds.
 const STOP_TIMEOUT: Duration = Duration::from_secs(40);
@@ -49,6 +51,7 @@ pub(crate) async fn start(dir: &Path, layout: &Layout) -> Result<(), DevError> {
         }
         if let Some(file) = ClusterFile::read(dir)?.filter(|file| file.ready && file.supervisor_pid == pid) {
             wait_for_all_sql_ports(&file).await;
+            wait_until_router_has_replicas(&file).await;
             let dir = dir.display();
             let router = layout.router().map_or_else(String::new, |[writer, reader]| {
                 format!("router: {writer} for read-write clients, {reader} for read-only clients\n")
@@ -78,6 +81,22 @@ async fn wait_for_all_sql_ports(file: &ClusterFile) {
             }
             sleep(POLL_INTERVAL).await;
         }
+    }
+}
+
+/// Waits until the router has measured the lag of every replica. Before that, it sends readers to the writer.
+async fn wait_until_router_has_replicas(file: &ClusterFile) {
+    let running = |role| file.children.iter().filter(move |child| child.role == role && !child.stopped);
+    let replicas = running(Role::Engine).count().saturating_sub(1);
+    let Some(router) = running(Role::Router).next().filter(|_| replicas > 0) else { return };
+    let deadline = Instant::now() + ROUTING_TIMEOUT;
+    while Instant::now() < deadline {
+        let health = http_get::health(&router.http.to_string(), PROBE_TIMEOUT).await.unwrap_or_default();
+        let listed = health["replicas"].as_array().into_iter().flatten();
+        if listed.filter(|replica| replica["lag_ms"].is_number()).count() >= replicas {
+            return;
+        }
+        sleep(POLL_INTERVAL).await;
     }
 }
 
