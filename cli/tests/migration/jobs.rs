@@ -52,7 +52,13 @@ fn jobs_of_several_roles_in_another_database_move_without_a_superuser() {
     migration.fails("check", "needs EXECUTE on cron.alter_job");
     home.sql("grant execute on function cron.alter_job to clerk");
     migration.fails("check", "cron.timezone is Europe/London");
-    assert!(migration.succeeds("start --skip-unsupported").contains("hides any jobs of postgres"));
+    migration.to.sql("alter system set cron.timezone = 'Europe/London'");
+    migration.to.sql("select pg_reload_conf()");
+    let started = migration.succeeds("start --skip-unsupported");
+    assert!(
+        started.contains("hides any jobs of postgres") && !started.contains("cron.timezone is Europe"),
+        "{started}"
+    );
 
     // This user may not end a superuser's session, so the pause waits for that writer.
     let writer = migration.from.as_user("postgres").session();

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, HashMap};
 
 use sextant_sql::cron::{ListedJob, Schedule};
+use sextant_values::TimeZone;
 
 /// How long after its time a run is still made up for, when no scheduler was there to see that time.
 const CATCH_UP_SECONDS: i64 = 300;
@@ -35,8 +36,8 @@ impl Agenda {
         Agenda { entries: BTreeMap::new(), inherited, started, updated: now, claims: 0 }
     }
 
-    /// Replaces the jobs, and finds the times that have come up to `now`.
-    pub(super) fn update(&mut self, jobs: Vec<ListedJob>, now: i64) {
+    /// Replaces the jobs, and finds the times that have come up to `now`. Schedules are read in `zone`.
+    pub(super) fn update(&mut self, jobs: Vec<ListedJob>, now: i64, zone: &TimeZone) {
         let (mut known, inherited) = (std::mem::take(&mut self.entries), std::mem::take(&mut self.inherited));
         for ListedJob { id, schedule } in jobs {
             let unchanged =
@@ -57,8 +58,9 @@ impl Agenda {
             });
             match entry.schedule {
                 Some(Schedule::Calendar(calendar)) => {
-                    entry.due =
-                        calendar.last_match(entry.since.max(now - CATCH_UP_SECONDS), now).or(entry.due);
+                    entry.due = calendar
+                        .last_match_in(zone, entry.since.max(now - CATCH_UP_SECONDS), now)
+                        .or(entry.due);
                     entry.since = entry.since.max(now);
                 }
                 Some(Schedule::Interval(seconds)) if now >= entry.since + seconds => {
@@ -98,7 +100,7 @@ mod tests {
     fn update(agenda: &mut Agenda, schedules: &[&str], now: i64) -> Vec<(i64, i64)> {
         let jobs =
             schedules.iter().zip(1..).map(|(text, id)| ListedJob { id, schedule: Schedule::parse(text) });
-        agenda.update(jobs.collect(), now);
+        agenda.update(jobs.collect(), now, &TimeZone::default());
         agenda.due()
     }
 

@@ -156,7 +156,7 @@ impl Scheduler {
         }
         let jobs = cron::list_jobs(&self.db, self.installation).await?;
         if let Some(agenda) = &mut self.agenda {
-            agenda.update(jobs, now);
+            agenda.update(jobs, now, &self.server.cron_time_zone());
         }
         Ok(())
     }

@@ -191,6 +191,10 @@ impl Server {
         self.volume.get_or_init(|| name.to_owned());
     }
 
+    pub(crate) fn cron_time_zone(&self) -> sextant_values::TimeZone {
+        self.settings.cron_time_zone()
+    }
+
     pub(crate) fn set_listen_address(&self, listen: SocketAddr) {
         self.address.get_or_init(|| match listen {
             _ if !listen.ip().is_unspecified() => listen,

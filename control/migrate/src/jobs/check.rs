@@ -21,11 +21,14 @@ fn depends_on_time_zone(schedule: &str) -> bool {
 }
 
 impl JobStore {
-    /// Returns the scheduler's time zone unless it is UTC all year, or the error with which the server hides it.
-    async fn foreign_time_zone(&mut self) -> Result<std::result::Result<Option<String>, String>> {
-        let sql = "SELECT zone FROM current_setting('cron.timezone', true) zone WHERE EXISTS (
-            SELECT FROM (VALUES (now()), (now() + interval '4 months'), (now() + interval '8 months')) t (at)
-            WHERE at AT TIME ZONE zone <> at AT TIME ZONE 'UTC')";
+    /// Returns the scheduler's time zone unless it agrees with the zone `target` all year, or the error with which the server hides it.
+    async fn other_time_zone(&mut self, target: &str) -> Result<std::result::Result<Option<String>, String>> {
+        let sql = &format!(
+            "SELECT zone FROM current_setting('cron.timezone', true) zone WHERE EXISTS (
+             SELECT FROM generate_series(now(), now() + interval '1 year', interval '1 day') at
+             WHERE at AT TIME ZONE zone <> at AT TIME ZONE {})",
+            quote_literal(target)
+        );
         self.server.query("BEGIN").await?;
         let zone = self.server.attempt(sql).await?.map(|rows| rows.first().map(|row| row.text(0).to_owned()));
         self.server.query("ROLLBACK").await.map(|_| zone)
@@ -51,7 +54,11 @@ impl Migration<'_> {
             );
             report.add(false, KIND, "pg_cron", problem);
         }
-        let (zone, is_kept_here) = (store.foreign_time_zone().await?, quote_literal(&home) == store.database);
+        let rows =
+            self.target.query("SELECT coalesce(current_setting('cron.timezone', true), 'GMT')").await?;
+        let target_zone = rows.first().map_or("GMT", |row| row.text(0));
+        let (zone, is_kept_here) =
+            (store.other_time_zone(target_zone).await?, quote_literal(&home) == store.database);
         for job in store.jobs().await?.iter().filter(|job| job.is_active) {
             if job.moves {
                 self.check_job(job, &mut store, report).await?;
@@ -65,12 +72,14 @@ impl Migration<'_> {
                 Ok(Some(zone)) => (
                     !start.skip_unsupported,
                     format!(
-                        "cron.timezone is {zone}, but Sextant reads its schedule in UTC. Deactivate it or pass --skip-unsupported, and change the schedule after the cutover"
+                        "cron.timezone is {zone}, but the target reads its schedule in {target_zone}. Set cron.timezone there with ALTER SYSTEM and run pg_reload_conf(), or pass --skip-unsupported and change the schedule after the cutover"
                     ),
                 ),
                 Err(problem) => (
                     false,
-                    format!("Sextant reads its schedule in UTC, and cron.timezone is unknown: {problem}"),
+                    format!(
+                        "the target reads its schedule in {target_zone}, and the source's cron.timezone is unknown: {problem}"
+                    ),
                 ),
             };
             report.add(is_obstacle, KIND, job.to_string(), problem);

@@ -1,6 +1,6 @@
-//! The schedule of a job: five fields as in crontab, a macro such as `@daily`, or an interval in seconds. All times are UTC.
+//! The schedule of a job: five fields as in crontab, a macro such as `@daily`, or an interval in seconds.
 
-use sextant_values::{SqlError, SqlResult, date_parts, sqlstate};
+use sextant_values::{SqlError, SqlResult, TimeZone, date_parts, sqlstate};
 
 /// The longest text of a schedule. Such a text is stored within its row.
 const BYTES_MAX: usize = 1000;
@@ -9,6 +9,9 @@ const MONTHS: [&str; 12] =
 const WEEKDAYS: [&str; 7] = ["sun", "mon", "tue", "wed", "thu", "fri", "sat"];
 /// The bit of [`Calendar::days`] for `$`, the last day of a month.
 const LAST_DAY: u64 = 1;
+const EVERY_HOUR: u64 = (1 << 24) - 1;
+/// The largest change of the clock that counts as daylight saving.
+const CLOCK_CHANGE_MINUTES_MAX: i64 = 180;
 
 /// When a job runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -78,11 +81,29 @@ impl Schedule {
 }
 
 impl Calendar {
-    /// Returns the last matching time after `after` and up to `until`. Times are in seconds since 2000-01-01.
+    /// Returns the last matching time after `after` and up to `until`. Times are in seconds since 2000-01-01 UTC.
     #[must_use]
     pub fn last_match(&self, after: i64, until: i64) -> Option<i64> {
-        let mut minutes = after.div_euclid(60) + 1..=until.div_euclid(60);
-        minutes.rfind(|minute| self.matches(*minute)).map(|minute| minute * 60)
+        self.last_match_in(&TimeZone::default(), after, until)
+    }
+
+    /// Like [`Calendar::last_match`], for a schedule in the local time of `zone`. As in Vixie cron, a job for certain hours runs
+    /// once on a day whose clock changes: right after a gap that skips its time, and only in the first of two equal hours.
+    #[must_use]
+    pub fn last_match_in(&self, zone: &TimeZone, after: i64, until: i64) -> Option<i64> {
+        let local = |minute: i64| {
+            minute + i64::from(zone.offset_at(minute.saturating_mul(60_000_000))).div_euclid(60)
+        };
+        let is_due = |minute: &i64| {
+            let now = local(*minute);
+            if self.hours == EVERY_HOUR {
+                return self.matches(now);
+            }
+            let is_repeated = || (1..=CLOCK_CHANGE_MINUTES_MAX).any(|back| local(minute - back) == now);
+            let first = (local(minute - 1) + 1).clamp(now - CLOCK_CHANGE_MINUTES_MAX, now);
+            (first..=now).any(|time| self.matches(time)) && !is_repeated()
+        };
+        (after.div_euclid(60) + 1..=until.div_euclid(60)).rfind(is_due).map(|minute| minute * 60)
     }
 
     fn matches(&self, minute: i64) -> bool {

@@ -57,3 +57,18 @@ fn invalid_schedules_are_refused() {
         assert!(Schedule::parse(text).is_err(), "{text}");
     }
 }
+
+#[test]
+fn a_job_for_one_hour_runs_once_on_the_days_when_the_clock_changes() {
+    let berlin = sextant_values::TimeZone::parse("Europe/Berlin").unwrap();
+    // Returns the minutes of a day, in UTC, at which a job runs.
+    let runs = |schedule: &str, day: i64| {
+        let Ok(Schedule::Calendar(calendar)) = Schedule::parse(schedule) else { panic!("{schedule}") };
+        let is_due = |second: i64| calendar.last_match_in(&berlin, second - 1, second).is_some();
+        (0..180).filter(|minute| is_due(day * 86_400 + minute * 60)).collect::<Vec<_>>()
+    };
+    // The clock changed at 01:00 UTC on 2000-03-26 and on 2000-10-29.
+    let (winter, spring, autumn) = (10, 85, 302);
+    assert_eq!([winter, spring, autumn].map(|day| runs("30 2 * * *", day)), [[90], [60], [30]]);
+    assert_eq!([winter, spring, autumn].map(|day| runs("30 * * * *", day)), [[30, 90, 150]; 3]);
+}

@@ -7,7 +7,7 @@ use std::sync::{Arc, Weak};
 use sextant_resources::sync::Mutex;
 use sextant_sql::catalog::SystemSettings;
 use sextant_sql::{Database, StoredSetting};
-use sextant_values::now_micros;
+use sextant_values::{TimeZone, now_micros};
 
 use super::SharedSettings;
 use super::system::{SystemValues, describe_stored};
@@ -46,6 +46,13 @@ impl SettingsLoader {
     /// Returns the rows of `pg_file_settings`.
     pub(crate) fn describe_stored(&self) -> Vec<StoredSetting> {
         self.stored().entries.into_iter().map(describe_stored).collect()
+    }
+
+    /// Returns the zone of the schedules of jobs.
+    pub(crate) fn cron_time_zone(&self) -> TimeZone {
+        let values = Arc::clone(&self.loaded.lock().values);
+        let name = super::key("cron.timezone").ok().and_then(|key| values.get(&key));
+        name.and_then(|name| TimeZone::parse(name).ok()).unwrap_or_default()
     }
 
     pub(crate) fn last_reload(&self) -> Option<i64> {

@@ -11,7 +11,8 @@ use super::table::{Context, Setting};
 use super::{CANT_CHANGE_PARAMETER, Key, Settings, State, Value, key, unrecognized, value};
 
 /// The settings of the whole server that the engine implements.
-const IMPLEMENTED: [&str; 4] = ["log_checkpoints", "log_line_prefix", "log_timezone", "sextant.log_format"];
+const IMPLEMENTED: [&str; 5] =
+    ["cron.timezone", "log_checkpoints", "log_line_prefix", "log_timezone", "sextant.log_format"];
 
 /// Settings of the whole server, with the value that describes what the engine always does.
 const FIXED: [(&str, &str); 7] = [

@@ -136,7 +136,7 @@ fn text(setting: &Setting, value: &str, now: &str) -> SqlResult<String> {
         }
         "application_name" => Ok(printable_ascii(value)),
         "DateStyle" => sextant_sql::date_style(value, now),
-        "TimeZone" | "log_timezone" => {
+        "TimeZone" | "cron.timezone" | "log_timezone" => {
             TimeZone::parse(value.trim()).map(|zone| zone.name().to_owned()).map_err(|_| invalid(name, value))
         }
         "sextant.acknowledged" | "sextant.read_after"
