@@ -31,6 +31,7 @@ pub(crate) async fn serve(
         .get("/purge-holders", Audience::Readers, purge_holders)
         .get("/load/{from}/{to}", Audience::Readers, load)
         .get("/follow", Audience::Peers, crate::replica::serve_follower)
+        .get("/running/{lsn}", Audience::Peers, crate::replica::serve_running)
         .get("/newest", Audience::Everyone, crate::replica::serve_newest);
     let health = probe.clone();
     http::serve_routes(listen, move || health.health(), routes).await

@@ -286,3 +286,25 @@ async fn the_scans_of_a_replica_get_it_a_visibility_map() {
     run(&writer, "delete from t where id = 7").await;
     until(&replica, query, "99").await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_replica_tells_which_transactions_its_snapshot_sees_as_running() {
+    let mut volume = Volume::with_replicas(1, &[]);
+    let (writer, slow, replica) =
+        (volume.connect().await, volume.connect().await, any_engine(volume.port() + 1).await);
+    run(&writer, "create table t (id int)").await;
+    run(&writer, "begin; insert into t values (1); rollback").await;
+    let open = text(&slow, "begin; insert into t values (2); select pg_current_xact_id()").await;
+    let later = text(&writer, "insert into t values (3) returning pg_current_xact_id()").await;
+    until(&replica, "select sum(id) from t", "3").await;
+    let seen = format!(
+        "select (pg_snapshot_xmin(s) = '{open}', pg_visible_in_snapshot('{open}', s), pg_visible_in_snapshot('{later}', s))
+         from pg_current_snapshot() s"
+    );
+    run(&replica, "begin isolation level repeatable read; select from t").await;
+    run(&slow, "commit").await;
+    assert_eq!(text(&replica, &seen).await, "(t,f,t)");
+    run(&replica, "commit").await;
+    until(&replica, &seen, "(f,t,t)").await;
+    volume.stop();
+}

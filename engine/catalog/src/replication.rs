@@ -4,8 +4,8 @@ use std::net::SocketAddr;
 
 use sextant_pages::space;
 use sextant_redo::{FeatureLevel, Lsn};
-use sextant_tables::txn::TxnError;
-use sextant_values::SqlResult;
+use sextant_tables::txn::{RunningTransactions, TxnError};
+use sextant_values::{SqlError, SqlResult};
 use sextant_volume_interface::BoxFuture;
 
 use crate::Catalog;
@@ -56,6 +56,12 @@ pub trait Replication: std::fmt::Debug + Send + Sync {
     /// 55000 while some process does not support the level.
     fn adopt_level(&self, _level: FeatureLevel, _what: &'static str) -> BoxFuture<'_, SqlResult<()>> {
         Box::pin(async { Ok(()) })
+    }
+
+    /// On a replica, asks the writer which transactions a snapshot at this LSN sees as running. Aborts are not logged, so only the
+    /// writer knows.
+    fn running_transactions(&self, _snapshot: Lsn) -> BoxFuture<'_, SqlResult<RunningTransactions>> {
+        Box::pin(async { Err(SqlError::unsupported("pg_current_snapshot() on this engine")) })
     }
 }
 

@@ -45,16 +45,15 @@ fn id_if_assigned(show: fn(u64) -> Datum) -> Step<Datum> {
     })
 }
 
-fn running(cx: &EvalCx<'_>) -> Step<Datum> {
-    if cx.db()?.is_replica() {
-        return Err(
-            SqlError::unsupported("pg_current_snapshot() or txid_current_snapshot() on a replica").into()
-        );
-    }
+fn running() -> Step<Datum> {
     wait(|host| {
         let Statement { db, snapshot, .. } = host.statement();
         Box::pin(async move {
-            let RunningTransactions { xmin, xmax, others } = db.txns.running_transactions(snapshot).await?;
+            let RunningTransactions { xmin, xmax, others } = match (db.is_replica(), db.replication()) {
+                (false, _) => db.txns.running_transactions(snapshot).await?,
+                (true, Some(writer)) => writer.running_transactions(snapshot.lsn).await?,
+                (true, None) => return Err(SqlError::unsupported("pg_current_snapshot() for a past time")),
+            };
             Ok(Datum::text(PgSnapshot { xmin, xmax, running: others }.to_string()))
         })
     })
@@ -116,12 +115,12 @@ pub(super) static WAITING: &[WaitingFunction] = &[
     }),
     function!(stable "pg_current_xact_id", [] -> XID8, |_, _| current_id(xid8_to_datum)),
     function!(stable "pg_current_xact_id_if_assigned", [] -> XID8, |_, _| id_if_assigned(xid8_to_datum)),
-    function!(stable "pg_current_snapshot", [] -> PG_SNAPSHOT, |cx, _| running(cx)),
+    function!(stable "pg_current_snapshot", [] -> PG_SNAPSHOT, |_, _| running()),
     function!(volatile "pg_xact_status", [XID8] -> TEXT, |_, a| {
         status(xid8_from_stored(a[0].as_i64().unwrap_or_default()))
     }),
     function!(stable "txid_current", [] -> INT8, |_, _| current_id(as_integer)),
     function!(stable "txid_current_if_assigned", [] -> INT8, |_, _| id_if_assigned(as_integer)),
-    function!(stable "txid_current_snapshot", [] -> TXID_SNAPSHOT, |cx, _| running(cx)),
+    function!(stable "txid_current_snapshot", [] -> TXID_SNAPSHOT, |_, _| running()),
     function!(volatile "txid_status", [INT8] -> TEXT, |_, a| status(a[0].as_i64().unwrap_or(0) as u64)),
 ];

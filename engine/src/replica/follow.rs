@@ -497,7 +497,11 @@ impl Work {
             _ = &mut *ended => return Ok(()),
         };
         let _ = self.database.set(Arc::clone(&database));
-        database.set_replication(Arc::new(Writer::new(Arc::clone(&self.follows), Arc::clone(&self.store))));
+        database.set_replication(Arc::new(Writer::new(
+            Arc::clone(&self.follows),
+            self.config.http_token.clone(),
+            Arc::clone(&self.store),
+        )));
         let server = Server::with_authenticator(
             self.probe.authenticator(),
             Arc::clone(&database),

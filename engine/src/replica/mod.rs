@@ -26,7 +26,7 @@ pub(crate) use link::Link;
 pub(crate) use replay::Replay;
 pub(crate) use serve::{ReplicationSource, serve_follower};
 pub(crate) use takeover::{Takeover, expect_replicas};
-pub(crate) use writer::serve_newest;
+pub(crate) use writer::{serve_newest, serve_running};
 
 /// The protocol name in the HTTP `Upgrade` header.
 const PROTOCOL: &str = "sextant-follow";

@@ -7,7 +7,7 @@ use std::collections::{HashMap, VecDeque};
 
 use sextant_redo::Lsn;
 
-use super::{LockOwner, Outcome, Readers, Snapshot, TransactionSystem, TxId, TxnError};
+use super::{LockOwner, Outcome, Snapshot, TransactionSystem, TxId, TxnError};
 use crate::yielding;
 
 /// The number of ids examined between checks of the time slice.
@@ -30,9 +30,9 @@ pub struct RunningTransactions {
 }
 
 impl XminHistory {
-    /// Creates the initial state, in which all transactions below the id `first` have ended.
-    pub(super) fn before(first: u64) -> XminHistory {
-        XminHistory(VecDeque::from([(Lsn::ZERO, first)]))
+    /// Creates the initial state, in which all transactions below the id `first` have ended by the LSN `opened_at`.
+    pub(super) fn before(first: u64, opened_at: Lsn) -> XminHistory {
+        XminHistory(VecDeque::from([(opened_at, first)]))
     }
 
     /// Returns an id below which all transactions had ended for a snapshot that is in use.
@@ -43,10 +43,10 @@ impl XminHistory {
 }
 
 impl TransactionSystem {
-    /// Records the id below which all transactions have ended, and discards records that no snapshot needs.
+    /// Records the id below which all transactions have ended, and discards records that no snapshot needs, here or on a replica.
     pub(super) fn note_ended(&self) {
         let begun = self.commits.next_id_synchronized();
-        let oldest = self.snapshots.horizon(&**self.pool().store(), Readers::Volume);
+        let oldest = self.horizon();
         let mut ended = self.ended.lock();
         let Some((mut at, first)) = ended.0.back().copied() else { return };
         let mut next = first;
@@ -77,8 +77,23 @@ impl TransactionSystem {
 
     /// Returns the transactions that a snapshot sees as in progress. Not for use on replicas, which assign no ids.
     pub async fn running_transactions(&self, snapshot: &Snapshot) -> Result<RunningTransactions, TxnError> {
+        self.running_at(snapshot.lsn, |id| snapshot.own.contains(id)).await
+    }
+
+    /// Like [`TransactionSystem::running_transactions`], for a replica's snapshot at `lsn`. Returns `None` if that is older than
+    /// this writer, or than every snapshot that it keeps versions for.
+    pub async fn running_on_replica(&self, lsn: Lsn) -> Result<Option<RunningTransactions>, TxnError> {
+        let running = self.running_at(lsn, |_| false).await?;
+        Ok(self.ended.lock().0.front().is_some_and(|(oldest, _)| *oldest <= lsn).then_some(running))
+    }
+
+    async fn running_at(
+        &self,
+        at: Lsn,
+        is_own: impl Fn(TxId) -> bool,
+    ) -> Result<RunningTransactions, TxnError> {
         let begun = self.commits.next_id_synchronized();
-        let first = self.ended.lock().ended_below(snapshot.lsn).unwrap_or(begun);
+        let first = self.ended.lock().ended_below(at).unwrap_or(begun);
         let (mut xmax, mut own, mut others) = (first, None, Vec::new());
         for id in first..begun {
             if id % AT_ONCE == 0 {
@@ -90,13 +105,13 @@ impl TransactionSystem {
                 None => self.read_outcome(id).await?.unwrap_or(Outcome::Aborted),
             };
             let has_ended = match outcome {
-                Outcome::Committed(lsn) => lsn <= snapshot.lsn,
+                Outcome::Committed(lsn) => lsn <= at,
                 Outcome::Aborted => true,
                 Outcome::InProgress => false,
             };
             match has_ended {
                 true => xmax = id + 1,
-                false if snapshot.own.contains(TxId(id)) => own = own.or(Some(id)),
+                false if is_own(TxId(id)) => own = own.or(Some(id)),
                 false => others.push(id),
             }
         }

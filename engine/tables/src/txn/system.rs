@@ -163,7 +163,8 @@ impl TransactionSystem {
             }
         };
         let oldest = commits.active.ids().into_iter().min().map_or(commits.next_id(), |id| id.0);
-        let (ended, stats) = (Mutex::new(XminHistory::before(oldest)), DatabaseStats::new());
+        let (ended, stats) =
+            (Mutex::new(XminHistory::before(oldest, pool.store().vdl())), DatabaseStats::new());
         let undo = UndoSpace::open(&pool).await?;
         let drops = PendingDrops::open(&pool).await?;
         let common = Arc::new(SharedTxnState {
