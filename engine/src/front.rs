@@ -450,11 +450,13 @@ async fn end(
         StopReason::Asked => {
             probe.set_phase("stopping");
             stop(server, drain).await;
+            save_change_counts(server).await;
             Ok(())
         }
         StopReason::Rests => {
             // An engine pauses only when no client is connected, so there are no sessions to drain.
             *probe.state.lock() = State { phase: PAUSING, open: None, is_writer: false };
+            save_change_counts(server).await;
             Ok(())
         }
         StopReason::HandsOver => {
@@ -467,6 +469,22 @@ async fn end(
             server.end_sessions(TerminationReason::Lost, SESSION_CLOSE_TIMEOUT).await;
             Err(error.into())
         }
+    }
+}
+
+/// Saves the counts that make automatic ANALYZE due. The stop goes on if that fails.
+async fn save_change_counts(server: &Server) {
+    const TIMEOUT: Duration = Duration::from_secs(1);
+    let save = async {
+        for database in server.database().open_databases().await {
+            sextant_sql::save_change_counts(&database).await?;
+        }
+        Ok::<_, SqlError>(())
+    };
+    if !matches!(tokio::time::timeout(TIMEOUT, Box::pin(save)).await, Ok(Ok(()))) {
+        tracing::warn!(
+            "could not save the counts of changed rows; automatic ANALYZE may come later than usual"
+        );
     }
 }
 

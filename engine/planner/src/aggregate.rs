@@ -6,7 +6,7 @@ use sextant_expr::rel::{AggregateCall, Rel};
 
 use super::operators::precompute_in_projection;
 use super::ordering::{WantedOrder, incremental_grouping};
-use super::{Aggregation, Plan, PlannerContext, Request, build_remapped, min_max};
+use super::{Aggregation, Plan, PlannerContext, Request, build_remapped, foreign_scan, min_max};
 
 pub(super) fn build(cx: &PlannerContext, input: Rel, mut of: Aggregation, order: &WantedOrder) -> Plan {
     let input = precompute_in_projection(input, of.group_keys.iter_mut().map(|(key, _)| key));
@@ -26,6 +26,9 @@ fn over_rows(cx: &PlannerContext, input: Rel, mut of: Aggregation, order: &Wante
     let input = build_remapped(cx, input, below);
     let of_calls = of.calls.iter_mut().flat_map(AggregateCall::exprs_mut);
     of.group_keys.iter_mut().map(|(key, _)| key).chain(of_calls).for_each(|expr| input.remap(expr));
+    if let Some(remote) = foreign_scan::remote_grouping(cx, &input.plan, &of) {
+        return remote;
+    }
     sort_keys.iter_mut().for_each(|key| input.remap(&mut key.expr));
     incremental_grouping(Plan::Aggregate(Box::new(input.plan), Arc::new(of)), sort_keys)
 }

@@ -1,7 +1,8 @@
 //! Row count and cost estimates. The unit of cost is PostgreSQL's: one sequential page read. The constants model this executor,
 //! where pages are in memory and a lookup by row ID costs as much as reading sixteen rows sequentially.
 
-use sextant_catalog::TableInfo;
+use sextant_catalog::{IndexEntryKind, TableInfo};
+use sextant_expr::foreign::ForeignScan;
 use sextant_expr::immutable::index_expr_tree;
 use sextant_expr::rel::{JoinKind, SetOperation};
 use sextant_expr::{Expr, SpilledRows, immutable};
@@ -46,6 +47,11 @@ const LOAD: f64 = 4.0 * ROW;
 pub(super) const SERIAL_SCAN_ROWS: f64 = 160_000.0;
 /// The factor by which parallel workers are assumed to speed up a scan.
 const PARALLEL_GAIN: f64 = 2.0;
+/// The cost of a row that a vector search finds and fetches, and that its filter rejects. A sequential scan computes no distance for it.
+const REJECTED_VECTOR: f64 = LOOKUP;
+/// The cost of a query on a foreign server, and of fetching one of its rows.
+const REMOTE_QUERY: f64 = 20.0;
+const REMOTE_ROW: f64 = 1.0;
 /// The default row count when nothing is known.
 const UNKNOWN: f64 = 1000.0;
 /// The assumed width of a computed column, in bytes.
@@ -89,6 +95,10 @@ pub(crate) fn estimate(plan: &Plan) -> Estimate {
         Plan::One => Estimate::new(1.0, 0.0, 0.01),
         Plan::Scan(scan) => of_scan(scan),
         Plan::Values(rows, _) => Estimate::new(rows.len() as f64, 0.0, rows.len() as f64 * EMIT),
+        Plan::Functions(items, _) if let Some(scan) = ForeignScan::of(items) => {
+            let rows = matching_rows(&scan.relation.table, scan.conditions());
+            Estimate::new(rows, REMOTE_QUERY, REMOTE_QUERY + rows * REMOTE_ROW)
+        }
         Plan::Functions(items, _) => {
             let is_array = items.iter().all(|item| item.source.name() == "unnest");
             let rows = match items.first().and_then(SpilledRows::of_scan) {
@@ -271,11 +281,12 @@ fn of_scan(scan: &Scan) -> Estimate {
         AccessPath::Table => Estimate::new(rows, 0.0, total),
         AccessPath::RowIdRange(range) => Estimate::new(rows * range_share(table, range), LOOKUP, total),
         AccessPath::RowIds(_) => Estimate::new(rows.min(total / LOOKUP), LOOKUP, total),
-        AccessPath::Method(access) => Estimate::new(
-            rows,
-            access.index.store.method().map_or(1.0, |method| method.cost().startup) * LOOKUP,
-            total,
-        ),
+        AccessPath::Method(access) => {
+            let startup = access.index.store.method().map_or(1.0, |method| method.cost().startup) * LOOKUP;
+            let rejected =
+                if access.index.entries == IndexEntryKind::Vectors { rows_of(table) - rows } else { 0.0 };
+            Estimate::new(rows, startup, total + rejected * REJECTED_VECTOR)
+        }
         _ => Estimate::new(rows, LOOKUP, total),
     }
 }

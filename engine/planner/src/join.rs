@@ -17,8 +17,8 @@ use super::remapped::RemappedPlan;
 use super::rewrites::with_cheaper_semi_join_order;
 use super::system_scan::tested_column;
 use super::{
-    Join, Plan, PlannerContext, Request, apply, build_remapped, build_restricted, filtered, lookup, order,
-    security, system_join,
+    Join, Plan, PlannerContext, Request, apply, build_remapped, build_restricted, filtered, foreign_scan,
+    lookup, order, security, system_join,
 };
 
 /// The join inputs that an expression refers to.
@@ -189,6 +189,7 @@ pub(super) fn build(
     let is_whole = left.columns.is_none() && (kind.outputs_left_only() || right.columns.is_none());
     columns.truncate(given);
     let plan = Plan::Join(Box::new(left.plan), Box::new(right.plan), Arc::new(join));
+    let plan = foreign_scan::with_remote_join(cx, plan);
     let plan = if may_run_earlier { with_cheaper_semi_join_order(plan) } else { plan };
     RemappedPlan {
         plan: filtered(plan, above),

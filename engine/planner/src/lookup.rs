@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use sextant_catalog::TableInfo;
 use sextant_expr::Expr;
+use sextant_expr::foreign::ForeignScan;
 use sextant_expr::rel::{JoinKind, Rel};
 use sextant_session::session::planner_switches::Method;
 
@@ -24,7 +25,8 @@ use super::order::table_of;
 use super::replanning::can_plan_join_input_again;
 use super::selectivity::{TableColumn, combined_selectivity};
 use super::{
-    Apply, Plan, Request, access, build_restricted, filtered, partitions, remapped, security, system_join,
+    Apply, Plan, Request, access, build_restricted, filtered, foreign_scan, partitions, remapped, security,
+    system_join,
 };
 use crate::PlannerContext;
 
@@ -232,7 +234,8 @@ fn has_hash_key(conditions: &[Expr], left_width: usize) -> bool {
 fn reads_only_tables(rel: &Rel) -> bool {
     let mut all = match rel {
         Rel::CteScan(query, args) => args.is_empty() && query.inlined().is_some_and(reads_only_tables),
-        Rel::System(..) | Rel::WorkTableScan(_) | Rel::Functions(..) | Rel::RowCopy(..) => false,
+        Rel::Functions(items, _) => ForeignScan::of(items).is_some_and(|scan| scan.locking.is_none()),
+        Rel::System(..) | Rel::WorkTableScan(_) | Rel::RowCopy(..) => false,
         Rel::Values { .. } | Rel::SingleRow => false,
         _ => true,
     };
@@ -266,6 +269,11 @@ pub(super) fn indexed_share(cx: &PlannerContext, rel: &Rel, conditions: &[Expr])
             security::retain_for_access(rel, &mut conditions);
             condition.clone().collect_conjuncts(&mut conditions);
             indexed_share(cx, input, &conditions)
+        }
+        // The server is assumed to have an index. Few rows are looked up, so little is lost if it has none.
+        Rel::Functions(items, _) => {
+            let has_key = foreign_scan::has_lookup_key(ForeignScan::of(items)?, conditions);
+            has_key.then(|| combined_selectivity(conditions, &|_| None))
         }
         Rel::Sort(input, _) | Rel::Distinct(input, _) => indexed_share(cx, input, conditions),
         Rel::Project(input, exprs) => indexed_share(cx, input, &below_projection(conditions, exprs)),

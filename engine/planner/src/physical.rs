@@ -68,10 +68,9 @@ impl Request {
 /// Runs all passes on a query, and plans it. The request must have no conditions.
 pub(crate) fn build_query(cx: &PlannerContext, rel: Rel, request: Request) -> Plan {
     let (rel, levels) = passes::run(cx, rel, request.needed.as_deref());
-    let plan = build(cx, rel, request);
     match levels {
-        Some(levels) => levels.enforce(plan),
-        None => plan,
+        Some(levels) => levels.enforce(build(&cx.with_security_levels(), rel, request)),
+        None => build(cx, rel, request),
     }
 }
 

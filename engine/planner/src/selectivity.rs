@@ -8,6 +8,7 @@ use sextant_values::{Comparison, Datum, SqlType, compare};
 
 use super::access::Bound;
 use super::element_selectivity::{self, default_selectivity};
+use super::plan_time::{assumed_value, is_point_in_time};
 use super::term::{TermKind, term};
 
 /// The default selectivity of an equality.
@@ -25,6 +26,13 @@ const LISTED: f64 = 0.02;
 pub(super) const LISTED_VALUES: f64 = 10.0;
 /// The default number of distinct values in a column.
 const VALUES: f64 = 200.0;
+
+/// The least fraction of the rows that are assumed to be newer than the statistics, because a plan lasts until the next ANALYZE.
+const RECENT_MIN: f64 = 0.002;
+/// The least fraction of those rows that are assumed to lie above any lower bound.
+const RECENT_ABOVE_MIN: f64 = 0.1;
+/// The values of a column grow with time if they correlate this much with the order of the rows.
+const ASCENDING: f64 = 0.9;
 
 /// A table column whose statistics can be looked up.
 #[derive(Clone, Copy)]
@@ -46,6 +54,33 @@ impl<'a> TableColumn<'a> {
     fn statistics_for(self, value: &Value) -> Option<&'a ColumnStatistics> {
         let is_leakproof = || value.cast.is_none() && has_leakproof_comparisons(value.ty);
         self.statistics().filter(|_| !self.table.has_hidden_rows() || is_leakproof())
+    }
+
+    /// Returns the fraction of the rows that were written after ANALYZE, and so may have values that it has not seen.
+    fn recent_share(self) -> f64 {
+        (self.table.changes_since_analyze() as f64 / super::estimate::rows_of(self.table)).min(0.5)
+    }
+
+    /// Estimates the fraction of rows whose value is less than the bound of a range.
+    fn below_bound(self, value: &Value, is_lower: bool) -> Option<f64> {
+        let known = self.statistics_for(value)?;
+        let share = below(known, value)?;
+        let ([first, .., last], true) =
+            (&known.histogram[..], known.correlation >= ASCENDING || is_point_in_time(known.ty))
+        else {
+            return Some(share);
+        };
+        // Recent rows are assumed to continue the histogram at its average density.
+        let recent = self.recent_share().max(RECENT_MIN);
+        let passed = match [first, last, &value.value].map(scalar) {
+            [Some(first), Some(last), Some(bound)] if last > first => {
+                (bound - last) / (last - first) * (1.0 - recent) / recent
+            }
+            _ if value.order(last)?.is_lt() => 0.5,
+            _ => 0.0,
+        };
+        let passed = passed.clamp(0.0, if is_lower { 1.0 - RECENT_ABOVE_MIN } else { 1.0 });
+        Some(share * (1.0 - recent) + (1.0 - known.nulls) * recent * passed)
     }
 
     /// Estimates the number of distinct values in the column.
@@ -80,8 +115,8 @@ pub(super) fn independent_selectivity(filters: &[Expr], columns: Columns<'_, '_>
             continue;
         };
         let known = columns(n).and_then(TableColumn::statistics);
-        let below =
-            columns(n).zip(value).and_then(|(column, value)| below(column.statistics_for(&value)?, &value));
+        let is_lower = matches!(op, Comparison::Gt | Comparison::Ge);
+        let below = columns(n).zip(value).and_then(|(column, value)| column.below_bound(&value, is_lower));
         let at = match ranges.iter().position(|(column, ..)| *column == n) {
             Some(at) => at,
             None => {
@@ -146,12 +181,15 @@ fn against_value(filter: &Expr) -> Option<(usize, Comparison, Option<Value>)> {
         (None, Some(n)) if pair.0.is_runtime_constant() => (n, op.commutator(), &pair.1, &pair.0),
         _ => return None,
     };
-    Some((n, op, immutable::constant(value).map(|value| Value { value, ty: *ty, cast: cast_of(of) })))
+    Some((n, op, assumed_value(value).map(|value| Value { value, ty: *ty, cast: cast_of(of) })))
 }
 
 /// Returns the casts around the column in an expression accepted by [`column_of`], rewritten to read column 0.
 fn cast_of(expr: &Expr) -> Option<Expr> {
-    if matches!(expr, Expr::Column(_)) || !expr.is_immutable() {
+    // The time zone moves such a value by less than a day.
+    let is_between_times = matches!(expr, Expr::Cast(cast)
+        if is_point_in_time(cast.source_type) && is_point_in_time(cast.target_type) && cast.expr.is_immutable());
+    if matches!(expr, Expr::Column(_)) || !(expr.is_immutable() || is_between_times) {
         return None;
     }
     let mut cast = expr.clone();
@@ -284,7 +322,8 @@ fn equal(known: Option<TableColumn<'_>>, value: Option<&Value>) -> f64 {
     let common: f64 = statistics.common.iter().map(|(_, share)| share).sum();
     let others = known.distinct() - statistics.common.len() as f64;
     let rest = (1.0 - statistics.nulls - common).max(0.0);
-    if others < 1.0 { rest.min(any) } else { rest / others }
+    // A value that ANALYZE has not seen may be frequent among the rows that were written since.
+    if others < 1.0 { rest.max(known.recent_share() * any).min(any) } else { rest / others }
 }
 
 /// Estimates the fraction of rows whose value is less than `value`.

@@ -64,6 +64,7 @@ pub use prepare::{
 pub use sextant_catalog::{
     FollowerState, IndexExpr, ReceiverState, Replication, RowBatch, STACK_BYTES, search_path,
 };
+pub use sextant_executor::analyze::save_change_counts;
 pub use sextant_executor::{CursorRetention, CursorRows, set_max_processors};
 pub use sextant_session::database::statement_stats::without_constants;
 pub use sextant_session::load_history;

@@ -256,9 +256,7 @@ fn table_rows<'s>(
         put("n_live_tup", sextant_functions::live_tuples(table));
         put("n_dead_tup", count(table.store.garbage_count()));
         let known = table.table_statistics();
-        let inserted =
-            table.store.allocated_row_id_count().saturating_sub(known.map_or(0, |known| known.ids));
-        put("n_mod_since_analyze", count(inserted + table.activity.change_count()));
+        put("n_mod_since_analyze", count(table.changes_since_analyze()));
         if let Some(known) = known {
             put(
                 if known.by_itself { "last_autoanalyze" } else { "last_analyze" },

@@ -9,6 +9,7 @@ use std::sync::{Arc, OnceLock};
 use bytes::BytesMut;
 use sextant_resources::sync::Mutex;
 use sextant_tables::txn::Transaction;
+use sextant_values::row::decode_value;
 use sextant_values::{Datum, FormatContext, SqlResult, SqlType, decode_text, encode_text};
 
 use super::joint_statistics::JointStatistics;
@@ -129,13 +130,16 @@ type StoredTableStatistics = (f64, u64, i64, bool, Vec<StoredColumnStatistics>);
 
 type StoredColumnStatistics = (usize, u32, f32, f32, f64, f32, Vec<String>, Vec<f32>, Vec<String>);
 
-type ParsedStatistics = (TableStatistics, Vec<JointStatistics>);
+/// The last part is the number of changes that an engine has saved when it stopped.
+type ParsedStatistics = (TableStatistics, Vec<JointStatistics>, u64);
 
 /// The column position under which joint statistics are stored, as that column's only common value. Builds without joint
 /// statistics skip it, because no table has such a column.
 const JOINT_POSITION: usize = 1 << 20;
 /// The element statistics of a column are stored under its position plus this number, which older builds skip likewise.
 const ELEMENTS_POSITION: usize = 1 << 21;
+/// The saved number of changes is stored as the distinct count of this position, which older builds skip likewise.
+const CHANGES_POSITION: usize = 1 << 22;
 
 /// The full texts of a temporary table's statistics, by the text that the catalog stores in their place.
 pub(super) type LocalStatistics = Mutex<BTreeMap<String, String>>;
@@ -159,6 +163,11 @@ impl StoredStatistics {
     }
 }
 
+fn catalog_row(table: u32, text: String) -> CatalogRow {
+    let set = [("starelid", Datum::Oid(table)), ("stadata", Datum::text(text))];
+    (&TABLE_STATISTICS, TABLE_STATISTICS.build_row(&set))
+}
+
 impl TableStatistics {
     /// Returns the row that stores these statistics for a table, to pass to [`crate::Catalog::put_object`].
     pub fn to_catalog_row(&self, table: u32) -> CatalogRow {
@@ -167,8 +176,7 @@ impl TableStatistics {
 
     /// Like [`TableStatistics::to_catalog_row`], with the statistics of the table's statistics objects.
     pub fn to_catalog_row_with(&self, table: u32, joint: &[JointStatistics]) -> CatalogRow {
-        let set = [("starelid", Datum::Oid(table)), ("stadata", Datum::text(self.to_json_with(joint)))];
-        (&TABLE_STATISTICS, TABLE_STATISTICS.build_row(&set))
+        catalog_row(table, self.to_json_with(joint))
     }
 
     /// Serializes the statistics as JSON for storage.
@@ -178,6 +186,10 @@ impl TableStatistics {
 
     fn to_json_with(&self, joint: &[JointStatistics]) -> String {
         let spelled = |value: &Datum, ty: SqlType| {
+            // A label can be renamed.
+            if let Datum::Enum(label) = value {
+                return label.oid.to_string();
+            }
             let mut out = BytesMut::new();
             encode_text(value, ty, &FormatContext::default(), &mut out);
             String::from_utf8_lossy(&out).into_owned()
@@ -207,7 +219,12 @@ impl TableStatistics {
         let column = |of: StoredColumnStatistics| {
             let (column, ty, nulls, width, distinct, correlation, values, shares, histogram) = of;
             let ty = table.columns.get(column).map(|column| column.ty).filter(|now| now.oid == ty)?;
-            let value = |text: &String| decode_text(text, ty, &FormatContext::default()).ok();
+            let value = |text: &String| match ty.is_enum() {
+                true => {
+                    decode_value(&text.parse::<u32>().ok()?.to_le_bytes(), ty, table.layout.user_types()).ok()
+                }
+                false => decode_text(text, ty, &FormatContext::default()).ok(),
+            };
             let values: Option<Vec<Datum>> = values.iter().map(value).collect();
             let shares = shares.into_iter().map(f64::from);
             Some(ColumnStatistics {
@@ -228,7 +245,8 @@ impl TableStatistics {
         let joint = columns.iter().filter(|of| of.0 == JOINT_POSITION);
         let joint = joint.filter_map(|of| JointStatistics::from_json(of.6.first()?, table)).collect();
         let columns = columns.into_iter().filter_map(column).collect();
-        Some((TableStatistics { rows, ids, at, by_itself, columns }, joint))
+        let changes = elements.iter().find(|of| of.0 == CHANGES_POSITION).map_or(0, |of| of.4 as u64);
+        Some((TableStatistics { rows, ids, at, by_itself, columns }, joint, changes))
     }
 }
 
@@ -236,13 +254,28 @@ impl TableInfo {
     /// Returns the table's statistics, if it has been analyzed.
     #[must_use]
     pub fn table_statistics(&self) -> Option<&TableStatistics> {
-        self.parsed_statistics().map(|(statistics, _)| statistics)
+        self.parsed_statistics().map(|(statistics, ..)| statistics)
     }
 
     /// Returns what the last ANALYZE collected for the table's statistics objects.
     #[must_use]
     pub fn joint_statistics(&self) -> &[JointStatistics] {
-        self.parsed_statistics().map_or(&[], |(_, joint)| joint)
+        self.parsed_statistics().map_or(&[], |(_, joint, _)| joint)
+    }
+
+    /// Returns the number of updated and deleted rows that earlier engines have saved since the last ANALYZE.
+    #[must_use]
+    pub fn saved_change_count(&self) -> u64 {
+        self.parsed_statistics().map_or(0, |(.., changes)| *changes)
+    }
+
+    /// Returns the number of rows that were inserted, updated or deleted since the last ANALYZE. The inserts of earlier engines
+    /// count once this one has read the table's row id counter.
+    #[must_use]
+    pub fn changes_since_analyze(&self) -> u64 {
+        let analyzed = self.table_statistics().map_or(0, |then| then.ids);
+        let inserted = self.store.allocated_row_id_count().saturating_sub(analyzed);
+        inserted + self.saved_change_count() + self.activity.change_count()
     }
 
     fn parsed_statistics(&self) -> Option<&ParsedStatistics> {
@@ -296,6 +329,31 @@ impl TableInfo {
 }
 
 impl Catalog {
+    /// Stores the number of a table's updated and deleted rows beside its statistics, if it has any. New statistics reset it.
+    pub async fn put_change_count(
+        &self,
+        txn: &mut Transaction,
+        table: &TableInfo,
+        changes: u64,
+    ) -> SqlResult<()> {
+        let stored = table.statistics.as_ref().map(|stored| serde_json::from_str(stored.text()));
+        let Some(Ok::<StoredTableStatistics, _>(mut stored)) = stored else { return Ok(()) };
+        stored.4.retain(|of| of.0 != CHANGES_POSITION);
+        stored.4.push((
+            CHANGES_POSITION,
+            0,
+            0.0,
+            0.0,
+            changes as f64,
+            0.0,
+            Vec::new(),
+            Vec::new(),
+            Vec::new(),
+        ));
+        // Serializing numbers and strings cannot fail.
+        self.put_object(txn, catalog_row(table.oid, serde_json::to_string(&stored).unwrap_or_default())).await
+    }
+
     /// Replaces the statistics of a table, given as `txn` sees it.
     pub async fn put_statistics(
         &self,

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use sextant_catalog::{TEMP_SCHEMA_PREFIX, TableInfo};
 use sextant_session::OpenDatabase;
-use sextant_tables::txn::Transaction;
+use sextant_tables::txn::{Isolation, LockWait, TableLock, Transaction};
 use sextant_values::{Datum, FormatContext, SqlResult, SqlType, decode_text};
 
 use super::{build_due_visibility_maps, compute_statistics, is_analyzable, store_statistics};
@@ -46,8 +46,14 @@ async fn passes(db: Weak<OpenDatabase>) {
 /// Analyzes every table that has changed enough since it was last analyzed.
 pub async fn analyze_due_tables(db: &Arc<OpenDatabase>) -> SqlResult<()> {
     let view = db.catalog.view(None);
-    let due: Vec<u32> =
-        view.tables_for_maintenance().filter(|table| is_due(table)).map(|table| table.oid).collect();
+    let mut due = Vec::new();
+    for table in view.tables_for_maintenance().filter(|table| is_used(table)) {
+        // After a start, only an insert reads the row id counter by itself.
+        if table.store.allocated_row_id_count() == 0 && !read_row_id_counter(db, table).await {
+            continue;
+        }
+        due.extend(is_due(table).then_some(table.oid));
+    }
     for some in due.chunks(AT_ONCE) {
         let mut learned = Vec::new();
         for oid in some {
@@ -90,11 +96,24 @@ pub(super) fn allows_maintenance(table: &TableInfo) -> bool {
     !table.schema.starts_with(TEMP_SCHEMA_PREFIX) && !table.options.iter().any(is_off)
 }
 
+/// Whether this engine has used a table that it may analyze.
+fn is_used(table: &TableInfo) -> bool {
+    table.store.allocated_row_id_count() + table.activity.change_count() > 0
+        && is_analyzable(table)
+        && allows_maintenance(table)
+}
+
+/// Initializes a table's row id counter. Returns false if the table is locked, gone or unreadable.
+async fn read_row_id_counter(db: &OpenDatabase, table: &TableInfo) -> bool {
+    let mut txn = db.txns.begin(Isolation::ReadCommitted);
+    txn.lock_table(table.oid, TableLock::AccessShare, LockWait::NoWait).await.is_ok()
+        && db.catalog.view(None).table(table.oid).is_some_and(|now| now.store.tree == table.store.tree)
+        && table.store.row_count_upper_bound().await.is_ok()
+}
+
 fn is_due(table: &TableInfo) -> bool {
-    let (ids, changes) = (table.store.allocated_row_id_count(), table.activity.change_count());
-    if ids + changes == 0 || !is_analyzable(table) || !allows_maintenance(table) {
-        return false;
-    }
+    let ids = table.store.allocated_row_id_count();
+    let changes = table.saved_change_count() + table.activity.change_count();
     let (rows, inserted) = match table.table_statistics() {
         None => (0.0, ids),
         // The table was truncated after it was last analyzed, so all its rows count as changes.

@@ -48,9 +48,10 @@ pub(super) fn summarize(sample: &Sample<'_>) -> ColumnStatistics {
         histogram: Vec::new(),
         elements: super::elements::summarize(sample),
     };
-    // Most common values and histograms are stored as text, and are not collected for enums, composite types
-    // or arrays.
-    if there.is_empty() || !ty.is_comparable() || SqlType::from_oid(ty.oid).is_none() || ty.is_array() {
+    // Most common values and histograms are stored as text, and are not collected for composite types,
+    // user-defined ranges or arrays.
+    let is_stored = ty.is_enum() || SqlType::from_oid(ty.oid).is_some() && !ty.is_array();
+    if there.is_empty() || !ty.is_comparable() || !is_stored {
         return found;
     }
     // Long values are assumed to be distinct and are not compared.

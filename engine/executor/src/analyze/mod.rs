@@ -9,6 +9,7 @@
 //! | `joint` | statistics about several columns, for CREATE STATISTICS |
 //! | `row_count` | row counts without column statistics, from VACUUM and for partitioned tables |
 //! | `visibility_maps` | automatic builds of the visibility maps that index-only scans need |
+//! | `saved_changes` | the counts that make ANALYZE due, across a stop of the engine |
 //! | `background` | automatic ANALYZE of tables that have changed substantially |
 
 mod background;
@@ -17,6 +18,7 @@ mod elements;
 mod joint;
 mod row_count;
 mod sample;
+mod saved_changes;
 mod visibility_maps;
 
 use std::sync::Arc;
@@ -32,6 +34,7 @@ use sextant_values::{SqlError, SqlResult, now_micros};
 pub use self::background::{analyze_due_tables, giving_way, start_auto_analyze};
 use self::column::{Sample, summarize};
 pub use self::row_count::{sample_row_count, store_partitioned_row_count, store_vacuumed_row_count};
+pub use self::saved_changes::save_change_counts;
 pub use self::visibility_maps::build_due_visibility_maps;
 
 /// Statistics that were computed for a table and are not yet stored in the catalog.
@@ -163,11 +166,11 @@ pub async fn analyze_columns(
     Ok(statistics.rows)
 }
 
-/// Notes that the stored row count now covers `ids` row ids. The new rows still count toward the next automatic ANALYZE.
+/// Notes that the stored row count now covers `ids` row ids. The new rows and the saved changes still count toward the next automatic ANALYZE.
 fn keep_unanalyzed_changes(table: &TableInfo, ids: u64) {
     let before = table.table_statistics().map_or(0, |then| then.ids);
     // The ids start again after TRUNCATE.
-    table.activity.record_changes(ids.checked_sub(before).unwrap_or(ids));
+    table.activity.record_changes(ids.checked_sub(before).unwrap_or(ids) + table.saved_change_count());
     table.store.forget_deletions();
 }
 

@@ -39,6 +39,7 @@ use std::sync::Arc;
 use sextant_catalog::RowBatch;
 use sextant_expr::rel::JoinKind;
 use sextant_planner::{IndexLookupJoin, Instrumentation, Join, LookupTarget, NodeCounter};
+use sextant_session::session::fast_paths::FastPath;
 use sextant_values::SqlResult;
 
 use self::blocks::BlockNestedLoop;
@@ -56,6 +57,9 @@ use crate::vectorized::{run_ahead, tree};
 
 /// The left rows that an adaptive join may always buffer while it chooses between index lookups and a hash join.
 const ALWAYS_BUFFERED: usize = 10_000;
+
+/// After this many right rows, a join tests whether it has any left row. A smaller right side, which may be empty, is read first.
+const ROWS_BEFORE_LEFT_TEST: usize = 1000;
 
 /// The executor node for a join.
 pub struct JoinNode {
@@ -295,9 +299,19 @@ impl JoinNode {
             run_ahead(node, cx).await?;
         }
         let (mut build, mut fit) = (Build::new(join.clone(), budget, pair.level), Fit::Yes);
+        let may_end_early = is_first
+            && self.kept.is_none()
+            && join.kind != JoinKind::Full
+            && cx.ctx.allows_fast_path(FastPath::EmptySide);
+        let mut rows_before_test = may_end_early.then_some(ROWS_BEFORE_LEFT_TEST);
         while fit == Fit::Yes
             && let Some(batch) = right.next(cx).await?
         {
+            rows_before_test = rows_before_test.map(|rows| rows.saturating_sub(batch.len()));
+            if rows_before_test.take_if(|rows| *rows == 0).is_some() && !has_rows(&mut left, cx).await? {
+                FastPath::EmptySide.count_use();
+                break;
+            }
             fit = build.take(batch, cx).await?;
         }
         if fit == Fit::No {
@@ -336,6 +350,16 @@ impl JoinNode {
         probe.has_all_right_rows = true;
         Ok(Pass::Probe(probe))
     }
+}
+
+/// Whether an input has rows. It keeps those that the test has read.
+async fn has_rows(input: &mut Source, cx: &mut ExecCx<'_>) -> SqlResult<bool> {
+    let Some(first) = input.next(cx).await? else { return Ok(false) };
+    if let Some(node) = input.node_mut() {
+        let rest = std::mem::replace(node, Node::One(true));
+        *node = Node::ReadAhead([first].into(), Some(Box::new(rest)));
+    }
+    Ok(true)
 }
 
 /// Returns the partitioning level of a join's inputs. A join without keys cannot be partitioned, so it starts at the last.

@@ -1,24 +1,26 @@
 //! Scans through an index method. The method yields candidates, so every row is checked against all conditions. For an ordered scan,
-//! the method gives lower bounds of the distances, and a row waits until no later candidate can be nearer.
+//! the method gives lower bounds of the distances, and a row waits until no later candidate can be nearer. A vector search whose filter
+//! rejects nearly all candidates reads the table instead, once they have cost as much as that.
 
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, HashSet};
 
-use sextant_catalog::RowBatch;
+use sextant_catalog::{IndexEntryKind, RowBatch};
 use sextant_expr::{Expr, KeyCx, SortKey};
 use sextant_functions::similarity_threshold;
 use sextant_pages::btree::PositionHint;
 use sextant_pages::buffer::PrefetchWindow;
 use sextant_planner::{MethodAccess, Scan};
 use sextant_tables::stats::RelationCounter;
-use sextant_tables::table::RowId;
 use sextant_tables::table::method::{
     Accuracy, Candidate, Candidates, IndexCondition, IndexOperation, IndexQuery, IndexStorage,
 };
+use sextant_tables::table::{RowId, TableScan};
 use sextant_tables::yielding;
-use sextant_values::{Datum, SqlResult, key};
+use sextant_values::{Comparison, Datum, SqlResult, key};
 
-use super::{FAR, FETCH_MAX, FIRST_ROWS, ROWS_MAX, SOON, fetch_row};
+use super::sequential::Reading;
+use super::{FAR, FETCH_MAX, FIRST_ROWS, ROWS_MAX, ROWS_PER_LOOKUP, SOON, fetch_row};
 use crate::ExecCx;
 use crate::limit::RowLimit;
 
@@ -36,6 +38,10 @@ pub(crate) struct MethodScan {
     candidates: Vec<Candidate>,
     /// The distance below which no later batch is expected to have rows, or `None` after the last batch.
     floor: Option<f64>,
+    /// The distance beyond which the scan's filter rejects every row.
+    distance_max: f64,
+    /// The number of further rejected candidates after which the table is read instead, if the search is one that may do so.
+    rejections_left: Option<u64>,
     /// The rows fetched so far, if the source may repeat them.
     seen: Option<HashSet<RowId>>,
     nearest: Nearest,
@@ -76,6 +82,25 @@ fn evaluate_condition(condition: &IndexCondition<Expr>, cx: &KeyCx<'_>) -> SqlRe
     })
 }
 
+/// Returns the upper bound that the scan's filter sets on the distance by which it is ordered, with room for rounding.
+fn distance_max(scan: &Scan, access: &MethodAccess, keys: &KeyCx<'_>) -> Option<f64> {
+    let (by, _) = access.order.as_ref()?;
+    let bound = |condition: &Expr| {
+        let (distance, limit) = match condition {
+            Expr::Compare(Comparison::Lt | Comparison::Le, _, pair) => (&pair.0, &pair.1),
+            Expr::Compare(Comparison::Gt | Comparison::Ge, _, pair) => (&pair.1, &pair.0),
+            _ => return None,
+        };
+        (*distance == by.expr && limit.is_runtime_constant()).then_some(())?;
+        let Datum::Float8(limit) = *keys.value(limit).ok()? else { return None };
+        limit.is_finite().then(|| limit + limit.abs() * SAME_DISTANCE)
+    };
+    match scan.filter.as_ref()? {
+        Expr::And(conditions) => conditions.iter().filter_map(bound).reduce(f64::min),
+        condition => bound(condition),
+    }
+}
+
 fn storage<'a>(scan: &'a Scan, access: &'a MethodAccess) -> IndexStorage<'a> {
     IndexStorage { index: &access.index.store, table: &scan.table.store }
 }
@@ -99,6 +124,10 @@ impl MethodScan {
                 access.order.as_ref().map(|(_, by)| evaluate(by, keys)).transpose()?,
             )
         };
+        // All distances from NULL are NULL, so the rows are sorted in any order.
+        if order.as_ref().is_some_and(|by| by.operand.is_null()) {
+            return Ok(None);
+        }
         let (setting, threshold) =
             (|name: &str| ctx.setting(name), |operator: &str| similarity_threshold(ctx, operator));
         let query = IndexQuery { condition, order, wanted_rows, setting: &setting, threshold: &threshold };
@@ -109,10 +138,18 @@ impl MethodScan {
             }
             own => own,
         };
+        let rejections_left = match access.index.entries {
+            IndexEntryKind::Vectors => {
+                Some((at.table.max_stored_rows().await? / ROWS_PER_LOOKUP).max(ALWAYS_FEW as u64))
+            }
+            _ => None,
+        };
         let mut started = MethodScan {
+            rejections_left,
             accuracy,
             candidates: Vec::new(),
             floor: Some(f64::NEG_INFINITY),
+            distance_max: distance_max(scan, access, keys).unwrap_or(f64::INFINITY),
             seen: source.may_repeat_rows().then(HashSet::new),
             nearest: Nearest {
                 least_rows: if accuracy == Accuracy::Exact { 0 } else { wanted_rows },
@@ -149,7 +186,10 @@ impl MethodScan {
     async fn next_candidate(&mut self, at: IndexStorage<'_>) -> SqlResult<Option<Candidate>> {
         yielding::yield_if_due_amortized().await;
         if self.candidates.is_empty() {
-            self.floor = self.source.next_batch(at, &mut self.candidates).await?;
+            let floor = self.source.next_batch(at, &mut self.candidates).await?;
+            // A search that ends with its first batch, as settings may demand, must not find more rows.
+            self.rejections_left.take_if(|_| floor.is_none() && self.floor == Some(f64::NEG_INFINITY));
+            self.floor = floor.filter(|floor| floor.is_nan() || *floor <= self.distance_max);
             self.candidates.reverse();
             // The posting lists of GIN count their entries themselves.
             let read = if self.seen.is_some() { self.candidates.len() } else { 0 };
@@ -192,7 +232,24 @@ impl MethodScan {
                 return Ok(());
             }
         }
-        self.nearest.push((candidate.row, row), (by, accuracy), &distance);
+        self.nearest.push((candidate.row, Some(row)), (by, accuracy), &distance);
+        Ok(())
+    }
+
+    /// Ends the search, and queues all matching rows that it has not fetched. They are fetched again in their turn.
+    async fn queue_rest_of_table(&mut self, scan: &Scan, by: &SortKey, cx: &mut ExecCx<'_>) -> SqlResult<()> {
+        (self.floor, self.candidates) = (None, Vec::new());
+        let (mut reading, mut ids) = (Reading::new(TableScan::new(cx.snapshot.clone())), Vec::new());
+        while !reading.is_used_up() || reading.next(scan, None, cx).await? {
+            yielding::yield_if_due().await;
+            let mut rows = RowBatch::new(scan.width());
+            reading.take(scan, None, (&mut ids, &mut rows), usize::MAX, cx).await?;
+            for (id, row) in ids.iter().zip(rows.rows()) {
+                if !self.seen.as_ref().is_some_and(|seen| seen.contains(id)) {
+                    self.nearest.push((*id, None), (by, self.accuracy), &cx.value(&by.expr, row).await?);
+                }
+            }
+        }
         Ok(())
     }
 
@@ -232,9 +289,14 @@ impl MethodScan {
                 ids.resize(out.len(), id);
             } else if !self.has_candidates() {
                 return Ok(false);
-            } else if let Some(candidate) = self.next_candidate(storage(scan, access)).await?
-                && let Some(len) = fetch_row(scan, cx, (candidate.row, &mut self.near), bytes, out).await?
-            {
+            } else if let (Some(0), Some((key, _))) = (self.rejections_left, &access.order) {
+                Box::pin(self.queue_rest_of_table(scan, key, cx)).await?;
+            } else if let Some(candidate) = self.next_candidate(storage(scan, access)).await? {
+                let Some(len) = fetch_row(scan, cx, (candidate.row, &mut self.near), bytes, out).await?
+                else {
+                    self.rejections_left = self.rejections_left.map(|left| left.saturating_sub(1));
+                    continue;
+                };
                 fetched += len;
                 match &access.order {
                     Some((key, _)) => self.queue_last_row((candidate, key), out, cx).await?,
@@ -251,7 +313,7 @@ impl Nearest {
     /// Queues a row, unless it must be left out because a farther one has been returned.
     fn push(
         &mut self,
-        (id, row): (RowId, Vec<Datum>),
+        (id, row): (RowId, Option<Vec<Datum>>),
         (by, accuracy): (&SortKey, Accuracy),
         distance: &Datum,
     ) {
@@ -259,7 +321,7 @@ impl Nearest {
         key::encode(distance, by.ty, by.order, &mut sort_key);
         if accuracy != Accuracy::Approximate || sort_key >= self.last {
             self.queue.push(Reverse((sort_key, self.rows.len())));
-            self.rows.push((id, distance.magnitude(), (distance.magnitude() < f64::INFINITY).then_some(row)));
+            self.rows.push((id, distance.magnitude(), row.filter(|_| distance.magnitude() < f64::INFINITY)));
         }
     }
 

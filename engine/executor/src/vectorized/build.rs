@@ -2,6 +2,7 @@
 
 use sextant_catalog::RowBatch;
 use sextant_session::session::debug_switches::ExecutionPathSwitch;
+use sextant_session::session::fast_paths::FastPath;
 use sextant_values::{SqlError, SqlResult};
 use sextant_volume_interface::BoxFuture;
 
@@ -38,7 +39,10 @@ pub(super) async fn build_hash_tables(
             Parallelism::UpTo(workers) => SHARED_BUDGETS_MAX.min(workers + 1),
             Parallelism::Forced => 1,
         };
-        if !build_next_table(&mut pipeline.stages, right, budgets, cx).await? {
+        // The row executor reads neither the left rows of a join that can match nothing, nor the right rows of the joins above.
+        if !build_next_table(&mut pipeline.stages, right, budgets, cx).await?
+            || pipeline.stages.has_empty_join()
+        {
             tree::restore(pipeline, node);
             return Ok(None);
         }
@@ -83,7 +87,7 @@ async fn build_next_table(
         *right = LoadedBuildRows::node(held, first, Some(input));
         return Ok(false);
     }
-    stages.finish_build();
+    stages.finish_build(cx.ctx.allows_fast_path(FastPath::JoinFilters));
     Ok(true)
 }
 

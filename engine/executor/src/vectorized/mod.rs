@@ -24,6 +24,7 @@
 //! | `calls`, `totals`, `sums` | aggregate calls and their accumulators |
 //! | `groups`, `codec` | tables of groups, which can be merged and spilled |
 //! | `join_table`, `build`, `probe` | the hash table of a join, filling it, and probing it |
+//! | `join_filters` | the keys of hash tables as filters of the source |
 //! | `nested_loop` | joins without an equality |
 //! | `lookup_plan`, `lookup_slice`, `lookups` | the index lookups of a join, in batches |
 //! | `pipeline`, `stages` | a sequential scan, and the filters and joins above it |
@@ -55,6 +56,7 @@ mod filter;
 mod functions;
 mod gather;
 mod groups;
+mod join_filters;
 mod join_table;
 mod key_table;
 mod keys;

@@ -109,6 +109,29 @@ impl VectorJoin {
         std::mem::take(&mut self.right)
     }
 
+    /// Whether the join drops each left row whose value in one of the first `width` columns, an integer, is not among its keys.
+    pub(super) fn can_filter_source(&self, width: usize) -> bool {
+        self.is_int
+            && matches!(self.join.kind, JoinKind::Inner | JoinKind::Semi)
+            && matches!(self.keys[..], [JoinKey { code: VectorExpr::Column(n, _), .. }] if n < width)
+    }
+
+    /// Removes most of the rows whose key the hash table lacks from a chunk that has not been joined yet.
+    pub(super) fn filter_source<'a>(&'a self, chunk: &mut Chunk<'a>) -> VectorResult<()> {
+        let key = &self.keys[0].code;
+        chunk.load(key)?;
+        let kept = match &key.eval(chunk)?.values {
+            Values::Ints(values) if values.len() == chunk.len() => {
+                positions(values.iter().map(|key| self.right.may_have(*key)))
+            }
+            _ => return Ok(()),
+        };
+        if kept.len() < chunk.len() {
+            chunk.join(&kept, None);
+        }
+        Ok(())
+    }
+
     /// Replaces the rows of a chunk with the join's output for them. Returns the number of pairs that the residual condition removed.
     pub(super) fn apply<'a>(&'a self, chunk: &mut Chunk<'a>) -> VectorResult<usize> {
         if chunk.len() == 0 {

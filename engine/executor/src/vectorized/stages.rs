@@ -10,6 +10,7 @@ use super::VectorResult;
 use super::code::VectorExpr;
 use super::compile::Compiler;
 use super::eval::Chunk;
+use super::join_filters::JoinFilters;
 use super::join_table::{ColumnarJoinTable, PipelineColumn};
 use super::probe::{JoinKey, VectorJoin};
 
@@ -21,6 +22,9 @@ pub(super) struct Stages {
     filters: Vec<(usize, VectorExpr)>,
     /// The number of joins whose hash tables are built.
     filled: usize,
+    join_filters: JoinFilters,
+    /// The number of columns of the source.
+    source_width: usize,
     /// All columns: the source's, followed by the right columns of each join.
     pub(super) columns: Vec<PipelineColumn>,
 }
@@ -36,7 +40,14 @@ pub(super) fn is_supported(join: &Join) -> bool {
 impl Stages {
     /// Creates stages that pass on the rows of a source with these columns.
     pub(super) fn new(columns: Vec<PipelineColumn>) -> Stages {
-        Stages { joins: Vec::new(), filters: Vec::new(), filled: 0, columns }
+        Stages {
+            joins: Vec::new(),
+            filters: Vec::new(),
+            filled: 0,
+            join_filters: JoinFilters::default(),
+            source_width: columns.len(),
+            columns,
+        }
     }
 
     /// Returns a compiler for expressions over the columns.
@@ -125,9 +136,12 @@ impl Stages {
     }
 
     /// Finishes the hash table of the join that [`Stages::next_unbuilt_join`] returned.
-    pub(super) fn finish_build(&mut self) {
+    pub(super) fn finish_build(&mut self, may_filter_source: bool) {
         if let Some(joining) = self.joins.get_mut(self.filled) {
             joining.right.finish();
+            if may_filter_source && joining.can_filter_source(self.source_width) {
+                self.join_filters.add(self.filled);
+            }
             self.filled += 1;
         }
     }
@@ -142,6 +156,9 @@ impl Stages {
     /// stages to `counts`: the rows that its condition removed, and the rows that remain.
     pub(super) fn apply<'a>(&'a self, chunk: &mut Chunk<'a>, counts: &mut Vec<u64>) -> VectorResult<()> {
         for joins in 0..=self.filled {
+            if joins == 1 {
+                self.join_filters.apply(&self.joins, chunk)?;
+            }
             if let Some(joining) = self.joins[..joins].last() {
                 let removed = joining.apply(chunk)?;
                 counts.extend([removed as u64, chunk.len() as u64]);

@@ -1,8 +1,10 @@
 //! Scans of foreign tables, and the SQL that a server runs for them.
 //!
 //! A scan is a source of rows like a function in FROM. The planner hands it the conditions, the columns and the
-//! limit that the server can apply, and treats it as any other such source afterwards.
+//! limit that the server can apply, and treats it as any other such source afterwards. A join or a grouping that the
+//! server computes is a scan too (`derived`).
 
+mod derived;
 mod remote_sql;
 
 use std::sync::Arc;
@@ -113,6 +115,8 @@ pub struct ForeignScan {
     pub clauses: RemoteSql,
     conditions: Vec<Expr>,
     has_limit: bool,
+    /// Whether `clauses` starts with a join or a subquery, which stands in place of the table.
+    is_derived: bool,
 }
 
 impl ForeignScan {
@@ -129,6 +133,7 @@ impl ForeignScan {
             clauses,
             conditions: Vec::new(),
             has_limit: false,
+            is_derived: false,
         }
     }
 
@@ -190,7 +195,6 @@ impl ForeignScan {
     /// Returns the query for the server, with `clauses` as the text of [`ForeignScan::clauses`].
     pub fn query(&self, clauses: &str) -> String {
         let id = if self.with_id { ", tableoid, ctid" } else { "" };
-        let (list, name) = (self.relation.remote_list(&self.columns), self.relation.remote_name());
         let lock = self.locking.map_or("", |locking| match locking.lock {
             RowLock::KeyShare => " FOR KEY SHARE",
             RowLock::Share => " FOR SHARE",
@@ -202,6 +206,12 @@ impl ForeignScan {
             Some(RowLocking { wait_policy: LockWait::NoWait, .. }) => " NOWAIT",
             _ => "",
         };
-        format!("SELECT {list}{id} FROM {name}{clauses}{lock}{wait}")
+        format!("{}{clauses}{lock}{wait}", self.query_head(id))
+    }
+
+    /// Returns the query up to its clauses, with `more` after the fetched columns.
+    fn query_head(&self, more: &str) -> String {
+        let name = if self.is_derived { String::new() } else { self.relation.remote_name() };
+        format!("SELECT {}{more} FROM {name}", self.relation.remote_list(&self.columns))
     }
 }

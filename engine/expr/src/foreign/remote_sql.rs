@@ -6,11 +6,12 @@
 
 use sextant_session::SessionContext;
 use sextant_values::collation::DEFAULT_COLLATION;
-use sextant_values::functions::quote_literal;
+use sextant_values::functions::{Volatility, quote_literal};
 use sextant_values::{Comparison, Datum, FormatContext, SqlType, oids, to_text};
 
 use super::ForeignRelation;
-use crate::{Call, Expr, SortKey};
+use crate::rel::AggregateCall;
+use crate::{Call, Expr, ILIKE, MATCH, MATCH_ANY_CASE, SortKey};
 
 #[derive(Debug, Clone)]
 enum Part {
@@ -78,23 +79,21 @@ fn is_compared_as(own: SqlType, wanted: SqlType) -> bool {
     own.oid == wanted.oid || is_integer(own) && is_integer(wanted) || is_varying(own) && is_varying(wanted)
 }
 
-/// Whether a call is of a function on text that every server has, and under the default collation.
-fn is_common_text_function(call: &Call) -> bool {
-    const NAMES: [&str; 11] = [
-        "btrim",
-        "char_length",
-        "left",
-        "length",
-        "lower",
-        "ltrim",
-        "md5",
-        "replace",
-        "right",
-        "rtrim",
-        "upper",
-    ];
-    NAMES.contains(&call.function.name)
-        && call.function.args.iter().all(|ty| matches!(ty.oid, oids::TEXT | oids::INT4))
+/// The functions that PostgreSQL has without an extension, and that are immutable for the arguments that [`is_common_function`] admits.
+const COMMON_FUNCTIONS: &str = "abs ascii bit_length btrim ceil ceiling char_length character_length date_part date_trunc floor \
+    initcap jsonb_array_length jsonb_typeof left length lower lpad ltrim md5 mod octet_length regexp_replace repeat replace reverse \
+    right round rpad rtrim sign split_part starts_with strpos substr substring translate trunc upper";
+
+/// Whether a call is of an immutable function that every server has, on built-in types and under the default collation.
+fn is_common_function(call: &Call) -> bool {
+    let is_common = |ty: &SqlType| {
+        is_number(*ty)
+            || matches!(ty.oid, oids::TEXT | oids::BYTEA | oids::JSONB | oids::TIMESTAMP | oids::INTERVAL)
+    };
+    call.function.volatility == Volatility::Immutable
+        && COMMON_FUNCTIONS.split_ascii_whitespace().any(|name| name == call.function.name)
+        && call.args.len() == call.function.args.len()
+        && call.function.args.iter().all(is_common)
         && has_default_collation(call)
 }
 
@@ -188,6 +187,27 @@ impl RemoteSql {
                 false => writer.operand(value, ty),
             }
         })
+    }
+
+    pub(super) fn push_text(&mut self, text: impl Into<String>) {
+        self.parts.push(Part::Text(text.into()));
+    }
+
+    pub(super) fn append(&mut self, other: &RemoteSql) {
+        self.parts.extend(other.parts.iter().cloned());
+        self.args.extend(other.args.iter().cloned());
+    }
+
+    /// Appends a value by whose equality rows are joined or grouped, if the server finds the same values equal.
+    pub(super) fn push_key(&mut self, key: &Expr, ty: SqlType, relation: &ForeignRelation) -> bool {
+        !key.is_runtime_constant() && self.try_push(relation, |writer| writer.key(key, ty))
+    }
+
+    /// Appends a call of an aggregate, if the server computes the same.
+    pub(super) fn push_aggregate(&mut self, call: &AggregateCall, relation: &ForeignRelation) -> bool {
+        let is_plain =
+            call.user_defined.is_none() && call.direct_args.is_empty() && call.sort_keys.is_empty();
+        is_plain && self.try_push(relation, |writer| writer.aggregate(call))
     }
 
     pub(super) fn push_limit(
@@ -301,10 +321,15 @@ impl Writer<'_> {
                 self.compared(text, *ty, false)?;
                 self.text(" LIKE ").operand(pattern, SqlType::TEXT)
             }
-            Expr::Call(call) if std::ptr::eq(call.function, &crate::ILIKE) && has_default_collation(call) => {
-                let [text, pattern] = &call.args[..] else { return None };
+            Expr::Call(call)
+                if [&ILIKE, &MATCH, &MATCH_ANY_CASE].iter().any(|one| std::ptr::eq(call.function, *one)) =>
+            {
+                let ([text, pattern], true) = (&call.args[..], has_default_collation(call)) else {
+                    return None;
+                };
+                let operator = if std::ptr::eq(call.function, &ILIKE) { "ILIKE" } else { call.function.name };
                 self.operand(text, SqlType::TEXT)?;
-                self.text("::text ILIKE ").operand(pattern, SqlType::TEXT)
+                self.text(format!("::text {operator} ")).operand(pattern, SqlType::TEXT)
             }
             _ => self.operand(condition, SqlType::BOOL),
         }
@@ -317,6 +342,41 @@ impl Writer<'_> {
         if is_ordered && is_text(ty) {
             // The server's column may be of a type without collations, such as an enum.
             self.text(format!("::{} COLLATE \"C\"", ty.catalog_name()));
+        }
+        Some(())
+    }
+
+    fn key(&mut self, key: &Expr, ty: SqlType) -> Option<()> {
+        self.compared(key, ty, false)?;
+        if is_text(ty) {
+            // The server's column may be of another type, such as an enum.
+            self.text(format!("::{}", ty.catalog_name()));
+        }
+        Some(())
+    }
+
+    fn aggregate(&mut self, call: &AggregateCall) -> Option<()> {
+        let name = call.aggregate.name;
+        self.text(format!("{name}({}", if call.distinct { "DISTINCT " } else { "" }));
+        // An argument is evaluated only if there is a row.
+        self.is_guarded = true;
+        match (name, &call.args[..], &call.arg_types[..]) {
+            ("count", [], _) => _ = self.text("*"),
+            ("count", [arg], [ty]) => self.key(arg, *ty)?,
+            ("min" | "max", [arg], [ty]) if ty.oid != oids::UUID && ty.oid != oids::BYTEA => {
+                self.compared(arg, *ty, true)?
+            }
+            ("sum" | "avg", [arg], [ty]) if is_number(*ty) => {
+                self.operand(arg, *ty)?;
+                self.text(format!("::{}", ty.catalog_name()));
+            }
+            ("bool_and" | "bool_or" | "every", [arg], _) => self.condition(arg)?,
+            _ => return None,
+        }
+        self.text(")");
+        if let Some(filter) = &call.filter {
+            self.text(" FILTER (WHERE ").condition(filter)?;
+            self.text(")");
         }
         Some(())
     }
@@ -351,6 +411,11 @@ impl Writer<'_> {
                 self.text(")");
                 is_compared_as(left, right).then_some(if left.len() < right.len() { right } else { left })
             }
+            Expr::Unary(operator, operand) if matches!(operator.name, "-" | "abs") => {
+                let ty = self.text(format!("({}(", operator.name)).number(operand)?;
+                self.text("))");
+                Some(ty.without_modifier())
+            }
             Expr::Binary(operator, pair) if operator.name == "||" => {
                 self.infix("||", [(&pair.0, SqlType::TEXT), (&pair.1, SqlType::TEXT)]).map(|()| SqlType::TEXT)
             }
@@ -360,7 +425,7 @@ impl Writer<'_> {
                 self.infix(call.function.name, [(document, SqlType::JSONB), (key, ty)])
                     .map(|()| call.result_type)
             }
-            Expr::Call(call) if is_common_text_function(call) => {
+            Expr::Call(call) if is_common_function(call) => {
                 self.text(call.function.name);
                 for (n, (arg, ty)) in call.args.iter().zip(call.function.args).enumerate() {
                     self.text(if n == 0 { "(" } else { ", " }).operand(arg, *ty)?;

@@ -27,6 +27,7 @@ pub(crate) use self::row_id_range::range_share;
 use super::folding::with_folded_operands;
 use super::index_method::MethodAccess;
 use super::ordering::WantedOrder;
+use super::plan_time::assumed_value;
 use super::term::{Term, TermKind, has_all_rows, terms};
 use super::{estimate, index_method, skew};
 use crate::PlannerContext;
@@ -222,21 +223,27 @@ fn row_ids(table: &TableInfo, terms: &[Term<'_>]) -> Option<KeyValues> {
     of_id.find_map(|term| term.key_values().filter(|values| !matches!(values, KeyValues::Null)))
 }
 
-/// Whether the index ranges cover so many rows that a sequential scan is cheaper. This applies only to constants, because a
+/// Whether the index ranges cover so many rows that a sequential scan is cheaper. This applies only to known values, because a
 /// parameter's value may be selective.
 fn is_unselective(cx: &PlannerContext, table: &TableInfo, filters: &[Expr], access: &IndexAccess) -> bool {
     if !cx.allows(Method::SeqScan) || access.index.predicate.is_some() || table.table_statistics().is_none() {
         return false;
     }
-    let is_open = |part: &Expr| match part {
-        Expr::Param(_) | Expr::Outer(_) | Expr::Subquery(_) | Expr::InSubquery(..) => true,
-        Expr::Call(call) => call.function.volatility != Volatility::Immutable,
-        Expr::Routine(_) => part.is_costly() && part.is_runtime_constant(),
-        _ => false,
-    };
+    fn is_open(part: &Expr) -> bool {
+        let mut found = match part {
+            Expr::Param(_) | Expr::Outer(_) | Expr::Subquery(_) | Expr::InSubquery(..) => true,
+            Expr::Call(call) if call.function.volatility != Volatility::Immutable => {
+                return assumed_value(part).is_none();
+            }
+            Expr::Routine(_) => part.is_costly() && part.is_runtime_constant(),
+            _ => false,
+        };
+        part.for_each_child(&mut |child| found = found || is_open(child));
+        found
+    }
     let mut led = filters.iter().filter(|filter| access.constrains_key_columns(filter)).peekable();
     led.peek().is_some()
-        && led.all(|filter| !filter.any_subexpr(&mut |part| is_open(part)))
+        && !led.any(is_open)
         && estimate::index_scan_cost(table, filters, access) > estimate::rows_of(table) * estimate::ROW
 }
 

@@ -31,7 +31,8 @@ use super::apply::parameterize_condition;
 use super::remapped::{RemappedPlan, narrowed_columns, with_columns};
 use super::selectivity::TableColumn;
 use super::{
-    Join, Plan, PlannerContext, Request, estimate, filtered, join, lookup, selectivity, system_join,
+    Join, Plan, PlannerContext, Request, estimate, filtered, foreign_scan, join, lookup, selectivity,
+    system_join,
 };
 
 /// A relation of the join group with its plan.
@@ -445,6 +446,7 @@ impl Assembly {
             index_lookup: lookup,
         };
         let plan = Plan::Join(Box::new(left.plan), Box::new(right.plan), Arc::new(join));
+        let plan = foreign_scan::with_remote_join(&self.cx, plan);
         Part { plan, columns: [left.columns, right.columns].concat(), set, leaf: None }
     }
 

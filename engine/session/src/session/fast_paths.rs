@@ -28,6 +28,10 @@ pub enum FastPath {
     RecursiveInline,
     /// The jumps of `sextant_tables` over row versions that an earlier read has walked along.
     VersionShortcuts,
+    /// A hash join that stops loading its right rows because it has no left row.
+    EmptySide,
+    /// The filters that the hash tables of joins pass down to the source of their left rows.
+    JoinFilters,
 }
 
 thread_local! {
@@ -41,10 +45,12 @@ impl FastPath {
         (FastPath::BulkDelete, "bulk_delete"),
         (FastPath::BulkInsert, "bulk_insert"),
         (FastPath::BulkUpsert, "bulk_upsert"),
+        (FastPath::EmptySide, "empty_side"),
         (FastPath::FirstOfGroup, "first_of_group"),
         (FastPath::FirstRow, "first_row"),
         (FastPath::Formula, "formula"),
         (FastPath::InsertSeries, "insert_series"),
+        (FastPath::JoinFilters, "join_filters"),
         (FastPath::PlainInsert, "plain_insert"),
         (FastPath::RecursiveInline, "recursive_inline"),
         (FastPath::VersionShortcuts, "version_shortcuts"),

@@ -20,10 +20,13 @@ const CONTENTS: &str = "select t::text from t union all select child::text from 
     union all select sum(n)::text from many
     union all select log::text from log union all select tagged::text from tagged where tags @> '{1}' order by 1";
 
+const JOINS: &str = "select count(*), count(b.n) from many a
+    left join many b on b.n = a.n + 1 join child on child.n = a.n and child.id <> coalesce(b.n, 0)";
+
 const COPY: &str = "copy log (n) from stdin";
 
 /// The statements that must reach each path, one for each way into it.
-const CASES: [(&str, &[&str]); 11] = [
+const CASES: [(&str, &[&str]); 13] = [
     (
         "bulk_change",
         &[
@@ -46,6 +49,13 @@ const CASES: [(&str, &[&str]); 11] = [
         "bulk_upsert",
         &["insert into t select n, 9 from generate_series(150, 250) n on conflict (id) do update set k = 7"],
     ),
+    (
+        "empty_side",
+        &[
+            "select * from log left join many using (n)",
+            "select count(*) from many a join log using (n) left join many b using (n)",
+        ],
+    ),
     ("first_of_group", &["select distinct on (n % 7) n from generate_series(1, 20000) n order by n % 7, -n"]),
     (
         "first_row",
@@ -62,6 +72,7 @@ const CASES: [(&str, &[&str]); 11] = [
             "do $$ begin for n in 1..50 loop insert into tagged values (n, array[n % 2]); end loop; end $$",
         ],
     ),
+    ("join_filters", &[JOINS]),
     ("plain_insert", &["do $$ begin for n in 1..5 loop insert into log values (n); end loop; end $$"]),
     (
         "recursive_inline",
@@ -76,6 +87,10 @@ const CASES: [(&str, &[&str]); 11] = [
 /// Runs a statement and rolls it back. Returns its answer, the contents of the tables, and the number of uses of `path`.
 async fn run_skipping(c: &mut Client, skipped: &str, sql: &str, path: FastPath) -> ([String; 2], u64) {
     c.run(&[&format!("set sextant.debug_skip_fast_paths = '{skipped}'"), "begin"]).await;
+    if sql == JOINS {
+        // Vectorized joins need more memory.
+        c.run(&["set work_mem = '4MB'"]).await;
+    }
     let before = path.use_count();
     let answer = match sql {
         COPY => c.copy(sql, &[&[Some("1")], &[Some("2")], &[None]]).await.unwrap().to_string(),
@@ -84,7 +99,7 @@ async fn run_skipping(c: &mut Client, skipped: &str, sql: &str, path: FastPath) 
     let uses = path.use_count() - before;
     let contents = c.sql(CONTENTS).await;
     // The COPY has committed in a transaction of its own.
-    c.run(&["rollback", "delete from log"]).await;
+    c.run(&["rollback", "delete from log", SCHEMA[0]]).await;
     ([answer, contents], uses)
 }
 

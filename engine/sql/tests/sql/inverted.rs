@@ -189,7 +189,7 @@ async fn conditions_that_are_served() {
         ("one ? 'a'", "on d_one"),
         ("other ? 'a'", "none"),
         ("other @> '{}' and other ? 'a'", "on d_other"),
-        ("one @> '{}' or other @> '{}'", "none"),
+        ("one @> '{}' or other @> '{}'", "on d_one"),
         ("not one @> '{}'", "none"),
         ("one <@ '{}'", "none"),
         ("'{}' <@ one", "on d_one"),

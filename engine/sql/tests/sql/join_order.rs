@@ -230,3 +230,26 @@ async fn the_catalog_gives_columns_as_they_were_made() {
 async fn plan(c: &mut Client, sql: &str) -> String {
     c.sql(&format!("explain (costs off) {sql}")).await
 }
+
+#[tokio::test]
+async fn inner_joins_of_the_where_clause_precede_a_left_join() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create table facts as select n, n % 100 as d from generate_series(1, 2000) n",
+        "create table extras as select n from generate_series(1, 2000, 2) n",
+        "create table dims as select d, d % 10 as e from generate_series(0, 99) d",
+        "create table kinds as select e from generate_series(0, 9) e",
+        "analyze",
+    ])
+    .await;
+    for from in [
+        "facts f left join extras x on x.n = f.n, kinds k, dims d",
+        "dims d, kinds k, facts f left join extras x on x.n = f.n",
+    ] {
+        let sql =
+            format!("select count(*), count(x.n) from {from} where f.d = d.d and d.e = k.e and k.e < 2");
+        let plan = c.sql(&format!("explain (costs off) {sql}")).await;
+        assert!(plan.lines().nth(1).is_some_and(|line| line.contains("Left Join")), "{plan}");
+        assert_eq!(c.sql(&sql).await, "400|200");
+    }
+}
