@@ -58,8 +58,9 @@ pub use function_call::function_call_query;
 pub use handle::{Database, DatabaseConnection};
 pub use password::set_initial_superuser_password;
 pub use prepare::{
-    Execution, PreparedPlan, create_database, create_or_drop_database, execute, prepare, prepare_again,
-    rename_database, run_concurrent_index_ddl, type_oids,
+    Execution, GeneralStatement, PreparedPlan, SharedPlan, Template, create_database,
+    create_or_drop_database, execute, prepare, prepare_again, rename_database, run_concurrent_index_ddl,
+    type_oids,
 };
 pub use sextant_catalog::{
     FollowerState, IndexExpr, ReceiverState, Replication, RowBatch, STACK_BYTES, search_path,

@@ -88,8 +88,7 @@ impl Session {
         let statement = Arc::new(Statement {
             parsed: Some(ParsedStatement::clone(query)),
             plan: Some(plan.clone()),
-            of_cursor: None,
-            declared: Box::new([]),
+            ..Statement::empty()
         });
         let mut portal = Portal::new(&statement, Vec::new(), Formats::Text);
         portal.serial = self.block.serial;

@@ -72,6 +72,7 @@ impl Session {
         known.iter().for_each(|statement| self.announce(statement));
         let statement = match known {
             Some(statement) if self.lock_cached(&statement, wire).await? => statement,
+            _ if name.is_empty() && declared.is_empty() => Box::pin(self.parse_unnamed(text, wire)).await?,
             _ => Box::pin(self.parse_anew(text, declared, wire)).await?,
         };
         if !name.is_empty() {
@@ -83,6 +84,19 @@ impl Session {
         self.statements.put(name, statement);
         backend::parse_complete(&mut wire.out);
         Ok(())
+    }
+
+    /// Prepares the unnamed statement, which may share a plan if it has no parameters.
+    async fn parse_unnamed(&mut self, text: &str, wire: &Wire) -> Result<Arc<Statement>, Failure> {
+        let Some(template) = self.template_of(text) else {
+            return self.parse_anew(text, Box::new([]), wire).await;
+        };
+        if let Some(statement) = self.with_shared_plan(text, &template, wire).await? {
+            return Ok(statement);
+        }
+        let statement = self.parse_anew(text, Box::new([]), wire).await?;
+        self.note_planned(&template, &statement).await?;
+        Ok(statement)
     }
 
     pub(super) async fn parse_anew(
@@ -182,12 +196,18 @@ impl Session {
         if !self.is_stale(plan) {
             return Ok(statement);
         }
+        if !statement.literals.is_empty() {
+            let made = Box::pin(self.with_own_plan(parsed)).await?;
+            made.plan.iter().try_for_each(|newer| plan.check_same_columns(newer))?;
+            self.statements.put(name, Arc::clone(&made));
+            return Ok(made);
+        }
         // The parameters keep the types that were reported to the client.
         let types = plan.parameter_types_for_replanning();
         let newer = Box::pin(self.replan(parsed, &types, Some(plan))).await?;
         plan.check_same_result_columns(&newer)?;
         let (parsed, declared) = (Some(parsed.clone()), statement.declared.clone());
-        let made = Arc::new(Statement { parsed, plan: Some(newer), of_cursor: None, declared });
+        let made = Arc::new(Statement { parsed, plan: Some(newer), declared, ..Statement::empty() });
         self.statements.put(name, Arc::clone(&made));
         Ok(made)
     }
@@ -198,7 +218,8 @@ impl Session {
         self.record_reply_about(statement.kind());
         self.is_unnamed_statement_new &= !name.is_empty();
         let statement = self.replan_if_stale(name, statement).await?;
-        let types: Vec<u32> = statement.plan.iter().flat_map(|plan| plan.parameter_oids()).collect();
+        let own = statement.plan.iter().filter(|_| statement.literals.is_empty());
+        let types: Vec<u32> = own.flat_map(|plan| plan.parameter_oids()).collect();
         if name.is_empty() {
             self.report_unnamed_description(&statement, &mut wire.out);
         }

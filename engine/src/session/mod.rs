@@ -18,6 +18,7 @@
 //! | `alter_system` | ALTER SYSTEM |
 //! | `lock_waits` | the time limits and the log of lock waits |
 //! | `consistency` | waits for commits before reading on a replica |
+//! | `shared_plans` | runs statements that differ only in their literals with one plan |
 //! | `replica_start` | starts queries on a replica |
 //! | `replication` | the commands of the replication protocol |
 //! | `background` | statements without a client, for the workers of subscriptions |
@@ -65,6 +66,7 @@ mod rows;
 mod run;
 mod savepoint;
 mod settings;
+mod shared_plans;
 mod simple;
 mod slow;
 mod timeouts;

@@ -24,12 +24,14 @@ pub(super) struct Statement {
     pub(super) of_cursor: Option<Arc<PreparedPlan>>,
     /// The declared parameter types, which are needed for replanning.
     pub(super) declared: Box<[u32]>,
+    /// If the plan is shared with other statements, the literals that are its parameters. `parsed` then has no tree.
+    pub(super) literals: Vec<Datum>,
 }
 
 impl Statement {
     /// Returns the statement for an empty query string.
     pub(super) fn empty() -> Statement {
-        Statement { parsed: None, plan: None, of_cursor: None, declared: Box::new([]) }
+        Statement { parsed: None, plan: None, of_cursor: None, declared: Box::new([]), literals: Vec::new() }
     }
 
     pub(super) fn kind(&self) -> &StatementKind {
@@ -42,9 +44,9 @@ impl Statement {
     }
 
     /// Returns the plan to which parameters are bound: the statement's own, or for DECLARE that of the
-    /// cursor's query.
+    /// cursor's query. The client binds none to a shared plan.
     pub(super) fn with_parameters(&self) -> Option<&Arc<PreparedPlan>> {
-        self.plan.as_ref().or(self.of_cursor.as_ref())
+        self.plan.as_ref().filter(|_| self.literals.is_empty()).or(self.of_cursor.as_ref())
     }
 }
 
@@ -87,7 +89,11 @@ impl Portal {
             plan: statement.plan.clone(),
             statement: Arc::clone(statement),
             formats,
-            progress: Progress::Ready(parameters),
+            progress: Progress::Ready(if statement.literals.is_empty() {
+                parameters
+            } else {
+                statement.literals.clone()
+            }),
             sent: 0,
             serial: 0,
         }
@@ -277,7 +283,7 @@ impl Statements {
                 let (parsed, declared) =
                     (Some(plan.statement().clone()), plan.parameter_types_for_replanning());
                 let statement =
-                    Statement { parsed, plan: Some(plan), of_cursor: None, declared: declared.into() };
+                    Statement { parsed, plan: Some(plan), declared: declared.into(), ..Statement::empty() };
                 self.named.insert(name, Arc::new(statement));
             }
         }

@@ -31,6 +31,12 @@ impl Session {
             let started = self.take_snapshot(&mut portal, wire).await;
             let (Some(plan), Some(parsed)) = (&statement.plan, &statement.parsed) else { return Ok(portal) };
             match started {
+                // The literals may have other types now.
+                Err(error)
+                    if !statement.literals.is_empty() && error.is_about_data() && self.is_stale(plan) =>
+                {
+                    statement = self.with_own_plan(parsed).await?;
+                }
                 Err(error) if self.has_other_columns(plan, &error) => {
                     // The parameters keep their types, because their values may be in binary format.
                     let types = plan.parameter_types_for_replanning().into();

@@ -48,7 +48,7 @@ pub(super) struct DerivedSettings {
     warnings: bool,
     pub(super) styles: FormatSettings,
     /// Whether backslashes are escapes in ordinary string literals (`standard_conforming_strings` is off).
-    backslashes: bool,
+    pub(super) backslashes: bool,
     /// The client encoding.
     pub(super) encoding: CopyEncoding,
     pub(super) consistency: Consistency,
@@ -122,7 +122,11 @@ impl Session {
     fn derive_settings(&mut self) {
         let mut settings = self.settings.lock();
         settings.apply_reload(self.pooled.is_some());
-        self.settings_in_context = settings.generation();
+        let since = std::mem::replace(&mut self.settings_in_context, settings.generation());
+        if settings.has_only_request_changes_since(since) {
+            return self.context.update_session_info(|session| settings.copy_identity_to(session));
+        }
+        self.plans.follow_settings(&settings);
         let before = std::mem::replace(&mut self.derived, DerivedSettings::of(&settings));
         self.has_stale_connection |=
             before.keepalive != self.derived.keepalive || before.encoding != self.derived.encoding;

@@ -44,6 +44,12 @@ impl Session {
                 return self.run_one(&statement, true, wire).await;
             }
         }
+        let template = self.template_of(sql);
+        if let Some(template) = &template
+            && let Some(statement) = self.with_shared_plan(sql, template, wire).await?
+        {
+            return self.run_one(&statement, true, wire).await;
+        }
         let parsed = self.derived.parse(sql)?;
         if self.statement_log.is_some() {
             self.log_query(sql, &parsed);
@@ -69,6 +75,9 @@ impl Session {
             if count == 1 && (statement.plan.is_some() || begins_or_ends_block(statement.kind())) {
                 self.plans.put(sql, &statement);
             }
+            if let Some(template) = &template {
+                self.note_planned(template, &statement).await?;
+            }
             if count > 1 {
                 refuse_in_string(statement.kind())?;
                 self.block.is_of_several = true;
@@ -83,7 +92,7 @@ impl Session {
         if self.block.state == State::Failed {
             return None;
         }
-        let statement = self.plans.get(sql, self.settings_in_context)?;
+        let statement = self.plans.get(sql, &self.context)?;
         if statement.plan.as_ref().is_some_and(|plan| self.is_stale(plan)) {
             self.plans.forget(sql);
             return None;
@@ -114,7 +123,7 @@ impl Session {
             StatementKind::Declare { query, .. } => Some(Box::pin(self.plan(query, &declared)).await?),
             _ => None,
         };
-        Ok(Arc::new(Statement { parsed: Some(parsed), plan, of_cursor, declared }))
+        Ok(Arc::new(Statement { parsed: Some(parsed), plan, of_cursor, declared, literals: Vec::new() }))
     }
 
     pub(super) fn refuse_in_failed(&self, kind: &StatementKind) -> Result<(), SqlError> {

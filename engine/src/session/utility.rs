@@ -633,11 +633,7 @@ impl Session {
         let settings = self.settings.lock();
         let styles = &self.derived.styles;
         self.context.update_session_info(|session| {
-            session.search_path = settings.search_path();
-            if let Some((owner, role)) = settings.identities() {
-                session.session_role = owner.role;
-                session.role = role.role;
-            }
+            settings.copy_identity_to(session);
             session.styles = styles.clone();
             let of = |name: &str| (name.to_owned(), settings.get(name).to_owned());
             session.settings = sextant_sql::statement_settings().map(of).collect();

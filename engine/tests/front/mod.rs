@@ -28,6 +28,7 @@ mod renames;
 mod routed;
 mod security_fixes;
 mod session;
+mod shared_plans;
 mod sql;
 mod stops;
 mod system_settings;

@@ -32,6 +32,8 @@ pub enum FastPath {
     EmptySide,
     /// The filters that the hash tables of joins pass down to the source of their left rows.
     JoinFilters,
+    /// One plan for statements that differ only in their literals.
+    SharedPlan,
 }
 
 thread_local! {
@@ -53,6 +55,7 @@ impl FastPath {
         (FastPath::JoinFilters, "join_filters"),
         (FastPath::PlainInsert, "plain_insert"),
         (FastPath::RecursiveInline, "recursive_inline"),
+        (FastPath::SharedPlan, "shared_plan"),
         (FastPath::VersionShortcuts, "version_shortcuts"),
     ];
 

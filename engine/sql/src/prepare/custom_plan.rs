@@ -107,7 +107,7 @@ impl PreparedPlan {
 
     /// Whether this plan can replace that of the same statement with literals, whatever their values.
     /// `types` are the parameter types with which it was prepared.
-    pub(crate) fn can_replace(&self, literal: &PreparedPlan, types: &[u32]) -> SqlResult<bool> {
+    pub(super) fn can_replace(&self, literal: &PreparedPlan, types: &[u32]) -> SqlResult<bool> {
         let shape = self.shape()?;
         Ok(matches!(self.task, Task::Query(_) | Task::Change(_))
             && *self.declared == *types

@@ -553,10 +553,12 @@ impl Execution {
                 Box::pin(self.lock_tables(txn)).await?;
             }
             // The catalog may have changed during a lock wait.
-            if self.prepared.is_stale(&self.db, Some(txn))
-                || self.prepared.is_planned_for_other_role(&self.ctx)
-            {
+            if self.prepared.is_stale(&self.db, Some(txn)) {
                 self.prepare_again(txn).await?;
+                continue;
+            }
+            if self.prepared.is_planned_for_other_role(&self.ctx) {
+                self.prepare_for_role(txn).await?;
                 continue;
             }
             let chosen = if self.prepared.partition_locks.is_none() {
@@ -598,7 +600,8 @@ impl Execution {
     async fn begin_on_replica(&mut self, txn: &mut Transaction) -> SqlResult<()> {
         self.lock_tables(txn).await?;
         if self.prepared.is_planned_for_other_role(&self.ctx) {
-            self.prepare_again(txn).await?;
+            self.prepare_for_role(txn).await?;
+            self.lock_tables(txn).await?;
         }
         if matches!(self.prepared.task, Task::Lock) {
             return Ok(());
@@ -647,6 +650,23 @@ impl Execution {
                 }
                 other => other.into(),
             })?;
+        }
+        Ok(())
+    }
+
+    /// Switches to a plan for the current role.
+    async fn prepare_for_role(&mut self, txn: &mut Transaction) -> SqlResult<()> {
+        let other = self.prepared.clone();
+        // The parameters of a stale plan may need a conversion.
+        if other.is_stale(&self.db, Some(txn)) || !matches!(other.task, Task::Query(_) | Task::Change(_)) {
+            return self.prepare_again(txn).await;
+        }
+        match other.role_plans.find(&self.db, &self.ctx, txn) {
+            Some(known) => self.prepared = known,
+            None => {
+                self.prepare_again(txn).await?;
+                other.role_plans.keep(&self.prepared);
+            }
         }
         Ok(())
     }

@@ -4,6 +4,8 @@
 //! | --- | --- |
 //! | `task` | the plan for each kind of statement |
 //! | `custom_plan` | plans for particular parameter values |
+//! | `role_plans` | plans for other roles than the one that prepared the statement |
+//! | `template`, `shared_plan` | one plan for statements that differ only in their literals |
 //! | `auto_explain` | logging the plans of slow statements |
 //! | `copy_to` | the query of COPY TO |
 //! | `lock` | the locks taken before anything is read |
@@ -19,8 +21,11 @@ mod execution;
 mod lock;
 mod nested;
 mod own_transaction;
+mod role_plans;
 pub(crate) mod rule_steps;
+mod shared_plan;
 mod task;
+mod template;
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -51,10 +56,13 @@ use sextant_session::{
 use sextant_tables::txn::{LockWait, TableLock, Transaction};
 use sextant_values::types::ARRAY_TYPE_OID_OFFSET;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
+pub use shared_plan::{GeneralStatement, SharedPlan};
 use task::Task;
 pub(crate) use task::{check_language_usage, undefined_language};
+pub use template::Template;
 
 use self::custom_plan::CustomPlanHistory;
+use self::role_plans::RolePlans;
 use self::rule_steps::{RuleParameters, RuleSteps};
 
 /// A planned statement that can be executed any number of times.
@@ -105,6 +113,7 @@ pub struct PreparedPlan {
     denied: Option<SqlError>,
     pub(crate) assigned_constants: AssignedConstants,
     custom_plans: CustomPlanHistory,
+    role_plans: RolePlans,
 }
 
 impl PreparedPlan {
@@ -262,6 +271,12 @@ impl PreparedPlan {
             || self.has_other_replication_role(ctx)
     }
 
+    /// Whether planning the statement now would use the same role and settings.
+    #[must_use]
+    pub fn fits_session(&self, ctx: &SessionContext) -> bool {
+        !self.is_planned_for_other_role(ctx) && !self.has_stale_settings(ctx)
+    }
+
     /// Fails with 55006 if a routine has restructured a table while the statement wrote it.
     fn check_not_altered(
         &self,
@@ -335,13 +350,20 @@ impl PreparedPlan {
     /// # Errors
     /// 0A000, with the routine name `RevalidateCachedQuery`, which tells drivers to prepare the statement again.
     pub fn check_same_result_columns(&self, newer: &PreparedPlan) -> SqlResult<()> {
-        let told =
-            |plan: &PreparedPlan| plan.columns.iter().map(|c| (c.name.clone(), c.ty)).collect::<Vec<_>>();
-        if told(self) == told(newer) && self.parameters == newer.parameters && self.used == newer.used {
-            return Ok(());
+        match self.parameters == newer.parameters && self.used == newer.used {
+            true => self.check_same_columns(newer),
+            false => Err(changed_result_type()),
         }
-        let message = "cached plan must not change result type";
-        Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message).routine("RevalidateCachedQuery"))
+    }
+
+    /// Like [`PreparedPlan::check_same_result_columns`], for a plan that may have other parameters.
+    ///
+    /// # Errors
+    /// The same.
+    pub fn check_same_columns(&self, newer: &PreparedPlan) -> SqlResult<()> {
+        let is_same =
+            self.columns.iter().map(|c| (&c.name, c.ty)).eq(newer.columns.iter().map(|c| (&c.name, c.ty)));
+        if is_same { Ok(()) } else { Err(changed_result_type()) }
     }
 
     /// Builds the prepared form of a statement that rules have rewritten into several.
@@ -429,8 +451,14 @@ impl PreparedPlan {
             denied: None,
             assigned_constants: AssignedConstants::default(),
             custom_plans: CustomPlanHistory::default(),
+            role_plans: RolePlans::default(),
         }
     }
+}
+
+fn changed_result_type() -> SqlError {
+    let message = "cached plan must not change result type";
+    SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message).routine("RevalidateCachedQuery")
 }
 
 /// Binds and plans a statement for which [`StatementKind::needs_executor`] is true. `declared` holds parameter type OIDs, with 0 to
@@ -617,6 +645,7 @@ async fn bind(
         denied,
         assigned_constants,
         custom_plans: CustomPlanHistory::default(),
+        role_plans: RolePlans::default(),
     }))
 }
 

@@ -5,21 +5,19 @@ use std::sync::Arc;
 use sextant_executor::FirstRow;
 use sextant_expr::EvalCx;
 use sextant_plpgsql::code::{Address, DynamicQuery, IntoRow};
+use sextant_session::session::fast_paths::FastPath;
 use sextant_session::{ParsedStatement, StatementKind, Variables, parse};
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
-use super::literals::Template;
 use super::plans::PlannedQuery;
 use super::queries::{into_without_rows, too_many_rows, within_statement};
 use super::runner::Runner;
 use super::utility::{as_query, disallowed_statement_error};
-use crate::prepare::prepare;
+use crate::prepare::{GeneralStatement, SharedPlan, Template, prepare};
 
 /// The number of dynamic statements whose plans a call keeps, and the longest text of one.
 const PLANS_MAX: usize = 32;
 const PLANNED_BYTES_MAX: usize = 4096;
-/// Commands that differ only in their values get a shared plan after this many have been planned.
-const COMMANDS_BEFORE_SHARING: u32 = 4;
 
 /// A plan with its parameters, or else the first keyword of a statement that has no plan.
 pub(super) type Planned = Result<(Arc<PlannedQuery>, Vec<Datum>), String>;
@@ -36,16 +34,35 @@ impl DynamicPlans {
         self.by_text.clear();
         self.by_template.clear();
     }
+
+    /// Returns the entry of a template, and adds it if necessary.
+    fn shared_plan(
+        &mut self,
+        template: &Template<'_>,
+        transaction_start: i64,
+    ) -> &mut SharedPlan<Arc<PlannedQuery>> {
+        let all = &mut self.by_template;
+        let known = all
+            .iter()
+            .rposition(|plan| plan.transaction_start == transaction_start && plan.key == template.key());
+        let at = known.unwrap_or_else(|| {
+            all.drain(..all.len().saturating_sub(PLANS_MAX - 1));
+            all.push(TemplatePlan {
+                key: template.key().to_owned(),
+                transaction_start,
+                shared: SharedPlan::new(template),
+            });
+            all.len() - 1
+        });
+        &mut all[at].shared
+    }
 }
 
 /// What one transaction knows about the commands with one [`Template`].
 struct TemplatePlan {
-    text: String,
-    types: Vec<u32>,
+    key: String,
     transaction_start: i64,
-    /// The number of commands that were planned with their literals.
-    planned: u32,
-    query: Option<Arc<PlannedQuery>>,
+    shared: SharedPlan<Arc<PlannedQuery>>,
 }
 
 /// A recent plan of a dynamic statement.
@@ -182,26 +199,11 @@ impl Runner<'_> {
     }
 
     fn template_of<'t>(&self, command: &'t Dynamic) -> Option<Template<'t>> {
-        let may_share =
-            command.types.is_empty() && command.text.len() <= PLANNED_BYTES_MAX && !self.ctx.computes_key();
+        let may_share = command.types.is_empty()
+            && command.text.len() <= PLANNED_BYTES_MAX
+            && !self.ctx.computes_key()
+            && self.ctx.allows_fast_path(FastPath::SharedPlan);
         if may_share { Template::of(&command.text) } else { None }
-    }
-
-    /// Returns the entry of a template, and adds it if necessary.
-    fn template_plan(&mut self, template: &Template<'_>) -> &mut TemplatePlan {
-        let (all, transaction_start) = (&mut self.call.dynamic_plans.by_template, self.ctx.transaction_start);
-        let known = all.iter().rposition(|plan| {
-            plan.transaction_start == transaction_start
-                && plan.text == template.text
-                && plan.types == template.types
-        });
-        let at = known.unwrap_or_else(|| {
-            all.drain(..all.len().saturating_sub(PLANS_MAX - 1));
-            let (text, types) = (template.text.clone(), template.types.clone());
-            all.push(TemplatePlan { text, types, transaction_start, planned: 0, query: None });
-            all.len() - 1
-        });
-        &mut all[at]
     }
 
     /// Runs a command with the plan of its template, if that has one and the literals are valid.
@@ -210,47 +212,46 @@ impl Runner<'_> {
         command: &Dynamic,
         template: &Template<'_>,
     ) -> SqlResult<Option<(Arc<PlannedQuery>, FirstRow)>> {
-        let within = |error| within_statement(error, &command.text);
-        let known = self.template_plan(template).query.clone();
+        let (within, now) = (|error| within_statement(error, &command.text), self.ctx.transaction_start);
+        let known = self.call.dynamic_plans.shared_plan(template, now).plan_for(template).cloned();
         if let Some(query) = known
             && let Some(query) = self.if_current(query).await.map_err(within)?
-            && let Some(values) = template.values(&query.prepared.parameters, &self.ctx)
-            && query.prepared.assigned_constants.first_error(&values).is_none()
+            && let Some(values) = self.call.dynamic_plans.shared_plan(template, now).values(
+                template,
+                &query.prepared,
+                &self.ctx,
+            )
         {
             let ran = self.run_query(&query.prepared, values, None).await.map_err(within)?;
             return Ok(Some((query, ran)));
         }
         let last = Box::pin(self.run_command(command)).await?;
-        let entry = self.template_plan(template);
-        entry.planned = entry.planned.saturating_add(1);
-        if entry.planned == COMMANDS_BEFORE_SHARING
-            && let Some((literal, _)) = &last
+        if let Some((own, _)) = &last
+            && let Some(general) =
+                self.call.dynamic_plans.shared_plan(template, now).note_planned(template, &own.prepared)
         {
-            Box::pin(self.plan_template(template, literal)).await.map_err(within)?;
+            Box::pin(self.plan_template(template, general, own)).await.map_err(within)?;
         }
         Ok(last)
     }
 
-    /// Gives a template its plan, if that is as good as the plan of a command with literals.
-    async fn plan_template(&mut self, template: &Template<'_>, literal: &PlannedQuery) -> SqlResult<()> {
-        let general =
-            Dynamic { text: template.text.clone(), values: Vec::new(), types: template.types.clone() };
-        match self.plan_only(&general).await {
-            Ok(Some(query)) if query.prepared.can_replace(&literal.prepared, &general.types)? => {
-                self.template_plan(template).query = Some(query);
-                Ok(())
+    /// Gives a template its plan, if that is as good as the plan `own` of a command with literals.
+    async fn plan_template(
+        &mut self,
+        template: &Template<'_>,
+        general: GeneralStatement,
+        own: &PlannedQuery,
+    ) -> SqlResult<()> {
+        let command = Dynamic { text: String::new(), values: Vec::new(), types: general.types.clone() };
+        match self.plan_dynamic(&mut as_query(general.parsed.clone())?, &command, false).await {
+            Ok(Ok((query, _))) => {
+                let shared = self.call.dynamic_plans.shared_plan(template, self.ctx.transaction_start);
+                shared.offer(&general, (&query.prepared, query.clone()), &own.prepared)
             }
             Err(error) if !error.is_about_data() => Err(error),
             // Any other error means that the statement needs its literals.
             _ => Ok(()),
         }
-    }
-
-    /// Plans a command of one statement without running it.
-    async fn plan_only(&mut self, command: &Dynamic) -> SqlResult<Option<Arc<PlannedQuery>>> {
-        let Some(statement) = parse(&command.text)?.pop() else { return Ok(None) };
-        let planned = self.plan_dynamic(&mut as_query(statement)?, command, false).await?;
-        Ok(planned.ok().map(|(query, _)| query))
     }
 
     async fn run_command(&mut self, command: &Dynamic) -> SqlResult<Option<(Arc<PlannedQuery>, FirstRow)>> {

@@ -17,7 +17,6 @@
 //! | `plans`, `evaluate` | the plans of instructions; the steps that need the transaction |
 //! | `queries`, `dynamic`, `procedure`, `utility` | SQL statements, EXECUTE, CALL, and statements without a plan |
 //! | `inserts` | plain INSERTs, and when their rows are written |
-//! | `literals` | commands of EXECUTE that differ only in their values |
 //! | `cursor`, `session_objects` | cursors; the session's prepared statements and cursors |
 //! | `results`, `sql`, `open_set` | returned rows; SQL-language functions, and those that run on demand |
 //! | `notices` | notices and the call stack |
@@ -36,7 +35,6 @@ mod foreign_data;
 mod inserts;
 mod internal;
 mod keys;
-mod literals;
 mod notices;
 mod open_set;
 mod packages;

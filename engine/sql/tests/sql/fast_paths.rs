@@ -26,7 +26,7 @@ const JOINS: &str = "select count(*), count(b.n) from many a
 const COPY: &str = "copy log (n) from stdin";
 
 /// The statements that must reach each path, one for each way into it.
-const CASES: [(&str, &[&str]); 13] = [
+const CASES: [(&str, &[&str]); 14] = [
     (
         "bulk_change",
         &[
@@ -78,6 +78,12 @@ const CASES: [(&str, &[&str]); 13] = [
         "recursive_inline",
         &[
             "with recursive r(n) as (select 1 union all select n + 1 from r where n < 50) select sum(n) from r",
+        ],
+    ),
+    (
+        "shared_plan",
+        &[
+            "do $$ begin for n in 1..9 loop execute format('update t set k = %s where id = %s', -n, n); end loop; end $$",
         ],
     ),
     // It needs two sessions, and has a test of its own.

@@ -61,6 +61,7 @@ mod searches;
 mod serializable;
 mod spill;
 mod swap_patience;
+mod templates;
 mod temporary;
 mod temporary_storage;
 mod text_indexes;

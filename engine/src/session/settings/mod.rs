@@ -28,7 +28,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use sextant_sql::{Identity, SettingInfo, SettingSource, TransactionModes};
+use sextant_sql::{Identity, SessionInfo, SettingInfo, SettingSource, TransactionModes};
 use sextant_values::{FormatSettings, SqlError, SqlResult, sqlstate};
 
 pub(crate) use reload::SettingsLoader;
@@ -58,6 +58,11 @@ impl Key {
             Key::Known(at) => TABLE.get(*at),
             Key::Custom(_) => None,
         }
+    }
+
+    /// Whether this is a setting that applications change for each request. Only the role and the search path are derived from them.
+    fn is_of_request(&self) -> bool {
+        self.setting().is_none_or(|setting| matches!(setting.name, "role" | "is_superuser" | "search_path"))
     }
 
     /// Returns the setting's built-in default.
@@ -118,6 +123,8 @@ pub struct Settings {
     /// Whether a value has changed since the last report. `None` before the first report.
     changed: Option<bool>,
     generation: u64,
+    /// The last generations between which only [request settings](Key::is_of_request) have changed.
+    request_changes: (u64, u64),
     /// The transaction modes currently reflected in `values`. Cleared when any setting changes.
     modes: Option<TransactionModes>,
     /// The roles that the session is allowed to assume, by name.
@@ -405,6 +412,11 @@ impl Settings {
         if is_new || self.value(key) != value {
             self.values.insert(key.clone(), value);
             self.changed = self.changed.map(|_| true);
+            if key.is_of_request() {
+                let (first, last) = self.request_changes;
+                self.request_changes =
+                    (if last == self.generation { first } else { self.generation }, self.generation + 1);
+            }
             self.generation += 1;
             self.modes = None;
             if key.setting().is_some_and(|setting| setting.name == "sextant.postgres_version") {
@@ -426,6 +438,20 @@ impl Settings {
     #[must_use]
     pub fn generation(&self) -> u64 {
         self.generation
+    }
+
+    /// Whether only the role, the search path and custom settings have changed since [`Settings::generation`] was `earlier`.
+    pub(super) fn has_only_request_changes_since(&self, earlier: u64) -> bool {
+        let (first, last) = self.request_changes;
+        last == self.generation && (first..last).contains(&earlier)
+    }
+
+    /// Copies the roles and the search path to where statements read them.
+    pub(super) fn copy_identity_to(&self, session: &mut SessionInfo) {
+        session.search_path = self.search_path();
+        if let Some((owner, role)) = self.identities() {
+            (session.session_role, session.role) = (owner.role, role.role);
+        }
     }
 
     /// Returns a setting's value for SHOW.
