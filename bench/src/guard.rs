@@ -26,13 +26,21 @@ const STOP_LIMIT: Duration = Duration::from_secs(60);
 /// Does what [`run`](fn@crate::run) does, but leaves nothing behind after SIGINT, SIGTERM or SIGHUP. `sextant` must be this
 /// process's program, and `args` its command line. If the benchmark fails or is interrupted, this process ends in the same way.
 pub fn run_guarded(args: &BenchArgs, sextant: &Path) -> Result<(), BenchError> {
+    guarded(sextant, || crate::run(args, sextant))
+}
+
+/// Runs `benchmark` if this process is the worker, and otherwise guards a worker.
+pub(crate) fn guarded(
+    sextant: &Path,
+    benchmark: impl FnOnce() -> Result<(), BenchError>,
+) -> Result<(), BenchError> {
     if let Some(guard) = std::env::var(GUARD).ok().and_then(|pid| pid.parse().ok()) {
         if !die_with_parent(guard) {
             return Err(BenchError::Peer(format!(
                 "{GUARD} does not name the parent process; nothing was measured"
             )));
         }
-        return crate::run(args, sextant);
+        return benchmark();
     }
     let guarded = async { guard(sextant).await.map_err(BenchError::io("cannot supervise the benchmark")) };
     let status = sql::block_on(guarded)?;

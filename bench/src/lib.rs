@@ -30,6 +30,7 @@
 //! | `drops` | dropping a large table during commits |
 //! | `catalog` | DDL, catalog queries and `pg_dump` with many tables |
 //! | `queries` | the queries of a web application |
+//! | `requests` | the requests of web frameworks, from many clients |
 //! | `routines` | functions, procedures and triggers |
 //! | `sweep` | every built-in function, plan operator and form of DML at two sizes |
 //! | `vector`, `gist` | searches through vector and GiST indexes |
@@ -80,6 +81,7 @@ mod queries;
 mod region;
 mod replication;
 pub mod report;
+mod requests;
 mod restart;
 pub mod rounds;
 mod routines;
@@ -101,6 +103,7 @@ pub use command::BenchError;
 pub use failover::FailoverCause;
 pub use guard::run_guarded;
 pub use name::BenchName;
+pub use requests::RequestsArgs;
 pub use run::run;
 use sextant_redo::SegmentLayout;
 pub use zones::{DataSize, ZoneArgs};

@@ -115,7 +115,7 @@ fn other(
     Ok(())
 }
 
-fn write_json(run: &RunResults, file: &Path) -> Result<(), BenchError> {
+pub(crate) fn write_json(run: &RunResults, file: &Path) -> Result<(), BenchError> {
     let what = format!("cannot write {}", file.display());
     let text = serde_json::to_string_pretty(run).map_err(|e| BenchError::Peer(e.to_string()))?;
     std::fs::write(file, text + "\n").map_err(BenchError::io(what))

@@ -5,6 +5,7 @@
 //! | [`address`] | `HOST:PORT` in flags and files |
 //! | [`logs`] | log filter and format |
 //! | [`roles`] | `sextant meta`, `segment`, `engine`, `router`, `controller`: one server process, configured by flags or a TOML file |
+//! | [`bench`](mod@bench) | `sextant bench`: the benchmarks |
 //! | [`dev`] | `sextant dev`: all roles under one supervisor |
 //! | [`archive_key_flags`] | options for the archive encryption key |
 //! | [`cluster_file`] | `cluster.json`, where commands look up a development cluster |
@@ -56,6 +57,7 @@ mod address;
 mod archive_key_flags;
 mod audit;
 mod az;
+mod bench;
 mod certificate_warning;
 mod certs;
 mod change_key;
@@ -175,7 +177,7 @@ enum Verb {
     Router(roles::router::Options),
     Controller(roles::controller::Options),
     /// Measure this build against PostgreSQL at the same quorum, side by side in one run
-    Bench(sextant_bench::BenchArgs),
+    Bench(bench::Bench),
     Completions(manual::Completions),
     Man(manual::Man),
 }
@@ -391,7 +393,7 @@ fn main() -> ExitCode {
         Verb::Completions(of) => report(manual::completions(&of)),
         Verb::Man(man) => report(manual::man(man)),
         Verb::Certs(verb) => report(certs::run(verb)),
-        Verb::Bench(arguments) => report(bench(&arguments)),
+        Verb::Bench(arguments) => report(bench::run(&arguments)),
         Verb::Engine(options) => {
             sextant_allocator::retain_freed_memory();
             on_large_stacks(|runtime| {
@@ -417,10 +419,6 @@ async fn purge_expired_memory() {
 }
 
 /// Runs `sextant bench`. The benchmarked cluster runs this same binary.
-fn bench(arguments: &sextant_bench::BenchArgs) -> Result<(), Box<dyn std::error::Error>> {
-    Ok(sextant_bench::run_guarded(arguments, &std::env::current_exe()?)?)
-}
-
 fn on(mut builder: Builder, work: impl FnOnce(&Runtime) -> ExitCode) -> ExitCode {
     match builder.enable_all().build() {
         Ok(runtime) => {

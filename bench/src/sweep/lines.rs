@@ -8,7 +8,11 @@ use std::fmt::Write;
 use crate::BenchError;
 
 /// The files, each with the prefix of its lines' names.
-const FILES: [(&str, &str); 2] = [("plan", include_str!("plans.sql")), ("dml", include_str!("dml.sql"))];
+const FILES: [(&str, &str); 3] = [
+    ("plan", include_str!("plans.sql")),
+    ("star", include_str!("star.sql")),
+    ("dml", include_str!("dml.sql")),
+];
 
 /// One line of the report.
 #[derive(Debug)]

@@ -35,12 +35,6 @@ impl Pgbench {
         let program = command::find("pgbench", "postgresql-contrib")?;
         Ok(Pgbench { program, script, scale: args.scale, clients: args.clients })
     }
-
-    fn command(&self, target: &ConnectionParams) -> Command {
-        let mut command = Command::new(&self.program);
-        command.args(["-h", "127.0.0.1", "-p", &target.port.to_string(), "-U", &target.user]);
-        command
-    }
 }
 
 impl Workload for Pgbench {
@@ -53,7 +47,7 @@ impl Workload for Pgbench {
     }
 
     fn load(&self, target: &ConnectionParams) -> Result<(), BenchError> {
-        let mut command = self.command(target);
+        let mut command = connecting(&self.program, target);
         command.args(["-i", "-q", "-s", &self.scale.to_string(), &target.database]);
         command::output(&mut command).map(|_| ())
     }
@@ -73,7 +67,7 @@ impl Pgbench {
         script: &[&OsStr],
     ) -> Result<Measurements, BenchError> {
         let logs = tempfile::tempdir().map_err(BenchError::io("cannot make a temporary folder"))?;
-        let mut command = self.command(target);
+        let mut command = connecting(&self.program, target);
         let (clients, threads) = (self.clients.to_string(), self.clients.min(2).to_string());
         command.args(["-n", "-M", "prepared", "-c", &clients, "-j", &threads, "-T", &seconds.to_string()]);
         command
@@ -83,6 +77,25 @@ impl Pgbench {
         let latencies = logged_latencies(logs.path())?;
         Ok(Measurements { latencies: buckets(latencies), ..parse(&output)? })
     }
+}
+
+/// Runs the script in `file` with some clients, for some seconds, in one of pgbench's query modes. Returns the runs a second.
+pub(crate) fn run_file(
+    program: &Path,
+    target: &ConnectionParams,
+    (clients, seconds, mode): (u32, u32, &str),
+    file: &Path,
+) -> Result<f64, BenchError> {
+    let mut command = connecting(program, target);
+    let [clients, threads, seconds] = [clients, clients.min(2), seconds].map(|n| n.to_string());
+    command.args(["-n", "-M", mode, "-c", &clients, "-j", &threads, "-T", &seconds, "-f"]);
+    Ok(parse(&command::output(command.arg(file).arg(&target.database))?)?.tps)
+}
+
+fn connecting(program: &Path, target: &ConnectionParams) -> Command {
+    let mut command = Command::new(program);
+    command.args(["-h", "127.0.0.1", "-p", &target.port.to_string(), "-U", &target.user]);
+    command
 }
 
 fn parse(output: &Output) -> Result<Measurements, BenchError> {

@@ -115,6 +115,15 @@ fn routines_give_postgresqls_answers() {
 
 #[test]
 #[ignore = "long tier"]
+fn every_kind_of_request_runs_on_both_servers() {
+    let Some(printed) = run(&["requests", "--quick"]) else { return };
+    for name in ["lowest_read", "lowest_write", "geometric_mean", "postgrest_policy_read_unnamed"] {
+        assert!(figure(&printed, &format!("requests_{name}_vs_pg")) > 0.0, "{name}");
+    }
+}
+
+#[test]
+#[ignore = "long tier"]
 fn the_sweep_finds_and_times_every_kind_of_line() {
     let Some(printed) = run(&["sweep", "--rows", "1000", "--rounds", "1"]) else { return };
     let lines = ["function:upper(text)", "operator:+(int4,int4)", "aggregate:sum(int4)", "window:rank()"];
