@@ -89,6 +89,7 @@ mod disk_faults;
 mod dropping;
 mod encrypted;
 mod every_second;
+mod exported_ids;
 mod failover;
 mod faults;
 mod fire;

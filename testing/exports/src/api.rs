@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use syn::punctuated::Punctuated;
-use syn::{Attribute, Fields, ImplItem, Item, ItemImpl, ItemTrait, Signature, Token, TraitItem};
+use syn::{Attribute, Fields, ImplItem, Item, ItemImpl, ItemMacro, ItemTrait, Signature, Token, TraitItem};
 
 use crate::modules::{Target, Workspace, heading, is_for_tests, is_public};
-use crate::signature::{function, generics, words};
+use crate::signature::{function, generics, lifetimes, words};
 
 #[derive(Default)]
 pub(crate) struct Api {
@@ -18,26 +18,50 @@ pub(crate) struct Api {
     required: BTreeMap<String, BTreeSet<String>>,
 }
 
-type Implementations<'w> = BTreeMap<Target, Vec<&'w ItemImpl>>;
+/// A block, and whether it is for the item under which it is listed. Otherwise it only names the item, as `impl From<Own> for u8` does.
+type Block<'w> = (&'w ItemImpl, bool);
+type Implementations<'w> = BTreeMap<Target, Vec<Block<'w>>>;
 
 fn implementations(workspace: &Workspace) -> Implementations<'_> {
     let mut all = Implementations::new();
     for (id, module) in workspace.modules.iter().enumerate() {
         for item in &module.items {
-            if let Item::Impl(block) = item
-                && !is_for_tests(&block.attrs)
-                && let syn::Type::Path(own) = &*block.self_ty
-                && let Some(target) = workspace.type_named(id, &own.path)
-            {
-                all.entry(target).or_default().push(block);
+            let Item::Impl(block) = item else { continue };
+            if is_for_tests(&block.attrs) {
+                continue;
+            }
+            let own = match &*block.self_ty {
+                syn::Type::Path(own) => workspace.type_named(id, &own.path),
+                _ => None,
+            };
+            match own {
+                Some(target) => all.entry(target).or_default().push((block, true)),
+                None => {
+                    for name in heading_of(block, "Self").split(' ') {
+                        let named = workspace.resolve(id, &[name.to_owned()]).into_iter();
+                        for target in named.filter(|target| matches!(target, Target::Item(..))) {
+                            all.entry(workspace.without_alias(target)).or_default().push((block, false));
+                        }
+                    }
+                }
             }
         }
     }
     all
 }
 
+/// Returns the trait and the type of an implementation.
+fn heading_of(block: &ItemImpl, own: &str) -> String {
+    let implemented = block.trait_.as_ref().map(|(_, path, _)| path);
+    format!("{} for {}", words(implemented, own), words(&block.self_ty, own))
+}
+
+fn has_attribute(attributes: &[Attribute], name: &str) -> bool {
+    attributes.iter().any(|one| one.path().is_ident(name))
+}
+
 fn is_exhaustive(attributes: &[Attribute]) -> bool {
-    !attributes.iter().any(|one| one.path().is_ident("non_exhaustive"))
+    !has_attribute(attributes, "non_exhaustive")
 }
 
 fn derived_traits(attributes: &[Attribute]) -> impl Iterator<Item = syn::Path> {
@@ -67,6 +91,15 @@ impl Api {
                 }
             }
         }
+        for (id, module) in workspace.modules.iter().enumerate() {
+            for item in &module.items {
+                if let Item::Macro(ItemMacro { ident: Some(name), attrs, .. }) = item
+                    && has_attribute(attrs, "macro_export")
+                {
+                    api.add(format!("{}::{name}!", workspace.crate_of(id)), String::new());
+                }
+            }
+        }
         api
     }
 
@@ -78,8 +111,11 @@ impl Api {
         self.facts.insert(path, description);
     }
 
-    fn add_item(&mut self, path: &str, item: &Item, blocks: &[&ItemImpl]) {
+    fn add_item(&mut self, path: &str, item: &Item, blocks: &[Block<'_>]) {
         let Some((own, _, attributes)) = heading(item) else { return };
+        if !has_attribute(attributes, "cfg") {
+            self.add(format!("{path} (without a cfg)"), String::new());
+        }
         let description = match item {
             Item::Fn(of) => return self.add_function(path.to_owned(), &of.sig, &own),
             Item::Const(of) => return self.add(path.to_owned(), format!("const {}", words(&of.ty, &own))),
@@ -87,7 +123,7 @@ impl Api {
             Item::Type(of) => format!("type{} = {}", generics(&of.generics, &own), words(&of.ty, &own)),
             Item::Struct(of) => {
                 self.add_fields(path, (&of.fields, attributes), false, &own);
-                format!("struct{}", generics(&of.generics, &own))
+                format!("struct{}{}", lifetimes(&of.generics), generics(&of.generics, &own))
             }
             Item::Enum(of) => {
                 let variants = of.variants.iter().filter(|variant| !is_for_tests(&variant.attrs));
@@ -95,23 +131,36 @@ impl Api {
                 for variant in variants {
                     let at = format!("{path}::{}", variant.ident);
                     self.add_fields(&at, (&variant.fields, &variant.attrs), true, &own);
+                    if let Some((_, number)) = &variant.discriminant {
+                        self.add(format!("{at} (number)"), words(number, &own));
+                    }
                     self.add(at, "variant".to_owned());
+                    // thiserror implements `From` for such a field.
+                    for field in variant.fields.iter().filter(|field| has_attribute(&field.attrs, "from")) {
+                        self.add(
+                            format!("{path} implements From < {} >", words(&field.ty, &own)),
+                            String::new(),
+                        );
+                    }
                     names.insert(variant.ident.to_string());
                 }
                 if is_exhaustive(attributes) {
                     self.add(format!("{path} (all variants)"), Vec::from_iter(names).join(","));
                 }
-                format!("enum{}", generics(&of.generics, &own))
+                format!("enum{}{}", lifetimes(&of.generics), generics(&of.generics, &own))
             }
             Item::Trait(of) => {
                 self.add_trait_items(path, of);
-                format!("trait{} {}", generics(&of.generics, &own), words(&of.supertraits, &own))
+                let keyword = if of.unsafety.is_some() { "unsafe trait" } else { "trait" };
+                format!("{keyword}{} {}", generics(&of.generics, &own), words(&of.supertraits, &own))
             }
             _ => String::new(),
         };
         self.add(path.to_owned(), description);
-        derived_traits(attributes).for_each(|one| self.add_trait_of(path, &one, &own));
-        blocks.iter().for_each(|block| self.add_block(path, block, &own));
+        for derived in derived_traits(attributes) {
+            self.add(format!("{path} implements {}", words(derived, &own)), String::new());
+        }
+        blocks.iter().for_each(|block| self.add_block(path, *block, &own));
         self.defined_names.insert(path.to_owned(), own);
     }
 
@@ -138,7 +187,8 @@ impl Api {
             names.insert(name);
         }
         if names.len() == fields.len() && is_exhaustive(attributes) {
-            self.add(format!("{path} (all fields)"), Vec::from_iter(names).join(","));
+            let form = if matches!(fields, Fields::Unit) { "unit" } else { "list" };
+            self.add(format!("{path} (all fields)"), format!("{form} {}", Vec::from_iter(names).join(",")));
         }
     }
 
@@ -165,18 +215,27 @@ impl Api {
         self.required.insert(path.to_owned(), required);
     }
 
-    fn add_trait_of(&mut self, path: &str, implemented: &syn::Path, own: &str) {
-        self.add(format!("{path} implements {}", words(implemented, own)), String::new());
-    }
-
-    fn add_block(&mut self, path: &str, block: &ItemImpl, own: &str) {
+    fn add_block(&mut self, path: &str, (block, is_own): Block<'_>, own: &str) {
         if let Some((_, implemented, _)) = &block.trait_ {
-            return self.add_trait_of(path, implemented, own);
+            let fact = match is_own {
+                true => format!("{path} implements {}", words(implemented, own)),
+                false => format!("{path} is named by impl {}", heading_of(block, own)),
+            };
+            for item in &block.items {
+                if let ImplItem::Type(one) = item {
+                    self.add(format!("{fact} with {} = {}", one.ident, words(&one.ty, own)), String::new());
+                }
+            }
+            return self.add(fact, generics(&block.generics, own));
         }
+        let bounds = generics(&block.generics, own);
         for item in &block.items {
             match item {
                 ImplItem::Fn(one) if is_public(&one.vis) && !is_for_tests(&one.attrs) => {
                     self.add_function(format!("{path}::{}", one.sig.ident), &one.sig, own);
+                    if !bounds.is_empty() {
+                        self.add(format!("{path}::{}() (bounds)", one.sig.ident), bounds.clone());
+                    }
                 }
                 ImplItem::Const(one) if is_public(&one.vis) && !is_for_tests(&one.attrs) => {
                     self.add(format!("{path}::{}", one.ident), format!("const {}", words(&one.ty, own)));

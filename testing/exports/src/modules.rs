@@ -209,6 +209,11 @@ impl Workspace {
         self.add(parse(&file)?, Some(parent), (&own, &own))
     }
 
+    pub(crate) fn crate_of(&self, module: usize) -> &str {
+        let root = std::iter::successors(Some(module), |one| self.modules[*one].parent).last();
+        self.roots.iter().find(|(_, own)| Some(**own) == root).map_or("", |(name, _)| name)
+    }
+
     pub(crate) fn item(&self, target: &Target) -> Option<&Item> {
         let Target::Item(module, position) = target else { return None };
         Some(&self.modules[*module].items[*position])

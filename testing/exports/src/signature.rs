@@ -51,6 +51,11 @@ pub(crate) fn generics(of: &Generics, own: &str) -> String {
     parts.map(|part| format!(" [ {part} ]")).collect()
 }
 
+/// Describes the lifetime parameters of a type, which a field or an alias must spell out.
+pub(crate) fn lifetimes(of: &Generics) -> String {
+    " '_".repeat(of.lifetimes().count())
+}
+
 pub(crate) fn function(of: &Signature, own: &str) -> String {
     let parameter = |input: &FnArg| match input {
         FnArg::Receiver(receiver) => format!("self : {}", words(&receiver.ty, "self")),

@@ -17,7 +17,15 @@ const RELEASED: &str = "
         impl From<Config> for Handle { fn from(_: Config) -> Handle { Handle(0) } }
         pub fn open(config: &Config) -> Handle { Handle(0) }
         pub fn hidden() {}
+        impl From<Handle> for u8 { fn from(_: Handle) -> u8 { 0 } }
+        impl Store for Vec<u8> { fn read(&self) -> u8 { 0 } }
+        impl Iterator for Handle { type Item = u8; }
     }
+    pub enum Failure { Io(#[from] std::io::Error), Closed }
+    pub enum Code { First = 1 }
+    pub struct Cell<T>(T);
+    impl<T> Cell<T> { pub fn touch(&self) {} }
+    #[macro_export] macro_rules! row { () => {} }
     pub use inner::{Config, Handle, Kind, Report, Store, open};
     pub mod limits { pub const ROWS_MAX: usize = 1; }
 ";
@@ -58,6 +66,17 @@ fn each_kind_of_break_is_found() {
         ("pub enum", "#[non_exhaustive] pub enum", "one::Kind (all variants) is gone"),
         ("fn flush(&self) {}", "fn flush(&self);", "one::Store now requires flush"),
         ("fn read(&self)", "fn read(&mut self)", "one::Store::read() was"),
+        ("for u8", "for u16", "one::Handle is named by impl From < Handle > for u8 is gone"),
+        ("for Vec<u8>", "for String", "one::Store is named by impl Store for Vec < u8 > is gone"),
+        ("Item = u8", "Item = u16", "one::Handle implements Iterator with Item = u8 is gone"),
+        ("#[from]", "", "one::Failure implements From < Error > is gone"),
+        ("Closed", "Closed()", "one::Failure::Closed (all fields) was"),
+        ("First = 1", "First = 2", "one::Code::First (number) was"),
+        ("impl<T>", "impl<T: Copy>", "one::Cell::touch() (bounds) was"),
+        ("struct Cell<T>", "struct Cell<'a, T>", "one::Cell was"),
+        ("pub trait", "pub unsafe trait", "one::Store was"),
+        ("pub fn open", "#[cfg(feature = \"more\")] pub fn open", "one::open (without a cfg) is gone"),
+        ("#[macro_export]", "", "one::row! is gone"),
     ] {
         let found = breaks(&RELEASED.replace(from, to));
         assert!(found.contains(expected), "after replacing `{from}` by `{to}`: {found}");
