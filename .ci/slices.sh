@@ -11,6 +11,8 @@ build_nothing() { :; }
 build_tests() {
     .ci/run --install
     cargo test --workspace --no-run
+    # Cargo builds a program for the tests only if its own package has integration tests.
+    cargo build --workspace --bin sextant-fire --test it
 }
 build_release() { cargo build --release -p sextant -p sextant-fire -p sextant-sim; }
 build_release_and_tests() {
@@ -26,6 +28,8 @@ build_dist_and_tests() {
     build_dist
     build_tests
 }
+build_from_git() { .ci/installed --git --build; }
+build_features() { cargo clippy --workspace --all-targets --all-features; }
 build_last_release() {
     mkdir -p "$target/$last_release"
     git archive "$last_release" | tar -x -C "$target/$last_release"
@@ -163,7 +167,7 @@ slice readme-tests release_tests readme_tests
 slice shipped-release release_and_tests shipped "$sextant"
 slice shipped-dist dist_and_tests shipped "$target/dist/sextant"
 slice installed-path nothing .ci/installed
-slice installed-git nothing .ci/installed --git
+slice installed-git from_git .ci/installed --git
 slice s3 dist .ci/packaged-s3 "$target/dist/sextant"
 slice package release as_root .ci/packaged "$sextant"
 slice rehearsal release as_root deploy/rehearse "$sextant"
@@ -172,7 +176,7 @@ slice systemd release as_root systemd
 slice kubernetes release as_root kubernetes
 slice side-by-side last_release .ci/side-by-side "$target/$last_release/target/release/sextant" "$sextant"
 slice upgraded-archive last_release .ci/upgraded-archive "$target/$last_release/target/release/sextant" "$sextant"
-slice features nothing cargo clippy --workspace --all-targets --all-features -- --deny warnings
+slice features features cargo clippy --workspace --all-targets --all-features -- --deny warnings
 
 # Faults and load.
 slice soak release "$sextant" bench soak --period-seconds 240

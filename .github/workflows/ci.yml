@@ -90,8 +90,13 @@ jobs:
           .ci/run --install
           DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends fio pgbouncer sysbench
           python3 -m venv "$RUNNER_TEMP/moto"
-          "$RUNNER_TEMP/moto/bin/pip" install --quiet 'moto[server]'
-          ln -s "$RUNNER_TEMP/moto/bin/moto_server" /usr/local/bin/
+          "$RUNNER_TEMP/moto/bin/pip" install --quiet 'moto[server]' duckdb-cli
+          ln -s "$RUNNER_TEMP"/moto/bin/{moto_server,duckdb} /usr/local/bin/
+      # The migration slices install PostgreSQL 18 with it.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
       - run: .ci/long "$SLICE"
         env:
           SLICE: ${{ matrix.name }}

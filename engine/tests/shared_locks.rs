@@ -103,7 +103,7 @@ fn describe(threads: &[LockUse]) -> (u64, String) {
 #[tokio::test]
 async fn transactions_keep_to_their_budget_of_shared_locks() {
     if std::thread::available_parallelism().is_ok_and(|processors| processors.get() < 2) {
-        return eprintln!("SKIPPED: two sessions need two processors to get a thread each");
+        return sextant_testkit::skip_unsupported("two sessions need two processors to get a thread each");
     }
     let database = Database::open(prepared::prepared_store(), 64 << 20).await.expect("the volume opens");
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
