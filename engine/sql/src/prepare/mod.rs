@@ -657,7 +657,9 @@ pub fn type_oids(
     types: &[ast::TypeName],
 ) -> SqlResult<Vec<u32>> {
     let binder = Binder::new(db, ctx, db.catalog.view(txn), &[])?;
-    let oid = |ty| {
+    let oid = |ty: &ast::TypeName| {
+        // A binder without a source takes every name for stored text.
+        ctx.names_in(None).local_name(&ty.name.parts)?;
         binder.resolve_type_name(ty).map(|of| match of.user_type {
             Some(user) if user.value_type().oid == of.ty.oid => user.oid,
             Some(element) => element.oid + ARRAY_TYPE_OID_OFFSET,

@@ -180,3 +180,6 @@ select set_config('default_text_search_config', 'missing', true);
 
 select to_regtype('pg_catalog.missing') is null;
 --> t
+
+prepare typed (other.pg_catalog.int4) as select $1;
+--! 0A000 cross-database references are not implemented: other.pg_catalog.int4
