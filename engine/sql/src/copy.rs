@@ -192,7 +192,10 @@ impl CopyIn {
                     &leaves,
                     &rules,
                     &foreign_key_graph,
-                    filter.is_none() && defaults.is_empty() && foreign.is_none(),
+                    filter.is_none()
+                        && defaults.is_empty()
+                        && foreign.is_none()
+                        && ctx.allows_fast_path(FastPath::BulkInsert),
                 ),
                 foreign,
                 filter,
