@@ -71,3 +71,7 @@ with new as (insert into p select i, 0 from generate_series(1, 60) i returning i
 
 select count(*) from p join places q on p.ctid = q.place and p.tableoid = q.of and p.id = q.id;
 --> 60
+
+-- A restore gives the rows other places.
+drop view placed;
+--> DROP VIEW
