@@ -238,7 +238,8 @@ impl Settings {
         }
         let superuser = self.identities().is_none_or(|(_, role)| role.superuser);
         let superuser = if superuser { "on" } else { "off" };
-        if let Some(key) = follows("is_superuser").filter(|key| self.value(key) != superuser) {
+        // An equal value may be one that lasts only until the transaction ends.
+        if let Some(key) = follows("is_superuser").filter(|key| !local || self.value(key) != superuser) {
             self.change(&key, State { value: Cow::Borrowed(superuser), is_set: false }, local);
         }
     }
