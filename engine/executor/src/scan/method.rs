@@ -189,7 +189,13 @@ impl MethodScan {
             let floor = self.source.next_batch(at, &mut self.candidates).await?;
             // A search that ends with its first batch, as settings may demand, must not find more rows.
             self.rejections_left.take_if(|_| floor.is_none() && self.floor == Some(f64::NEG_INFINITY));
-            self.floor = floor.filter(|floor| floor.is_nan() || *floor <= self.distance_max);
+            let is_too_far = |distance: f64| distance > self.distance_max;
+            let is_past_limit = match self.accuracy {
+                Accuracy::Exact => floor.is_some_and(is_too_far),
+                // One far candidate says little about later batches.
+                _ => self.candidates.iter().map(|one| one.distance).reduce(f64::min).is_some_and(is_too_far),
+            };
+            self.floor = floor.filter(|_| !is_past_limit);
             self.candidates.reverse();
             // The posting lists of GIN count their entries themselves.
             let read = if self.seen.is_some() { self.candidates.len() } else { 0 };

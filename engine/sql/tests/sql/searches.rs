@@ -79,3 +79,25 @@ async fn a_vector_search_reads_the_table_once_its_filter_has_rejected_many_rows(
     let fetched = c.sql("select idx_tup_read from pg_stat_user_indexes").await;
     assert!(fetched.parse::<u32>().unwrap() < 3000, "{fetched}");
 }
+
+#[tokio::test]
+async fn a_distance_limit_does_not_end_an_approximate_search_at_its_first_far_row() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create extension vector",
+        "create table t as select n, array(select abs(hashint4(n * 16 + i)) % 100 / 100.0 from generate_series(1, 16) i)::vector(16) as v
+         from generate_series(1, 900) n",
+        "create index on t using ivfflat (v vector_l2_ops) with (lists = 20)",
+        "analyze t",
+        "set enable_seqscan = off",
+    ])
+    .await;
+    let distance = format!("v <-> '[{}]'", ["0.5"; 16].join(","));
+    let exact = c.sql(&format!("select n from t where {distance} < 1")).await.lines().count();
+    let found = c
+        .sql(&format!("select n from t where {distance} < 1 order by {distance} limit 200"))
+        .await
+        .lines()
+        .count();
+    assert!(exact > 100 && found * 10 >= exact * 9, "{found} of {exact}");
+}
