@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use sextant_catalog::KeySource;
 use sextant_expr::Expr;
+use sextant_expr::foreign::ForeignScan;
 
 use super::{AccessPath, Bounds, CtePlan, IndexAccess, KeyValues, Plan, Scan, SubqueryPlans};
 
@@ -70,6 +71,11 @@ impl PlanShape {
             {
                 self.may_depend_on_parameters |= has_parameter(limit);
                 self.has_decisive_parameters |= has_parameter(limit);
+            }
+            Plan::Functions(items, _) if let Some(scan) = ForeignScan::of(items) => {
+                // The server gets arithmetic on a constant, but not on a parameter. Planning costs little beside a round trip.
+                (self.may_depend_on_parameters, self.has_decisive_parameters) = (true, true);
+                scan.conditions().len().hash(&mut self.hasher);
             }
             _ => discriminant(plan).hash(&mut self.hasher),
         }

@@ -242,7 +242,7 @@ impl ModifyTable {
             ModifyKind::Insert(source, _) => return shape.add(source),
             ModifyKind::Update(rows, _) | ModifyKind::Delete(rows) => rows,
             ModifyKind::Merge(merge) => &merge.joined_rows,
-            ModifyKind::Foreign(_) => return,
+            ModifyKind::Foreign(change) => return change.add_to_shape(shape),
         };
         match rows {
             TargetRows::Scan(scan, _) => shape.add_scan(scan),

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use sextant_catalog::{ColumnInfo, ForeignTable, TableInfo};
 use sextant_values::{Datum, SqlType};
 
+use super::remote_sql::Conversion;
 use super::{ForeignRelation, ForeignScan, RemoteSql};
 use crate::Expr;
 use crate::rel::{AggregateCall, JoinKind};
@@ -102,12 +103,10 @@ impl ForeignScan {
         right.write_as_input("r2", self.width(), &mut sql);
         for (n, (left, right, ty)) in keys.iter().enumerate() {
             sql.push_text(if n == 0 { on } else { " AND " });
-            sql.push_key(left, *ty, &relation).then(|| sql.push_text(" = "))?;
-            sql.push_key(right, *ty, &relation).then_some(())?;
+            sql.push_key(left, *ty, (&relation, Conversion::Cast)).then(|| sql.push_text(" = "))?;
+            sql.push_key(right, *ty, (&relation, Conversion::Cast)).then_some(())?;
         }
-        filter
-            .is_none_or(|filter| sql.push_condition(" AND ", filter, &relation))
-            .then(|| sql.push_text(end))?;
+        filter.is_none_or(|filter| sql.push_join_filter(filter, &relation)).then(|| sql.push_text(end))?;
         let of_right = right.columns.iter().filter(|_| !kind.outputs_left_only()).map(|n| self.width() + n);
         Some(ForeignScan::derived(relation, sql, self.columns.iter().copied().chain(of_right).collect()))
     }
@@ -123,7 +122,7 @@ impl ForeignScan {
         for n in 0..width {
             sql.push_text(if n == 0 { "(SELECT " } else { ", " });
             let is_written = match keys.get(n) {
-                Some((key, ty)) => sql.push_key(key, *ty, &input),
+                Some((key, ty)) => sql.push_key(key, *ty, (&input, Conversion::Output)),
                 None => sql.push_aggregate(&calls[n - keys.len()], &input),
             };
             is_written.then_some(())?;

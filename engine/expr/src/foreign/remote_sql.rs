@@ -26,6 +26,17 @@ enum Part {
     RowCount,
 }
 
+/// How a column is written. On the server it may have another type than the declared one, such as an enum for `text`.
+#[derive(Clone, Copy)]
+pub(super) enum Conversion {
+    /// As it is, like the conditions that PostgreSQL sends.
+    None,
+    /// With a cast to the declared type. The server can use an index if the types agree.
+    Cast,
+    /// Like `Cast`, but a string is what the server would send. A cast differs from that for `boolean`, `inet` and `character`.
+    Output,
+}
+
 /// SQL text with places for values that are known only when the statement runs.
 #[derive(Debug, Clone, Default)]
 pub struct RemoteSql {
@@ -155,10 +166,10 @@ impl RemoteSql {
     /// Appends what `write` writes, unless that gives up. Returns whether it has appended anything.
     fn try_push(
         &mut self,
-        relation: &ForeignRelation,
+        (relation, conversion): (&ForeignRelation, Conversion),
         write: impl FnOnce(&mut Writer<'_>) -> Option<()>,
     ) -> bool {
-        let mut writer = Writer { relation, sql: RemoteSql::default(), is_guarded: false };
+        let mut writer = Writer { relation, conversion, sql: RemoteSql::default(), is_guarded: false };
         if write(&mut writer).is_none() {
             return false;
         }
@@ -169,7 +180,15 @@ impl RemoteSql {
 
     /// Appends `lead` and a condition on the table's row, if the server can evaluate it.
     pub fn push_condition(&mut self, lead: &str, condition: &Expr, relation: &ForeignRelation) -> bool {
-        self.try_push(relation, |writer| writer.text(lead).condition(condition))
+        // A lookup for a join must find the rows that a local join would.
+        let is_lookup = condition.any_subexpr(&mut |part| matches!(part, Expr::Outer(_)));
+        let conversion = if is_lookup { Conversion::Cast } else { Conversion::None };
+        self.try_push((relation, conversion), |writer| writer.text(lead).condition(condition))
+    }
+
+    /// Appends a further condition of a join, if the server can evaluate it.
+    pub(super) fn push_join_filter(&mut self, filter: &Expr, relation: &ForeignRelation) -> bool {
+        self.try_push((relation, Conversion::Cast), |writer| writer.text(" AND ").condition(filter))
     }
 
     /// Appends `lead` and the assignment of a value to a zero-based column, if the server can evaluate it.
@@ -180,7 +199,7 @@ impl RemoteSql {
         relation: &ForeignRelation,
     ) -> bool {
         let ty = relation.table.columns[column].ty;
-        self.try_push(relation, |writer| {
+        self.try_push((relation, Conversion::None), |writer| {
             writer.text(format!("{lead}{} = ", relation.remote_column(column)));
             match value.is_runtime_constant() {
                 true => writer.argument(value, Part::Untyped(ty)),
@@ -199,15 +218,15 @@ impl RemoteSql {
     }
 
     /// Appends a value by whose equality rows are joined or grouped, if the server finds the same values equal.
-    pub(super) fn push_key(&mut self, key: &Expr, ty: SqlType, relation: &ForeignRelation) -> bool {
-        !key.is_runtime_constant() && self.try_push(relation, |writer| writer.key(key, ty))
+    pub(super) fn push_key(&mut self, key: &Expr, ty: SqlType, of: (&ForeignRelation, Conversion)) -> bool {
+        !key.is_runtime_constant() && self.try_push(of, |writer| writer.compared(key, ty, false))
     }
 
     /// Appends a call of an aggregate, if the server computes the same.
     pub(super) fn push_aggregate(&mut self, call: &AggregateCall, relation: &ForeignRelation) -> bool {
         let is_plain =
             call.user_defined.is_none() && call.direct_args.is_empty() && call.sort_keys.is_empty();
-        is_plain && self.try_push(relation, |writer| writer.aggregate(call))
+        is_plain && self.try_push((relation, Conversion::Output), |writer| writer.aggregate(call))
     }
 
     pub(super) fn push_limit(
@@ -216,7 +235,7 @@ impl RemoteSql {
         (limit, offset): (&Expr, Option<&Expr>),
         relation: &ForeignRelation,
     ) -> bool {
-        self.try_push(relation, |writer| {
+        self.try_push((relation, Conversion::None), |writer| {
             let offset = offset.cloned().unwrap_or(Expr::Const(Datum::Null));
             (limit.is_runtime_constant() && offset.is_runtime_constant()).then_some(())?;
             for (n, key) in keys.iter().enumerate() {
@@ -235,6 +254,7 @@ impl RemoteSql {
 /// Writes one expression. Each method returns `None` if the server cannot evaluate its part.
 struct Writer<'a> {
     relation: &'a ForeignRelation,
+    conversion: Conversion,
     sql: RemoteSql,
     /// Whether the part that is being written is evaluated only under a condition.
     is_guarded: bool,
@@ -346,13 +366,19 @@ impl Writer<'_> {
         Some(())
     }
 
-    fn key(&mut self, key: &Expr, ty: SqlType) -> Option<()> {
-        self.compared(key, ty, false)?;
-        if is_text(ty) {
-            // The server's column may be of another type, such as an enum.
-            self.text(format!("::{}", ty.catalog_name()));
-        }
-        Some(())
+    fn column(&mut self, n: usize) -> Option<SqlType> {
+        let ty = self.relation.table.columns.get(n).filter(|column| !column.dropped)?.ty;
+        let name = self.relation.remote_column(n);
+        self.text(match self.conversion {
+            Conversion::None => name,
+            Conversion::Output if matches!(ty.oid, oids::TEXT | oids::VARCHAR) => {
+                format!("(CASE WHEN {name}::text IS NOT NULL THEN concat({name}) END)")
+            }
+            _ if is_text(ty) => format!("{name}::{}", ty.catalog_name()),
+            _ if compares_alike(ty, false) => format!("{name}::{}", ty.name_with_modifier()),
+            _ => name,
+        });
+        Some(ty)
     }
 
     fn aggregate(&mut self, call: &AggregateCall) -> Option<()> {
@@ -362,14 +388,11 @@ impl Writer<'_> {
         self.is_guarded = true;
         match (name, &call.args[..], &call.arg_types[..]) {
             ("count", [], _) => _ = self.text("*"),
-            ("count", [arg], [ty]) => self.key(arg, *ty)?,
+            ("count", [arg], [ty]) => self.compared(arg, *ty, false)?,
             ("min" | "max", [arg], [ty]) if ty.oid != oids::UUID && ty.oid != oids::BYTEA => {
                 self.compared(arg, *ty, true)?
             }
-            ("sum" | "avg", [arg], [ty]) if is_number(*ty) => {
-                self.operand(arg, *ty)?;
-                self.text(format!("::{}", ty.catalog_name()));
-            }
+            ("sum" | "avg", [arg], [ty]) if is_number(*ty) => self.operand(arg, *ty)?,
             ("bool_and" | "bool_or" | "every", [arg], _) => self.condition(arg)?,
             _ => return None,
         }
@@ -391,12 +414,7 @@ impl Writer<'_> {
     /// Writes a value that reads the row, and returns its type.
     fn value(&mut self, value: &Expr) -> Option<SqlType> {
         match value {
-            Expr::Column(n) => {
-                let relation = self.relation;
-                let column = relation.table.columns.get(*n).filter(|column| !column.dropped)?;
-                self.text(relation.remote_column(*n));
-                Some(column.ty)
-            }
+            Expr::Column(n) => self.column(*n),
             Expr::Cast(cast) if cast.target_type == cast.target_type.without_modifier() => {
                 let (from, to) = (self.value(&cast.expr)?, cast.target_type);
                 if is_integer(from) && is_number(to) {

@@ -42,3 +42,23 @@ select count(*) from generate_series(1, 200) n join orders o on o.id = n * 2;
 -- Functions.
 select id from customers where name ~* '^NAME [12]' or split_part(name, ' ', 2) = '9' or name !~ 'name' order by 1;
 select id from orders where abs(amount) = 0.25 or -id = -300 or round(amount, 1) = 1.3 order by 1;
+
+-- Columns that have another type on the server.
+\connect :far
+create table other_types as select (enum_range(null::state))[1 + n % 2] as state, n % 3 = 0 as is_set, '10.0.0.1'::inet as address,
+    (n % 50)::text as number, '2027-01-01'::timestamp + n * interval '1 h' as day, n / 100.0 as amount from generate_series(1, 300) n;
+create view orders_view as select * from orders;
+\connect :near
+create foreign table other_types (state text, is_set text, address text, number int, day date, amount numeric(4, 1)) server far;
+create table keys as select * from (values ('open', 7, date '2027-01-02', 0.5), ('none', 0, null, null)) v (state, number, day, amount);
+analyze keys;
+select count(*) from keys join other_types using (state);
+select count(*) from keys join other_types using (number);
+select count(*) from keys join other_types using (day);
+select count(*) from keys join other_types using (amount);
+select is_set, address, count(*) from other_types group by 1, 2 order by 1;
+
+-- Plans with parameters leave as much to the server as plans with constants. A view can be changed only by one remote statement.
+create foreign table orders_view (id bigint, customer int) server far;
+do $$ begin for n in 1..9 loop execute format('update orders_view set customer = customer + %s where id = %s', n, n); end loop; end $$;
+select sum(customer) from orders_view where id < 10;

@@ -13,7 +13,7 @@ use sextant_catalog::{TriggerEventSet, TriggerFiringTime};
 use sextant_expr::Expr;
 use sextant_expr::foreign::{ForeignRelation, ForeignScan, RemoteSql};
 use sextant_expr::rel::Rel;
-use sextant_planner::{ExplainOutput, Plan, ReachableScans};
+use sextant_planner::{ExplainOutput, Plan, PlanShape, ReachableScans};
 use sextant_query::bind::{BoundCheck, ForeignKeyGraph, Returning, TargetRowSource};
 use sextant_session::session::debug_switches::RewriteMode;
 
@@ -174,6 +174,12 @@ impl ForeignChange {
             Method::Direct(clauses) => {
                 shown.add_foreign_change(verb, table, place, self.statement(&clauses.to_text()))
             }
+        }
+    }
+
+    pub(super) fn add_to_shape(&self, shape: &mut PlanShape) {
+        if let Method::Rows(plan) = &self.method {
+            shape.add(plan);
         }
     }
 
