@@ -183,3 +183,4 @@ select to_regtype('pg_catalog.missing') is null;
 
 prepare typed (other.pg_catalog.int4) as select $1;
 --! 0A000 cross-database references are not implemented: other.pg_catalog.int4
+--+ HINT: Connect to that database, or read its tables with postgres_fdw.
