@@ -4,6 +4,7 @@ use sextant_catalog::{EntryDecoder, RowBatch};
 use sextant_pages::btree::PositionHint;
 use sextant_pages::buffer::PrefetchWindow;
 use sextant_planner::{AccessPath, IndexAccess, Scan};
+use sextant_session::session::fast_paths::FastPath;
 use sextant_tables::stats::RelationCounter;
 use sextant_tables::table::{EntryValues, IndexScan, RowId};
 use sextant_tables::{table, yielding};
@@ -256,6 +257,7 @@ impl IndexState {
                 scan.table.store.prefetch(later(FAR), later(SOON));
             }
             if !scan.table.store.get_with_hint(cx.snapshot, id, &mut self.near, bytes).await? {
+                self.skip_deleted_rows(scan, cx);
                 return Ok(None);
             }
             self.current.iter().for_each(|range| range.count(RelationCounter::RowsFetched, 1));
@@ -304,6 +306,20 @@ impl IndexState {
             self.adjacent.1 = 0;
             let count = self.adjacent.0.len() as u64;
             self.current.iter().for_each(|range| range.count(RelationCounter::RowsFetched, count));
+        }
+    }
+
+    /// Passes over the entries of deleted rows that follow in the same leaf of the table. The head of a queue has many that await purge.
+    fn skip_deleted_rows(&mut self, scan: &Scan, cx: &ExecCx<'_>) {
+        if !cx.ctx.allows_fast_path(FastPath::DeletedRuns) {
+            return;
+        }
+        let (entries, by_row) = (&self.entries, &self.by_row);
+        let mut ids = (self.at..).map_while(|at| entries.id(by_row.get(at).map_or(at, |n| *n as usize)));
+        let count = scan.table.store.count_deleted(cx.snapshot, &mut ids, &mut self.near);
+        if count > 0 {
+            FastPath::DeletedRuns.count_use();
+            self.at += count;
         }
     }
 

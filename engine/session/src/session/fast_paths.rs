@@ -34,6 +34,8 @@ pub enum FastPath {
     JoinFilters,
     /// One plan for statements that differ only in their literals.
     SharedPlan,
+    /// An index scan that passes over adjacent deleted rows in one visit to their leaf.
+    DeletedRuns,
 }
 
 thread_local! {
@@ -47,6 +49,7 @@ impl FastPath {
         (FastPath::BulkDelete, "bulk_delete"),
         (FastPath::BulkInsert, "bulk_insert"),
         (FastPath::BulkUpsert, "bulk_upsert"),
+        (FastPath::DeletedRuns, "deleted_runs"),
         (FastPath::EmptySide, "empty_side"),
         (FastPath::FirstOfGroup, "first_of_group"),
         (FastPath::FirstRow, "first_row"),

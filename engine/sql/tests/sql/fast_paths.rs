@@ -26,7 +26,7 @@ const JOINS: &str = "select count(*), count(b.n) from many a
 const COPY: &str = "copy log (n) from stdin";
 
 /// The statements that must reach each path, one for each way into it.
-const CASES: [(&str, &[&str]); 14] = [
+const CASES: [(&str, &[&str]); 15] = [
     (
         "bulk_change",
         &[
@@ -48,6 +48,11 @@ const CASES: [(&str, &[&str]); 14] = [
     (
         "bulk_upsert",
         &["insert into t select n, 9 from generate_series(150, 250) n on conflict (id) do update set k = 7"],
+    ),
+    (
+        "deleted_runs",
+        &["do $$ begin delete from t where id < 150;
+           insert into log select id from t where k > 0 order by id limit 2 for update; end $$"],
     ),
     (
         "empty_side",

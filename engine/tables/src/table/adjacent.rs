@@ -71,6 +71,28 @@ impl Table {
         self.stats.table.add(RelationCounter::BlocksHit, out.len() as u64);
     }
 
+    /// Counts the first of `rows`, as far as they are in one cached leaf and the snapshot is known to see their deletion.
+    pub fn count_deleted(
+        &self,
+        snapshot: &Snapshot,
+        rows: &mut dyn Iterator<Item = RowId>,
+        near: &mut PositionHint,
+    ) -> usize {
+        if snapshot.is_tracked() {
+            return 0;
+        }
+        let mut count = 0;
+        self.tree.lookup_adjacent(self.system.pool(), rows.map(|row| row_key(row.0)), near, |_, value| {
+            let is_gone = Header::split(value).is_some_and(|(header, _)| {
+                header.deleted && self.system.cached_visibility(snapshot, &header) == Some(true)
+            });
+            count += usize::from(is_gone);
+            is_gone
+        });
+        self.stats.table.add(RelationCounter::BlocksHit, count as u64);
+        count
+    }
+
     /// Like [`Table::read_adjacent`], but keeps the rows that `out` has, and counts nothing.
     pub(super) fn append_rows_of_leaf(
         &self,
