@@ -13,6 +13,7 @@ use super::ExecCx;
 use super::node::{Node, put_row_key};
 use super::spill::{LEVELS, Partitions, Source, SpilledRun, hash_budget_at, partition_of};
 use crate::key_index::{KeyIndex, Missing};
+use crate::vectorized::{run_ahead, tree};
 
 /// The executor node for INTERSECT and EXCEPT.
 pub struct SetOpNode {
@@ -89,6 +90,13 @@ enum Verdict {
     Wait,
 }
 
+async fn vectorize_joins(input: &mut Source, cx: &mut ExecCx<'_>) -> SqlResult<()> {
+    match input.node_mut().filter(|node| tree::has_join(node)) {
+        Some(node) => run_ahead(node, cx).await,
+        None => Ok(()),
+    }
+}
+
 impl Pass {
     async fn begin(operation: &Operation, left: Rows, right: Rows, cx: &mut ExecCx<'_>) -> SqlResult<Pass> {
         let level = if let Rows::Stored(stored) = &left { stored.level } else { 0 };
@@ -105,12 +113,14 @@ impl Pass {
         };
         let mut uncounted = None;
         let mut rows = right.source(width, pass.budget.block_size());
+        vectorize_joins(&mut rows, cx).await?;
         while let Some(batch) = rows.next(cx).await? {
             pass.count_all(&batch, &mut uncounted).await?;
         }
         if let Some(partitions) = uncounted {
             pass.right = partitions.finish().await?;
         }
+        vectorize_joins(&mut pass.left, cx).await?;
         Ok(pass)
     }
 

@@ -8,6 +8,9 @@ use super::graph::{Graph, Set, members};
 
 /// The maximum number of relations for an exhaustive search.
 const EXHAUSTIVE_MAX: usize = 10;
+/// How much more it counts to hash a join's result than a single relation. That result is often far larger than its estimate,
+/// and would then spill.
+const HASHED_JOIN_RISK: f64 = 2.0;
 
 /// A join tree. In each join, the first input is the outer side. The second is the inner side, which is
 /// hashed or searched by index.
@@ -179,7 +182,8 @@ impl Search<'_> {
             true => a.rows * PROBE,
             false => a.rows * b.rows * COMPARE,
         };
-        a.cost + b.cost + b.rows * BUILD + met + out
+        let risk = if left.count_ones() == 1 && right.count_ones() > 1 { HASHED_JOIN_RISK } else { 1.0 };
+        a.cost + b.cost + b.rows * BUILD * risk + met + out
     }
 
     fn tree(&self, set: Set) -> Tree {
@@ -227,6 +231,16 @@ mod tests {
         let small_first = search(&chain(&[10.0, 100_000.0]));
         let join = |a, b| Tree::Join(Box::new(Tree::Leaf(a)), Box::new(Tree::Leaf(b)));
         assert_eq!((large_first, small_first), (join(0, 1), join(1, 0)));
+    }
+
+    #[test]
+    fn a_table_is_hashed_rather_than_a_join_of_nearly_its_size() {
+        let mut graph = chain(&[300.0, 500_000.0, 10_000.0]);
+        graph.classes[0].members = vec![(0, 20_000.0), (1, 20_000.0)];
+        graph.classes[1].members = vec![(1, 10_000.0), (2, 10_000.0)];
+        let mut found = Vec::new();
+        leaves(&search(&graph), &mut found);
+        assert_eq!((graph.joined(0b001, 300.0, 1), found), (7_500.0, vec![1, 0, 2]));
     }
 
     #[test]

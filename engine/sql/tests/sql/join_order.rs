@@ -253,3 +253,20 @@ async fn inner_joins_of_the_where_clause_precede_a_left_join() {
         assert_eq!(c.sql(&sql).await, "400|200");
     }
 }
+
+#[tokio::test]
+async fn the_joins_below_a_set_operation_are_vectorized() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create table facts as select n, n % 100 as d from generate_series(1, 3000) n",
+        "create table dims as select d, d % 10 as e from generate_series(0, 99) d",
+        "analyze",
+        "set sextant.debug_vectorized = force",
+    ])
+    .await;
+    let sql = "select count(*) from (select n from facts join dims using (d) where e < 2
+        except select n from facts join dims using (d) where e > 0) rest";
+    let plan = c.sql(&format!("explain (analyze, costs off) {sql}")).await;
+    assert!(plan.matches("Vectorized: true").count() >= 4, "{plan}");
+    assert_eq!(c.sql(sql).await, "300");
+}
