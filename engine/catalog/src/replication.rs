@@ -82,6 +82,12 @@ impl Catalog {
         self.raise_format(space::FORMAT_WITH_FOREIGN_DATA, FeatureLevel::FOREIGN_DATA, what).await
     }
 
+    /// Raises the volume's format before its first foreign partition.
+    pub async fn require_foreign_partitions_format(&self) -> SqlResult<()> {
+        let what = "use a foreign table as a partition";
+        self.raise_format(space::FORMAT_WITH_FOREIGN_PARTITIONS, FeatureLevel::REGISTRIES, what).await
+    }
+
     /// Raises the cluster to `level` and then the volume to `format`, so that older builds refuse it.
     pub(crate) async fn raise_format(
         &self,

@@ -125,6 +125,17 @@ enum Part {
     All,
 }
 
+/// Returns true, or fails for a foreign table.
+fn has_system_columns(cx: &EvalCx<'_>, table: u32) -> Step<Datum> {
+    let view = cx.catalog_snapshot()?;
+    let Some(foreign) = view.table(table).filter(|table| table.is_foreign) else {
+        return Ok(Datum::Bool(true));
+    };
+    let message = format!("a row of foreign table \"{}\" has no system column but tableoid", foreign.name);
+    let error = SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message);
+    Err(error.hint("Add a condition on the partition key that excludes this partition.").into())
+}
+
 fn size(cx: &EvalCx<'_>, relation: u32, part: Part) -> Step<Datum> {
     let view = cx.catalog_snapshot()?;
     let trees: Vec<Tree> = match view.relation(relation) {
@@ -375,6 +386,8 @@ pub(super) static WAITING: &[WaitingFunction] = &[
     // The binder rewrites system columns such as `xmin` to these calls. The arguments are the table and the row ID.
     function!(stable "_xmin_of_row", [OID, INT8] -> XID, |cx, a| writer(cx, a, |id, _| id)),
     function!(stable "_cmin_of_row", [OID, INT8] -> CID, |cx, a| writer(cx, a, |_, command| command)),
+    // This guards the system columns of a table with foreign partitions.
+    function!(stable "_has_system_columns", [OID] -> BOOL, |cx, a| has_system_columns(cx, oid(&a[0]))),
     // The `xmin` of a row that the current statement writes.
     function!(volatile "_xmin_of_new_row", [] -> XID, |_, _| write_id()),
     function!(volatile "pg_export_snapshot", [] -> TEXT, |_, _| export_snapshot()),

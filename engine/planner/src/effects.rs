@@ -13,6 +13,18 @@ fn any_volatile(items: &[FunctionScanItem]) -> bool {
 }
 
 impl Plan {
+    /// Whether a select list or a condition of the plan calls a routine that sees the rows which its statement has written.
+    pub fn can_see_earlier_row_changes(&self) -> bool {
+        let mut is_found = match self {
+            Plan::Filter(_, condition) => condition.can_see_earlier_row_changes(),
+            Plan::Project(_, exprs) => exprs.iter().any(Expr::can_see_earlier_row_changes),
+            Plan::Values(rows, _) => rows.iter().flatten().any(Expr::can_see_earlier_row_changes),
+            _ => false,
+        };
+        self.for_each_input(&mut |input| is_found = is_found || input.can_see_earlier_row_changes());
+        is_found
+    }
+
     /// Whether the plan may change a sequence, a setting or a table while it returns rows. It must then not run
     /// ahead of a consumer that [uses them](Expr::uses_session_state).
     pub fn has_ordered_effects(&self) -> bool {

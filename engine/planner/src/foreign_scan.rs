@@ -85,31 +85,36 @@ pub(crate) fn has_lookup_key(scan: &ForeignScan, conditions: &[Expr]) -> bool {
     })
 }
 
-/// Passes a limit on to a scan of a foreign table that is below only projections and a sort. Any other plan is
-/// returned unchanged.
+/// Passes a limit on to the scans of foreign tables that are below only projections, appends and a sort.
 pub(crate) fn with_limit(mut plan: Plan, limit: Option<&Expr>, offset: Option<&Expr>) -> Plan {
-    let Some(limit) = limit.filter(|_| is_above_scan(&plan, true)) else { return plan };
-    let (mut below, mut keys): (&mut Plan, Vec<SortKey>) = (&mut plan, Vec::new());
-    loop {
-        match below {
-            Plan::Project(input, exprs) => {
-                keys.iter_mut().for_each(|key| key.expr.substitute_columns(exprs));
-                below = &mut **input;
-            }
-            Plan::Sort(input, own) => {
-                keys = own.to_vec();
-                below = &mut **input;
-            }
-            Plan::Functions(items, _) => {
-                if let Some(scan) = ForeignScan::of_mut(Arc::make_mut(items).as_mut_slice()) {
-                    scan.push_limit(&keys, limit, offset);
-                }
-                break;
-            }
-            _ => break,
-        }
+    if let Some(limit) = limit {
+        push_limit(&mut plan, None, (limit, offset));
     }
     plan
+}
+
+/// `keys` are those of a sort above the plan.
+fn push_limit(plan: &mut Plan, keys: Option<Vec<SortKey>>, count: (&Expr, Option<&Expr>)) {
+    if !is_above_scan(plan, keys.is_none()) {
+        return;
+    }
+    match plan {
+        Plan::Project(input, exprs) => {
+            let mut keys = keys;
+            keys.iter_mut().flatten().for_each(|key| key.expr.substitute_columns(exprs));
+            push_limit(input, keys, count);
+        }
+        Plan::Sort(input, own) => push_limit(input, Some(own.to_vec()), count),
+        Plan::Append(inputs, _) | Plan::MergeAppend(inputs, ..) => {
+            inputs.iter_mut().for_each(|input| push_limit(input, keys.clone(), count));
+        }
+        Plan::Functions(items, _) => {
+            if let Some(scan) = ForeignScan::of_mut(Arc::make_mut(items).as_mut_slice()) {
+                scan.push_limit(&keys.unwrap_or_default(), count.0, count.1);
+            }
+        }
+        _ => {}
+    }
 }
 
 fn is_above_scan(plan: &Plan, may_sort: bool) -> bool {
@@ -117,6 +122,10 @@ fn is_above_scan(plan: &Plan, may_sort: bool) -> bool {
         // A projection below a sort is computed for all rows.
         Plan::Project(input, exprs) => is_above_scan(input, may_sort) && !exprs.iter().any(Expr::is_volatile),
         Plan::Sort(input, _) => may_sort && is_above_scan(input, false),
+        // With pruning at run time, the inputs are only a sample.
+        Plan::Append(inputs, None) | Plan::MergeAppend(inputs, None, _) => {
+            inputs.iter().any(|input| is_above_scan(input, may_sort))
+        }
         Plan::Functions(items, _) => ForeignScan::of(items).is_some(),
         _ => false,
     }

@@ -290,7 +290,7 @@ pub(super) fn indexed_share(cx: &PlannerContext, rel: &Rel, conditions: &[Expr])
             })
         }
         Rel::Partitions { of, inputs, .. } if partitions::is_template(inputs) => {
-            indexed_share(cx, &Rel::Append(partitions::sample_scans(of, &inputs[0])), conditions)
+            indexed_share(cx, &Rel::Append(partitions::sample_scans(of, inputs)), conditions)
         }
         Rel::Append(inputs) | Rel::Partitions { inputs, .. } => {
             inputs.iter().filter_map(|input| indexed_share(cx, input, conditions)).reduce(f64::min)

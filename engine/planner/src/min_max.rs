@@ -12,7 +12,7 @@ use sextant_values::key::KeyOrder;
 use super::estimate::estimate;
 use super::operators::has_only_columns;
 use super::ordering::{WantedOrder, cost_of_first_rows, sorted_prefix};
-use super::{Aggregation, Join, Plan, Request, build, build_restricted, skew};
+use super::{Aggregation, Join, Plan, Request, build, build_restricted, foreign_scan, partitions, skew};
 use crate::PlannerContext;
 
 /// The maximum number of aggregate calls that each get their own index scan.
@@ -54,6 +54,8 @@ fn is_of_table(rel: &Rel) -> bool {
             has_only_columns(condition) && is_of_table(input)
         }
         Rel::Project(input, exprs) => exprs.iter().all(has_only_columns) && is_of_table(input),
+        // The further inputs of a template are foreign partitions.
+        Rel::Partitions { inputs, .. } if partitions::is_template(inputs) => is_of_table(&inputs[0]),
         Rel::Partitions { inputs, .. } => inputs.iter().all(is_of_table),
         _ => false,
     }
@@ -94,8 +96,11 @@ fn first_entry(cx: &PlannerContext, input: &Rel, call: &AggregateCall) -> Option
             };
             Plan::Aggregate(Box::new(rows), Arc::new(alone))
         };
-        let of_first =
-            |plan| aggregate(Plan::Limit(Box::new(plan), Some(Arc::new(Expr::Const(Datum::Int8(1)))), None));
+        let of_first = |plan| {
+            let one = Expr::Const(Datum::Int8(1));
+            let plan = foreign_scan::with_limit(plan, Some(&one), None);
+            aggregate(Plan::Limit(Box::new(plan), Some(Arc::new(one)), None))
+        };
         if !is_required && is_decided_by_index(&plan) {
             return Some(of_first(plan));
         }

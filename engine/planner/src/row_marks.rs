@@ -137,6 +137,9 @@ impl Marker {
             Rel::SingleRow => {
                 Marked { rel, recheck: Rel::SingleRow, columns: Vec::new(), carried: Vec::new() }
             }
+            Rel::Partitions { ref of, ref inputs, .. } if !of.is_inheritance && inputs.len() > 1 => {
+                self.table_with_foreign_partitions(rel)
+            }
             Rel::Table { .. } | Rel::Partitions { .. } => self.table(rel),
             Rel::System(source, _) if source.locking().is_some() => {
                 self.catalogs.insert(self.width, source);
@@ -258,6 +261,27 @@ impl Marker {
         let mut recheck = rel.clone();
         recheck.each_table_mut(&mut |_, alias, _| alias.clone_from(&name));
         Marked { rel, recheck, columns: (0..width).collect(), carried }
+    }
+
+    /// Marks the rows of local partitions by their location, and those of foreign partitions, which have none, by a copy.
+    fn table_with_foreign_partitions(&mut self, rel: Rel) -> Marked {
+        let mut local = self.table(rel);
+        if let Rel::Partitions { inputs, .. } = &mut local.recheck {
+            inputs.truncate(1);
+        }
+        let width = local.rel.width();
+        let copied = self.copy(local.rel);
+        let flagged = [Expr::Const(Datum::Bool(true))].into_iter().chain((0..width).map(Expr::Column));
+        let is_foreign = Expr::IsNull(false, Box::new(Expr::Column(width)));
+        Marked {
+            rel: copied.rel,
+            recheck: Rel::Append(vec![
+                Rel::Project(Box::new(local.recheck), flagged.collect()),
+                Rel::Filter(Box::new(copied.recheck), is_foreign),
+            ]),
+            columns: local.columns.iter().map(|n| n + 1).collect(),
+            carried: local.carried.iter().map(|n| n + 1).chain(copied.carried).collect(),
+        }
     }
 
     /// Marks a relation without row IDs by a copy of its row. A first column shows whether an outer join found a row.

@@ -9,7 +9,7 @@ use sextant_executor::modify::constraints::check_not_null;
 use sextant_executor::modify::foreign_keys::AfterEventQueue;
 use sextant_executor::modify::leaves::TargetLeafTables;
 use sextant_executor::modify::statement::end_statement;
-use sextant_executor::modify::{bulk_insert, copy_to_foreign_table};
+use sextant_executor::modify::{bulk_insert, copy_to_foreign_table, refuse_transition_tables};
 use sextant_executor::{EnforceConstraints, FireTriggers, SubplanCache};
 use sextant_expr::Expr;
 use sextant_expr::foreign::ForeignRelation;
@@ -458,9 +458,6 @@ impl CopyIn {
         {
             return Ok(None);
         }
-        if self.foreign.is_some() {
-            return Ok(Some((0, row)));
-        }
         cx.subplan_cache = Some(&self.cache);
         let at = self.leaves.route(&row, &mut cx).await?;
         let leaf = self.leaves.get(at);
@@ -489,15 +486,16 @@ impl CopyIn {
             return Ok(());
         }
         (self.bytes, self.waiting) = (0, 0);
-        if let Some(relation) = self.foreign.clone() {
-            return Box::pin(self.send_rows(relation, txn)).await;
-        }
         let filled = self.batches.iter_mut().enumerate().filter(|(_, batch)| !batch.rows.is_empty());
         let filled: Vec<(usize, Batch)> = filled
             .map(|(n, batch)| (n, std::mem::replace(batch, Batch::new(&self.leaves.get(n).table))))
             .collect();
         let most = self.ctx.maintenance_memory();
         for (n, Batch { rows, numbers }) in filled {
+            if let Some(relation) = self.foreign.clone().or_else(|| self.leaves.get(n).foreign.clone()) {
+                Box::pin(self.send_rows((n, relation), Batch { rows, numbers }, txn)).await?;
+                continue;
+            }
             let (leaf, graph) = (self.leaves.get(n), self.leaves.graph_of(n, &self.foreign_key_graph));
             let written = if rows.len() == 1 && !self.ctx.allows_fast_path(FastPath::BulkInsert) {
                 let inserted =
@@ -535,9 +533,14 @@ impl CopyIn {
         Ok(())
     }
 
-    /// Sends the buffered rows to the server of a foreign table, and fires their row triggers.
-    async fn send_rows(&mut self, relation: Arc<ForeignRelation>, txn: &mut Transaction) -> SqlResult<()> {
-        let Batch { rows, numbers } = std::mem::replace(&mut self.batches[0], Batch::new(&relation.table));
+    /// Sends rows to the server of a foreign table, and queues their AFTER triggers.
+    async fn send_rows(
+        &mut self,
+        (leaf, relation): (usize, Arc<ForeignRelation>),
+        Batch { rows, numbers }: Batch,
+        txn: &mut Transaction,
+    ) -> SqlResult<()> {
+        refuse_transition_tables(&self.foreign_key_graph, &self.table_name, TriggerEventSet::INSERT)?;
         // The server does not say which of several rows it has refused.
         self.error_location = match numbers[..] {
             [number] => CopyErrorLocation::Written(number),
@@ -545,8 +548,8 @@ impl CopyIn {
         };
         let snapshot = txn.snapshot();
         let mut cx = plain_cx(&self.db, &self.ctx, txn, &snapshot);
-        let stored =
-            copy_to_foreign_table((relation, &self.foreign_key_graph), rows, &mut self.keys, &mut cx).await?;
+        let graph = self.leaves.graph_of(leaf, &self.foreign_key_graph);
+        let stored = copy_to_foreign_table((relation, graph), rows, &mut self.keys, &mut cx).await?;
         let skipped = (numbers.len() as u64).saturating_sub(stored);
         self.count -= skipped;
         self.excluded += skipped;

@@ -280,7 +280,7 @@ impl<'a> Maintenance<'a> {
         for part in with_partitions(&self.db.catalog.view(Some(txn)), table) {
             if let Some(count) = self.row_counts.get(&part.oid) {
                 rows += count;
-            } else if part.partitioning.is_none() {
+            } else if is_analyzable(&part) {
                 txn.lock_table(part.oid, TableLock::AccessShare, LockWait::Block).await?;
                 let view = self.db.catalog.view(Some(txn));
                 if let Some(part) = view.table(part.oid) {

@@ -162,7 +162,7 @@ impl FeatureLevel {
     pub const FOREIGN_DATA: FeatureLevel = FeatureLevel(38);
 
     /// The registries of format 29: the metadata group stores the processes that should run, and storage nodes keep the log that a
-    /// restore point needs from a volume's copy.
+    /// restore point needs from a volume's copy. Engines also know the foreign partitions of format 30.
     pub const REGISTRIES: FeatureLevel = FeatureLevel(39);
 
     /// The feature level of this build: the highest level defined in this module.

@@ -28,6 +28,7 @@ struct PartitionSearch {
     leaves: OnceLock<Arc<[(u32, usize)]>>,
     linked_tables: OnceLock<BTreeSet<u32>>,
     row_triggers: Arc<[Arc<TriggerInfo>]>,
+    foreign_leaves: OnceLock<Vec<u32>>,
     has_stateful_checks: OnceLock<bool>,
     has_outdated_placement: bool,
 }
@@ -194,6 +195,13 @@ impl Partitions {
         let (_, position) = leaves[leaves.binary_search_by_key(&oid, |(oid, _)| *oid).ok()?];
         let part = &self.children[position];
         part.subpartitions.as_ref().map_or(Some(&part.table), |below| below.leaf(oid))
+    }
+
+    /// Returns those of [`Partitions::leaves`] that are foreign tables.
+    pub fn foreign_leaves(&self) -> Vec<Arc<TableInfo>> {
+        let build = || self.leaves().iter().filter(|leaf| leaf.is_foreign).map(|leaf| leaf.oid).collect();
+        let oids = self.search(|search| search.foreign_leaves.get_or_init(build).clone());
+        oids.into_iter().filter_map(|oid| self.leaf(oid).cloned()).collect()
     }
 
     /// Returns the row-level triggers that may fire for a leaf.

@@ -50,7 +50,7 @@ pub struct ComputedStatistics {
 
 /// Whether ANALYZE samples a table. System tables and partitioned tables have no column statistics.
 pub fn is_analyzable(table: &TableInfo) -> bool {
-    !table.is_system() && table.partitioning.is_none()
+    !table.is_system() && table.partitioning.is_none() && !table.is_foreign
 }
 
 /// Computes a table's statistics. Returns `None` if the table was dropped or cannot be locked within the

@@ -253,6 +253,12 @@ pub(super) async fn insert_numbered(
     write_rows(txn, table, rows, numbers, most).await
 }
 
+/// Returns the ordinal that errors would report for the next row.
+pub(super) fn next_ordinal(txn: &mut Transaction) -> u64 {
+    let pending = PendingIndexKeys::of(txn);
+    pending.rows + pending.unwritten.as_ref().map_or(0, |some| some.rows.len() as u64)
+}
+
 /// Like [`insert`] for one row, which may get its id and reach its table only with later ones. `source` is the OID of the
 /// partition from which the row moves.
 pub(super) async fn insert_later(

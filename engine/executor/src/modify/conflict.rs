@@ -41,6 +41,9 @@ impl ModifyTable {
         cx: &mut ExecCx<'_>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
+        if self.leaf_tables.get(leaf).table.is_foreign {
+            return Box::pin(self.insert_into_foreign_partition((leaf, row), cx, changed)).await;
+        }
         let (table, arbiters) = (&self.leaf_tables.get(leaf).table, self.arbiters(leaf, conflict)?);
         loop {
             let Some(other) = relation::insert_or_find(cx.txn, table, arbiters, &row).await? else {

@@ -19,6 +19,7 @@ use sextant_values::{Datum, SqlResult};
 use sextant_volume_interface::BoxFuture;
 
 use super::foreign_keys::{AfterEventQueue, TriggeringStatement};
+use super::foreign_table::PartitionQueues;
 use super::leaves::{LeafTable, TargetLeafTables};
 use super::merge::Merge;
 use super::moving::{move_row, move_row_later};
@@ -108,6 +109,15 @@ pub struct ModifyProgress {
     pub(crate) keys: AfterEventQueue,
     /// The result of [`ModifyTable::buffering`], once the statement is long enough.
     pub(super) buffering: Option<Option<DeferrableKeys>>,
+    pub(super) foreign_rows: PartitionQueues,
+}
+
+impl ModifyProgress {
+    /// `returned_width` is the number of RETURNING expressions.
+    pub(super) fn new(returned_width: usize, keys: AfterEventQueue) -> ModifyProgress {
+        let returned = ReturnedRowsBuilder::new(returned_width);
+        ModifyProgress { count: 0, returned, keys, buffering: None, foreign_rows: PartitionQueues::default() }
+    }
 }
 
 impl SetClause {
@@ -147,6 +157,9 @@ impl ModifyTable {
         let mut changed = self.begin(cx, earlier).await?;
         self.change_rows(cx, watch, &mut changed).await?;
         self.record_activity(changed.count, cx);
+        if !changed.foreign_rows.is_empty() {
+            Box::pin(self.send_to_foreign_partitions(cx, &mut changed)).await?;
+        }
         let returned = match self.returning.is_empty() {
             true => ReturnedRows::empty(),
             false => Box::pin(changed.returned.finish()).await?,
@@ -160,9 +173,7 @@ impl ModifyTable {
         cx: &mut ExecCx<'_>,
         earlier: &PendingCteEvents<'_>,
     ) -> SqlResult<ModifyProgress> {
-        let returned = ReturnedRowsBuilder::new(self.returning.len());
-        let mut changed =
-            ModifyProgress { count: 0, returned, keys: AfterEventQueue::default(), buffering: None };
+        let mut changed = ModifyProgress::new(self.returning.len(), AfterEventQueue::default());
         changed.keys.has_child_tables = self.leaf_tables.has_child_tables();
         if let Some(triggers) = self.foreign_key_graph.triggers.get(&self.table.oid)
             && (triggers.uses_transition_tables()
@@ -279,6 +290,9 @@ impl ModifyTable {
         }
         let (mut ids, mut bytes) = (Vec::new(), Vec::new());
         while let Some(found) = finder.next_batch(&self.leaf_tables, cx, &mut ids).await? {
+            if self.leaf_tables.has_foreign_partitions() {
+                Box::pin(self.queue_foreign_changes(&found, cx, changed)).await?;
+            }
             if is_delete {
                 Box::pin(self.delete_batch(rows, (&ids[..found.len().min(ids.len())], &found), cx, changed))
                     .await?;
@@ -370,6 +384,16 @@ impl ModifyTable {
         check_unchanged(&leaf.table, id, self.verb(), cx).await?;
         self.record_modified(leaf, id, cx);
         let old = leaf.to_leaf_layout_with_stored_columns(id, before, cx).await?;
+        if self.leaf_tables.get(to).table.is_foreign {
+            return Box::pin(self.move_to_foreign_partition(
+                (from, id, &old),
+                (to, new),
+                beside,
+                cx,
+                changed,
+            ))
+            .await;
+        }
         if from != to
             && self.can_move_later((from, to), &new, changed, cx)
             && Box::pin(bulk_change::are_keys_free(cx.txn, &self.leaf_tables.get(to).table, &new)).await?

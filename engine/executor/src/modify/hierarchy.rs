@@ -10,6 +10,7 @@ use std::sync::Arc;
 use sextant_catalog::{
     CatalogSnapshot, PartitionBound, Partitions, TableInfo, TriggerEventSet, TriggerFiringTime,
 };
+use sextant_expr::foreign::ForeignRelation;
 use sextant_query::bind::{Binder, ForeignKeyGraph, LateBound, PartitionConstraint, RowConstraints};
 use sextant_resources::sync::Mutex;
 use sextant_session::OpenDatabase;
@@ -44,6 +45,8 @@ impl Member {
 pub(super) struct Hierarchy {
     of: Arc<Partitions>,
     pub(super) traits: HierarchyTraits,
+    /// The role whose user mapping applies to foreign partitions, such as the owner of a view.
+    pub(super) foreign_role: Option<u32>,
     members: AppendOnly<Arc<Member>>,
     /// The index in `members` of each table's latest definition, by OID.
     latest: Mutex<BTreeMap<u32, Arc<LateBound<usize>>>>,
@@ -75,7 +78,7 @@ impl Hierarchy {
                 || !of.is_inheritance && of.has_stateful_checks() != Some(false)
                 || of_parent.checks.iter().any(|check| check.condition.uses_session_state()),
         };
-        Hierarchy { of, traits, members: AppendOnly::default(), latest: Mutex::default() }
+        Hierarchy { of, traits, foreign_role: None, members: AppendOnly::default(), latest: Mutex::default() }
     }
 
     pub(super) fn member(&self, index: usize) -> &Member {
@@ -95,7 +98,7 @@ impl Hierarchy {
         let Some(cache) = cx.subplan_cache else { return Vec::new() };
         let opened = cache.opened_tables().0.lock();
         let own = opened.range(self.key(0)..=self.key(u32::MAX)).map(|(_, (_, member))| &member.leaf.table);
-        own.filter(|table| table.partitioning.is_none()).cloned().collect()
+        own.filter(|table| table.partitioning.is_none() && !table.is_foreign).cloned().collect()
     }
 
     /// Returns the index of a table, which is locked and bound first unless the execution has opened it.
@@ -127,7 +130,13 @@ impl Hierarchy {
 
     fn bind(&self, oid: u32, binder: &mut Binder<'_>) -> SqlResult<usize> {
         binder.inlines_functions = true;
-        let leaf = LeafTable::new(binder.bind_hierarchy_member(&self.of.parent_table, oid)?);
+        let mut leaf = LeafTable::new(binder.bind_hierarchy_member(&self.of.parent_table, oid)?);
+        if leaf.table.is_foreign {
+            let own = binder.foreign_relation(&leaf.table)?;
+            let role = self.foreign_role.unwrap_or(own.role);
+            let relation = ForeignRelation::new(&binder.catalog_snapshot, leaf.table.clone(), role)?;
+            leaf.foreign = Some(Arc::new(ForeignRelation { domains: own.domains.clone(), ..relation }));
+        }
         let partitions = binder.catalog_snapshot.partitions(&leaf.table);
         let foreign_key_graph = match partitions {
             Some(_) => ForeignKeyGraph::default(),

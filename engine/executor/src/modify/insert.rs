@@ -1,5 +1,7 @@
 //! Executes INSERT, in batches unless a trigger or routine must see each row before the next.
 
+use std::collections::BTreeMap;
+
 use sextant_catalog::{RowBatch, TriggerEventSet, TriggerFiringTime, relation};
 use sextant_expr::Expr;
 use sextant_planner::{Instrumentation, Plan};
@@ -168,7 +170,11 @@ impl ModifyTable {
         cx: &mut ExecCx<'_>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
-        let (table, one) = (&self.leaf_tables.get(leaf).table, RowBatch::from_row(row));
+        let table = &self.leaf_tables.get(leaf).table;
+        if table.is_foreign {
+            return Box::pin(self.insert_into_foreign_partition((leaf, row), cx, changed)).await;
+        }
+        let one = RowBatch::from_row(row);
         let id = if !cx.ctx.allows_fast_path(FastPath::BulkInsert) {
             // The buffered updates of a MERGE may free or take this row's unique keys.
             bulk_insert::flush_pending_keys(cx.txn).await?;
@@ -199,6 +205,9 @@ impl ModifyTable {
     ) -> SqlResult<()> {
         let row = cx.values(values, &[]).await?;
         let Some((leaf, row)) = self.row_to_insert(row, cx).await? else { return Ok(()) };
+        if self.leaf_tables.get(leaf).table.is_foreign {
+            return Box::pin(self.insert_into_foreign_partition((leaf, row), cx, changed)).await;
+        }
         let id = relation::insert(cx.txn, &self.leaf_tables.get(leaf).table, &row).await?;
         self.after_insert((leaf, Some(id)), (RowBatch::from_row(row), &[]), cx, changed).await
     }
@@ -245,6 +254,7 @@ impl ModifyTable {
         let (policies, mut parts) = (&self.policy_checks.inserted_row_checks, Vec::new());
         let takes_single_rows = |leaf: usize| {
             self.before_row_triggers(leaf, TriggerEventSet::INSERT).is_some()
+                || self.leaf_tables.get(leaf).table.is_foreign
                 || self.any_condition_of(leaf, Expr::can_see_earlier_row_changes)
                 // In a batch, the earlier of two conflicting rows would be reported as the new one.
                 || self.leaf_tables.get(leaf).table.indexes.iter().any(|index| index.exclusion.is_some())
@@ -259,6 +269,10 @@ impl ModifyTable {
             return validated;
         }
         // The rows before an invalid one are written, because their own errors come first.
+        if conflict.is_none() && parts.len() > 2 {
+            progress.accepted += parts.iter().map(|(_, rows)| rows.len() as u64).sum::<u64>();
+            Box::pin(self.insert_interleaved(std::mem::take(&mut parts), cx, changed)).await?;
+        }
         for (leaf, rows) in parts {
             if let Some(conflict) = conflict {
                 Box::pin(self.upsert_rows((leaf, rows), conflict, &mut progress.accepted, cx, changed))
@@ -271,6 +285,38 @@ impl ModifyTable {
         }
         progress.has_rejected = validated.is_err();
         validated
+    }
+
+    /// Inserts runs of rows for several partitions with one write for each partition. Errors, triggers and RETURNING keep the order of
+    /// the runs.
+    async fn insert_interleaved(
+        &self,
+        runs: Vec<(usize, RowBatch)>,
+        cx: &mut ExecCx<'_>,
+        changed: &mut ModifyProgress,
+    ) -> SqlResult<()> {
+        let mut by_leaf: BTreeMap<usize, (RowBatch, Vec<u64>)> = BTreeMap::new();
+        let mut ordinals = bulk_insert::next_ordinal(cx.txn)..;
+        for (leaf, run) in &runs {
+            let (rows, numbers) =
+                by_leaf.entry(*leaf).or_insert_with(|| (RowBatch::new(run.width()), Vec::new()));
+            run.rows().for_each(|row| rows.push(row.iter().cloned()));
+            numbers.extend(ordinals.by_ref().take(run.len()));
+        }
+        let (mut next_ids, most) = (BTreeMap::new(), cx.ctx.maintenance_memory());
+        for (leaf, (rows, numbers)) in by_leaf {
+            let table = &self.leaf_tables.get(leaf).table;
+            next_ids.insert(
+                leaf,
+                bulk_insert::insert_numbered(cx.txn, table, &rows, Some(&numbers), most).await?,
+            );
+        }
+        for (leaf, run) in runs {
+            let first =
+                next_ids.get_mut(&leaf).map(|next| std::mem::replace(next, RowId(next.0 + run.len() as u64)));
+            self.after_insert((leaf, first), (run, &[]), cx, changed).await?;
+        }
+        Ok(())
     }
 
     /// Returns the id of the first row.

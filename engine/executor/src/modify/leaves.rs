@@ -5,6 +5,7 @@ use std::borrow::Cow;
 use std::sync::{Arc, OnceLock};
 
 use sextant_catalog::{PartitionColumnMap, Partitions, RowBatch, TableInfo, is_identity_mapping, stored};
+use sextant_expr::foreign::ForeignRelation;
 use sextant_query::bind;
 use sextant_query::bind::{ForeignKeyGraph, PartitionConstraint, PolicyCheck, RowConstraints, Triggers};
 use sextant_tables::table::RowId;
@@ -30,6 +31,8 @@ pub struct LeafTable {
     pub unique_key_columns: Vec<usize>,
     /// The OIDs of the arbiter indexes of ON CONFLICT, once a row has needed them.
     pub(super) arbiters: OnceLock<SqlResult<Vec<u32>>>,
+    /// The server's table, if this is a foreign partition.
+    pub foreign: Option<Arc<ForeignRelation>>,
 }
 
 /// All tables that store rows of a statement's target.
@@ -64,6 +67,7 @@ impl LeafTable {
             table,
             constraints,
             arbiters: OnceLock::new(),
+            foreign: None,
         }
     }
 
@@ -156,6 +160,21 @@ impl TargetLeafTables {
             above: bound.partition_constraint,
             all: bound.tables.into_iter().map(LeafTable::new).collect(),
         }
+    }
+
+    /// Makes all foreign partitions use the user mapping of `one` of them. Without this, they use that of the current role.
+    pub(super) fn with_foreign_role(mut self, one: Option<&ForeignRelation>) -> TargetLeafTables {
+        self.hierarchy.iter_mut().for_each(|hierarchy| hierarchy.foreign_role = one.map(|one| one.role));
+        self
+    }
+
+    pub(super) fn has_row_triggers_in_partitions(&self) -> bool {
+        self.partitions.as_ref().is_some_and(|partitions| !partitions.row_triggers().is_empty())
+    }
+
+    /// Whether the target of a planned statement has foreign partitions.
+    pub(super) fn has_foreign_partitions(&self) -> bool {
+        self.hierarchy.as_ref().is_some_and(|hierarchy| hierarchy.foreign_role.is_some())
     }
 
     /// Returns the tables that were bound with the statement.
@@ -326,6 +345,10 @@ impl TargetLeafTables {
         leaf.constraints.compute_generated_columns(&mut own, cx).await?;
         if !policies.is_empty() {
             self.check_policies_in_leaf(at, &own, policies, cx).await?;
+        }
+        // The constraints of a foreign table are left to its server.
+        if leaf.table.is_foreign {
+            return Ok((at, own));
         }
         let validated = leaf.constraints.validate_row(&leaf.table, &own, cx).await;
         match (validated, updated) {

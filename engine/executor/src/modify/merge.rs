@@ -16,6 +16,7 @@ use sextant_tables::txn::RowLock;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::dml::{ModifyProgress, ModifyTable, SetClause};
+use super::foreign_table::merge_error;
 use super::target::{Target, TargetRows, TargetVersion};
 use super::write_checks::{PolicyRowKind, check_policies};
 use super::{bulk_change, bulk_insert};
@@ -186,7 +187,10 @@ impl ModifyTable {
             for (id, seen) in ids.iter().zip(found.rows()) {
                 let is_done = match id {
                     Some(id) => self.merge_matched(merge, (*id, seen), &mut bytes, cx, changed).await?,
-                    None => false,
+                    None => match self.foreign_partition_of(seen, cx).await? {
+                        Some(leaf) => return Err(merge_error(&self.leaf_tables.get(leaf).table)),
+                        None => false,
+                    },
                 };
                 if !is_done && let Action::Insert(values) = merge.action(false, seen, cx).await? {
                     self.merge_missing(values, seen, cx, changed).await?;

@@ -35,4 +35,4 @@ pub(crate) mod triggers;
 mod unused_values;
 mod write_checks;
 
-pub use foreign_table::copy_to_foreign_table;
+pub use foreign_table::{copy_to_foreign_table, refuse_transition_tables};

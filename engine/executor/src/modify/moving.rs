@@ -19,6 +19,30 @@ use crate::ExecCx;
 /// INSERT. Returns `None` if a trigger skips the row. `stays` checks that a row modified by a trigger still belongs to the
 /// destination. `policies` gives the statement's tables, the index of the destination among them, and the checks on the new row.
 pub(crate) async fn move_row(
+    graphs: (&ForeignKeyGraph, &ForeignKeyGraph),
+    (from, id, old): (&TableInfo, RowId, &[Datum]),
+    (to, rules, new): (&TableInfo, &RowConstraints, Vec<Datum>),
+    stays: &(dyn Fn(&[Datum]) -> SqlResult<bool> + Sync),
+    policies: Option<(&TargetLeafTables, usize, &[PolicyCheck])>,
+    cx: &mut ExecCx<'_>,
+    made: &mut AfterEventQueue,
+) -> SqlResult<Option<(RowId, Vec<Datum>)>> {
+    if to.is_foreign {
+        return Err(SqlError::unsupported(format!("moving this row to foreign table \"{}\"", to.name)));
+    }
+    let left = leave_partition(graphs, (from, id, old), (to, rules, new), stays, policies, cx, made).await?;
+    let Some(new) = left else { return Ok(None) };
+    // A role that may read the destination need not be allowed to read the row.
+    let of_source = |error: SqlError| error.with_row_source(to.oid, from.oid);
+    rules.validate_row(to, &new, cx).await.map_err(of_source)?;
+    let id = relation::insert(cx.txn, to, &new).await.map_err(of_source)?;
+    capture::inserted(to, std::iter::once(&new[..]), cx).await?;
+    made.record_row_move(graphs, (from.oid, old), (to.oid, id, &new), cx).await?;
+    Ok(Some((id, new)))
+}
+
+/// Does the first half of [`move_row`]: deletes the row, fires the BEFORE triggers and checks the policies. Returns the row to insert.
+pub(super) async fn leave_partition(
     graphs @ (source, destination): (&ForeignKeyGraph, &ForeignKeyGraph),
     (from, id, old): (&TableInfo, RowId, &[Datum]),
     (to, rules, mut new): (&TableInfo, &RowConstraints, Vec<Datum>),
@@ -26,9 +50,7 @@ pub(crate) async fn move_row(
     policies: Option<(&TargetLeafTables, usize, &[PolicyCheck])>,
     cx: &mut ExecCx<'_>,
     made: &mut AfterEventQueue,
-) -> SqlResult<Option<(RowId, Vec<Datum>)>> {
-    // A role that may read the destination need not be allowed to read the row.
-    let of_source = |error: SqlError| error.with_row_source(to.oid, from.oid);
+) -> SqlResult<Option<Vec<Datum>>> {
     let before = |table: &TableInfo, event| {
         let graph = if table.oid == from.oid { source } else { destination };
         graph.triggers.get(&table.oid).filter(|triggers| triggers.has_before_row_triggers(event, None))
@@ -56,17 +78,13 @@ pub(crate) async fn move_row(
         new = seen;
         rules.compute_generated_columns(&mut new, cx).await?;
         if !stays(&new)? {
-            return Err(of_source(trigger_moved_row_error(triggers, to, &new)));
+            return Err(trigger_moved_row_error(triggers, to, &new).with_row_source(to.oid, from.oid));
         }
     }
     if let Some((leaves, at, checks)) = policies.filter(|(.., checks)| !checks.is_empty()) {
         leaves.check_policies_in_leaf(at, &new, checks, cx).await?;
     }
-    rules.validate_row(to, &new, cx).await.map_err(of_source)?;
-    let id = relation::insert(cx.txn, to, &new).await.map_err(of_source)?;
-    capture::inserted(to, std::iter::once(&new[..]), cx).await?;
-    made.record_row_move(graphs, (from.oid, old), (to.oid, id, &new), cx).await?;
-    Ok(Some((id, new)))
+    Ok(Some(new))
 }
 
 /// Like [`move_row`] between two of a statement's tables that have no triggers or foreign keys, but buffers both changes.

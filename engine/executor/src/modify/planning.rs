@@ -51,7 +51,7 @@ impl ModifyTable {
             InsertSource::Values(rows) => Plan::Values(Arc::new(rows), width),
             InsertSource::Query(rel) => with_defaults_in_select_list(sextant_planner::plan(rel, rewrites)),
         };
-        if let Some(relation) = bound.foreign {
+        if let Some(relation) = bound.foreign.take_if(|_| bound.table.is_foreign) {
             let read = read_after_change(&bound.returning, &bound.view_checks);
             let change = ForeignChange::insert(
                 (relation, &bound.foreign_key_graph),
@@ -62,7 +62,7 @@ impl ModifyTable {
             let target = (bound.table, bound.leaf_tables, bound.foreign_key_graph);
             return ModifyTable::of_foreign_table(target, change, bound.returning, bound.view_checks);
         }
-        let leaves = TargetLeafTables::new(bound.leaf_tables);
+        let leaves = TargetLeafTables::new(bound.leaf_tables).with_foreign_role(bound.foreign.as_deref());
         let conflict = bound.on_conflict.map(|OnConflict { arbiter_index_oids, has_target, do_update }| {
             let do_update = do_update.map(|(sets, filter)| (SetClause::new(&bound.table, sets), filter));
             let reads_all =
@@ -101,8 +101,8 @@ impl ModifyTable {
         }
     }
 
-    pub fn plan_update(bound: BoundUpdate, rewrites: RewriteMode) -> ModifyTable {
-        if let Some(relation) = bound.foreign {
+    pub fn plan_update(mut bound: BoundUpdate, rewrites: RewriteMode) -> ModifyTable {
+        if let Some(relation) = bound.foreign.take_if(|_| bound.table.is_foreign) {
             let read = read_after_change(&bound.returning, &bound.view_checks);
             let change = ForeignChange::update_or_delete(
                 (relation, &bound.foreign_key_graph),
@@ -115,7 +115,7 @@ impl ModifyTable {
         }
         let sees_all = sees_all(&bound.table, &bound.foreign_key_graph);
         let sets = SetClause::new(&bound.table, bound.assignments);
-        let leaves = TargetLeafTables::new(bound.leaf_tables);
+        let leaves = TargetLeafTables::new(bound.leaf_tables).with_foreign_role(bound.foreign.as_deref());
         let checks = (&bound.view_checks[..], &bound.policy_checks);
         let mut looked_at =
             columns_read_by_update(&bound.table, &bound.foreign_key_graph, &leaves, &sets, checks);
@@ -138,8 +138,8 @@ impl ModifyTable {
         }
     }
 
-    pub fn plan_delete(bound: BoundDelete, rewrites: RewriteMode) -> ModifyTable {
-        if let Some(relation) = bound.foreign {
+    pub fn plan_delete(mut bound: BoundDelete, rewrites: RewriteMode) -> ModifyTable {
+        if let Some(relation) = bound.foreign.take_if(|_| bound.table.is_foreign) {
             let read = read_after_change(&bound.returning, &[]);
             let change = ForeignChange::update_or_delete(
                 (relation, &bound.foreign_key_graph),
@@ -162,7 +162,7 @@ impl ModifyTable {
                 rewrites,
             )),
             table: bound.table,
-            leaf_tables: TargetLeafTables::new(bound.leaf_tables),
+            leaf_tables: TargetLeafTables::new(bound.leaf_tables).with_foreign_role(bound.foreign.as_deref()),
             foreign_key_graph: bound.foreign_key_graph,
             foreign_key_cache: Default::default(),
             returning: bound.returning.exprs,

@@ -44,6 +44,7 @@ impl ModifyTable {
     /// Whether the statement can return each row before it changes the next.
     pub(crate) fn has_effects_for_each_row(&self) -> bool {
         !self.returning.is_empty()
+            && !self.leaf_tables.has_foreign_partitions()
             && matches!(self.kind, ModifyKind::Insert(..) | ModifyKind::Update(..) | ModifyKind::Delete(_))
     }
 }

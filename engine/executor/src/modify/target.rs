@@ -281,6 +281,11 @@ fn current_row(
         Some((leaf_of(place.table), place.row)).filter(|(leaf, _)| leaf.is_some() || place.table == table.oid)
     }) {
         Some((Some(leaf), Some(row))) => Ok(Some((leaf, RowId(row as u64)))),
+        Some((Some(leaf), None))
+            if cx.db.catalog.snapshot_for(Some(&*cx.txn)).table(leaf).is_some_and(|one| one.is_foreign) =>
+        {
+            Err(SqlError::unsupported("WHERE CURRENT OF for a row of a foreign table"))
+        }
         Some(_) => not_on_row(),
         None => Ok(None),
     }

@@ -63,7 +63,7 @@ impl PartitionRecorder {
                 PartitionScan::Pruned(pruning) => (
                     pruning.of.parent_table.oid,
                     matches!(
-                        table_node(&pruning.scan.template),
+                        table_node(&pruning.scan.inputs[0]),
                         Rel::Table { locking: None, with_id: false, .. }
                     ),
                 ),

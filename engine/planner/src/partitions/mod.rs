@@ -42,7 +42,8 @@ const SAMPLE_MAX: usize = 16;
 #[derive(Debug)]
 struct PartitionedScan {
     root: Arc<TableInfo>,
-    template: Rel,
+    /// The template, followed by the scans of foreign partitions.
+    inputs: Vec<Rel>,
     request: Request,
     /// The conditions to prune by.
     filters: Vec<Expr>,
@@ -71,19 +72,19 @@ pub struct PartitionPruning {
 pub(crate) fn build(
     cx: &PlannerContext,
     of: &Arc<Partitions>,
-    mut inputs: Vec<Rel>,
+    inputs: Vec<Rel>,
     mut request: Request,
 ) -> Plan {
     if !is_template(&inputs) {
         return build_restricted(cx, Rel::Append(inputs), request).restored();
     }
     request.order = ordering::below_append(&request.order);
-    let (root, template) = (of.parent_table.clone(), inputs.remove(0));
+    let root = of.parent_table.clone();
     let filters = match cx.allows(Method::PartitionPruning) {
         true => [&request.filters[..], &request.later[..]].concat(),
         false => Vec::new(),
     };
-    let scan = Arc::new(PartitionedScan { root, template, request, filters, cx: *cx });
+    let scan = Arc::new(PartitionedScan { root, inputs, request, filters, cx: *cx });
     PartitionPruning::new(&scan, of, &scan.filters).plan_level()
 }
 
@@ -121,7 +122,7 @@ impl PartitionPruning {
         let positions = if is_final { self.planned.iter().collect() } else { self.sample() };
         let mut plans: Vec<Plan> = positions.into_iter().map(|n| self.plan_partition(n)).collect();
         match plans.len() {
-            0 => Plan::nothing(self.scan.template.width()),
+            0 => Plan::nothing(self.scan.inputs[0].width()),
             1 if is_final => plans.remove(0),
             _ => {
                 let plan =
@@ -138,7 +139,7 @@ impl PartitionPruning {
         match &self.of.children[n].subpartitions {
             Some(below) => self.level_below(below).plan_level(),
             None => {
-                let scan = template::instantiate(&self.scan.template, &self.of.children[n].table);
+                let scan = template::scan_of(&self.scan.inputs, &self.of.children[n].table);
                 build_restricted(&self.scan.cx, scan, self.scan.request.clone()).restored()
             }
         }

@@ -135,7 +135,7 @@ impl<'p> ReachableScans<'p> {
                 false
             });
         }
-        self.add_exprs_of(&pruning.scan.template);
+        pruning.scan.inputs.iter().for_each(|input| self.add_exprs_of(input));
         self.found.push(PartitionScan::Pruned(pruning.clone()));
     }
 

@@ -1,9 +1,12 @@
 //! Derives the scan of one partition from the scan of its partitioned table, which the binder builds only once.
+//!
+//! That template is the first input of [`Rel::Partitions`]. Each further input is the scan of one foreign partition.
 
 use std::sync::Arc;
 
 use sextant_catalog::{Partitions, TableInfo, is_identity_mapping};
 use sextant_expr::Expr;
+use sextant_expr::foreign::ForeignScan;
 use sextant_expr::rel::Rel;
 use sextant_values::Datum;
 
@@ -18,14 +21,26 @@ pub(super) fn table_node(input: &Rel) -> &Rel {
     }
 }
 
-/// Whether the inputs of [`Rel::Partitions`] are one template for all partitions.
+/// Whether the inputs of [`Rel::Partitions`] start with a template for all local partitions.
 pub(crate) fn is_template(inputs: &[Rel]) -> bool {
-    let [input] = inputs else { return false };
+    let Some(input) = inputs.first() else { return false };
     matches!(table_node(input), Rel::Table { table, .. } if table.partitioning.is_some())
 }
 
-/// Returns the scan of a leaf partition, with the template's columns.
-pub(super) fn instantiate(template: &Rel, leaf: &Arc<TableInfo>) -> Rel {
+/// Returns the scan of a leaf partition, with the template's columns. A foreign partition without an input has no rows.
+pub(super) fn scan_of(inputs: &[Rel], leaf: &Arc<TableInfo>) -> Rel {
+    if !leaf.is_foreign {
+        return instantiate(&inputs[0], leaf);
+    }
+    let is_of_leaf = |input: &&Rel| {
+        matches!(table_node(input), Rel::Functions(items, _)
+            if ForeignScan::of(items).is_some_and(|scan| scan.relation.table.oid == leaf.oid))
+    };
+    let nothing = || Rel::Values { rows: Vec::new(), width: inputs[0].width() };
+    inputs.iter().find(is_of_leaf).cloned().unwrap_or_else(nothing)
+}
+
+fn instantiate(template: &Rel, leaf: &Arc<TableInfo>) -> Rel {
     match template {
         Rel::Table { table: root, alias, locking, with_id } => {
             let table = if root.has_hidden_rows() { leaf.with_hidden_rows() } else { leaf.clone() };
@@ -51,9 +66,9 @@ pub(super) fn instantiate(template: &Rel, leaf: &Arc<TableInfo>) -> Rel {
 }
 
 /// Returns the scans of evenly spread leaf partitions, for estimates.
-pub(crate) fn sample_scans(of: &Partitions, template: &Rel) -> Vec<Rel> {
+pub(crate) fn sample_scans(of: &Partitions, inputs: &[Rel]) -> Vec<Rel> {
     of.sample_leaves(of.leaf_count().div_ceil(SAMPLE_MAX))
         .into_iter()
-        .map(|leaf| instantiate(template, leaf))
+        .map(|leaf| scan_of(inputs, leaf))
         .collect()
 }

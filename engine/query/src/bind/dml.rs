@@ -45,7 +45,7 @@ pub enum TargetRowSource {
 #[derive(Debug)]
 pub struct BoundUpdate {
     pub table: Arc<TableInfo>,
-    /// The target, if it is a foreign table.
+    /// The target if it is a foreign table, or else one of its foreign partitions, whose role applies to all.
     pub foreign: Option<Arc<ForeignRelation>>,
     pub leaf_tables: LeafTables,
     pub foreign_key_graph: ForeignKeyGraph,
@@ -61,7 +61,7 @@ pub struct BoundUpdate {
 #[derive(Debug)]
 pub struct BoundDelete {
     pub table: Arc<TableInfo>,
-    /// The target, if it is a foreign table.
+    /// The target if it is a foreign table, or else one of its foreign partitions, whose role applies to all.
     pub foreign: Option<Arc<ForeignRelation>>,
     pub leaf_tables: LeafTables,
     pub foreign_key_graph: ForeignKeyGraph,
@@ -203,7 +203,7 @@ impl Binder<'_> {
         others: Option<Rel>,
     ) -> SqlResult<TargetRowSource> {
         let own = match wanted {
-            RowSelection::Current(_) if target.foreign.is_some() => {
+            RowSelection::Current(_) if target.table.is_foreign => {
                 return Err(super::foreign_table::unsupported_for("WHERE CURRENT OF", &target.table));
             }
             RowSelection::Current(cursor) => {
@@ -221,7 +221,7 @@ impl Binder<'_> {
         let mut semi_joins = SemiJoinRecheck::default();
         let rechecked = semi_joins.add(wanted.clone(), &mut |column| column);
         let is_plain = target.parts.is_none()
-            && (target.foreign.is_none() || !has_hidden_rows)
+            && !(target.table.is_foreign && has_hidden_rows)
             && row_filter.fits_one_scan(wanted.as_ref());
         let rel = match others {
             None if is_plain
@@ -255,8 +255,12 @@ impl Binder<'_> {
 
     /// Returns a scan of the target that includes each row's ID and, for a partitioned table, its partition.
     fn with_ids(&mut self, target: &DmlTarget) -> Rel {
-        if let Some(foreign) = &target.foreign {
-            return ForeignScan::of_target(foreign.clone(), target.alias.clone()).into_rel();
+        let mut foreign =
+            target.foreign.iter().map(|one| ForeignScan::of_target(one.clone(), target.alias.clone()));
+        if target.table.is_foreign
+            && let Some(scan) = foreign.next()
+        {
+            return scan.into_rel();
         }
         let may_read_ctid = self.uses_system_columns;
         let read = |table: Arc<TableInfo>| {
@@ -265,7 +269,10 @@ impl Binder<'_> {
         };
         match &target.parts {
             Some(_) if target.only => Rel::Values { rows: Vec::new(), width: target.table.columns.len() + 2 },
-            Some(partitions) => self.scan_partitions(partitions, TableLock::RowExclusive, true, &read),
+            Some(partitions) => {
+                let local = self.scan_partitions(partitions, TableLock::RowExclusive, true, &read);
+                self.with_foreign_partitions(local, TableLock::RowExclusive, foreign)
+            }
             None => read(target.table.clone()),
         }
     }

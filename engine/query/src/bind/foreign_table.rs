@@ -1,15 +1,17 @@
-//! Binds foreign tables in FROM, and as the targets of INSERT, UPDATE and DELETE.
+//! Binds foreign tables and foreign partitions in FROM, and as the targets of INSERT, UPDATE and DELETE.
 
 use std::sync::Arc;
 
 use sextant_catalog::TableInfo;
+use sextant_expr::Expr;
 use sextant_expr::foreign::{ForeignRelation, ForeignScan};
 use sextant_expr::rel::Rel;
-use sextant_values::{SqlError, SqlResult, sqlstate};
+use sextant_tables::txn::TableLock;
+use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::locking::Locks;
 use super::returning::Returning;
-use super::{Binder, Scope};
+use super::{Binder, Scope, TypedExpr};
 
 /// Returns the error for something that only local tables support. `what` completes "is not supported for foreign tables".
 pub(super) fn unsupported_for(what: &str, table: &TableInfo) -> SqlError {
@@ -32,6 +34,61 @@ impl Binder<'_> {
         Ok(Arc::new(ForeignRelation { domains: self.column_domains(table)?, ..relation }))
     }
 
+    /// Returns `table` if it is a foreign table, or else its foreign partitions.
+    fn foreign_tables_in(&self, table: &Arc<TableInfo>) -> Vec<Arc<TableInfo>> {
+        match self.catalog_snapshot.partitions(table) {
+            Some(partitions) => partitions.foreign_leaves(),
+            None => table.is_foreign.then(|| table.clone()).into_iter().collect(),
+        }
+    }
+
+    pub(super) fn foreign_relations_in(
+        &mut self,
+        table: &Arc<TableInfo>,
+    ) -> SqlResult<Vec<Arc<ForeignRelation>>> {
+        self.foreign_tables_in(table).iter().map(|one| self.foreign_relation(one)).collect()
+    }
+
+    /// Makes a system column of the table `oid` fail for the rows of its foreign partitions. `partition` is a row's `tableoid`.
+    pub(super) fn refused_for_foreign_rows(
+        &mut self,
+        column: TypedExpr,
+        oid: u32,
+        partition: TypedExpr,
+    ) -> SqlResult<TypedExpr> {
+        if self.catalog_snapshot.table(oid).is_none_or(|table| self.foreign_tables_in(table).is_empty()) {
+            return Ok(column);
+        }
+        let is_local = self.call("_has_system_columns", vec![partition])?.expr;
+        let guarded = Expr::Case(vec![(is_local, column.expr)], Box::new(Expr::Const(Datum::Null)));
+        Ok(TypedExpr::new(guarded, column.ty))
+    }
+
+    /// Adds the scans of foreign partitions to that of their partitioned table, which stands only for the local ones.
+    pub(super) fn with_foreign_partitions(
+        &mut self,
+        mut local: Rel,
+        lock: TableLock,
+        scans: impl Iterator<Item = ForeignScan>,
+    ) -> Rel {
+        let Rel::Partitions { of, inputs, width } = &mut local else { return local };
+        for scan in scans {
+            let (leaf, null) = (&scan.relation.table, || Expr::Const(Datum::Null));
+            let places = of.parent_table.column_map_to(leaf);
+            let mut columns: Vec<Expr> = places.iter().map(|at| at.map_or_else(null, Expr::Column)).collect();
+            if *width > columns.len() {
+                let location = if scan.with_id { Expr::Column(leaf.columns.len()) } else { null() };
+                columns.extend([location, Expr::Const(Datum::Int8(leaf.oid.into()))]);
+            }
+            // The planner's locks cover only scans of local tables.
+            let levels = self.catalog_snapshot.partition_ancestors(leaf.oid).into_iter();
+            self.table_locks
+                .extend(levels.take_while(|oid| *oid != of.parent_table.oid).map(|oid| (oid, lock)));
+            inputs.push(Rel::Project(Box::new(scan.into_rel()), columns));
+        }
+        local
+    }
+
     /// Binds a scan of a foreign table. The server takes the row locks.
     pub(super) fn foreign_rows(
         &mut self,
@@ -45,11 +102,11 @@ impl Binder<'_> {
 }
 
 impl super::view::DmlTarget {
-    /// Returns the foreign table that the statement changes, if it changes one.
+    /// Returns the target if it is a foreign table, or else one of its foreign partitions.
     pub(super) fn foreign_target(&self, returning: &Returning) -> SqlResult<Option<Arc<ForeignRelation>>> {
-        match self.foreign.is_some() && returning.has_versions {
+        match self.table.is_foreign && returning.has_versions {
             true => Err(unsupported_for("OLD or NEW in RETURNING", &self.table)),
-            false => Ok(self.foreign.clone()),
+            false => Ok(self.foreign.first().cloned()),
         }
     }
 }

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use sextant_catalog::system_tables::is_read_on_demand;
 use sextant_catalog::{CatalogSnapshot, Relation, SequenceInfo, TableInfo, limits};
+use sextant_expr::foreign::ForeignScan;
 use sextant_expr::rel::{JoinKind, Rel};
 use sextant_expr::{Call, EvalCx, Expr};
 use sextant_parser::ast;
@@ -161,7 +162,9 @@ impl Binder<'_> {
             });
         }
         let is_only_parent = matches!(&rel, Rel::Values { rows, .. } if rows.is_empty());
-        if !is_only_parent && !matches!(rel, Rel::Table { .. }) {
+        let is_foreign_partition = matches!(&rel, Rel::Functions(items, _)
+            if ForeignScan::of(items).is_some_and(|scan| scan.relation.table.partition_of.is_some()));
+        if !is_only_parent && !is_foreign_partition && !matches!(rel, Rel::Table { .. }) {
             let message = "TABLESAMPLE clause can only be applied to tables and materialized views";
             return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
         }
@@ -505,7 +508,12 @@ impl Binder<'_> {
                 }
                 match only {
                     true => (Rel::Values { rows: Vec::new(), width: scope.columns.len() }, scope),
-                    false => (self.scan_partitions(&partitions, lock, marks, &read), scope),
+                    false => {
+                        let local = self.scan_partitions(&partitions, lock, marks, &read);
+                        let scan = |one| ForeignScan::new(one, shown.to_owned(), locks.lock_for(shown));
+                        let foreign = self.foreign_relations_in(&table)?.into_iter().map(scan);
+                        (self.with_foreign_partitions(local, lock, foreign), scope)
+                    }
                 }
             }
         };

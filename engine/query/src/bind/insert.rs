@@ -35,7 +35,7 @@ pub enum InsertSource {
 #[derive(Debug)]
 pub struct BoundInsert {
     pub table: Arc<TableInfo>,
-    /// The target, if it is a foreign table.
+    /// The target if it is a foreign table, or else one of its foreign partitions, whose role applies to all.
     pub foreign: Option<Arc<sextant_expr::foreign::ForeignRelation>>,
     pub leaf_tables: LeafTables,
     pub foreign_key_graph: ForeignKeyGraph,

@@ -73,7 +73,7 @@ impl Binder<'_> {
         let alias = merge.alias.as_ref().map(|alias| alias.name.as_str());
         let needs = merge.whens.iter().fold(PrivilegeSet::NONE, |all, when| all | needs(&when.action));
         let mut target = self.target_for(&merge.table.name, alias, DmlKind::Update, needs)?;
-        if target.foreign.is_some() {
+        if target.table.is_foreign {
             let message = format!("cannot execute MERGE on relation \"{}\"", target.table.name);
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
                 .detail("This operation is not supported for foreign tables."));

@@ -387,8 +387,8 @@ pub struct Binder<'a> {
     /// part being bound, such as a view's owner.
     session: privileges::PrivilegeRole,
     whose: privileges::PrivilegeRole,
-    /// The foreign table that was last resolved as a target, which may lie below views.
-    last_foreign_target: Option<Arc<sextant_expr::foreign::ForeignRelation>>,
+    /// The foreign tables among the last resolved target, which may lie below views, and its partitions.
+    last_foreign_targets: Vec<Arc<sextant_expr::foreign::ForeignRelation>>,
     uses: RefCell<privileges::RequiredPrivileges>,
     /// Whether the query is bound only to describe its columns, as for CREATE VIEW, and will not run.
     pub describe_only: bool,
@@ -520,7 +520,7 @@ impl<'a> Binder<'a> {
             disagreement: RefCell::new(None),
             session: None,
             whose: None,
-            last_foreign_target: None,
+            last_foreign_targets: Vec::new(),
             uses: RefCell::default(),
             describe_only: false,
             is_stored_action: false,
@@ -686,8 +686,8 @@ impl<'a> Binder<'a> {
             return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
         }
         self.catalog_snapshot.require_readable(&table)?;
-        if table.is_foreign && lock == TableLock::RowExclusive {
-            self.last_foreign_target = Some(self.foreign_relation(&table)?);
+        if lock == TableLock::RowExclusive {
+            self.last_foreign_targets = self.foreign_relations_in(&table)?;
         }
         self.table_locks.push((table.oid, lock));
         Ok(table)

@@ -122,12 +122,13 @@ impl Binder<'_> {
             },
             None => TypedExpr::new(Expr::Const(Datum::Oid(scope.columns[place].table_oid)), SqlType::OID),
         };
-        match name {
-            "ctid" => Some(Ok(TypedExpr::new(Expr::Column(place), SqlType::TID))),
-            "xmin" => Some(self.call("_xmin_of_row", vec![of, scope.column_ref(place)])),
-            "cmin" | "cmax" => Some(self.call("_cmin_of_row", vec![of, scope.column_ref(place)])),
-            _ => constant(Datum::Oid(0), SqlType::XID),
-        }
+        let value = match name {
+            "ctid" => Ok(TypedExpr::new(Expr::Column(place), SqlType::TID)),
+            "xmin" => self.call("_xmin_of_row", vec![of.clone(), scope.column_ref(place)]),
+            "cmin" | "cmax" => self.call("_cmin_of_row", vec![of.clone(), scope.column_ref(place)]),
+            _ => return constant(Datum::Oid(0), SqlType::XID),
+        };
+        Some(value.and_then(|value| self.refused_for_foreign_rows(value, scope.columns[place].table_oid, of)))
     }
 
     /// Binds `xmin`, `xmax`, `cmin` or `cmax` of a system catalog. Its rows are computed, so they have no `ctid`.

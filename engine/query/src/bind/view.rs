@@ -81,8 +81,8 @@ pub(super) struct DmlTarget {
     pub(super) parts: Option<Arc<Partitions>>,
     /// Whether the table is named with ONLY. A partitioned table then has no rows to change, but still routes new ones.
     pub(super) only: bool,
-    /// The table with the role that writes it, if it is a foreign table.
-    pub(super) foreign: Option<Arc<sextant_expr::foreign::ForeignRelation>>,
+    /// The table if it is a foreign table, or else its foreign partitions, with the role that writes them.
+    pub(super) foreign: Vec<Arc<sextant_expr::foreign::ForeignRelation>>,
 }
 
 fn written(schema: Option<&str>, name: &str) -> String {
@@ -402,7 +402,7 @@ impl Binder<'_> {
             let (alias, name) = (table.name.clone(), view.name.clone());
             let parts = self.parts_for(&table, verb);
             return Ok(DmlTarget {
-                foreign: self.last_foreign_target.take().filter(|_| table.is_foreign),
+                foreign: std::mem::take(&mut self.last_foreign_targets),
                 table,
                 alias,
                 name,
@@ -423,7 +423,7 @@ impl Binder<'_> {
         let (name, whose) = (table.name.clone(), self.whose);
         let parts = self.parts_for(&table, verb);
         Ok(DmlTarget {
-            foreign: self.last_foreign_target.take().filter(|_| table.is_foreign),
+            foreign: std::mem::take(&mut self.last_foreign_targets),
             name,
             table,
             alias,

@@ -168,7 +168,8 @@ impl Checker<'_> {
         let view = self.view.clone();
         // Report a valid partitioned index for which a partition has no matching index. Release 0.2.0 left
         // such indexes after CREATE INDEX ON ONLY.
-        let partitions = view.direct_partitions(table.oid);
+        let mut partitions = view.direct_partitions(table.oid);
+        partitions.retain(|partition| !partition.is_foreign);
         for index in table.indexes.iter().filter(|index| index.valid) {
             let Some(partition) =
                 partitions.iter().find(|one| view.attached_index(one, table, index).is_none())

@@ -31,7 +31,7 @@ select * from parts order by k;
 
 -- What is not supported is refused.
 create table whole (k int) partition by list (k);
-create foreign table part partition of whole for values in (1) server far;
+create foreign table child () inherits (parts) server far;
 merge into items using whole on false when not matched then do nothing;
 select ctid from items;
 alter server far options (service 'other');

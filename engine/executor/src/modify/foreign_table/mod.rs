@@ -1,13 +1,16 @@
-//! Plans INSERT, UPDATE and DELETE on a foreign table. `run` executes them.
+//! Plans INSERT, UPDATE and DELETE on a foreign table. `run` executes them, and `partitions` those that reach it through its parent.
 //!
 //! An UPDATE or DELETE whose conditions and values the server can all evaluate is sent as one statement. Any other
 //! locks its rows on the server while it reads them, and then changes each by its location. So does a
 //! statement that fires row triggers.
 
+mod partitions;
 mod run;
 
 use std::sync::Arc;
 
+pub use partitions::refuse_transition_tables;
+pub(super) use partitions::{PartitionQueues, merge_error};
 pub use run::copy_to_foreign_table;
 use sextant_catalog::{TriggerEventSet, TriggerFiringTime};
 use sextant_expr::Expr;
@@ -64,6 +67,16 @@ enum Action {
     Delete,
 }
 
+impl Action {
+    fn events(&self) -> &'static [TriggerEventSet] {
+        match self {
+            Action::Insert { .. } => &[TriggerEventSet::INSERT],
+            Action::Update(_) => &[TriggerEventSet::UPDATE],
+            Action::Delete => &[TriggerEventSet::DELETE],
+        }
+    }
+}
+
 #[derive(Debug)]
 enum Method {
     /// The plan returns the new rows, or the old rows with their locations and the joined columns.
@@ -93,6 +106,18 @@ impl ForeignChange {
         let row_triggers = RowTriggers::of(&relation, graph, TriggerEventSet::INSERT);
         let returned = row_triggers.returned(&relation, read);
         Box::new(ForeignChange { relation, action, method, returned, row_triggers })
+    }
+
+    /// Creates a change for rows that the caller supplies. `read` are the columns that it needs of each changed row.
+    fn of_given_rows(
+        (relation, graph): (Arc<ForeignRelation>, &ForeignKeyGraph),
+        action: Action,
+        read: Option<Vec<usize>>,
+    ) -> ForeignChange {
+        let row_triggers = RowTriggers::of(&relation, graph, action.events()[0]);
+        let returned = row_triggers.returned(&relation, read);
+        let method = Method::Rows(Plan::Values(Arc::default(), 0));
+        ForeignChange { relation, action, method, returned, row_triggers }
     }
 
     /// Plans an UPDATE with these assignments, or a DELETE for `None`.
@@ -145,11 +170,7 @@ impl ForeignChange {
     }
 
     pub(super) fn events(&self) -> &'static [TriggerEventSet] {
-        match self.action {
-            Action::Insert { .. } => &[TriggerEventSet::INSERT],
-            Action::Update(_) => &[TriggerEventSet::UPDATE],
-            Action::Delete => &[TriggerEventSet::DELETE],
-        }
+        self.action.events()
     }
 
     pub(super) fn add_scans(&self, scans: &mut ReachableScans<'_>) {

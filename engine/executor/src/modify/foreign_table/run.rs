@@ -1,7 +1,7 @@
 //! Sends the changes of a foreign table to its server.
 //!
 //! Invariant: all rows are computed before the first is sent, so that the statement never reads its own changes.
-//! A BEFORE ROW trigger does see them, because it fires only after the preceding rows were sent.
+//! A BEFORE ROW trigger does see them, and so does a volatile routine in the source of an INSERT.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -30,10 +30,14 @@ const MESSAGE_BYTES: usize = 1 << 20;
 
 /// The local work for each changed row.
 #[derive(Clone, Copy)]
-struct Effects<'a> {
-    graph: &'a ForeignKeyGraph,
-    view_checks: &'a [BoundCheck],
-    returning: &'a [Expr],
+pub(super) struct Effects<'a> {
+    pub(super) graph: &'a ForeignKeyGraph,
+    /// Whether the rows have already passed their BEFORE triggers.
+    pub(super) has_fired_before: bool,
+    /// The statement and the index of this table among its leaves, if it is a partition of the target.
+    pub(super) partition: Option<(&'a ModifyTable, usize)>,
+    pub(super) view_checks: &'a [BoundCheck],
+    pub(super) returning: &'a [Expr],
 }
 
 /// What is kept of a row of an UPDATE or DELETE until the server has changed it.
@@ -65,8 +69,8 @@ impl Message {
     }
 }
 
-/// Inserts rows of COPY FROM, and queues their AFTER triggers in `keys`. Returns how many the server has
-/// stored.
+/// Inserts rows of COPY FROM that have passed their BEFORE triggers, and queues their AFTER triggers in `keys`. Returns how many
+/// the server has stored.
 pub async fn copy_to_foreign_table(
     (relation, graph): (Arc<ForeignRelation>, &ForeignKeyGraph),
     rows: RowBatch,
@@ -74,16 +78,26 @@ pub async fn copy_to_foreign_table(
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<u64> {
     let change =
-        ForeignChange::insert((relation, graph), Plan::Values(Arc::default(), rows.width()), false, None);
-    let returned = ReturnedRowsBuilder::new(0);
-    let mut changed = ModifyProgress { count: 0, returned, keys: std::mem::take(keys), buffering: None };
-    let effects = Effects { graph, view_checks: &[], returning: &[] };
+        ForeignChange::of_given_rows((relation, graph), Action::Insert { skips_conflicts: false }, None);
+    change.check_allowed()?;
+    let mut changed = ModifyProgress::new(0, std::mem::take(keys));
+    let effects =
+        Effects { graph, has_fired_before: true, partition: None, view_checks: &[], returning: &[] };
     change.send_rows(ReturnedRows::from_batches(vec![rows]), effects, cx, &mut changed).await?;
     *keys = changed.keys;
     Ok(changed.count)
 }
 
 impl ForeignChange {
+    pub(super) fn check_allowed(&self) -> SqlResult<()> {
+        let what = match self.action {
+            Action::Insert { .. } => "inserts",
+            Action::Update(_) => "updates",
+            Action::Delete => "deletes",
+        };
+        self.relation.check_allowed("updatable", what)
+    }
+
     pub(in crate::modify) async fn run(
         &self,
         modify: &ModifyTable,
@@ -91,14 +105,11 @@ impl ForeignChange {
         watch: Option<&Instrumentation>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
-        let what = match self.action {
-            Action::Insert { .. } => "inserts",
-            Action::Update(_) => "updates",
-            Action::Delete => "deletes",
-        };
-        self.relation.check_allowed("updatable", what)?;
+        self.check_allowed()?;
         let effects = Effects {
             graph: &modify.foreign_key_graph,
+            has_fired_before: false,
+            partition: None,
             view_checks: &modify.view_checks,
             returning: &modify.returning,
         };
@@ -109,6 +120,15 @@ impl ForeignChange {
                     self.statement(&with_remote_format(cx.ctx, |format| clauses.render(&values, format)));
                 self.send(Message { sql, pending: vec![Pending::default()] }, effects, cx, changed).await
             }
+            Method::Rows(plan)
+                if matches!(self.action, Action::Insert { .. }) && plan.can_see_earlier_row_changes() =>
+            {
+                let mut source = modify.source_node(plan, watch);
+                while let Some(batch) = source.next_boxed(cx).await? {
+                    self.send_rows(ReturnedRows::from_batches(vec![batch]), effects, cx, changed).await?;
+                }
+                Ok(())
+            }
             Method::Rows(plan) => {
                 let rows = self.new_rows(plan, cx, watch).await?;
                 self.send_rows(rows, effects, cx, changed).await
@@ -117,11 +137,12 @@ impl ForeignChange {
     }
 
     /// Whether each result of [`ForeignChange::new_rows`] ends with the old row.
-    fn keeps_old_rows(&self) -> bool {
+    pub(super) fn keeps_old_rows(&self) -> bool {
         self.row_triggers.any() && !matches!(self.action, Action::Insert { .. })
     }
 
-    async fn send_rows(
+    /// Each row has the table's columns, then those that follow them for RETURNING, and then the old row if that is kept.
+    pub(super) async fn send_rows(
         &self,
         mut rows: ReturnedRows,
         effects: Effects<'_>,
@@ -129,8 +150,8 @@ impl ForeignChange {
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         let (width, mut message) = (self.relation.table.columns.len(), Message::default());
-        let before =
-            effects.graph.triggers.get(&self.relation.table.oid).filter(|_| self.row_triggers.before);
+        let triggers = effects.graph.triggers.get(&self.relation.table.oid);
+        let before = triggers.filter(|_| self.row_triggers.before && !effects.has_fired_before);
         if matches!(self.action, Action::Update(_)) {
             changed.keys.assigned_columns = Some(self.assigned_columns().into());
         }
@@ -143,6 +164,9 @@ impl ForeignChange {
                 let fired = triggers.fire_before_row(event, old.as_deref(), Some(row), set, cx);
                 let Some(kept) = Box::pin(fired).await? else { continue };
                 row = kept;
+            }
+            if let (Some((modify, leaf)), Action::Update(_)) = (effects.partition, &self.action) {
+                modify.check_updated_foreign_row(leaf, &row, cx).await?;
             }
             let statement = self.row_statement((&row, &joined), &mut rows, cx.ctx).await?;
             message.push(&statement, Pending { joined, old });
@@ -211,7 +235,8 @@ impl ForeignChange {
             }
             Action::Insert { skips_conflicts } => {
                 let conflict = if *skips_conflicts { " ON CONFLICT DO NOTHING" } else { "" };
-                self.values_clause(row, rows, ctx).await? + conflict
+                // The rows of one statement share their joined columns.
+                self.values_clause(row, Some(rows).filter(|_| joined.is_empty()), ctx).await? + conflict
             }
         };
         Ok(self.statement(&clauses))
@@ -221,7 +246,7 @@ impl ForeignChange {
     async fn values_clause(
         &self,
         first: &[Datum],
-        rest: &mut ReturnedRows,
+        rest: Option<&mut ReturnedRows>,
         ctx: &SessionContext,
     ) -> SqlResult<String> {
         let columns = self.relation.live_columns();
@@ -231,8 +256,8 @@ impl ForeignChange {
         let tuple =
             |row: &[Datum]| columns.iter().map(|n| self.literal(row, *n, ctx)).collect::<Vec<_>>().join(", ");
         let mut sql = format!(" ({}) VALUES ({})", self.relation.remote_list(&columns), tuple(first));
-        for _ in 1..self.relation.size_option("batch_size").filter(|_| !self.row_triggers.before).unwrap_or(1)
-        {
+        let Some(rest) = rest.filter(|_| !self.row_triggers.before) else { return Ok(sql) };
+        for _ in 1..self.relation.size_option("batch_size").unwrap_or(1) {
             let Some(row) = rest.next_row().await? else { break };
             sql.push_str(&format!(", ({})", tuple(&row)));
             if sql.len() >= MESSAGE_BYTES {
@@ -272,7 +297,11 @@ impl ForeignChange {
                     let table = self.relation.table.oid;
                     changed.keys.record_row_change(effects.graph, table, old.as_deref(), new, cx).await?;
                 }
-                check_views(&self.relation.table, effects.view_checks, &row, cx).await?;
+                let mut target = &self.relation.table;
+                if let Some((modify, leaf)) = effects.partition {
+                    (target, row) = (&modify.table, modify.leaf_tables.get(leaf).to_target_layout(row));
+                }
+                check_views(target, effects.view_checks, &row, cx).await?;
                 if !effects.returning.is_empty() {
                     row.extend_from_slice(&joined);
                     let one = RowBatch::from_row(row);

@@ -25,14 +25,14 @@ fn unsupported_constraint(kind: &str) -> SqlError {
 }
 
 fn hierarchy_error() -> SqlError {
-    SqlError::unsupported("a foreign table as a partition, a child or a parent")
-        .hint("Combine the tables in a view with UNION ALL.")
+    SqlError::unsupported("inheritance with a foreign table")
+        .hint("Make it a partition, or combine the tables in a view with UNION ALL.")
 }
 
-/// Fails if the table with this OID links a foreign table into a hierarchy, whose scans would read its empty local tree.
+/// Fails if the table with this OID links a foreign table into an inheritance tree, whose scans would read its empty local tree.
 pub(in crate::ddl) fn refuse_foreign_hierarchy(view: &CatalogSnapshot, oid: u32) -> SqlResult<()> {
     let Some(table) = view.table(oid) else { return Ok(()) };
-    let is_child = table.is_foreign && (table.partition_of.is_some() || !table.inherits.is_empty());
+    let is_child = table.is_foreign && !table.inherits.is_empty();
     match is_child
         || table.inherits.iter().filter_map(|parent| view.table(*parent)).any(|parent| parent.is_foreign)
     {
@@ -92,38 +92,57 @@ fn check_action(table: &TableInfo, action: &Action) -> SqlResult<()> {
 
 impl Ddl<'_> {
     pub(super) async fn create_foreign_table(&mut self, create: &CreateForeignTable) -> SqlResult<()> {
-        if create.table.partition_of.is_some() || !create.table.inherits.is_empty() {
+        if !create.table.inherits.is_empty() {
             return Err(hierarchy_error());
         }
-        let (namespace, name) = self.creation_namespace(&create.table.name)?;
-        if self.is_taken(namespace, &name, create.table.if_not_exists)? {
-            return Ok(());
-        }
-        let server = self.usable_foreign_object(ForeignKind::Server, &create.server)?;
-        let (mut local, mut of_columns) = (create.table.clone(), Vec::new());
+        let mut local = create.table.clone();
         for element in &mut local.elements {
             if let TableElement::Column(column) = element {
-                of_columns.push((column.name.clone(), std::mem::take(&mut column.foreign_options)));
+                column.foreign_options.clear();
             }
         }
-        self.create_table(&local).await?;
-        let view = self.view();
-        let table = view.find_relation(namespace, &name).and_then(|found| view.table(found.oid()));
-        let table = table.ok_or_else(|| SqlError::internal("a new foreign table is missing"))?;
+        self.create_local_or_foreign_table(&local, Some(create)).await
+    }
+
+    /// Turns the new table of CREATE FOREIGN TABLE into a foreign table, before it becomes a partition.
+    pub(in crate::ddl) async fn make_foreign(
+        &mut self,
+        table: &TableInfo,
+        create: &CreateForeignTable,
+    ) -> SqlResult<Arc<TableInfo>> {
+        let server = self.usable_foreign_object(ForeignKind::Server, &create.server)?;
         refuse_keys(table)?;
         let none = ForeignOptions::default();
         let options =
             self.changed_options(&none, &additions(&create.options), (&server, TABLE_CLASS)).await?;
         let mut foreign =
             ForeignTable { oid: table.oid, server: server.oid, options, column_options: BTreeMap::new() };
-        for (column, options) in of_columns {
-            if let Some(n) = table.column_position(&column).filter(|_| !options.is_empty()) {
-                let options =
-                    self.changed_options(&none, &additions(&options), (&server, COLUMN_CLASS)).await?;
+        for element in &create.table.elements {
+            if let TableElement::Column(column) = element
+                && !column.foreign_options.is_empty()
+                && let Some(n) = table.column_position(&column.name)
+            {
+                let added = additions(&column.foreign_options);
+                let options = self.changed_options(&none, &added, (&server, COLUMN_CLASS)).await?;
                 foreign.column_options.insert(n, options);
             }
         }
-        self.db.catalog.make_table_foreign(self.txn, table, &foreign).await
+        self.db.catalog.make_table_foreign(self.txn, table, &foreign).await?;
+        self.view()
+            .table(table.oid)
+            .cloned()
+            .ok_or_else(|| SqlError::internal("a new foreign table is missing"))
+    }
+
+    /// Rejects an action on a partitioned table that would have to convert the rows of its foreign partitions.
+    pub(in crate::ddl) fn check_foreign_partitions(
+        &mut self,
+        table: &Arc<TableInfo>,
+        actions: &[Action],
+    ) -> SqlResult<()> {
+        let foreign = self.view().partitions(table).map(|all| all.foreign_leaves()).unwrap_or_default();
+        let mut type_changes = actions.iter().filter(|action| matches!(action, Action::SetType { .. }));
+        type_changes.try_for_each(|action| foreign.iter().try_for_each(|leaf| check_action(leaf, action)))
     }
 
     /// Checks the actions of an ALTER of a foreign table, and turns the options of new columns into actions of their own.

@@ -110,6 +110,9 @@ impl Ddl<'_> {
             Some(Relation::Table(table)) if table.is_foreign => {
                 Some(Ddl::actions_for_foreign_table(&table, &alter.actions)?)
             }
+            Some(Relation::Table(table)) => {
+                self.check_foreign_partitions(&table, &alter.actions).map(|()| None)?
+            }
             _ => None,
         };
         self.alter_in_order(name, for_foreign.as_ref().unwrap_or(&alter.actions)).await?;

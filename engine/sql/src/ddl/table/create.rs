@@ -100,6 +100,14 @@ pub(crate) fn duplicate_column_error(name: &str) -> SqlError {
 
 impl Ddl<'_> {
     pub(crate) async fn create_table(&mut self, create: &CreateTable) -> SqlResult<()> {
+        self.create_local_or_foreign_table(create, None).await
+    }
+
+    pub(in crate::ddl) async fn create_local_or_foreign_table(
+        &mut self,
+        create: &CreateTable,
+        foreign: Option<&sextant_parser::ast::CreateForeignTable>,
+    ) -> SqlResult<()> {
         check_storage_clauses(create)?;
         let options = merge_storage_options(Vec::new(), &create.options, ParameterOwner::Table)?;
         let (namespace, name) = self.creation_namespace_for(create.persistence, &create.name).await?;
@@ -168,6 +176,9 @@ impl Ddl<'_> {
         let inherited = std::mem::take(&mut pieces.inherited);
         let mut table = self.make_table(new, pieces).await?;
         self.merge_new_checks(&table, &repeated, &redefined)?;
+        if let Some(foreign) = foreign {
+            table = Box::pin(self.make_foreign(&table, foreign)).await?;
+        }
         if !inherits.is_empty() {
             let is_own = |name: &str| !inherited.iter().any(|column| column == name);
             let is_redefined = |name: &str| redefined.iter().any(|(check, _)| check == name);

@@ -276,6 +276,9 @@ impl Ddl<'_> {
     ) -> SqlResult<Arc<TableInfo>> {
         let bound = self.bound(by, bound).await?;
         self.refuse_overlap(parent, by, &table.name, &bound)?;
+        if table.is_foreign {
+            self.db.catalog.require_foreign_partitions_format().await?;
+        }
         self.check_attached_rows((parent, by), &table, &bound).await?;
         if bound != PartitionBound::Default {
             self.check_default_partition(parent, by, &bound).await?;
@@ -352,6 +355,10 @@ impl Ddl<'_> {
         key: &ForeignKeyInfo,
         table: Arc<TableInfo>,
     ) -> SqlResult<Arc<TableInfo>> {
+        if table.is_foreign {
+            let message = "foreign key constraints are not supported on foreign tables";
+            return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
+        }
         let is_same = |own: &&Arc<ForeignKeyInfo>| (own.timing, own.full) == (key.timing, key.full);
         let (table, own, is_checked) = match table.inherited_foreign_key(parent, key).filter(is_same).cloned()
         {

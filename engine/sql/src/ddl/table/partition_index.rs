@@ -2,7 +2,7 @@
 //!
 //! Such an index has no entries: it represents a matching index on every partition. It is valid only if each partition has a valid
 //! matching index, because ON CONFLICT and foreign keys rely on that. CREATE INDEX ON ONLY leaves it invalid until ALTER INDEX ...
-//! ATTACH PARTITION finds it complete.
+//! ATTACH PARTITION finds it complete. Foreign partitions have no indexes, so they rule out unique ones.
 
 use std::sync::Arc;
 
@@ -24,6 +24,22 @@ fn other_parent_index<'p>(
     (parent, index): (&'p TableInfo, &IndexInfo),
 ) -> Option<&'p Arc<IndexInfo>> {
     parent.indexes.iter().find(|other| other.oid != index.oid && view.is_attached(own, (parent, other)))
+}
+
+/// Fails if an index of a partitioned table enforces a constraint, which it cannot do for a foreign partition.
+fn refuse_constraint_index(parent: &TableInfo, index: &IndexInfo, foreign: &TableInfo) -> SqlResult<()> {
+    if !index.unique && index.exclusion.is_none() {
+        return Ok(());
+    }
+    let message = format!(
+        "partitioned table \"{}\" cannot have both a unique index and a foreign partition",
+        parent.name
+    );
+    let detail =
+        format!("Index \"{}\" cannot check the rows of foreign table \"{}\".", index.name, foreign.name);
+    Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message)
+        .detail(detail)
+        .hint("Create the unique index on each local partition instead."))
 }
 
 impl Ddl<'_> {
@@ -68,6 +84,9 @@ impl Ddl<'_> {
         mut table: Arc<TableInfo>,
     ) -> BoxFuture<'s, SqlResult<Arc<TableInfo>>> {
         Box::pin(async move {
+            if table.is_foreign {
+                return refuse_constraint_index(parent, index, &table).map(|()| table);
+            }
             let view = self.view();
             let can_attach = |own: &&Arc<IndexInfo>| {
                 own.valid
@@ -159,13 +178,13 @@ impl Ddl<'_> {
             let Some(Relation::Index(index)) = view.relation(oid) else { return Ok(()) };
             if !index.valid {
                 self.lock_oid(index.table, TableLock::ShareUpdateExclusive).await?;
-                let Some(table) = self.view().table(index.table).cloned() else { return Ok(()) };
-                if !self
-                    .view()
-                    .direct_partitions(table.oid)
-                    .iter()
-                    .all(|part| self.view().attached_index(part, &table, index).is_some())
-                {
+                let view = self.view();
+                let Some(table) = view.table(index.table).cloned() else { return Ok(()) };
+                let is_covered = |part: &Arc<TableInfo>| match part.is_foreign {
+                    true => refuse_constraint_index(&table, index, part).is_ok(),
+                    false => view.attached_index(part, &table, index).is_some(),
+                };
+                if !view.direct_partitions(table.oid).iter().all(is_covered) {
                     return Ok(());
                 }
                 self.set_validity(&table, oid, true).await?;

@@ -58,7 +58,14 @@ impl Ddl<'_> {
         for leaf in
             self.unproven_leaves(default.oid, &|part| Some(Key::of(parent, part)?.outside(bound))).await?
         {
-            if self.find_leaf_with_row(parent, &leaf, &is_inside).await?.is_some() {
+            if leaf.is_foreign {
+                let message = format!(
+                    "skipped scanning foreign table \"{}\" which is a partition of default partition \"{}\"",
+                    leaf.name, default.name
+                );
+                let fields = SqlError::new(sqlstate::CHECK_VIOLATION, message);
+                self.notices.push(sextant_session::Notice { severity: "WARNING", fields });
+            } else if self.find_leaf_with_row(parent, &leaf, &is_inside).await?.is_some() {
                 let message = format!(
                     "updated partition constraint for default partition \"{}\" would be violated by some row",
                     leaf.name
