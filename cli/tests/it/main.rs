@@ -57,7 +57,7 @@
 //! | [`cluster_tls`] | TLS within the cluster: untrusted peers, half-open connections, certificate rotation |
 //! | [`bench`] | every cluster benchmark runs to completion |
 //! | [`logical`] | logical replication with PostgreSQL, change data capture and `sextant migrate` |
-//! | [`foreign`] | `postgres_fdw`, extensions that are written in SQL, and the data folder of format 28 |
+//! | [`foreign`] | `postgres_fdw`, extensions that are written in SQL, and the data folders of formats 28 and 30 |
 //! | [`prewarm`] | cache prewarming after an engine crash or a change of writer |
 //! | [`clients`] | unmodified psql and pgbench, where installed |
 //! | [`manual`], [`tutorial`] | the links and released addresses of the manual; the commands of its tutorial |

@@ -150,3 +150,18 @@ async fn a_data_folder_of_format_28_has_its_foreign_tables_and_extensions() {
     ];
     check(&cluster.connect().await, &answers).await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_data_folder_of_format_30_has_its_foreign_partition() {
+    let mut cluster = unpacked("format-30.tar.gz", 24500);
+    cluster.start(&[]);
+    let answers = [
+        ("insert into sales values (2020, 30), (2030, 40)", ""),
+        (
+            "select tableoid::regclass, sum(cents) from sales group by 1 order by 2",
+            "old_sales|40\nnew_sales|60",
+        ),
+        ("select year from archived order by 1", "2020\n2023"),
+    ];
+    check(&cluster.connect().await, &answers).await;
+}
