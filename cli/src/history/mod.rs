@@ -23,7 +23,7 @@ use sextant_history::references::RemovalError;
 use sextant_history::retention::PIN_TEXT_PREFIX;
 use sextant_history::survey::{
     GroupSummary, VerifyReport, list_volume_groups, list_volumes, nodes_missing_key, summarize_group,
-    verify_volume,
+    verify_live_volume,
 };
 use sextant_node::encryption::KeyError;
 use sextant_redo::{ClusterId, NodeId, VolumeId};
@@ -241,7 +241,7 @@ impl Checked {
         archive: &EncryptedArchive,
         volume: (ClusterId, VolumeId),
     ) -> Result<(), DocumentError> {
-        self.groups.extend(verify_volume(archive, volume).await?);
+        self.groups.extend(verify_live_volume(archive, volume, u64::from(now())).await?);
         Ok(())
     }
 }

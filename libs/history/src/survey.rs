@@ -20,6 +20,9 @@ use crate::volume::{VolumeHistory, VolumeHistoryError};
 
 /// The number of chunks read per request: about 1 MiB.
 const CHUNKS: usize = 16;
+/// How long a group may lack its first list after the first run of the group or its volume, in seconds. Each group is archived
+/// by itself, within a minute.
+const FIRST_LIST_SECS: u64 = 120;
 /// How often a node that lacks a volume's archive key rewrites the object that reports this, in seconds.
 pub const MISSING_KEY_RENEWAL_SECS: u64 = 3600;
 /// The maximum number of faults reported per group.
@@ -190,6 +193,16 @@ pub fn verify_volume(
     archive: &dyn Archive,
     of: (ClusterId, VolumeId),
 ) -> LocalFuture<'_, Result<Vec<VerifyReport>, DocumentError>> {
+    verify_live_volume(archive, of, u64::MAX)
+}
+
+/// Like [`verify_volume`], for a volume that may be archived meanwhile. A group whose first list is not yet due at the Unix time
+/// `now` is not lost, unless the archive has recorded log of it.
+pub fn verify_live_volume(
+    archive: &dyn Archive,
+    of: (ClusterId, VolumeId),
+    now: u64,
+) -> LocalFuture<'_, Result<Vec<VerifyReport>, DocumentError>> {
     Box::pin(async move {
         let mut reports = BTreeMap::new();
         for group in list_volume_groups(archive, of).await? {
@@ -197,7 +210,16 @@ pub fn verify_volume(
         }
         let is_intact = reports.values().all(|report| report.faults.is_empty());
         let mut faults = match VolumeHistory::open(archive, of).await {
-            Ok(history) => missing_groups(&history, is_intact).await,
+            Ok(history) => {
+                let mut faults = Vec::new();
+                for (pg, fault) in missing_groups(&history, is_intact).await {
+                    let is_certain = reports.contains_key(&pg) || history.has_lost_recorded_log(pg);
+                    if is_certain || is_first_list_due(archive, history.groups.name(pg), now).await? {
+                        faults.push((pg, fault));
+                    }
+                }
+                faults
+            }
             Err(VolumeHistoryError::Archive(error)) => return Err(error.into()),
             Err(VolumeHistoryError::Document(error)) => return Err(error),
             // The volume has no description or no log yet.
@@ -215,6 +237,24 @@ pub fn verify_volume(
         }
         Ok(reports.into_values().collect())
     })
+}
+
+/// Whether a group should have a list by now, judged by its oldest run, or else by that of its volume.
+async fn is_first_list_due(archive: &dyn Archive, group: Group, now: u64) -> Result<bool, DocumentError> {
+    for groups in [vec![group], list_volume_groups(archive, (group.cluster, group.segment.volume)).await?] {
+        let mut times = Vec::new();
+        for one in groups {
+            let objects = archive.list(&one.folder()).await?.objects;
+            let runs = objects
+                .iter()
+                .filter(|run| matches!(ObjectName::parse(&run.name), Some(ObjectName::Run { .. })));
+            times.extend(runs.map(|run| run.modified).min());
+        }
+        if let Some(oldest) = times.into_iter().min() {
+            return Ok(oldest.saturating_add(FIRST_LIST_SECS) <= now);
+        }
+    }
+    Ok(true)
 }
 
 /// Returns a fault for each lost group. If none is known and all runs are intact, searches the whole record chain for a break.

@@ -7,7 +7,7 @@ use crate::archive::{MemoryArchive, create_uniquely_named};
 use crate::list::{DESCRIPTION_FORMAT, RunList, VolumeDescription};
 use crate::page::PastPage;
 use crate::run::RunBuilder;
-use crate::survey::verify_volume;
+use crate::survey::{verify_live_volume, verify_volume};
 use crate::testing::{Random, Volume, block_on, group};
 
 const OF: (ClusterId, VolumeId) = (ClusterId(0xc1), VolumeId(7));
@@ -113,6 +113,27 @@ fn groups_that_were_never_written_are_empty() {
                 }
             }
             assert_eq!(archived.faults().await, []);
+        }
+    });
+}
+
+#[test]
+fn a_group_is_not_lost_before_its_first_list_is_due() {
+    block_on(async {
+        for (recorded, pg, objects) in [(0, 0, ""), (0, 0, "list-"), (0, 1, "list-"), (3, 1, "list-")] {
+            let archived = Archived::new(recorded, 0).await;
+            let written =
+                archived.archive.list(&group_of(0).folder()).await.expect("listed").objects[0].modified;
+            archived.delete(&group_of(pg).object(objects)).await;
+            for (age, is_lost) in [(60, recorded > 0), (120, true)] {
+                let reports =
+                    verify_live_volume(&archived.archive, OF, written + age).await.expect("readable");
+                assert_eq!(
+                    reports.iter().any(|report| !report.faults.is_empty()),
+                    is_lost,
+                    "{pg} {objects} {age}"
+                );
+            }
         }
     });
 }
