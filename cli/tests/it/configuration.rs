@@ -3,7 +3,7 @@
 use std::process::Command;
 
 use sextant_testkit::cluster::StandaloneProcess;
-use sextant_testkit::{Ports, output};
+use sextant_testkit::{Ports, output, wait_for};
 
 /// Runs `sextant` and returns its exit code and output.
 fn start(arguments: &[&str]) -> (Option<i32>, String) {
@@ -100,8 +100,10 @@ fn localhost_is_an_address() {
     std::fs::write(&path, text).expect("written");
     let line = ["meta".to_owned(), "--config".to_owned(), path.display().to_string()];
     let member = StandaloneProcess::start(&line, &dir.path().join("log"));
-    let (code, printed) = start(&["status", "--meta", &at(0)]);
-    assert_eq!(code, Some(0), "{printed}");
+    let printed = wait_for("the member's first answer", || {
+        let (code, printed) = start(&["status", "--meta", &at(0)]);
+        (code == Some(0)).then_some(printed)
+    });
     assert!(
         printed.contains("leader 1") && printed.contains(&format!("127.0.0.1:{}", ports.base)),
         "{printed}"
