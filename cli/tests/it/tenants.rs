@@ -435,8 +435,20 @@ async fn distinct_counts_of_long_texts_keep_a_tight_memory_limit() {
     let steps = [
         ("CREATE TABLE wide AS SELECT repeat('a', 1700) || g AS t FROM generate_series(1, 1500) g", ""),
         ("ANALYZE wide", ""),
-        ("SET sextant.statement_memory_limit = '4MB'", ""),
-        (query, "6000"),
+    ];
+    expect(&client, &steps).await;
+    for limit in ["3MB", "3500kB", "4MB", "6MB"] {
+        expect(&client, &[(&format!("SET sextant.statement_memory_limit = '{limit}'"), ""), (query, "6000")])
+            .await;
+    }
+    // At this limit, the vectorized executor counts plain columns.
+    let columns = ["a", "b", "c", "d", "e", "f"];
+    let values = columns.map(|name| format!("repeat('{name}', 300) || g AS {name}")).join(", ");
+    let counts = columns.map(|name| format!("count(DISTINCT {name})")).join(" + ");
+    let steps = [
+        ("SET sextant.statement_memory_limit = '16MB'", ""),
+        (&format!("CREATE TABLE six AS SELECT {values} FROM generate_series(1, 12000) g; ANALYZE six"), ""),
+        (&format!("SELECT {counts} FROM six"), "72000"),
     ];
     expect(&client, &steps).await;
     volume.stop();

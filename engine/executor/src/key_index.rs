@@ -7,6 +7,8 @@ use foldhash::fast::RandomState;
 
 use crate::short_bytes::are_equal;
 
+const DOUBLING_BYTES_MAX: usize = 64 << 10;
+
 /// A set of keys with linear probing.
 #[derive(Default)]
 pub(crate) struct KeyIndex {
@@ -57,6 +59,9 @@ impl KeyIndex {
         if 2 * self.ends.len() >= self.slots.len() {
             self.grow();
         }
+        if self.bytes.capacity() - self.bytes.len() < key.len() {
+            self.grow_bytes(key.len());
+        }
         self.bytes.extend_from_slice(key);
         self.ends.push(self.bytes.len());
         self.place(Slot { hash, ordinal: self.ends.len() as u32 });
@@ -85,6 +90,13 @@ impl KeyIndex {
         self.slots[at] = slot;
     }
 
+    /// Operators charge only the keys to their budgets, so a large buffer grows by a quarter instead of doubling.
+    #[cold]
+    fn grow_bytes(&mut self, needed: usize) {
+        let len = self.bytes.len();
+        self.bytes.reserve_exact(needed + len.min(DOUBLING_BYTES_MAX).max(len / 4));
+    }
+
     #[cold]
     fn grow(&mut self) {
         let len = (2 * self.slots.len()).max(16);
@@ -107,5 +119,6 @@ mod tests {
             assert!(!index.insert(key));
         }
         assert!(index.find(&[0]).is_err());
+        assert!(index.bytes.capacity() <= index.bytes.len() / 4 * 5 + 1000);
     }
 }

@@ -34,6 +34,10 @@ const SMALL_ROWS: u64 = 4 * ROWS as u64;
 /// A group takes about this many times more memory in the row executor, which takes the groups of a stream over when they are many.
 const ROW_GROUP_FACTOR: usize = 4;
 
+/// The memory that a DISTINCT count needs for a chunk, as a multiple of the chunk's rows: for the computed arguments, their keys, the
+/// pairs and the growth of the set.
+const CHUNK_COPIES: usize = 8;
+
 /// The compiled grouping keys and calls of an aggregation.
 #[derive(Clone)]
 pub(crate) struct VectorAggregation {
@@ -258,17 +262,29 @@ impl Sink for PartialAggregation {
         !self.is_ordered && self.can_be_continued()
     }
 
+    fn chunk_bytes_max(&self) -> Option<usize> {
+        self.budget.limit().checked_div(CHUNK_COPIES * self.sets.len())
+    }
+
     async fn make_room(&mut self, has_gaps: bool) -> SqlResult<bool> {
-        let held = self.groups.held() + self.sets.iter().map(|(_, set)| set.held()).sum::<usize>();
-        if !is_full(&mut self.budget, held)? {
-            return Ok(true);
+        let mut has_spilled = false;
+        loop {
+            let held = self.groups.held() + self.sets.iter().map(|(_, set)| set.held()).sum::<usize>();
+            if !is_full(&mut self.budget, held)? {
+                return Ok(true);
+            }
+            let sets = self.sets.iter_mut().map(|(_, set)| set).filter(|set| set.keys().len() > 0);
+            match sets.max_by_key(|set| set.held()) {
+                Some(set) if set.held() > self.groups.held() => {
+                    set.spill(&self.budget).await?;
+                    // Otherwise each set would keep as much memory as the whole budget allows.
+                    set.free_empty_table();
+                    has_spilled = true;
+                }
+                _ if has_spilled => return Ok(true),
+                _ if self.is_ordered || has_gaps || !self.groups.can_spill() => return Ok(false),
+                _ => return self.groups.spill(&self.budget).await.map(|()| true),
+            }
         }
-        let largest_set = self.sets.iter_mut().map(|(_, set)| set).max_by_key(|set| set.held());
-        let largest = match largest_set {
-            Some(set) if set.held() > self.groups.held() => set,
-            _ if self.is_ordered || has_gaps || !self.groups.can_spill() => return Ok(false),
-            _ => &mut self.groups,
-        };
-        largest.spill(&self.budget).await.map(|()| true)
     }
 }

@@ -41,6 +41,11 @@ pub(super) trait Sink: Send + 'static {
         true
     }
 
+    /// Returns how many bytes of stored rows a chunk may have, if the sink keeps several copies of their values.
+    fn chunk_bytes_max(&self) -> Option<usize> {
+        None
+    }
+
     /// Makes room for the next chunk, or returns false. `has_gaps` says whether a chunk of any worker has fallen back.
     fn make_room(&mut self, has_gaps: bool) -> impl Future<Output = SqlResult<bool>> + Send;
 }
@@ -232,7 +237,7 @@ impl<S: Sink> Worker<S> {
                     self.gaps.push((first, end));
                     return Ok(());
                 }
-                let chunk = at..batch.len().min(at + self.chunk_rows);
+                let chunk = self.next_chunk(batch, at);
                 let after = RowId(batch.get(chunk.end - 1).0.0 + 1);
                 at = chunk.end;
                 if !self.step(shared, batch, chunk) {
@@ -245,6 +250,18 @@ impl<S: Sink> Worker<S> {
                 yielding::yield_if_due().await;
             }
         }
+    }
+
+    /// Returns the positions of the chunk that starts at `at`. It has at least one row.
+    fn next_chunk(&self, batch: &RowBatch, at: usize) -> Range<usize> {
+        let end = batch.len().min(at + self.chunk_rows);
+        let Some(bytes_max) = self.sink.chunk_bytes_max() else { return at..end };
+        let mut bytes = 0;
+        let fills_chunk = |n: &usize| {
+            bytes += batch.get(*n).1.len();
+            bytes >= bytes_max
+        };
+        at..(at..end).find(fills_chunk).map_or(end, |last| last + 1)
     }
 
     /// Counts the rows before `end` that storage has filtered out as removed by the scan's filter.

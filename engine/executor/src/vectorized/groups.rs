@@ -148,6 +148,12 @@ impl Groups {
         Ok(())
     }
 
+    /// Frees the memory that a spill leaves for the next groups.
+    pub(super) fn free_empty_table(&mut self) {
+        debug_assert_eq!(self.keys().len(), 0);
+        self.table = KeyTable::default();
+    }
+
     /// Merges tables of the same calls and level: in memory if none has spilled, and otherwise by uniting their partitions.
     pub(super) async fn merge_all(mut tables: Vec<Groups>, budget: &Budget) -> SqlResult<Merged> {
         if tables.iter().any(Groups::has_spilled) {

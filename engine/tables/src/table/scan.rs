@@ -18,6 +18,9 @@ use crate::txn::version::Header;
 use crate::txn::{KeyRange, Outcome, Snapshot, TransactionSystem, TxId, TxnError, VersionWalk};
 use crate::yielding;
 
+/// A batch ends at this size whatever its number of rows, so that wide rows do not take megabytes.
+const BATCH_BYTES_MAX: usize = 256 << 10;
+
 /// A sequential scan in row id order. It returns exactly the rows visible to its snapshot, regardless of concurrent changes.
 pub struct TableScan {
     snapshot: Snapshot,
@@ -155,7 +158,7 @@ impl TableScan {
         self.next_rows(table, out, 1).await
     }
 
-    /// Reads leaves into `out` until it has `enough` rows or the time slice ends. Returns false at the end of the scan.
+    /// Reads leaves into `out` until it has `enough` rows, it is large, or the time slice ends. Returns false at the end of the scan.
     pub async fn next_rows(
         &mut self,
         table: &Table,
@@ -187,7 +190,7 @@ impl TableScan {
             if self.from.is_none() {
                 self.ahead.end(table.system.pool());
             }
-            if out.len() >= enough || yielding::should_yield() {
+            if out.len() >= enough || out.arena_len() >= BATCH_BYTES_MAX || yielding::should_yield() {
                 break;
             }
         }
