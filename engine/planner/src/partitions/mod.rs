@@ -44,6 +44,7 @@ struct PartitionedScan {
     root: Arc<TableInfo>,
     /// The template, followed by the scans of foreign partitions.
     inputs: Vec<Rel>,
+    foreign: template::ForeignInputs,
     request: Request,
     /// The conditions to prune by.
     filters: Vec<Expr>,
@@ -84,7 +85,8 @@ pub(crate) fn build(
         true => [&request.filters[..], &request.later[..]].concat(),
         false => Vec::new(),
     };
-    let scan = Arc::new(PartitionedScan { root, inputs, request, filters, cx: *cx });
+    let foreign = template::ForeignInputs::of(&inputs);
+    let scan = Arc::new(PartitionedScan { root, inputs, foreign, request, filters, cx: *cx });
     PartitionPruning::new(&scan, of, &scan.filters).plan_level()
 }
 
@@ -139,7 +141,8 @@ impl PartitionPruning {
         match &self.of.children[n].subpartitions {
             Some(below) => self.level_below(below).plan_level(),
             None => {
-                let scan = template::scan_of(&self.scan.inputs, &self.of.children[n].table);
+                let scan =
+                    template::scan_of(&self.scan.inputs, &self.scan.foreign, &self.of.children[n].table);
                 build_restricted(&self.scan.cx, scan, self.scan.request.clone()).restored()
             }
         }

@@ -2,6 +2,7 @@
 //!
 //! That template is the first input of [`Rel::Partitions`]. Each further input is the scan of one foreign partition.
 
+use std::collections::HashMap;
 use std::sync::Arc;
 
 use sextant_catalog::{Partitions, TableInfo, is_identity_mapping};
@@ -27,17 +28,27 @@ pub(crate) fn is_template(inputs: &[Rel]) -> bool {
     matches!(table_node(input), Rel::Table { table, .. } if table.partitioning.is_some())
 }
 
-/// Returns the scan of a leaf partition, with the template's columns. A foreign partition without an input has no rows.
-pub(super) fn scan_of(inputs: &[Rel], leaf: &Arc<TableInfo>) -> Rel {
-    if !leaf.is_foreign {
-        return instantiate(&inputs[0], leaf);
+/// The position of each foreign partition among the inputs of [`Rel::Partitions`], by OID.
+#[derive(Debug)]
+pub(super) struct ForeignInputs(HashMap<u32, usize>);
+
+impl ForeignInputs {
+    pub(super) fn of(inputs: &[Rel]) -> ForeignInputs {
+        let entry = |(n, input)| match table_node(input) {
+            Rel::Functions(items, _) => Some((ForeignScan::of(items)?.relation.table.oid, n)),
+            _ => None,
+        };
+        ForeignInputs(inputs.iter().enumerate().filter_map(entry).collect())
     }
-    let is_of_leaf = |input: &&Rel| {
-        matches!(table_node(input), Rel::Functions(items, _)
-            if ForeignScan::of(items).is_some_and(|scan| scan.relation.table.oid == leaf.oid))
-    };
-    let nothing = || Rel::Values { rows: Vec::new(), width: inputs[0].width() };
-    inputs.iter().find(is_of_leaf).cloned().unwrap_or_else(nothing)
+}
+
+/// Returns the scan of a leaf partition, with the template's columns. A foreign partition without an input has no rows.
+pub(super) fn scan_of(inputs: &[Rel], foreign: &ForeignInputs, leaf: &Arc<TableInfo>) -> Rel {
+    match foreign.0.get(&leaf.oid) {
+        Some(n) => inputs[*n].clone(),
+        None if leaf.is_foreign => Rel::Values { rows: Vec::new(), width: inputs[0].width() },
+        None => instantiate(&inputs[0], leaf),
+    }
 }
 
 fn instantiate(template: &Rel, leaf: &Arc<TableInfo>) -> Rel {
@@ -67,8 +78,9 @@ fn instantiate(template: &Rel, leaf: &Arc<TableInfo>) -> Rel {
 
 /// Returns the scans of evenly spread leaf partitions, for estimates.
 pub(crate) fn sample_scans(of: &Partitions, inputs: &[Rel]) -> Vec<Rel> {
+    let foreign = ForeignInputs::of(inputs);
     of.sample_leaves(of.leaf_count().div_ceil(SAMPLE_MAX))
         .into_iter()
-        .map(|leaf| scan_of(inputs, leaf))
+        .map(|leaf| scan_of(inputs, &foreign, leaf))
         .collect()
 }
