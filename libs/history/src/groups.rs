@@ -29,10 +29,12 @@ type FoundList = (Option<RunList>, bool);
 pub(crate) async fn read_list(archive: &dyn Archive, group: Group) -> Result<FoundList, DocumentError> {
     let folder = archive.list(&group.folder()).await?.objects;
     let list = read_newest_in::<RunList>(archive, &group, &folder).await?.map(|newest| newest.document);
-    let is_run =
-        |object: &ObjectInfo| matches!(ObjectName::parse(&object.name), Some(ObjectName::Run { .. }));
     let is_lost = list.is_none() && folder.iter().any(is_run);
     Ok((list, is_lost))
+}
+
+pub(crate) fn is_run(object: &ObjectInfo) -> bool {
+    matches!(ObjectName::parse(&object.name), Some(ObjectName::Run { .. }))
 }
 
 struct Loaded<'a> {

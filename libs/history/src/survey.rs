@@ -8,6 +8,7 @@ use serde::Serialize;
 use sextant_redo::{BranchCopyMode, ClusterId, Lsn, NodeId, Origin, PgId, SegmentId, VolumeId};
 
 use crate::archive::{Archive, ArchiveError, LocalFuture, ObjectInfo};
+use crate::groups::is_run;
 use crate::list::{
     DocumentError, NewestVersion, RunList, StoredNames, VolumeDescription, read_newest, read_newest_in,
 };
@@ -241,20 +242,17 @@ pub fn verify_live_volume(
 
 /// Whether a group should have a list by now, judged by its oldest run, or else by that of its volume.
 async fn is_first_list_due(archive: &dyn Archive, group: Group, now: u64) -> Result<bool, DocumentError> {
-    for groups in [vec![group], list_volume_groups(archive, (group.cluster, group.segment.volume)).await?] {
-        let mut times = Vec::new();
-        for one in groups {
-            let objects = archive.list(&one.folder()).await?.objects;
-            let runs = objects
-                .iter()
-                .filter(|run| matches!(ObjectName::parse(&run.name), Some(ObjectName::Run { .. })));
-            times.extend(runs.map(|run| run.modified).min());
-        }
-        if let Some(oldest) = times.into_iter().min() {
-            return Ok(oldest.saturating_add(FIRST_LIST_SECS) <= now);
+    let oldest_run = async |group: Group| -> Result<Option<u64>, DocumentError> {
+        let objects = archive.list(&group.folder()).await?.objects;
+        Ok(objects.iter().filter(|object| is_run(object)).map(|run| run.modified).min())
+    };
+    let mut oldest = oldest_run(group).await?;
+    if oldest.is_none() {
+        for other in list_volume_groups(archive, (group.cluster, group.segment.volume)).await? {
+            oldest = oldest.into_iter().chain(oldest_run(other).await?).min();
         }
     }
-    Ok(true)
+    Ok(oldest.is_none_or(|oldest| oldest.saturating_add(FIRST_LIST_SECS) <= now))
 }
 
 /// Returns a fault for each lost group. If none is known and all runs are intact, searches the whole record chain for a break.
