@@ -93,6 +93,7 @@ pub struct EngineStatus {
     capacity: Arc<Capacity>,
     /// The load history, which outlasts a change between writer and replica.
     load_history: Arc<Mutex<LoadHistory>>,
+    session_defaults: Arc<[(String, String)]>,
 }
 
 #[derive(Default)]
@@ -136,7 +137,32 @@ impl EngineStatus {
     /// Creates the status with the given authenticator and autoscaler.
     pub(crate) fn with_capacity(authenticator: Arc<Authenticator>, capacity: Arc<Capacity>) -> EngineStatus {
         let state = Arc::new(Mutex::new(State::opening()));
-        EngineStatus { state, region: Arc::default(), authenticator, capacity, load_history: Arc::default() }
+        EngineStatus {
+            state,
+            region: Arc::default(),
+            authenticator,
+            capacity,
+            load_history: Arc::default(),
+            session_defaults: Arc::default(),
+        }
+    }
+
+    pub(crate) fn with_session_defaults(self, defaults: &[(String, String)]) -> EngineStatus {
+        EngineStatus { session_defaults: defaults.into(), ..self }
+    }
+
+    /// Creates the server for a database that the engine has opened.
+    pub(crate) fn new_server(
+        &self,
+        database: Arc<Database>,
+        config: &EngineConfig,
+    ) -> std::io::Result<Arc<Server>> {
+        Server::with_session_defaults(
+            Arc::clone(&self.authenticator),
+            database,
+            config.limits(),
+            &self.session_defaults,
+        )
     }
 
     /// Returns the engine's autoscaler.
@@ -157,11 +183,6 @@ impl EngineStatus {
     /// Whether [`serve`] returned because the engine is idle and should pause.
     pub(crate) fn is_pausing(&self) -> bool {
         self.state.lock().phase == PAUSING
-    }
-
-    /// Returns the authenticator.
-    pub(crate) fn authenticator(&self) -> Arc<Authenticator> {
-        Arc::clone(&self.authenticator)
     }
 
     /// Returns the log source for replicas, or `None` while this engine is not writing a volume.
@@ -390,8 +411,7 @@ pub(crate) async fn serve_with_pool(
     if let Some(source) = &source {
         database.set_replication(Arc::<ReplicationSource>::clone(source));
     }
-    let server = Server::with_authenticator(probe.authenticator(), database, config.limits())
-        .map_err(EngineError::Threads)?;
+    let server = probe.new_server(database, config).map_err(EngineError::Threads)?;
     server.set_volume_name(&config.volume);
     server.set_listen_address(config.listen);
     using_reserve(server.prepare_grants()).await;

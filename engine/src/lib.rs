@@ -38,11 +38,13 @@ pub mod session;
 mod striped_metrics;
 mod subscription;
 mod time_travel;
+mod unix_socket;
 mod volume_watch;
 pub mod wire;
 
 pub use config::EngineConfig;
-pub use run::{EngineError, run, run_with_create_policy};
+pub use run::{EngineError, EngineOptions, run, run_with_create_policy, run_with_options};
+pub use session::check_session_default;
 pub use sextant_pages::{btree, buffer, mtr, space};
 pub use sextant_sql as sql;
 pub use sextant_sql::catalog;

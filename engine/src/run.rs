@@ -2,6 +2,7 @@
 //! is available, and releases the volume at the end.
 
 use std::future::Future;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -20,6 +21,7 @@ use crate::config::EngineConfig;
 use crate::front::{DescribeVolume, EngineStatus};
 use crate::port::Port;
 use crate::replica::{Replay, Replica, Takeover};
+use crate::unix_socket::UnixSocket;
 use crate::{auto_pause, front, http, metrics, region};
 
 /// How long one attempt to open the volume waits for the lease, the storage nodes and the metadata service. The engine then logs
@@ -77,6 +79,34 @@ impl EngineError {
     }
 }
 
+/// The settings that were added after [`EngineConfig`] was released as an exhaustive struct.
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct EngineOptions {
+    /// Whether a missing volume is an error, instead of being created.
+    pub must_exist: bool,
+    /// The path of a Unix-domain socket for SQL clients.
+    pub unix_socket: Option<PathBuf>,
+    /// The names and values of settings for all sessions. ALTER SYSTEM overrides them.
+    pub session_defaults: Vec<(String, String)>,
+}
+
+impl EngineOptions {
+    /// Checks these settings together with `config`.
+    ///
+    /// # Errors
+    /// A message that names the setting.
+    pub fn check(&self, config: &EngineConfig) -> Result<(), String> {
+        config.check()?;
+        if self.unix_socket.is_some() && config.pause_after_s.is_some() {
+            return Err("unix_socket cannot be combined with pause_after_s, because only TCP clients resume an engine".to_owned());
+        }
+        self.session_defaults.iter().try_for_each(|(name, value)| {
+            crate::check_session_default(name, value).map_err(|error| format!("set: {}", error.message))
+        })
+    }
+}
+
 /// Runs an engine until `shutdown` resolves.
 ///
 /// # Errors
@@ -94,24 +124,37 @@ pub async fn run_with_create_policy(
     if_missing: IfMissing,
     shutdown: impl Future<Output = ()>,
 ) -> Result<(), EngineError> {
-    shutdown::run_with_shutdown(shutdown, |stop| start(config, if_missing, stop)).await
+    let options = EngineOptions { must_exist: if_missing == IfMissing::Fail, ..EngineOptions::default() };
+    run_with_options(config, options, shutdown).await
+}
+
+/// Like [`run`], with further settings.
+///
+/// # Errors
+/// See [`EngineError`].
+pub async fn run_with_options(
+    config: EngineConfig,
+    options: EngineOptions,
+    shutdown: impl Future<Output = ()>,
+) -> Result<(), EngineError> {
+    shutdown::run_with_shutdown(shutdown, |stop| start(config, options, stop)).await
 }
 
 /// Starts the engine. This function is not generic, so that the engine is compiled in this crate instead of the caller's.
 fn start(
     config: EngineConfig,
-    if_missing: IfMissing,
+    options: EngineOptions,
     stop: BoxFuture<'static, ()>,
 ) -> BoxFuture<'static, Result<(), EngineError>> {
-    Box::pin(run_until(config, if_missing, stop))
+    Box::pin(run_until(config, options, stop))
 }
 
 async fn run_until(
     config: EngineConfig,
-    if_missing: IfMissing,
+    options: EngineOptions,
     mut stop: BoxFuture<'static, ()>,
 ) -> Result<(), EngineError> {
-    config.check().map_err(EngineError::Config)?;
+    options.check(&config).map_err(EngineError::Config)?;
     let memory =
         config.memory_bytes_max.unwrap_or_else(|| crate::capacity::memory::default_limit(config.cache_bytes));
     sextant_resources::set_engine_limit(memory);
@@ -124,9 +167,10 @@ async fn run_until(
     let authenticator = authenticator.map_err(EngineError::Config)?;
     let meta = MetaClient::new(config.meta.clone());
     let capacity = Capacity::new(&config);
-    let probe = EngineStatus::with_capacity(Arc::clone(&authenticator), Arc::clone(&capacity));
+    let probe = EngineStatus::with_capacity(Arc::clone(&authenticator), Arc::clone(&capacity))
+        .with_session_defaults(&options.session_defaults);
     let ended = tokio::select! {
-        ended = serve(config, if_missing, &meta, probe, &mut stop) => ended,
+        ended = serve(config, &options, &meta, probe, &mut stop) => ended,
         never = authenticator.watch_files() => match never {},
         never = trail.send(&meta) => match never {},
     };
@@ -137,7 +181,7 @@ async fn run_until(
 
 async fn serve(
     config: EngineConfig,
-    if_missing: IfMissing,
+    options: &EngineOptions,
     meta: &MetaClient,
     probe: EngineStatus,
     stop: &mut BoxFuture<'static, ()>,
@@ -148,11 +192,23 @@ async fn serve(
     let port = Arc::new(Port::new(&config));
     // Detect a port conflict before taking the volume over from another engine.
     port.check().await?;
+    let socket = match &options.unix_socket {
+        Some(path) => Some(UnixSocket::bind(path).await?),
+        None => None,
+    };
+    let local_clients = async {
+        match &socket {
+            Some(socket) => socket.accept(&probe).await,
+            None => std::future::pending().await,
+        }
+    };
+    let if_missing = if options.must_exist { IfMissing::Fail } else { IfMissing::Create };
     let reporter = Reporter::new(meta, Process::engine(&config.instance, &config.volume));
     let life = RoleCycle { config: &config, if_missing, meta, probe: &probe, port: &port };
     tokio::select! {
         ended = life.repeat(stop) => ended?,
         never = reporter.run() => match never {},
+        never = local_clients => match never {},
     }
     reporter.stop().await;
     Ok(())

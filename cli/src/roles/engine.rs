@@ -5,12 +5,11 @@ use std::path::PathBuf;
 use clap::Args;
 use clap::builder::{OsStringValueParser, TypedValueParser};
 use serde::Deserialize;
-use sextant_engine::EngineConfig;
 use sextant_engine::audit::classes::AuditClasses;
 use sextant_engine::auth::rules::Network;
+use sextant_engine::{EngineConfig, EngineOptions};
 use sextant_node::{open_files, shutdown};
 use sextant_redo::{AzId, SegmentLayout};
-use sextant_volume::IfMissing;
 
 use super::config_file::from_file;
 use super::shared_flags::{AdvertisedHttp, ConfigFile, HttpAddress, MetaAddresses};
@@ -32,6 +31,9 @@ pub(crate) struct Options {
     /// Address for SQL clients. Required, because each engine on a host needs its own
     #[arg(long, value_name = "HOST:PORT")]
     listen: Option<Address>,
+    /// Unix-domain socket for SQL clients, such as /var/run/postgresql/.s.PGSQL.5432. Default: none
+    #[arg(long, value_name = "FILE")]
+    unix_socket: Option<PathBuf>,
     #[command(flatten)]
     http: HttpAddress,
     /// Token that clients on other hosts must present to see running statements at /activity. Default: none, so only local clients
@@ -137,6 +139,10 @@ pub(crate) struct Options {
     /// session can override it with SET log_min_duration_statement
     #[arg(long, value_name = "MS")]
     log_min_duration_ms: Option<u64>,
+    /// Default of a setting for all sessions, such as work_mem=64MB; repeat for each (a list in the file). ALTER SYSTEM overrides it.
+    /// Default: none
+    #[arg(long, value_name = "NAME=VALUE")]
+    set: Vec<String>,
     /// Maximum number of concurrent SQL sessions. Default 1000; beyond that, a connection pooler is faster
     #[arg(long, value_name = "SESSIONS")]
     connections_max: Option<usize>,
@@ -187,9 +193,17 @@ pub(crate) struct Options {
 }
 
 impl Options {
-    fn if_missing(&self) -> Result<IfMissing, RoleError> {
+    fn further(&self) -> Result<EngineOptions, RoleError> {
         let file: Options = from_file(self.config.path())?;
-        Ok(if self.must_exist || file.must_exist { IfMissing::Fail } else { IfMissing::Create })
+        let mut options = EngineOptions::default();
+        options.must_exist = self.must_exist || file.must_exist;
+        options.unix_socket = self.unix_socket.clone().or(file.unix_socket);
+        for entry in file.set.iter().chain(&self.set) {
+            let wrong = || RoleError::Wrong(format!("set: \"{entry}\" is not of the form NAME=VALUE"));
+            let (name, value) = entry.split_once('=').ok_or_else(wrong)?;
+            options.session_defaults.push((name.to_owned(), value.to_owned()));
+        }
+        Ok(options)
     }
 
     /// Makes the checks of a start, except for those that depend on the host's files and resources.
@@ -198,7 +212,7 @@ impl Options {
         self.temp_dir = Some(PathBuf::from("/"));
         self.cache_bytes = self.cache_bytes.or(Some(self.cache_bytes_min.unwrap_or(0).max(1 << 30)));
         self.connections_max = Some(self.connections_max.unwrap_or(1).min(1));
-        self.resolve()?.check().map_err(RoleError::Wrong)
+        self.further()?.check(&self.resolve()?).map_err(RoleError::Wrong)
     }
 
     pub(super) fn resolve(self) -> Result<EngineConfig, RoleError> {
@@ -308,7 +322,7 @@ pub(crate) async fn run(options: Options) -> Result<(), RoleError> {
     options.tls.start(options.config.path())?;
     options.archive_keys.to_keys().start(options.config.path()).await?;
     let file = options.config.clone();
-    let mut if_missing = options.if_missing()?;
+    let mut further = options.further()?;
     let is_endpoint = options.endpoint.is_some() || from_file::<Options>(file.path())?.endpoint.is_some();
     let mut config = options.resolve()?;
     check_paths(&config)?;
@@ -317,7 +331,7 @@ pub(crate) async fn run(options: Options) -> Result<(), RoleError> {
             tracing::info!(instance = config.instance, "no endpoint needs this engine any more");
             return Ok(());
         }
-        if_missing = IfMissing::Fail;
+        further.must_exist = true;
     }
     super::huge_pages::disable_if_wasteful(processors(), config.cache_bytes as u64);
     let used = [
@@ -340,7 +354,7 @@ pub(crate) async fn run(options: Options) -> Result<(), RoleError> {
     ];
     settings::publish("engine", file.path(), used, config.http_token.clone());
     // SIGHUP does not stop the engine: it reloads the authentication and TLS files.
-    Ok(sextant_engine::run_with_create_policy(config, if_missing, shutdown::wait_for_signal()).await?)
+    Ok(sextant_engine::run_with_options(config, further, shutdown::wait_for_signal()).await?)
 }
 
 #[cfg(test)]

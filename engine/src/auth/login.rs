@@ -16,9 +16,9 @@ use subtle::ConstantTimeEq;
 
 use super::grant::{Grantor, has_other_access_mode};
 use super::proof::{Exchange, Proof};
-use super::rules::{ClientCertificate, ConnectionAttempt, MatchContext, Network};
+use super::rules::{ClientCertificate, ConnectionAttempt, MatchContext, Method, Network};
 use super::scram::Mechanism;
-use super::{Authenticator, metrics, needs_passwords, scram, tls};
+use super::{Authenticator, metrics, needs_passwords, os_user, scram, tls};
 use crate::session::{Failure, codes};
 use crate::wire::cursor::Cursor;
 use crate::wire::{Wire, backend};
@@ -202,15 +202,26 @@ impl Authenticator {
             None if is_open => Proof { password: None, certificate: ClientCertificate::Any },
             None => Proof { password: Some(Exchange::Md5OrScram), certificate: ClientCertificate::Any },
             Some(rules) => {
-                let view = database.catalog.view(None);
-                let world = HbaContext { view: &view, role: login.is_role.then_some(login.role) };
-                let LoginRequest { user, database, .. } = claim;
+                let (is_local, uid) =
+                    (wire.is_local(), wire.peer_credentials().and_then(os_user::vouched_for));
                 let encrypted = wire.is_encrypted() || claim.encrypted;
-                let caller = ConnectionAttempt { user, database, address, encrypted };
-                let unmatched = || Stop::Refused(LoginFailure::Rules, rejected(&caller, false));
-                let rule = rules.find(&caller, &world).ok_or_else(unmatched)?;
-                let rejecting = || Stop::Refused(LoginFailure::Rules, rejected(&caller, true));
-                Proof::required_by(rule.method, rule.certificate).ok_or_else(rejecting)?
+                let caller =
+                    ConnectionAttempt { user: claim.user, database: claim.database, address, encrypted };
+                let rule = {
+                    let view = database.catalog.view(None);
+                    let world = HbaContext { view: &view, role: login.is_role.then_some(login.role) };
+                    match is_local {
+                        true => rules.find_local(&caller, uid.is_some_and(os_user::is_owner), &world),
+                        false => rules.find(&caller, &world),
+                    }
+                };
+                let refusal =
+                    |by_a_rule| Stop::Refused(LoginFailure::Rules, rejected(&caller, is_local, by_a_rule));
+                let rule = rule.ok_or_else(|| refusal(false))?;
+                match rule.method {
+                    Method::Peer => check_peer(uid, claim.user).await?,
+                    method => Proof::required_by(method, rule.certificate).ok_or_else(|| refusal(true))?,
+                }
             }
         };
         if certificate != ClientCertificate::Any && wire.client_certificate().is_none() {
@@ -351,12 +362,22 @@ fn refused(why: LoginFailure, message: impl Into<String>) -> Stop {
     Stop::Refused(why, SqlError::new(codes::INVALID_AUTHORIZATION, message))
 }
 
+/// Checks that the client's user in the operating system has the name of the role. The client need show nothing more.
+async fn check_peer(uid: Option<u32>, role: &str) -> Result<Proof, Stop> {
+    let name = tokio::task::spawn_blocking(move || os_user::name_of(uid?)).await.ok().flatten();
+    match name.as_deref() == Some(role) {
+        true => Ok(Proof { password: None, certificate: ClientCertificate::Any }),
+        false => Err(refused(LoginFailure::Rules, format!("Peer authentication failed for user \"{role}\""))),
+    }
+}
+
 /// Returns the pg_hba.conf rejection error, in PostgreSQL's wording so that users can search for it.
-fn rejected(caller: &ConnectionAttempt<'_>, by_a_rule: bool) -> SqlError {
+fn rejected(caller: &ConnectionAttempt<'_>, is_local: bool, by_a_rule: bool) -> SqlError {
     let ConnectionAttempt { user, database, address, encrypted } = caller;
     let how = if *encrypted { "SSL encryption" } else { "no encryption" };
     let what = if by_a_rule { "pg_hba.conf rejects connection" } else { "no pg_hba.conf entry" };
-    let message = format!("{what} for host \"{address}\", user \"{user}\", database \"{database}\", {how}");
+    let host = if is_local { "[local]".to_owned() } else { address.to_string() };
+    let message = format!("{what} for host \"{host}\", user \"{user}\", database \"{database}\", {how}");
     SqlError::new(codes::INVALID_AUTHORIZATION, message)
 }
 

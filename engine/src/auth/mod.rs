@@ -6,6 +6,7 @@
 //! | [`rules`] | pg_hba.conf rules |
 //! | `login` | the authentication exchange |
 //! | `proof` | what each authentication method asks of a client |
+//! | `os_user` | the users behind the clients of the Unix-domain socket |
 //! | `grant` | lets a router continue a session without its password |
 //! | `key_handoff` | encrypts a grant's key or a SCRAM client key for a router |
 //! | [`scram`] | the server side of SCRAM-SHA-256 |
@@ -20,6 +21,7 @@ pub(crate) mod grant;
 pub(crate) mod key_handoff;
 mod login;
 mod metrics;
+mod os_user;
 mod proof;
 pub mod rules;
 pub mod scram;

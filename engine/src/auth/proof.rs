@@ -31,7 +31,7 @@ impl Proof {
             Method::Md5 => password(Exchange::Md5OrScram),
             Method::Password => password(Exchange::Cleartext),
             Method::Certificate => Some(Proof { password: None, certificate: ClientCertificate::Named }),
-            // A TCP connection does not tell which user of the operating system made it.
+            // The exchange cannot prove which user of the operating system has connected.
             Method::Reject | Method::Peer => None,
         }
     }

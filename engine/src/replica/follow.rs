@@ -502,12 +502,8 @@ impl Work {
             self.config.http_token.clone(),
             Arc::clone(&self.store),
         )));
-        let server = Server::with_authenticator(
-            self.probe.authenticator(),
-            Arc::clone(&database),
-            self.config.limits(),
-        )
-        .map_err(|error| error.to_string())?;
+        let server =
+            self.probe.new_server(Arc::clone(&database), &self.config).map_err(|error| error.to_string())?;
         server.set_volume_name(&self.config.volume);
         server.enable_time_travel(TimeTravel::new(&self.config, self.identity));
         let store: Arc<dyn LogStore> = Arc::clone(&self.store) as Arc<dyn LogStore>;

@@ -1,7 +1,7 @@
 //! Handles one connection from accept to close: reads messages, passes them to the session, and waits for the client.
 
 use std::future::poll_fn;
-use std::net::{IpAddr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::Poll;
@@ -14,7 +14,7 @@ use sextant_pages::waits;
 use sextant_sql::{DatabaseConnection, LoginInfo};
 use sextant_tables::yielding;
 use sextant_values::{SqlError, sqlstate};
-use tokio::net::TcpStream;
+use tokio::net::{TcpStream, UnixStream};
 
 use super::activity::Client;
 use super::poll_on_wake::PollOnWake;
@@ -35,6 +35,9 @@ const LOGIN_BYTES_MAX: usize = 10_000;
 
 /// The time limit for sending a refusal.
 const REFUSAL: std::time::Duration = std::time::Duration::from_millis(100);
+
+/// The address under which the logs and the login throttle know the clients of the Unix-domain socket.
+const LOCAL_PEER: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 0);
 
 /// The endpoints of a connection.
 struct Arrival {
@@ -62,8 +65,31 @@ pub(super) async fn serve(mut stream: TcpStream, peer: SocketAddr, server: Arc<S
     let router = header.is_none_or(|header| header.is_from_router).then_some(peer.ip());
     let came =
         Arrival { from, here, through_proxy: server.authenticator.is_trusted_proxy(peer.ip()), router };
-    let peer = from.client;
-    let mut wire = Wire::new(stream, LOGIN_BYTES_MAX);
+    start(Wire::new(stream, LOGIN_BYTES_MAX), came, server).await;
+}
+
+/// Like [`serve`], for a client of the Unix-domain socket.
+pub(super) async fn serve_local(stream: UnixStream, server: Arc<Server>) {
+    let from = ProxiedClient { client: LOCAL_PEER, encrypted: false };
+    let came = Arrival { from, here: None, through_proxy: false, router: None };
+    start(Wire::over_unix_socket(stream, LOGIN_BYTES_MAX), came, server).await;
+}
+
+/// Answers the startup packet of a client of the Unix-domain socket while no database is open.
+pub(crate) async fn refuse_local(stream: UnixStream) {
+    let mut wire = Wire::over_unix_socket(stream, LOGIN_BYTES_MAX);
+    let told = async {
+        if let Ok(Some(_)) = wire.read_startup_packet().await {
+            let error = SqlError::new(sqlstate::CANNOT_CONNECT_NOW, "the database system is starting up");
+            end(wire, LOCAL_PEER, Failure::Fatal(error)).await;
+        }
+    };
+    let _ = tokio::time::timeout(10 * REFUSAL, told).await;
+}
+
+/// Reads the startup packet, and runs the session that it asks for.
+async fn start(mut wire: Wire, came: Arrival, server: Arc<Server>) {
+    let peer = came.from.client;
     let opening = startup::read(&mut wire, peer, &server.registry, &server.authenticator);
     let outcome = match tokio::time::timeout(server.limits.startup, opening).await {
         Err(_late) => {
@@ -177,7 +203,7 @@ async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, parameters: Pa
         user: parameters.user.clone(),
         database: parameters.database.clone(),
         application: parameters.setting("application_name").map(printable_ascii).unwrap_or_default(),
-        addr: Some(peer),
+        addr: (!wire.is_local()).then_some(peer),
         encryption: crate::auth::tls::encryption_details(&wire).map(Arc::new),
     };
     let is_meant = server.volume.get().map_or(Ok(()), |own| parameters.check_volume(own));

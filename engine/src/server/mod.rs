@@ -35,7 +35,9 @@ use sextant_node::net::{AcceptOutcome, Acceptor};
 use sextant_resources::sync::Mutex;
 use sextant_sql::Database;
 use threads::Threads;
-use tokio::net::TcpListener;
+use tokio::net::{TcpListener, UnixStream};
+
+pub(crate) use self::connection::refuse_local;
 use tokio::sync::Semaphore;
 pub(crate) use workers::WorkerSession;
 
@@ -132,9 +134,20 @@ impl Server {
         database: Arc<Database>,
         limits: Limits,
     ) -> std::io::Result<Arc<Server>> {
+        Server::with_session_defaults(authenticator, database, limits, &[])
+    }
+
+    /// Like [`Server::with_authenticator`], with settings for all sessions that ALTER SYSTEM can override.
+    pub(crate) fn with_session_defaults(
+        authenticator: Arc<Authenticator>,
+        database: Arc<Database>,
+        limits: Limits,
+        defaults: &[(String, String)],
+    ) -> std::io::Result<Arc<Server>> {
         let slow =
             |limit: Duration| ("log_min_duration_statement".to_owned(), format!("{}ms", limit.as_millis()));
-        let configured = limits.log_min_duration.map(slow).into_iter().collect();
+        let configured =
+            limits.log_min_duration.map(slow).into_iter().chain(defaults.iter().cloned()).collect();
         let settings = Arc::new(SettingsLoader::new(&database, configured));
         let registry = Registry::new(
             limits.connections_max,
@@ -214,11 +227,7 @@ impl Server {
             match acceptor.accept().await {
                 Ok(AcceptOutcome::TooMany(stream, peer)) => connection::refuse(stream, peer).await,
                 Ok(AcceptOutcome::Connection(stream, peer)) => {
-                    let Ok(permit) = Arc::clone(&self.places).try_acquire_owned() else {
-                        tracing::debug!(%peer, "connection dropped: too many connections");
-                        continue;
-                    };
-                    self.came.fetch_add(1, Relaxed);
+                    let Some(permit) = self.take_place() else { continue };
                     let server = Arc::clone(&self);
                     let serve = async move |stream| {
                         connection::serve(stream, peer, server).await;
@@ -234,6 +243,31 @@ impl Server {
                 }
             }
         }
+    }
+
+    /// Starts to serve a client of the Unix-domain socket.
+    pub(crate) fn accept_local(self: &Arc<Server>, stream: UnixStream) -> std::io::Result<()> {
+        let Some(permit) = self.take_place() else { return Ok(()) };
+        // Deregister the socket from the runtime that accepted it.
+        let (stream, server) = (stream.into_std()?, Arc::clone(self));
+        self.threads.spawn_task(async move {
+            match UnixStream::from_std(stream) {
+                Ok(stream) => connection::serve_local(stream, server).await,
+                Err(error) => tracing::warn!("could not start a session for a connection: {error}"),
+            }
+            drop(permit);
+        });
+        Ok(())
+    }
+
+    /// Counts a new connection. Returns `None` if there are too many.
+    fn take_place(&self) -> Option<tokio::sync::OwnedSemaphorePermit> {
+        let Ok(permit) = Arc::clone(&self.places).try_acquire_owned() else {
+            tracing::debug!("connection dropped: too many connections");
+            return None;
+        };
+        self.came.fetch_add(1, Relaxed);
+        Some(permit)
     }
 
     /// Returns the number of open sessions.

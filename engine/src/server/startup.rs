@@ -89,7 +89,7 @@ pub(super) async fn read(
             Startup::Ssl | Startup::Gss if wire.is_encrypted() => {
                 return Err(fatal(codes::PROTOCOL_VIOLATION, "the connection is already encrypted"));
             }
-            Startup::Ssl if authenticator.tls().is_some() => {
+            Startup::Ssl if authenticator.tls().is_some() && !wire.is_local() => {
                 answer_in_clear(wire, b"S").await?;
                 encrypt(wire, peer, authenticator).await?;
             }

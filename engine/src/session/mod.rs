@@ -78,6 +78,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+pub use self::settings::check_session_default;
 use block::Block;
 use bytes::BytesMut;
 use channels::Mailbox;

@@ -7,7 +7,7 @@ use std::task::{Context, Poll};
 use rustls::pki_types::CertificateDer;
 use rustls::{CipherSuite, ProtocolVersion};
 use tokio::io::{AsyncRead, AsyncWrite, DuplexStream, ReadBuf};
-use tokio::net::TcpStream;
+use tokio::net::{TcpStream, UnixStream};
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 
@@ -15,6 +15,8 @@ use tokio_rustls::server::TlsStream;
 pub(super) enum Socket {
     Plain(TcpStream),
     Encrypted(Box<TlsStream<TcpStream>>),
+    /// A Unix-domain socket, which is never encrypted.
+    Unix(UnixStream),
     /// A connection within this process.
     InMemory(DuplexStream),
     /// The TLS handshake failed or was cancelled.
@@ -41,7 +43,7 @@ impl Socket {
         match self {
             Socket::Plain(stream) => Some(stream),
             Socket::Encrypted(stream) => Some(stream.get_ref().0),
-            Socket::InMemory(_) | Socket::Closed => None,
+            Socket::Unix(_) | Socket::InMemory(_) | Socket::Closed => None,
         }
     }
 
@@ -77,6 +79,7 @@ impl AsyncRead for Socket {
     fn poll_read(self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         match self.get_mut() {
             Socket::Plain(stream) => Pin::new(stream).poll_read(cx, buf),
+            Socket::Unix(stream) => Pin::new(stream).poll_read(cx, buf),
             Socket::InMemory(stream) => Pin::new(stream).poll_read(cx, buf),
             Socket::Encrypted(stream) => match Pin::new(stream).poll_read(cx, buf) {
                 // Clients often disconnect without close_notify. That is safe, because every message has a length, so truncation
@@ -93,6 +96,7 @@ impl AsyncWrite for Socket {
     fn poll_write(self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
         match self.get_mut() {
             Socket::Plain(stream) => Pin::new(stream).poll_write(cx, buf),
+            Socket::Unix(stream) => Pin::new(stream).poll_write(cx, buf),
             Socket::InMemory(stream) => Pin::new(stream).poll_write(cx, buf),
             Socket::Encrypted(stream) => Pin::new(stream).poll_write(cx, buf),
             Socket::Closed => Poll::Ready(Err(ErrorKind::BrokenPipe.into())),
@@ -102,6 +106,7 @@ impl AsyncWrite for Socket {
     fn poll_flush(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         match self.get_mut() {
             Socket::Plain(stream) => Pin::new(stream).poll_flush(cx),
+            Socket::Unix(stream) => Pin::new(stream).poll_flush(cx),
             Socket::InMemory(stream) => Pin::new(stream).poll_flush(cx),
             Socket::Encrypted(stream) => Pin::new(stream).poll_flush(cx),
             Socket::Closed => Poll::Ready(Ok(())),
@@ -111,6 +116,7 @@ impl AsyncWrite for Socket {
     fn poll_shutdown(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         match self.get_mut() {
             Socket::Plain(stream) => Pin::new(stream).poll_shutdown(cx),
+            Socket::Unix(stream) => Pin::new(stream).poll_shutdown(cx),
             Socket::InMemory(stream) => Pin::new(stream).poll_shutdown(cx),
             Socket::Encrypted(stream) => Pin::new(stream).poll_shutdown(cx),
             Socket::Closed => Poll::Ready(Ok(())),

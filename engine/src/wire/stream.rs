@@ -100,6 +100,22 @@ impl Wire {
         Wire::over(Socket::Plain(stream), frame_bytes_max)
     }
 
+    /// Like [`Wire::new`], for a Unix-domain socket.
+    pub(crate) fn over_unix_socket(stream: tokio::net::UnixStream, frame_bytes_max: usize) -> Wire {
+        Wire::over(Socket::Unix(stream), frame_bytes_max)
+    }
+
+    /// Whether the client has connected through a Unix-domain socket.
+    pub(crate) fn is_local(&self) -> bool {
+        matches!(self.stream, Socket::Unix(_))
+    }
+
+    /// Returns the user and the process that have connected to a Unix-domain socket.
+    pub(crate) fn peer_credentials(&self) -> Option<tokio::net::unix::UCred> {
+        let Socket::Unix(stream) = &self.stream else { return None };
+        stream.peer_cred().ok()
+    }
+
     /// Like [`Wire::new`], for a client within this process.
     pub(crate) fn in_memory(stream: tokio::io::DuplexStream, frame_bytes_max: usize) -> Wire {
         Wire::over(Socket::InMemory(stream), frame_bytes_max)
@@ -283,10 +299,19 @@ impl Wire {
 
     /// Whether the client is known to have closed its side. Data that it sent earlier can still be read.
     pub async fn is_closed(&self) -> bool {
-        let Some(stream) = self.stream.tcp() else { return matches!(self.stream, Socket::Closed) };
+        let readiness = async {
+            match (&self.stream, self.stream.tcp()) {
+                (_, Some(stream)) => Some(stream.ready(Interest::READABLE).await),
+                (Socket::Unix(stream), _) => Some(stream.ready(Interest::READABLE).await),
+                _ => None,
+            }
+        };
         tokio::select! {
             biased;
-            ready = stream.ready(Interest::READABLE) => ready.is_ok_and(|ready| ready.is_read_closed()),
+            ready = readiness => match ready {
+                Some(ready) => ready.is_ok_and(|ready| ready.is_read_closed()),
+                None => matches!(self.stream, Socket::Closed),
+            },
             () = std::future::ready(()) => false,
         }
     }

@@ -26,7 +26,7 @@ use words::Field;
 /// The connection types that a rule matches.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ConnectionType {
-    /// Unix-domain sockets or GSSAPI encryption. Neither is supported, so the rule never matches.
+    /// No TCP connection: the rule is for the Unix-domain socket, or for GSSAPI encryption, which is not supported.
     None,
     /// `host`: all TCP connections.
     All,
@@ -34,6 +34,16 @@ pub enum ConnectionType {
     Encrypted,
     /// `hostnossl`: unencrypted connections only.
     Plain,
+}
+
+/// The clients of the Unix-domain socket that a rule matches.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum LocalClients {
+    None,
+    /// `localowner`: those that run as root or as the engine's user.
+    Owners,
+    /// `local`.
+    All,
 }
 
 /// The client addresses that a rule matches.
@@ -86,6 +96,7 @@ pub struct Rule {
     pub line: usize,
     /// The connection types that the rule matches.
     pub connections: ConnectionType,
+    local_clients: LocalClients,
     databases: Field,
     users: Field,
     /// The client addresses that the rule matches.
@@ -126,6 +137,21 @@ impl Rules {
     #[must_use]
     pub fn find(&self, caller: &ConnectionAttempt<'_>, surroundings: &dyn MatchContext) -> Option<&Rule> {
         self.0.iter().find(|rule| rule.fits(caller, surroundings))
+    }
+
+    /// Like [`Rules::find`], for a client of the Unix-domain socket. `is_owner` says whether it runs as root or as the engine's user.
+    pub(super) fn find_local(
+        &self,
+        caller: &ConnectionAttempt<'_>,
+        is_owner: bool,
+        surroundings: &dyn MatchContext,
+    ) -> Option<&Rule> {
+        self.0.iter().find(|rule| {
+            (rule.local_clients == LocalClients::All
+                || rule.local_clients == LocalClients::Owners && is_owner)
+                && rule.is_of_database(caller, surroundings)
+                && rule.is_of_user(caller, surroundings)
+        })
     }
 
     /// Iterates over the rules in file order.
@@ -251,6 +277,19 @@ hostnossl \"replication\" all all              trust
         assert_eq!(from("replication", "1.2.3.4"), Some(8), "the quoted one is a name");
         assert_eq!(decides(rules, "x", "10.9.0.1", true), Some(2));
         assert_eq!((from("x", "10.9.0.1"), from("x", "::1")), (None, None));
+    }
+
+    #[test]
+    fn the_socket_and_tcp_have_separate_rules() {
+        let text = "localowner all all trust\nhost all all all md5\nlocal app all peer\nhostgssenc all all all trust";
+        let rules = parse(text).expect("good rules");
+        let line = |database, is_owner| {
+            let address = IpAddr::from([127, 0, 0, 1]);
+            let caller = ConnectionAttempt { user: "ann", database, address, encrypted: false };
+            rules.find_local(&caller, is_owner, &World).map(|rule| rule.line)
+        };
+        assert_eq!([line("app", true), line("app", false), line("other", false)], [Some(1), Some(3), None]);
+        assert_eq!(decides(text, "app", "127.0.0.1", false), Some(2));
     }
 
     #[test]

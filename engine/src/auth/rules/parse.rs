@@ -4,7 +4,7 @@ use std::fmt;
 use std::fmt::{Display, Formatter};
 
 use super::words::{Field, Word, lines};
-use super::{AddressPattern, ClientCertificate, ConnectionType, Method, Network, Rule, Rules};
+use super::{AddressPattern, ClientCertificate, ConnectionType, LocalClients, Method, Network, Rule, Rules};
 
 /// An invalid line of pg_hba.conf.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -50,15 +50,20 @@ pub(super) fn rule(line: usize, fields: &[Field]) -> Result<Rule, String> {
     let mut field = |missing: &str| fields.next().ok_or_else(|| format!("end-of-line before {missing}"));
     let kind = one(field("connection type")?, "connection type")?.text.as_str();
     let connections = match kind {
-        "local" | "hostgssenc" => ConnectionType::None,
+        "local" | "localowner" | "hostgssenc" => ConnectionType::None,
         "host" | "hostnogssenc" => ConnectionType::All,
         "hostssl" => ConnectionType::Encrypted,
         "hostnossl" => ConnectionType::Plain,
         other => return Err(format!("invalid connection type \"{other}\"")),
     };
+    let local_clients = match kind {
+        "local" => LocalClients::All,
+        "localowner" => LocalClients::Owners,
+        _ => LocalClients::None,
+    };
     let (databases, users) = (field("database specification")?, field("role specification")?);
     let addresses = match kind {
-        "local" => AddressPattern::All,
+        "local" | "localowner" => AddressPattern::All,
         _ => {
             let word = one(field("IP address specification")?, "host address")?;
             match &*word.text {
@@ -81,6 +86,7 @@ pub(super) fn rule(line: usize, fields: &[Field]) -> Result<Rule, String> {
     Ok(Rule {
         line,
         connections,
+        local_clients,
         databases: databases.clone(),
         users: users.clone(),
         addresses,
@@ -113,7 +119,7 @@ fn method(name: &str, kind: &str) -> Result<Method, String> {
         other => return Err(format!("invalid authentication method \"{other}\"")),
     };
     match (method, kind) {
-        (Method::Peer, kind) if kind != "local" => {
+        (Method::Peer, kind) if !matches!(kind, "local" | "localowner") => {
             Err("peer authentication is only supported on local sockets".to_owned())
         }
         (Method::Certificate, kind) if kind != "hostssl" => {

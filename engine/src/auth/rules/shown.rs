@@ -4,7 +4,7 @@ use sextant_sql::{HostRule, HostRuleColumns};
 
 use super::parse::rule;
 use super::words::{Field, lines};
-use super::{AddressPattern, ClientCertificate, Method, Rule};
+use super::{AddressPattern, ClientCertificate, LocalClients, Method, Rule};
 
 /// Returns the `pg_hba_file_rules` rows for the text of a file.
 #[must_use]
@@ -20,7 +20,7 @@ fn columns(rule: &Rule, fields: &[Field]) -> HostRuleColumns {
     let words = |field: &Field| field.iter().map(|word| word.text.clone()).collect();
     let kind = fields[0].first().map(|word| word.text.clone()).unwrap_or_default();
     let (address, netmask) = match rule.addresses {
-        _ if kind == "local" => (None, None),
+        _ if rule.local_clients != LocalClients::None => (None, None),
         AddressPattern::All => (Some("all".to_owned()), None),
         AddressPattern::SameHost => (Some("samehost".to_owned()), None),
         AddressPattern::SameNet => (Some("samenet".to_owned()), None),

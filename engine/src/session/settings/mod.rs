@@ -35,6 +35,7 @@ pub(crate) use reload::SettingsLoader;
 pub(super) use routed::ReportedSettings;
 pub(super) use shared::SharedSettings;
 use system::SystemValues;
+pub use system::check_session_default;
 pub use table::SERVER_VERSION;
 use table::{Context, Kind, Setting, TABLE, Unit};
 pub(crate) use value::printable_ascii;

@@ -65,6 +65,21 @@ pub(super) fn describe_stored((name, value): (String, String)) -> StoredSetting 
     StoredSetting { name, value, error }
 }
 
+/// Checks a default for all sessions that an engine's configuration gives.
+///
+/// # Errors
+/// 0A000, with the alternative as the hint, if PostgreSQL accepts the value but it would have no effect in Sextant. Other codes
+/// mean that the name or the value is invalid.
+pub fn check_session_default(name: &str, value: &str) -> SqlResult<()> {
+    validate(name, value).map(drop).map_err(|error| match &error.hint {
+        Some(hint) if error.sqlstate == sqlstate::FEATURE_NOT_SUPPORTED => {
+            let message = format!("parameter \"{name}\" has no effect in Sextant with the value \"{value}\"");
+            SqlError::new(error.sqlstate, message).hint(hint.clone())
+        }
+        _ => error,
+    })
+}
+
 /// Returns the key and the canonical value of an entry of ALTER SYSTEM.
 fn validate(name: &str, value: &str) -> SqlResult<(Key, Value)> {
     let key = key(name)?;
