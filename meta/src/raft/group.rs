@@ -30,6 +30,8 @@ use crate::{MetaError, Result};
 
 /// The number of ticks of [`Group::run_timers`] between the leader's heartbeats, which gives one heartbeat every 100 ms.
 const HEARTBEAT_PROBES: u32 = 2;
+/// The only member of a group lets this many ticks pass at once.
+const LONE_PROBES: u32 = 5;
 /// The timeout for a heartbeat's reply, in milliseconds. openraft derives it from its heartbeat interval, so that interval is set
 /// to this value and [`Group::run_timers`] sends more frequent heartbeats.
 const HEARTBEAT_LIMIT_MS: u64 = 500;
@@ -122,8 +124,19 @@ impl Group {
     pub(crate) async fn run_timers(&self, now: impl Fn() -> MonotonicTime) {
         let mut probes = 0_u32;
         loop {
-            let due = now() + PROBE;
-            tokio::time::sleep(PROBE).await;
+            // The only member has nobody to send heartbeats to, and need not wait for another's election.
+            let is_alone = self.read_metrics(|metrics| {
+                let members = &metrics.membership_config;
+                members.nodes().count() == 1 && members.voter_ids().eq([metrics.id])
+            });
+            let leadership = self.leadership();
+            if is_alone && leadership.role == "follower" {
+                // `stopped` reports it if Raft has shut down.
+                let _ = self.raft.trigger().elect(false).await;
+            }
+            let pause = if is_alone && leadership.leads { PROBE * LONE_PROBES } else { PROBE };
+            let due = now() + pause;
+            tokio::time::sleep(pause).await;
             let may_stand = {
                 let (mut scheduling, now) = (self.scheduling(), now());
                 scheduling.record_probe(now.saturating_sub(due), now);
@@ -132,7 +145,7 @@ impl Group {
             let last_index = self.read_metrics(|metrics| metrics.last_log_index);
             self.raft.runtime_config().elect(may_stand && self.is_electable(last_index));
             probes = probes.wrapping_add(1);
-            if probes.is_multiple_of(HEARTBEAT_PROBES) && self.leadership().leads {
+            if !is_alone && probes.is_multiple_of(HEARTBEAT_PROBES) && self.leadership().leads {
                 // Ignore the error: `stopped` reports it if Raft has shut down.
                 let _ = self.raft.trigger().heartbeat().await;
             }
