@@ -8,6 +8,7 @@ use tokio::sync::Notify;
 use crate::NodeError;
 use crate::disk::Disk;
 use crate::host::Host;
+use crate::idle::IdleTimer;
 use crate::log::LogIdentity;
 use crate::metrics::METRICS;
 use crate::node::NodeOptions;
@@ -21,6 +22,7 @@ pub(crate) struct Context {
     pub(crate) disk: Rc<dyn Disk>,
     pub(crate) host: Rc<dyn Host>,
     pub(crate) space: Space,
+    pub(crate) idle: IdleTimer,
     /// Whether the node has failed. It is never cleared.
     failed: Cell<bool>,
     failure: RefCell<Option<NodeError>>,
@@ -40,6 +42,7 @@ impl Context {
             disk,
             host,
             space: Space::new(options),
+            idle: IdleTimer::default(),
             failed: Cell::new(false),
             failure: RefCell::default(),
             failure_reported: Notify::new(),

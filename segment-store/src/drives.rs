@@ -8,9 +8,11 @@
 use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
+use std::os::unix::fs::MetadataExt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::pin::{Pin, pin};
+use std::sync::OnceLock;
 use std::time::Duration;
 
 use parking_lot::Mutex;
@@ -18,6 +20,7 @@ use serde_json::json;
 use sextant_node::conditions::{self, Kind};
 use sextant_node::drive_scope::{self, DriveScope};
 use sextant_node::http::{self, Health};
+use sextant_redo::AzId;
 use tokio::sync::{mpsc, watch};
 
 use crate::run::{FILES_TIMEOUT, run_until, runtime};
@@ -31,6 +34,9 @@ const STACK_BYTES: usize = 8 << 20;
 /// Why drives of this process are out of service, by their HTTP address. The other drives report it too,
 /// because health checks query only the addresses of registered nodes.
 pub(crate) static DRIVES_DOWN: Mutex<BTreeMap<String, String>> = Mutex::new(BTreeMap::new());
+
+/// Set if this process keeps all zones on one file system. The value says whether the archive is there too, or missing.
+pub(crate) static ONE_DISK_WITH_ARCHIVE: OnceLock<bool> = OnceLock::new();
 
 /// The drives of a process beyond [`SegmentConfig::data`].
 #[derive(Debug, Clone, Default)]
@@ -96,19 +102,42 @@ pub fn run_drives(
     drives: &Drives,
     shutdown: impl Future<Output = ()>,
 ) -> Result<(), NodeError> {
-    supervise(config, drives, pin!(shutdown))
+    supervise(config, drives, &[], pin!(shutdown))
+}
+
+/// Like [`run_drives`], with the zone of each further drive. The process then fails with its first drive, because no other host has
+/// the copies that its volumes would lack.
+pub fn run_drives_in_zones(
+    config: &SegmentConfig,
+    drives: &Drives,
+    zones: &[AzId],
+    shutdown: impl Future<Output = ()>,
+) -> Result<(), NodeError> {
+    if zones.len() != drives.folders.len() {
+        return Err(NodeError::Config { what: "`drive_az` must have one zone for each `drive`".to_owned() });
+    }
+    let device = |path: &Path| path.ancestors().find_map(|path| path.metadata().ok()).map(|file| file.dev());
+    let is_shared = |path: &Path| device(path) == device(&config.data);
+    if drives.folders.iter().all(|folder| is_shared(folder)) {
+        let is_local = |archive: &str| !archive.contains("://") && is_shared(Path::new(archive));
+        let archive = config.archive.as_deref().map(|archive| archive.trim_start_matches("file://"));
+        ONE_DISK_WITH_ARCHIVE.get_or_init(|| archive.is_none_or(is_local));
+    }
+    supervise(config, drives, zones, pin!(shutdown))
 }
 
 fn supervise(
     config: &SegmentConfig,
     drives: &Drives,
+    zones: &[AzId],
     mut shutdown: Pin<&mut dyn Future<Output = ()>>,
 ) -> Result<(), NodeError> {
     if drives.folders.is_empty() {
         return run_until(config, 1, shutdown);
     }
     config.check()?;
-    let (configs, runtime) = (drives.configs(config)?, runtime()?);
+    let (mut configs, runtime) = (drives.configs(config)?, runtime()?);
+    configs.iter_mut().skip(1).zip(zones).for_each(|(config, az)| config.az = *az);
     let (count, sizes_log) = (configs.len(), drives.sizes_logs);
     let ((stop, _), (reports, mut reported)) = (watch::channel(false), mpsc::unbounded_channel());
     for (index, config) in configs.into_iter().enumerate() {
@@ -125,7 +154,7 @@ fn supervise(
                 () = &mut shutdown => break Ok(()),
             };
             match failure {
-                Some(error) if !is_fault_of_drive(&error) => break Err(error),
+                Some(error) if !zones.is_empty() || !is_fault_of_drive(&error) => break Err(error),
                 Some(error) => down.insert(index, error),
                 None => down.remove(&index),
             };

@@ -51,6 +51,7 @@ mod folder_witness;
 pub mod health;
 pub mod history;
 pub mod host;
+mod idle;
 pub mod log;
 mod log_preallocator;
 mod log_writer;
@@ -74,6 +75,6 @@ mod worker;
 mod writer_reports;
 
 pub use config::SegmentConfig;
-pub use drives::{Drives, run_drives};
+pub use drives::{Drives, run_drives, run_drives_in_zones};
 pub use error::NodeError;
 pub use run::run;

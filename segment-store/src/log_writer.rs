@@ -147,6 +147,7 @@ impl LogWriter {
         self.log.cache.borrow_mut().insert(start, bytes::Bytes::from_owner(buffer));
         self.send_replies(members.iter().map(|(queued, _)| queued));
         self.preallocator.keep_up();
+        self.context.idle.record_write(self.context.host.now());
     }
 
     fn apply(&self, group: &WriteGroup) {

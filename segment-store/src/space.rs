@@ -169,7 +169,11 @@ pub(crate) async fn watch(node: Rc<Node>, reserve: DiskReserve) {
                 }
             }
         }
-        let _ = tokio::time::timeout(INTERVAL, space.due.notified()).await;
+        tokio::select! {
+            () = space.due.notified() => {}
+            () = node.context.idle.sleep(&*node.context.host, INTERVAL), if !space.is_tight() => {}
+            () = tokio::time::sleep(INTERVAL), if space.is_tight() => {}
+        }
     }
 }
 

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use sextant_node::http::Health;
 use sextant_redo::{Lsn, SegmentId, VolumeEpoch};
 
-use crate::drives::DRIVES_DOWN;
+use crate::drives::{DRIVES_DOWN, ONE_DISK_WITH_ARCHIVE};
 use crate::metrics::METRICS;
 use crate::node::Node;
 
@@ -173,6 +173,7 @@ fn describe(node: &Node, intake: &AppendStatus, listen: SocketAddr) -> Value {
         "append_held_s": seconds(intake.held_for),
         "disk": node.context.disk.name(), "flush": node.log_writer.flush.name(),
         "encrypted": node.context.disk.is_encrypted(),
+        "one_disk": ONE_DISK_WITH_ARCHIVE.get().map(|with_archive| json!({ "with_archive": with_archive })),
         "clock_s": node.context.host.now().as_secs(), "copied_at_s": seconds(node.pages.copied_at.get()),
         "log_bytes": log_bytes, "log_first_file": log_first_file, "log_active_file": log_active_file,
         "page_bytes": page_bytes, "page_free_bytes": page_free_bytes,

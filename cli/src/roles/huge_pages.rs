@@ -1,4 +1,4 @@
-//! Turns transparent huge pages off for an engine that is small for its number of processors.
+//! Turns transparent huge pages off for processes with small heaps, and for an engine that is small for its number of processors.
 //!
 //! The allocator gives every thread a heap of its own, which is mostly empty. In huge pages, these heaps keep about
 //! 12 MiB for each processor even while the engine is idle, instead of about 2 MiB.
@@ -17,17 +17,25 @@ pub(super) fn disable_if_wasteful(processors: usize, cache_bytes: u64) {
     if !are_wasteful(processors, cache_bytes) {
         return;
     }
-    let (disable, unused): (libc::c_ulong, libc::c_ulong) = (1, 0);
-    // SAFETY: the call takes only numbers, and changes only how the kernel backs this process's memory.
-    if unsafe { libc::prctl(libc::PR_SET_THP_DISABLE, disable, unused, unused, unused) } == 0 {
-        tracing::info!(
+    match disable() {
+        Ok(()) => tracing::info!(
             processors,
             cache_bytes,
             "using no huge pages, because the cache is small for so many processors"
-        );
-    } else {
-        let error = std::io::Error::last_os_error();
-        tracing::warn!(%error, "could not turn huge pages off; the engine may keep 12 MiB more for each processor");
+        ),
+        Err(error) => {
+            tracing::warn!(%error, "could not turn huge pages off; the engine may keep 12 MiB more for each processor")
+        }
+    }
+}
+
+/// Turns huge pages off for this process and its children.
+pub(crate) fn disable() -> std::io::Result<()> {
+    let (disable, unused): (libc::c_ulong, libc::c_ulong) = (1, 0);
+    // SAFETY: the call takes only numbers, and changes only how the kernel backs this process's memory.
+    match unsafe { libc::prctl(libc::PR_SET_THP_DISABLE, disable, unused, unused, unused) } {
+        0 => Ok(()),
+        _ => Err(std::io::Error::last_os_error()),
     }
 }
 

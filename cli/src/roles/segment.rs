@@ -12,7 +12,7 @@ use tokio::runtime::Builder;
 use super::config_file::from_file;
 use super::shared_flags::{AdvertisedHttp, ConfigFile, DataFolder, HttpAddress, MetaAddresses};
 use super::tls::Tls;
-use super::{RoleError, address, look_up, required, settings};
+use super::{RoleError, address, list, look_up, required, settings};
 use crate::address::Address;
 use crate::archive_key_flags::ArchiveKeyFlags;
 use crate::memory_defaults::{STORAGE_MEMORY, STORAGE_PAGE_CACHE};
@@ -45,6 +45,10 @@ pub(crate) struct Options {
     /// copies. Required
     #[arg(long)]
     az: Option<u16>,
+    /// Zone of each --drive, in their order, for a cluster on one host. The process then ends with the first drive that fails.
+    /// Default: all have the zone of --az
+    #[arg(long, value_name = "AZ", value_delimiter = ',')]
+    drive_az: Vec<u16>,
     /// Label of the machine. Nodes with the same label get two copies of a protection group only if their
     /// zone has no other host. Default: the host name; set it in containers and virtual machines
     #[arg(long, value_name = "NAME")]
@@ -191,6 +195,12 @@ pub(crate) fn run(options: Options) -> Result<(), RoleError> {
     drop(runtime);
     let file = options.config.clone();
     let drives = options.drives()?;
+    let zones = list(options.drive_az.clone(), from_file::<Options>(file.path())?.drive_az);
+    let zones: Vec<AzId> = zones.into_iter().map(AzId).collect();
+    if !zones.is_empty() {
+        // Each node's heap is small, and would be mostly empty in huge pages. A failure costs only memory.
+        let _ = super::huge_pages::disable();
+    }
     let mut config = options.resolve()?;
     if drives.sizes_logs {
         config.log_budget_bytes = config.log_budget_for_disk(1 + drives.folders.len());
@@ -201,5 +211,9 @@ pub(crate) fn run(options: Options) -> Result<(), RoleError> {
     settings::publish_all("segment", file.path(), &used, None);
     live::register_numeric_setting("copy_bytes_per_s", 1, health::set_copy_rate);
     live::register_numeric_setting("scrub_bytes_per_s", 1, health::set_scrub_rate);
-    Ok(sextant_segment_store::run_drives(&config, &drives, shutdown::wait_for_server_signal())?)
+    let stop = shutdown::wait_for_server_signal();
+    Ok(match zones.is_empty() {
+        true => sextant_segment_store::run_drives(&config, &drives, stop),
+        false => sextant_segment_store::run_drives_in_zones(&config, &drives, &zones, stop),
+    }?)
 }

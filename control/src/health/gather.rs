@@ -57,6 +57,14 @@ pub(super) async fn facts(
         (http, answer)
     };
     let engines = engines.into_iter().map(split).collect();
+    let split = |(id, answer): (NodeId, Answer<(NodeFacts, Option<bool>)>)| {
+        let answer = answer.map(|(facts, one_disk)| {
+            further.on_one_disk.extend(one_disk.map(|with_archive| (id, with_archive)));
+            facts
+        });
+        (id, answer)
+    };
+    let nodes = nodes.into_iter().map(split).collect();
     let facts = Facts {
         absences: absences.unwrap_or_default(),
         segments,
@@ -123,14 +131,16 @@ async fn health(http: &str) -> Answer<(Value, ProcessFacts)> {
     Ok((health, process(report, asked_ms)))
 }
 
-async fn node(id: NodeId, http: String) -> Answer<NodeFacts> {
+/// Returns a node's facts, and its entry in [`FurtherFacts::on_one_disk`].
+async fn node(id: NodeId, http: String) -> Answer<(NodeFacts, Option<bool>)> {
     let (answer, metrics) = tokio::join!(health(&http), http_get::metrics(&http, TIMEOUT));
     let (health, process) = answer?;
     // A host that has lost its folder returns as a new node at the same address.
     if let Some(other) = health["detail"]["node"].as_u64().filter(|other| *other != id.0) {
         return Err(Unanswered { why: format!("node {other} answers at {http}"), is_fault: false });
     }
-    Ok(NodeFacts { process, ..NodeFacts::read(&health, &metrics.unwrap_or_default()) })
+    let facts = NodeFacts { process, ..NodeFacts::read(&health, &metrics.unwrap_or_default()) };
+    Ok((facts, health["detail"]["one_disk"]["with_archive"].as_bool()))
 }
 
 async fn engine(http: String, limits: Limits) -> Answer<(EngineFacts, PurgeFacts)> {

@@ -61,6 +61,7 @@ impl Report {
             absences: facts.absences.clone(),
             registered: registered.clone(),
             purge: view.volumes.iter().flat_map(|volume| purge_of(volume, facts, purge)).collect(),
+            on_one_disk: further.on_one_disk.clone(),
             now_s: facts.now_ms / 1000,
         };
         report.with_findings(limits)

@@ -81,6 +81,8 @@ pub struct FurtherFacts {
     pub registered: Vec<ProcessStatus>,
     /// The conditions of the certificates with which the observer connects.
     pub own_certificates: Vec<Condition>,
+    /// The storage nodes whose process keeps all zones on one disk, each with whether that disk also has the archive.
+    pub on_one_disk: BTreeMap<NodeId, bool>,
 }
 
 /// What a metadata leader of a build without the registry of processes misses, each for a number of seconds.

@@ -40,6 +40,7 @@ kinds! {
     SLOTS_FULL "slots_full" "an-engine-takes-no-clients",
     SESSIONS_STUCK "sessions_stuck" "an-engine-takes-no-clients",
     FEW_ZONES "few_zones" "a-volume-spans-too-few-zones",
+    ONE_DISK "one_disk" "all-copies-are-on-one-disk",
     REGION_LAGS "region_lags" "a-region-lags",
     REGION_BOUND "region_bound" "commits-wait-for-another-region",
     LEASE_NOT_RENEWED "lease_not_renewed" "a-lease-is-not-renewed",

@@ -58,6 +58,8 @@ pub struct Observations {
     pub(crate) absences: Absences,
     pub(crate) registered: Vec<ProcessStatus>,
     pub(crate) purge: Vec<EnginePurge>,
+    /// See [`crate::facts::FurtherFacts::on_one_disk`].
+    pub(crate) on_one_disk: BTreeMap<NodeId, bool>,
     pub(crate) now_s: u64,
 }
 
@@ -75,11 +77,18 @@ impl Report {
         let counted =
             |count: usize, noun: &str| format!("{count} {noun}{}", if count == 1 { "" } else { "s" });
         format!(
-            "{}, {}, {}",
+            "{}, {}{}, {}",
             counted(members.len(), "metadata member"),
             counted(nodes.len(), "storage node"),
+            if self.has_one_disk() { " on 1 host and 1 disk" } else { "" },
             counted(volumes.len(), "volume")
         )
+    }
+
+    /// Whether all storage nodes share one disk, so that their zones mean nothing.
+    pub(crate) fn has_one_disk(&self) -> bool {
+        let shared = &self.observations.on_one_disk;
+        !shared.is_empty() && self.nodes.iter().all(|node| shared.contains_key(&node.id))
     }
 
     /// Whether every volume is writable: each protection group has a write quorum, and the writer, if any, commits.

@@ -5,7 +5,7 @@ use std::fmt::{self, Display, Formatter};
 
 use sextant_meta::{Replacement, Standby};
 use sextant_node::units::Since;
-use sextant_redo::PgId;
+use sextant_redo::{AzId, PgId};
 
 use crate::report::{Leftover, Paused, PgStatus, Report, Restorable, Space, Volume, Writer};
 use crate::summarise;
@@ -27,7 +27,9 @@ impl Display for Report {
             writeln!(f, "  {:<4} {}{mark}{state}{note}", member.id, member.address)?;
         }
         let alive = self.nodes.iter().filter(|node| node.alive).count();
-        writeln!(f, "\nstorage    {alive} of {} nodes alive", self.nodes.len())?;
+        let has_zones = !self.has_one_disk();
+        let place = if has_zones { "" } else { ", on 1 host and 1 disk" };
+        writeln!(f, "\nstorage    {alive} of {} nodes alive{place}", self.nodes.len())?;
         for node in &self.nodes {
             let state = if node.alive { "alive" } else { "SILENT" };
             let note = node.error.as_ref().map(|error| format!("  ({error})")).unwrap_or_default();
@@ -40,9 +42,9 @@ impl Display for Report {
             };
             writeln!(
                 f,
-                "  {:<4} az {:<2} {:<21} {state}{since}{space}{}{maintenance}{refuses}{note}",
+                "  {:<4} {}{:<21} {state}{since}{space}{}{maintenance}{refuses}{note}",
                 node.id.0,
-                node.az.0,
+                zone_column(node.az, has_zones),
                 node.address.to_string(),
                 match (node.encrypted, node.draining) {
                     (true, false) => ", encrypted",
@@ -52,7 +54,10 @@ impl Display for Report {
                 }
             )?;
         }
-        self.volumes.iter().try_for_each(|volume| write!(f, "\n{volume}"))?;
+        for volume in &self.volumes {
+            writeln!(f)?;
+            volume.write(f, has_zones)?;
+        }
         for Standby { instance, advertise, volume, .. } in &self.standbys {
             let known = self.volumes.iter().find(|known| known.id == *volume);
             let name = known.map_or_else(|| volume.to_string(), |known| format!("\"{}\"", known.name));
@@ -93,8 +98,18 @@ impl Display for Space {
     }
 }
 
+fn zone_column(az: AzId, has_zones: bool) -> String {
+    if has_zones { format!("az {:<2} ", az.0) } else { String::new() }
+}
+
 impl Display for Volume {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        self.write(f, true)
+    }
+}
+
+impl Volume {
+    fn write(&self, f: &mut Formatter<'_>, has_zones: bool) -> fmt::Result {
         writeln!(
             f,
             "volume     \"{}\" ({}), epoch {}, geometry epoch {}, segments {}{}",
@@ -166,7 +181,12 @@ impl Display for Volume {
                     _ => "DOWN".to_owned(),
                 };
                 let kind = if segment.kind.is_full() { "" } else { "tail, " };
-                writeln!(f, "    node {:<4} az {:<2} {kind}{state}", segment.node.0, segment.az.0)?;
+                writeln!(
+                    f,
+                    "    node {:<4} {}{kind}{state}",
+                    segment.node.0,
+                    zone_column(segment.az, has_zones)
+                )?;
             }
         }
         if hidden > 0 {
@@ -178,7 +198,7 @@ impl Display for Volume {
 
 #[cfg(test)]
 mod tests {
-    use sextant_redo::{AzId, Lsn, NodeId, SegmentKind, VolumeEpoch};
+    use sextant_redo::{Lsn, NodeId, SegmentKind, VolumeEpoch};
 
     use super::super::report::{Node, Segment};
     use super::super::samples::{info, member, node, pg, report, volume};

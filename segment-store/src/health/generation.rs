@@ -151,7 +151,11 @@ impl Folder {
         while !health.context.has_failed() {
             let is_stale = self.stale_copies() > 0;
             let paced = self.paced_until.saturating_sub(host.now() + INTERVAL * BURST).max(POLL);
-            host.sleep(if is_recorded && !is_stale { paced } else { INTERVAL }).await;
+            match is_recorded && !is_stale {
+                true if paced == POLL => health.context.idle.sleep(host, POLL).await,
+                true => host.sleep(paced).await,
+                false => host.sleep(INTERVAL).await,
+            }
             let has_moved = self.covered != Some(self.progress());
             if is_recorded && has_moved {
                 self.raise().await;

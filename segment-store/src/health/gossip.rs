@@ -9,6 +9,7 @@ use sextant_redo::wire::{Append, Epochs, Reply, Request, SegmentError, SegmentSt
 use sextant_redo::{BatchHeader, Lsn, NodeId, SegmentId};
 
 use super::{Health, PeerSyncError, copy, wrong};
+use crate::context::Context;
 use crate::core::gossip::schedule::Look;
 use crate::core::gossip::{Gossip, LocalState, Step};
 use crate::disk::{LocalFuture, join_all};
@@ -18,6 +19,8 @@ use crate::peers::PeerError;
 
 /// The interval between checks for segments that are due to gossip.
 const TICK: Duration = Duration::from_millis(50);
+/// A node with more segments keeps its pace when it is idle, because they take turns to poll a peer.
+const IDLE_SEGMENTS_MAX: usize = 8;
 /// The maximum number of segments that gossip concurrently.
 const TALKS_MAX: usize = 8;
 /// The maximum number of steps in one exchange with a peer, after which the segment yields to others.
@@ -31,7 +34,14 @@ const ROOM_TIMEOUT: Duration = Duration::from_secs(1);
 pub(super) async fn run(health: Rc<Health>) {
     health.schedule.borrow_mut().wake(health.segments());
     while !health.context.has_failed() {
-        health.context.host.sleep(TICK).await;
+        let Context { host, idle, .. } = &*health.context;
+        let is_settled = health.talking.borrow().is_empty()
+            && health.segments.borrow().segments().len() <= IDLE_SEGMENTS_MAX;
+        if is_settled {
+            idle.sleep(&**host, TICK).await;
+        } else {
+            host.sleep(TICK).await;
+        }
         for segment in due_segments(&health) {
             health.talking.borrow_mut().insert(segment);
             let task = health.clone();

@@ -6,6 +6,7 @@
 //! | `engines` | lagging replicas, broken definitions, missing authentication |
 //! | `purge` | old transactions and whatever else holds purge back, slots, purge without progress |
 //! | `nodes` | silent storage nodes, full disks, damage, copies that do not advance |
+//! | `one_disk` | copies that share one disk |
 //! | `metadata` | silent and lagging members, and a group without a leader |
 //! | `processes` | processes that do not answer, wrong clocks, a missing controller |
 //! | `registry` | routers, replicas and controllers that should run and do not |
@@ -22,6 +23,7 @@ mod engines;
 mod failovers;
 mod metadata;
 mod nodes;
+mod one_disk;
 mod processes;
 mod purge;
 mod registry;
@@ -67,6 +69,7 @@ impl Report {
         let mut found: Vec<Problem> =
             self.volumes.iter().flat_map(|volume| volumes::of_volume(volume, stale)).collect();
         found.extend(nodes::find(&self, limits));
+        found.extend(one_disk::find(&self));
         found.extend(metadata::find(&self, limits));
         found.extend(processes::find(&self.observations));
         found.extend(registry::find(&self));
