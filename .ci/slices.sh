@@ -177,6 +177,7 @@ slice installed-git from_git .ci/installed --git
 slice s3 dist .ci/packaged-s3 "$target/dist/sextant"
 slice package release as_root .ci/packaged "$sextant"
 slice rehearsal release as_root deploy/rehearse "$sextant"
+slice growth release as_root deploy/rehearse-growth "$sextant"
 slice runbooks release as_root deploy/runbooks "$sextant"
 slice systemd release as_root systemd
 slice kubernetes release as_root kubernetes

@@ -49,7 +49,7 @@ pub(crate) struct ClusterFile {
     /// Whether the storage nodes encrypt their data; fixed at the first start.
     #[serde(default)]
     pub(crate) encrypted: bool,
-    /// The URL of the archive, unless it is the folder `archive`; fixed at the first start.
+    /// The URL or the path of the archive, unless it is the folder `archive`.
     #[serde(default)]
     pub(crate) archive_url: Option<String>,
     /// Folder of the certificate shared by all processes, if TLS is on.
@@ -60,6 +60,12 @@ pub(crate) struct ClusterFile {
     /// Whether the cluster accepts SQL connections.
     pub(crate) ready: bool,
     pub(crate) children: Vec<Child>,
+    /// Whether `sextant serve` runs the cluster.
+    #[serde(default)]
+    pub(crate) is_server: bool,
+    /// The metadata members on other hosts, once the server runs only its router.
+    #[serde(default)]
+    pub(crate) other_members: Vec<SocketAddr>,
 }
 
 /// One process in `cluster.json`.
@@ -121,6 +127,7 @@ impl ClusterFile {
 
     /// Returns the addresses of the metadata processes.
     pub(crate) fn meta(&self) -> Vec<SocketAddr> {
-        self.children.iter().filter(|child| child.role == Role::Meta).map(|child| child.address).collect()
+        let own = self.children.iter().filter(|child| child.role == Role::Meta).map(|child| child.address);
+        own.chain(self.other_members.iter().copied()).collect()
     }
 }

@@ -7,6 +7,7 @@
 //! | [`roles`] | `sextant meta`, `segment`, `engine`, `router`, `controller`: one server process, configured by flags or a TOML file |
 //! | [`bench`](mod@bench) | `sextant bench`: the benchmarks |
 //! | [`dev`] | `sextant dev`: all roles under one supervisor |
+//! | [`serve`] | `sextant serve`: a production server on one host |
 //! | [`archive_key_flags`] | options for the archive encryption key |
 //! | [`cluster_file`] | `cluster.json`, where commands look up a development cluster |
 //! | [`certs`] | `sextant certs`: creates cluster certificates |
@@ -35,7 +36,8 @@
 //! | [`migrate`] | `sextant migrate`: moves a database in from PostgreSQL, and back |
 //! | [`progress`] | progress and warnings on stderr |
 //! | [`replace`] | `sextant segment replace` and `revert`: moves a copy to another storage node |
-//! | [`upgrade`] | `sextant finish-upgrade`: raises the cluster's feature level |
+//! | [`upgrade`] | `sextant upgrade`: restarts the processes in the order of a rolling upgrade |
+//! | [`finish_upgrade`] | `sextant finish-upgrade`: raises the cluster's feature level |
 //! | [`volume`] | `sextant volume drop`: deletes a volume |
 //! | `sextant_bench` | `sextant bench`: comparative benchmarks |
 //!
@@ -69,6 +71,7 @@ mod dev;
 mod doctor;
 mod events;
 mod extension;
+mod finish_upgrade;
 mod folder_owner;
 mod health;
 mod history;
@@ -91,6 +94,7 @@ mod released;
 mod replace;
 mod roles;
 mod salvage;
+mod serve;
 mod status;
 mod table;
 mod target;
@@ -116,6 +120,8 @@ struct Cli {
 #[expect(clippy::large_enum_variant, reason = "each process has one value")]
 enum Verb {
     Dev(dev::Dev),
+    #[command(alias = "postgres")]
+    Serve(serve::Serve),
     /// Prepare the hosts of a cluster from one file
     #[command(subcommand)]
     Deploy(deploy::Verb),
@@ -143,7 +149,8 @@ enum Verb {
     Restore(recovery::Restore),
     Rewind(recovery::Rewind),
     Salvage(salvage::Salvage),
-    FinishUpgrade(upgrade::FinishUpgrade),
+    Upgrade(upgrade::Upgrade),
+    FinishUpgrade(finish_upgrade::FinishUpgrade),
     /// Replicate volumes across regions, and switch or fail over between regions
     #[command(subcommand)]
     Region(region::Verb),
@@ -220,6 +227,10 @@ fn main() -> ExitCode {
     {
         return ExitCode::FAILURE;
     }
+    if matches!(cli.verb, Verb::Meta(Meta { verb: None, .. }) | Verb::Router(_)) {
+        // These heaps are small. A failure costs only memory.
+        let _ = roles::huge_pages::disable();
+    }
     let logs = cli.logs.or_from_file(match &cli.verb {
         Verb::Meta(Meta { member, verb: None }) => member.config.path(),
         Verb::Segment(Segment { node, verb: None }) => node.config.path(),
@@ -242,6 +253,16 @@ fn main() -> ExitCode {
             sextant_node::logging::write_in_background();
             let outcome = runtime.block_on(dev::run(dev, logs));
             let wrong_use = outcome.as_ref().is_err_and(DevError::is_usage_error);
+            let code = report(outcome);
+            if wrong_use { ExitCode::from(exit::USAGE) } else { code }
+        }),
+        Verb::Serve(_) if std::process::id() == 1 => on(Builder::new_current_thread(), |runtime| {
+            runtime.block_on(serve::init_process::run()).unwrap_or_else(|error| report(Err(error)))
+        }),
+        Verb::Serve(serve) => on(Builder::new_current_thread(), |runtime| {
+            sextant_node::logging::write_in_background();
+            let outcome = runtime.block_on(serve::run(serve, logs));
+            let wrong_use = outcome.as_ref().is_err_and(serve::ServeError::is_usage_error);
             let code = report(outcome);
             if wrong_use { ExitCode::from(exit::USAGE) } else { code }
         }),
@@ -298,8 +319,11 @@ fn main() -> ExitCode {
         Verb::Rewind(rewind) => {
             on(Builder::new_current_thread(), |runtime| report(runtime.block_on(recovery::rewind(rewind))))
         }
+        Verb::Upgrade(options) => {
+            on(Builder::new_current_thread(), |runtime| report(runtime.block_on(upgrade::run(options))))
+        }
         Verb::FinishUpgrade(finish) => {
-            on(Builder::new_current_thread(), |runtime| report(runtime.block_on(upgrade::run(finish))))
+            on(Builder::new_current_thread(), |runtime| report(runtime.block_on(finish_upgrade::run(finish))))
         }
         Verb::Region(verb) => {
             on(Builder::new_current_thread(), |runtime| report(runtime.block_on(region::run(verb))))

@@ -110,7 +110,7 @@ pub(crate) struct How {
     pub(crate) change: Change,
 }
 
-fn cluster_id(text: &str) -> Result<ClusterId, String> {
+pub(crate) fn cluster_id(text: &str) -> Result<ClusterId, String> {
     let id = u128::from_str_radix(text, 16).map(ClusterId);
     id.map_err(|_| "a cluster's id has 32 hexadecimal digits: see `sextant history status`".to_owned())
 }

@@ -3,6 +3,7 @@
 use std::fmt::{self, Display, Formatter};
 use std::net::{SocketAddr, ToSocketAddrs};
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
 use clap::{Args, ValueEnum};
 use serde::Serialize;
@@ -14,12 +15,13 @@ use sextant_node::pem::TlsError;
 
 use crate::address::{Address, LookupError};
 use crate::cluster_file::{ClusterFile, ClusterFileError, DEFAULT_DATA};
+use crate::serve::{self, ServeError};
 
 /// Options that locate a cluster's metadata group.
 #[derive(Debug, Clone, Args)]
 pub(crate) struct Target {
-    /// Folder of a cluster started by `sextant dev`, whose cluster.json names the metadata processes
-    #[arg(long, value_name = "DIR", default_value = DEFAULT_DATA, conflicts_with = "meta")]
+    /// Folder of `sextant dev` or `sextant serve`, whose cluster.json names the metadata processes
+    #[arg(long, value_name = "DIR", default_value = default_data(), conflicts_with = "meta")]
     data: PathBuf,
     /// Address of a metadata process; repeat for each member, or separate by commas
     #[arg(long, value_name = "HOST:PORT", value_delimiter = ',')]
@@ -28,6 +30,17 @@ pub(crate) struct Target {
     /// SEXTANT_TLS_DIR; with --data, that cluster's certificate
     #[arg(long, value_name = "DIR")]
     tls_dir: Option<PathBuf>,
+}
+
+/// Returns the folder of a server that was started without `--data` in this environment, if there is one, or else the usual default.
+fn default_data() -> &'static str {
+    static FOUND: LazyLock<Option<String>> = LazyLock::new(|| {
+        let has_cluster = |dir: &Path| ClusterFile::read(dir).is_ok_and(|file| file.is_some());
+        let dir = Some(serve::default_dir())
+            .filter(|dir| has_cluster(dir) && !has_cluster(Path::new(DEFAULT_DATA)));
+        dir?.into_os_string().into_string().ok()
+    });
+    FOUND.as_deref().unwrap_or(DEFAULT_DATA)
 }
 
 /// The output format of an administration command.
@@ -120,6 +133,8 @@ impl Change {
 pub(crate) enum TargetError {
     #[error(transparent)]
     File(#[from] ClusterFileError),
+    #[error(transparent)]
+    Owner(#[from] Box<ServeError>),
     #[error("--tls-dir: {0}")]
     Tls(#[from] TlsError),
     #[error("--meta: {0}")]
@@ -189,6 +204,9 @@ impl Target {
         }
         match ClusterFile::read(&self.data)? {
             Some(file) => {
+                if file.is_server {
+                    serve::os_user::become_owner_of(&self.data).map_err(Box::new)?;
+                }
                 if let Some(dir) = &file.tls_dir {
                     cluster_transport::enable_tls(dir, Mode::Require)?;
                 }

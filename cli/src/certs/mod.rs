@@ -28,7 +28,7 @@ mod make;
 /// Default folder for certificates.
 const DEFAULT_DIR: &str = "./sextant-certs";
 /// File name of the CA's private key.
-const AUTHORITY_KEY: &str = "ca.key";
+pub(crate) const AUTHORITY_KEY: &str = "ca.key";
 /// `sextant dev` and `sextant deploy plan` renew a certificate if it expires within this time.
 const RENEW_BEFORE: Duration = Duration::from_secs(30 * 86_400);
 const AUTHORITY_DAYS: u16 = 3650;

@@ -74,13 +74,7 @@ impl PlanFolder {
             .map(drop)
     }
 
-    /// Writes the plan. Returns the paths of the changed files of each of the layout's hosts.
-    pub(super) fn write(
-        &mut self,
-        spec: &Spec,
-        layout: &Layout,
-        before: Option<&Layout>,
-    ) -> Result<Vec<Vec<String>>, DeployError> {
+    fn create(&mut self) -> Result<(), DeployError> {
         if self.lock.is_none() {
             make_dir(&self.dir)?;
             self.lock = Some(lock(&self.dir)?);
@@ -88,6 +82,34 @@ impl PlanFolder {
                 return Err(DeployError::Busy { path: self.dir.clone() });
             }
         }
+        Ok(())
+    }
+
+    /// Copies the certificate authority, the token and the rules for clients from the data folder of a server.
+    pub(super) fn take_secrets_of(&mut self, server: &Path) -> Result<(), DeployError> {
+        use crate::serve::folder as theirs;
+        self.create()?;
+        make_dir(&self.dir.join(CERTS_DIR))?;
+        let authority = [CA_FILE, certs::AUTHORITY_KEY]
+            .map(|name| [theirs::CERTS_DIR, CERTS_DIR].map(|dir| Path::new(dir).join(name)));
+        let others = [[theirs::TOKEN_FILE, TOKEN_FILE], [theirs::HBA_FILE, HBA_FILE]]
+            .map(|names| names.map(PathBuf::from));
+        for [from, to] in authority.into_iter().chain(others) {
+            let path = server.join(from);
+            let text = fs::read_to_string(&path).map_err(|source| DeployError::Read { path, source })?;
+            put(&self.dir.join(to), &text, 0o600)?;
+        }
+        Ok(())
+    }
+
+    /// Writes the plan. Returns the paths of the changed files of each of the layout's hosts.
+    pub(super) fn write(
+        &mut self,
+        spec: &Spec,
+        layout: &Layout,
+        before: Option<&Layout>,
+    ) -> Result<Vec<Vec<String>>, DeployError> {
+        self.create()?;
         let shared = self.shared(spec)?;
         let (cluster, authority) = (Cluster { spec, layout, shared: &shared }, self.dir.join(CERTS_DIR));
         let mut all = Vec::new();

@@ -11,6 +11,7 @@ use std::net::IpAddr;
 use serde::{Deserialize, Serialize};
 use sextant_meta::state::{AZ_COUNT, COPIES_PER_AZ};
 
+use super::adoption::Adopted;
 use super::names::HostName;
 use super::spec::ListedHost;
 use crate::roles::Role;
@@ -32,6 +33,9 @@ pub(super) struct Layout {
     /// The archive of the plan that this layout belongs to.
     #[serde(default)]
     pub(super) archive: Option<String>,
+    /// The server from which the cluster has grown.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) adopted: Option<Adopted>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -100,8 +104,14 @@ pub(super) fn assign(
     before: Option<&Layout>,
     departure: Departure,
 ) -> Result<Layout, String> {
+    // After a loss, new members may have to found a group, and must not wait for the server's.
+    let keep_member = |adopted: Adopted| Adopted {
+        member: adopted.member.filter(|_| departure == Departure::Planned),
+        ..adopted
+    };
     let mut layout = Layout {
         archive: None,
+        adopted: before.and_then(|before| before.adopted.clone()).map(keep_member),
         hosts: Vec::new(),
         last_member: before.map_or(0, |before| before.last_member),
     };

@@ -7,11 +7,12 @@
 //! | [`survival`] | computes which failures a layout survives |
 //! | [`steps`] | lists what a running cluster needs to reach a changed layout |
 //! | [`recovery`] | lists what a cluster needs after the loss of hosts |
+//! | [`adoption`] | lets the hosts join the cluster of `sextant serve` |
 //! | [`render`] | produces the text of a host's files |
 //! | [`folder`] | keeps the plan's folder: the secrets, the last layout and the hosts' files |
 //! | [`report`] | the command's output |
 //!
-//! Only this module and `folder` do I/O.
+//! Only this module, `adoption` and `folder` do I/O.
 //!
 //! Invariants: a later plan keeps the certificate authority, the secrets, and the identity of every host that
 //! is still listed. A file that is refused changes nothing.
@@ -27,9 +28,11 @@ use self::folder::PlanFolder;
 use self::layout::Departure;
 use self::report::Report;
 use self::spec::Spec;
+pub(crate) use self::spec::decode;
 use crate::certs::CertsError;
 use crate::target::Output;
 
+mod adoption;
 mod folder;
 mod layout;
 mod names;
@@ -66,6 +69,9 @@ pub(crate) struct Plan {
     /// recover the cluster without them
     #[arg(long)]
     lost: bool,
+    /// Data folder of a running `sextant serve`, whose cluster the hosts join. The steps then move its data to them
+    #[arg(long, value_name = "DIR", conflicts_with = "lost")]
+    adopt: Option<PathBuf>,
     /// Show the layout and the failures that it survives, and write nothing
     #[arg(long)]
     dry_run: bool,
@@ -103,7 +109,7 @@ pub(crate) fn run(Verb::Plan(plan): Verb) -> Result<(), Box<dyn std::error::Erro
     Ok(plan.output.print(&make(&plan)?)?)
 }
 
-fn make(Plan { file, dir, lost, dry_run, .. }: &Plan) -> Result<Report, DeployError> {
+fn make(Plan { file, dir, lost, adopt, dry_run, .. }: &Plan) -> Result<Report, DeployError> {
     let refused = |reason| DeployError::Refused { path: file.clone(), reason };
     let look_up = |name: &str| sextant_node::names::resolve(&format!("{name}:0")).map(|found| found.ip());
     let spec = Spec::parse(&read(file)?, &look_up).map_err(refused)?;
@@ -111,10 +117,17 @@ fn make(Plan { file, dir, lost, dry_run, .. }: &Plan) -> Result<Report, DeployEr
     let before = folder.last_layout()?;
     let departure = if *lost { Departure::Lost } else { Departure::Planned };
     let mut layout = layout::assign(&spec.hosts, before.as_ref(), departure).map_err(refused)?;
+    let server =
+        adopt.as_deref().map(|dir| adoption::Server::read(dir, &spec)).transpose().map_err(refused)?;
+    server.iter().try_for_each(|server| server.add_to(&mut layout, before.as_ref())).map_err(refused)?;
     render::check_settings(&spec, &layout).map_err(refused)?;
     layout.archive = Some(spec.archive.clone());
+    if let Some(server) = server.as_ref().filter(|_| before.is_none() && !dry_run) {
+        folder.take_secrets_of(&server.dir)?;
+    }
     let changes = if *dry_run { None } else { Some(folder.write(&spec, &layout, before.as_ref())?) };
-    let report = Report::new(dir, &spec, (before.as_ref(), &layout), departure, changes.as_deref());
+    let mut report = Report::new(dir, &spec, (before.as_ref(), &layout), departure, changes.as_deref());
+    report.steps.extend(server.iter().flat_map(|server| server.steps(&layout)));
     if *lost && !dry_run {
         folder.add_recovery_steps(&report.steps)?;
     }

@@ -103,13 +103,14 @@ impl Cluster<'_> {
     fn common_keys(&self, role: Role, host: &Host) -> Keys {
         let in_etc = |name: &str| json!(format!("{CONFIG_DIR}/{name}"));
         let in_tls = |name: &str| in_etc(&format!("tls/{name}"));
-        let members = self.layout.members();
-        let at = |member: &Host| SocketAddr::new(member.ip, Role::META_PORT).to_string();
+        let planned = self.layout.members().into_iter();
+        let adopted = self.layout.adopted.as_ref();
+        let members = planned
+            .map(|(id, member)| (id, SocketAddr::new(member.ip, Role::META_PORT)))
+            .chain(adopted.and_then(|server| Some((crate::serve::processes::MEMBER, server.member?))));
         let group: (_, Value) = match role {
-            Role::Meta => {
-                ("peer", members.iter().map(|(id, member)| format!("{id}={}", at(member))).collect())
-            }
-            _ => ("meta", members.values().copied().map(at).collect()),
+            Role::Meta => ("peer", members.map(|(id, at)| format!("{id}={at}")).collect()),
+            _ => ("meta", members.map(|(_, at)| at.to_string()).collect()),
         };
         let mut keys = vec![group, ("tls_dir", in_etc("tls"))];
         let (archive, token) =
@@ -122,7 +123,8 @@ impl Cluster<'_> {
                 keys.extend((host.drives.len() > 1).then(|| ("drive", json!(host.drives[1..]))));
             }
             Role::Engine => {
-                let routers = self.layout.running(Role::Router).map(|router| network(router.ip));
+                let routers = self.layout.running(Role::Router).map(|router| router.ip);
+                let routers = routers.chain(adopted.map(|server| server.router)).map(network);
                 keys.extend([archive, token, ("temp_dir", json!(CACHE_DIR))]);
                 keys.extend([
                     ("superuser_password_file", in_etc(PASSWORD_FILE)),

@@ -119,7 +119,7 @@ impl Spec {
 }
 
 /// Decodes UTF-8, or UTF-16 with a byte order mark, and ends all lines with a line feed.
-pub(super) fn decode(bytes: &[u8]) -> Result<String, String> {
+pub(crate) fn decode(bytes: &[u8]) -> Result<String, String> {
     let wide = |rest: &[u8], unit: fn([u8; 2]) -> u16| {
         let (pairs, odd) = rest.as_chunks::<2>();
         let units: Vec<u16> = pairs.iter().copied().map(unit).collect();

@@ -12,6 +12,7 @@ use tokio::sync::mpsc;
 
 use super::SupervisorOptions;
 use super::layout::{ChildSpec, Layout};
+use crate::cluster_file::Role;
 
 /// Number of bytes at the end of a log that are searched for its last line.
 const LOG_TAIL_BYTES: u64 = 4096;
@@ -55,16 +56,23 @@ impl Child {
         wishes: &SupervisorOptions,
         exits: mpsc::Sender<Exited>,
     ) -> io::Result<()> {
-        let mut command = Command::new(std::env::current_exe()?);
+        let is_quiet = layout.server.is_some() && matches!(self.spec.role, Role::Meta | Role::Segment);
+        // After an upgrade has replaced the program's file, the kernel appends this to its path.
+        let program = std::env::current_exe()?;
+        let mut command = Command::new(program.to_string_lossy().trim_end_matches(" (deleted)"));
         command
             .arg("--supervisor")
             .arg(std::process::id().to_string())
             .args(layout.arguments(&self.spec))
             .args(wishes.log_arguments())
+            // A server's processes share one log, in which these two would hide the engine's lines.
+            .args((is_quiet && wishes.log.is_none()).then_some("--log=warn"))
             .stdin(Stdio::null())
             // Use a separate process group so that Ctrl-C reaches only the supervisor, which controls the shutdown order.
             .process_group(0);
-        redirect_output(&mut command, &self.spec.log);
+        if layout.server.is_none() {
+            redirect_output(&mut command, &self.spec.log);
+        }
         let mut process = command.spawn()?;
         self.pid = process.id();
         self.started = Instant::now();

@@ -9,9 +9,10 @@ use std::time::{Duration, Instant};
 use sextant_node::identity::{DataDir, IdentityError};
 use sextant_node::{http_get, sql_port};
 use tokio::process::Command;
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
 use super::DevError;
+use super::exit_watch::ExitWatch;
 use super::layout::Layout;
 use super::supervisor::{postgres_url, print_line};
 use crate::cluster_file::{ClusterFile, Role};
@@ -135,16 +136,23 @@ pub(crate) async fn stop(dir: &Path) -> Result<(), DevError> {
         print_line(&format!("no cluster runs in {}", dir.display()));
         return Ok(());
     };
+    let watch = ExitWatch::open(target);
     // SAFETY: kill touches no memory. The folder's lock is held, so the process recorded in the folder is the
     // supervisor.
     unsafe { libc::kill(target, libc::SIGTERM) };
-    let deadline = Instant::now() + STOP_TIMEOUT;
-    while is_running(dir) {
-        if Instant::now() >= deadline {
-            return Err(DevError::NotStopped { pid, seconds: STOP_TIMEOUT.as_secs() });
+    let stopped = async {
+        match watch {
+            Some(watch) => watch.exited().await,
+            // The supervisor releases the folder shortly before it exits.
+            None => {
+                while is_running(dir) {
+                    sleep(POLL_INTERVAL).await;
+                }
+            }
         }
-        sleep(POLL_INTERVAL).await;
-    }
+    };
+    let not_stopped = |_| DevError::NotStopped { pid, seconds: STOP_TIMEOUT.as_secs() };
+    timeout(STOP_TIMEOUT, stopped).await.map_err(not_stopped)?;
     print_line("stopped");
     Ok(())
 }

@@ -101,7 +101,22 @@ impl ChildSpec {
     }
 }
 
-/// The processes, ports and folders of a development cluster.
+/// How the processes of `sextant serve` differ from those of a development cluster. They log to the supervisor's output.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct ServerProfile {
+    /// The command line of each role's only process.
+    pub(crate) arguments: Vec<(Role, Vec<OsString>)>,
+    pub(crate) endpoint_arguments: Vec<OsString>,
+    /// The ports that the processes have beside those of their [`ChildSpec`].
+    pub(crate) further_ports: Vec<(SocketAddr, String)>,
+    /// The URL at which clients reach the router.
+    pub(crate) url: String,
+    pub(crate) http_token: String,
+    /// The metadata members, if none is a child.
+    pub(crate) other_members: Vec<SocketAddr>,
+}
+
+/// The processes, ports and folders of a cluster on this machine.
 #[derive(Debug, Clone)]
 pub(crate) struct Layout {
     /// The cluster's data folder.
@@ -140,6 +155,8 @@ pub(crate) struct Layout {
     pub(crate) hold_ms: Option<u64>,
     /// Processes in start order: metadata, storage nodes, writer, replicas, router. Processes added later are appended.
     pub(crate) children: Vec<ChildSpec>,
+    /// Set for `sextant serve`.
+    pub(crate) server: Option<ServerProfile>,
 }
 
 impl Layout {
@@ -188,6 +205,7 @@ impl Layout {
             pool_size: None,
             hold_ms: None,
             children,
+            server: None,
         };
         (1..=replicas + 1).for_each(|id| _ = layout.add_engine(id));
         if replicas > 0 {
@@ -237,7 +255,10 @@ impl Layout {
 
     /// Returns the router's URL, whether or not it has been started.
     pub(crate) fn router_url(&self) -> String {
-        format!("postgresql://postgres@{}/postgres", loopback(self.base_port + ROUTER))
+        match &self.server {
+            Some(server) => server.url.clone(),
+            None => format!("postgresql://postgres@{}/postgres", loopback(self.base_port + ROUTER)),
+        }
     }
 
     pub(crate) fn controller(&self) -> SocketAddr {
@@ -246,6 +267,9 @@ impl Layout {
 
     /// Returns the command-line arguments of an endpoint's engine, without the program name and `--endpoint`.
     pub(crate) fn endpoint_arguments(&self) -> Vec<OsString> {
+        if let Some(server) = &self.server {
+            return server.endpoint_arguments.clone();
+        }
         let engine = spec((&self.dir, 0), (Role::Engine, 0), None, [0, 0]);
         self.arguments(&engine)
     }
@@ -259,10 +283,15 @@ impl Layout {
         of_children
             .chain([(self.controller(), "the controller (HTTP)".to_owned())])
             .chain(self.router().map(|[_, reader]| (reader, "router-1 (SQL, readers)".to_owned())))
+            .chain(self.server.iter().flat_map(|server| server.further_ports.clone()))
     }
 
     /// Returns the command-line arguments of `child`, without the program name.
     pub(crate) fn arguments(&self, child: &ChildSpec) -> Vec<OsString> {
+        if let Some(server) = &self.server {
+            let of_role = server.arguments.iter().filter(|(role, _)| *role == child.role);
+            return of_role.flat_map(|(_, arguments)| arguments.clone()).collect();
+        }
         let mut out: Vec<OsString> = vec![child.role.verb().into()];
         let mut option = |name: &str, value: OsString| out.extend([name.into(), value]);
         option("--listen", child.address.to_string().into());
@@ -356,7 +385,7 @@ impl Layout {
         default.for_part_of_host(2 * self.of(role).count()) as u64
     }
 
-    fn of(&self, role: Role) -> impl Iterator<Item = &ChildSpec> {
+    pub(crate) fn of(&self, role: Role) -> impl Iterator<Item = &ChildSpec> {
         self.children.iter().filter(move |child| child.role == role)
     }
 }

@@ -25,6 +25,7 @@ use sextant_node::identity::{DataDir, IdentityError};
 use sextant_node::logging::Format;
 use sextant_node::net::BindError;
 use sextant_node::pem::TlsError;
+use sextant_node::shutdown;
 use sextant_redo::SegmentLayout;
 
 use crate::certs::{self, CertsError};
@@ -33,11 +34,12 @@ use crate::logs::Logs;
 
 mod child;
 mod detach;
+mod exit_watch;
 mod key;
 pub(crate) mod layout;
 mod replicas;
 mod scrape;
-mod supervisor;
+pub(crate) mod supervisor;
 
 /// Run a whole cluster on this machine: 3 metadata processes, 6 storage nodes in 3 zones, 1 writer
 #[derive(Debug, Args)]
@@ -139,8 +141,8 @@ enum Verb {
 
 /// Options of the supervisor.
 #[derive(Debug)]
-struct SupervisorOptions {
-    /// Whether to restart processes that exit.
+pub(crate) struct SupervisorOptions {
+    /// Whether to restart processes that exit. If a server does not, it fails with its first process.
     restart: bool,
     /// Whether replicas are autoscaled.
     by_load: bool,
@@ -153,6 +155,17 @@ struct SupervisorOptions {
 }
 
 impl SupervisorOptions {
+    /// Returns the options for a fixed set of processes.
+    pub(crate) fn fixed(logs: &Logs, restart: bool) -> SupervisorOptions {
+        SupervisorOptions {
+            restart,
+            by_load: false,
+            follow: None,
+            log: logs.log.clone(),
+            log_format: logs.log_format,
+        }
+    }
+
     /// Returns the logging flags to pass to a child process.
     fn log_arguments(&self) -> impl Iterator<Item = &str> {
         let format = self.log_format.map(Format::name);
@@ -213,6 +226,8 @@ pub(crate) enum DevError {
     Spawn { name: String, source: std::io::Error },
     #[error("cannot {what} {path}: {source}")]
     Io { what: &'static str, path: PathBuf, source: std::io::Error },
+    #[error("{name} {how}, so the server has stopped. The lines above give the cause")]
+    ChildFailed { name: String, how: String, is_misconfigured: bool },
     #[error("the cluster did not start: {reason}")]
     NotStarted { reason: String },
     #[error("the cluster in {dir} runs but does not answer SQL after {seconds} s; it was left running. See {dir}/logs, or stop it with `sextant dev stop --data {dir}`", dir = .dir.display())]
@@ -235,6 +250,7 @@ impl DevError {
                 | DevError::Plain { .. }
                 | DevError::FollowsItself { .. }
                 | DevError::LoadOfFixed
+                | DevError::ChildFailed { is_misconfigured: true, .. }
         )
     }
 }
@@ -300,7 +316,17 @@ async fn start(start: Start, logs: Logs) -> Result<(), DevError> {
         drop(lock);
         return detach::start(&dir, &layout).await;
     }
-    supervisor::run(&dir, layout, wishes, lock).await
+    for made in [Some(&dir.join("logs")), layout.archive.as_ref()].into_iter().flatten() {
+        let io = |source| DevError::Io { what: "create", path: made.clone(), source };
+        sextant_node::identity::create_private_dir(made).map_err(io)?;
+    }
+    scrape::write(&dir, &layout, wishes.by_load)?;
+    let (stop, work) =
+        (std::pin::pin!(shutdown::wait_for_signal()), async |_| std::future::pending::<()>().await);
+    supervisor::run(layout, wishes, stop, work, async {}).await?;
+    drop(lock);
+    supervisor::print_line("stopped");
+    Ok(())
 }
 
 /// Builds the requested layout, checking it against the folder's existing `cluster.json` (`kept`).

@@ -1,17 +1,18 @@
-//! The supervisor of a development cluster. It starts all processes, restarts those that exit, and stops them in order.
+//! The supervisor of `sextant dev` and `sextant serve`. It starts all processes, restarts those that exit, and stops them in order.
 
 use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
+use std::pin::{Pin, pin};
 use std::time::{Duration, Instant};
 
 use scaling::{PollResult, Scaling};
 use sextant_meta::MetaClient;
 use sextant_node::cluster_transport::Mode;
-use sextant_node::identity::DataDir;
 pub(crate) use sextant_node::logging::print_line;
-use sextant_node::{cluster_transport, exit, net, shutdown, sql_port};
+use sextant_node::{cluster_transport, exit, net, shutdown};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::runtime::Builder;
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
 use tokio::time::{sleep, timeout};
 
@@ -24,14 +25,12 @@ use crate::region;
 mod controller;
 mod registry;
 mod scaling;
+mod stop;
 
 /// How long to wait for a port to become free: the processes of a killed cluster take a moment to exit.
 const PORT_TIMEOUT: Duration = Duration::from_secs(3);
-/// How long a process may take to stop by itself before it is killed. The engine flushes its log in that time; a killed
-/// process loses nothing that was acknowledged.
-const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 /// Interval between probes of the SQL port.
-const PROBE_EVERY: Duration = Duration::from_millis(50);
+const PROBE_EVERY: Duration = Duration::from_millis(20);
 /// Interval between attempts to start following another region.
 const FOLLOW_EVERY: Duration = Duration::from_secs(1);
 
@@ -55,7 +54,11 @@ struct Supervisor<'a> {
     layout: Layout,
     children: Vec<Child>,
     wishes: SupervisorOptions,
-    ready: bool,
+    /// Whether the first engine accepts SQL connections.
+    ready: watch::Sender<bool>,
+    /// Why the supervisor must give up.
+    failure: Option<DevError>,
+    controller: Option<controller::ControllerThread>,
     /// Whether the replicas have been started.
     has_replicas: bool,
     scaling: Scaling,
@@ -65,31 +68,51 @@ struct Supervisor<'a> {
     events: mpsc::Sender<Event>,
 }
 
-/// Runs the cluster until SIGINT or SIGTERM. `lock` keeps other supervisors out of `dir`.
-pub(crate) async fn run(
-    dir: &Path,
+/// What the caller's work can do with the running cluster.
+pub(crate) struct Handle {
+    ready: watch::Receiver<bool>,
+    layouts: mpsc::Sender<Layout>,
+}
+
+impl Handle {
+    /// Waits until the first engine accepts SQL connections.
+    pub(crate) async fn ready(&mut self) {
+        // The sender outlives the work.
+        let _ = self.ready.wait_for(|ready| *ready).await;
+    }
+
+    /// Replaces all processes except the first, which is the router in both layouts.
+    pub(crate) async fn replace_processes(&self, layout: Layout) {
+        let _ = self.layouts.send(layout).await;
+    }
+}
+
+/// Runs the cluster until `work` ends, or until `signal` does, in which case it returns `None`. The caller holds the folder's lock.
+/// `after_engines` runs when the engines have stopped, and storage still runs.
+pub(crate) async fn run<T>(
     layout: Layout,
     wishes: SupervisorOptions,
-    lock: DataDir,
-) -> Result<(), DevError> {
-    for made in [Some(&dir.join("logs")), layout.archive.as_ref()].into_iter().flatten() {
-        let io = |source| DevError::Io { what: "create", path: made.clone(), source };
-        sextant_node::identity::create_private_dir(made).map_err(io)?;
-    }
+    mut signal: Pin<&mut impl Future<Output = ()>>,
+    work: impl AsyncFnOnce(Handle) -> T,
+    after_engines: impl Future<Output = ()>,
+) -> Result<Option<T>, DevError> {
     check_ports(&layout).await?;
-    scrape::write(dir, &layout, wishes.by_load)?;
     if let Some(tls_dir) = &layout.tls_dir {
         // The supervisor's own requests to the cluster need a certificate too.
         cluster_transport::enable_tls(tls_dir, Mode::Require)?;
     }
     let (exits, mut exited) = mpsc::channel(64);
     let (events, mut happened) = mpsc::channel(64);
+    let (layouts, mut next_layouts) = mpsc::channel(1);
+    let dir = layout.dir.clone();
     let mut supervisor = Supervisor {
-        dir,
+        dir: &dir,
         children: layout.children.iter().cloned().map(Child::new).collect(),
         layout,
         wishes,
-        ready: false,
+        ready: watch::Sender::new(false),
+        failure: None,
+        controller: None,
         has_replicas: false,
         scaling: Scaling::default(),
         began: Instant::now(),
@@ -97,38 +120,59 @@ pub(crate) async fn run(
         exits,
         events,
     };
-    supervisor.announce();
-    let mut stop = std::pin::pin!(shutdown::wait_for_signal());
-    let controller = supervisor.start_controller()?;
-    let outcome = match supervisor.start_all() {
-        Ok(()) => loop {
+    if !supervisor.is_server() {
+        supervisor.announce();
+    }
+    let handle = Handle { ready: supervisor.ready.subscribe(), layouts };
+    let outcome = async {
+        let mut work = pin!(work(handle));
+        supervisor.start_all()?;
+        loop {
             let event = tokio::select! {
-                () = &mut stop => break Ok(()),
+                biased;
+                () = &mut signal => return Ok(None),
                 Some(exit) = exited.recv() => Event::Exited(exit),
                 Some(event) = happened.recv() => event,
+                Some(layout) = next_layouts.recv() => {
+                    supervisor.replace_processes(layout, &mut exited).await?;
+                    continue;
+                }
+                done = &mut work => return Ok(Some(done)),
             };
             supervisor.on_event(event);
-        },
-        Err(error) => Err(error),
+            supervisor.failure.take().map_or(Ok(()), Err)?;
+        }
     };
-    print_line("stopping: engine, then storage, then metadata");
+    let outcome = outcome.await;
+    let is_signalled = matches!(outcome, Ok(None));
+    if is_signalled {
+        print_line("stopping: engine, then storage, then metadata");
+    }
     tokio::select! {
-        () = supervisor.stop_all(controller, &mut exited) => {}
+        () = supervisor.stop_all(&mut exited, after_engines) => {}
         // A second signal kills all processes immediately. Acknowledged commits survive without a clean shutdown.
-        () = shutdown::wait_for_signal() => supervisor.kill_all(&mut exited).await,
+        () = shutdown::wait_for_signal(), if is_signalled => supervisor.kill_all(&mut exited).await,
     }
     let written = supervisor.write_file(None);
-    drop(lock);
-    print_line("stopped");
-    outcome.and(written)
+    outcome.and_then(|outcome| written.map(|()| outcome))
 }
 
 impl Supervisor<'_> {
+    fn is_server(&self) -> bool {
+        self.layout.server.is_some()
+    }
+
     fn start_all(&mut self) -> Result<(), DevError> {
+        if self.layout.of(Role::Engine).next().is_some() {
+            self.controller = Some(self.start_controller()?);
+        }
         for index in 0..self.children.len() {
-            let spec = &self.children[index].spec;
+            let Child { spec, pid, .. } = &self.children[index];
             // Replicas start later, once the first engine has opened the volume.
-            if !spec.is_replica() && (spec.role != Role::Engine || self.wishes.follow.is_none()) {
+            if pid.is_none()
+                && !spec.is_replica()
+                && (spec.role != Role::Engine || self.wishes.follow.is_none())
+            {
                 self.start(index)?;
             }
         }
@@ -136,6 +180,18 @@ impl Supervisor<'_> {
             self.follow(other);
         }
         self.changed()
+    }
+
+    async fn replace_processes(
+        &mut self,
+        layout: Layout,
+        exited: &mut mpsc::Receiver<Exited>,
+    ) -> Result<(), DevError> {
+        self.stop_behind_router(exited, async {}).await;
+        self.children.truncate(1);
+        self.children.extend(layout.children.iter().skip(1).cloned().map(Child::new));
+        self.layout = layout;
+        self.start_all()
     }
 
     /// Creates the volume as a follower of the cluster in `other`, unless it exists. This must precede the engine, which would
@@ -185,9 +241,10 @@ impl Supervisor<'_> {
         match event {
             Event::Exited(exit) => self.on_exit(exit),
             Event::Restart(index) => {
-                let child = &mut self.children[index];
                 // The child may have been stopped or restarted during the delay.
-                if !child.is_stopped && child.pid.is_none() {
+                if let Some(child) =
+                    self.children.get_mut(index).filter(|child| !child.is_stopped && child.pid.is_none())
+                {
                     child.restarts += 1;
                     self.start_or_later(index);
                 }
@@ -198,7 +255,7 @@ impl Supervisor<'_> {
                 }
             }
             Event::Branches => {
-                if !self.start_router() {
+                if self.is_server() || !self.start_router() {
                     return;
                 }
             }
@@ -211,8 +268,9 @@ impl Supervisor<'_> {
                 first.into_iter().for_each(|index| self.start_or_later(index));
             }
             Event::Ready => {
-                self.ready = self.children.iter().any(|c| c.spec.role == Role::Engine && c.pid.is_some());
-                if self.ready {
+                let is_ready = self.children.iter().any(|c| c.spec.role == Role::Engine && c.pid.is_some());
+                self.ready.send_replace(is_ready);
+                if is_ready && !self.is_server() {
                     self.start_replicas();
                     print_line(&format!("ready after {:.1} s", self.began.elapsed().as_secs_f64()));
                 }
@@ -231,7 +289,7 @@ impl Supervisor<'_> {
             return self.has_left(index);
         }
         if child.spec.role == Role::Engine && !child.spec.is_replica() {
-            self.ready = false;
+            self.ready.send_replace(false);
             self.began = Instant::now();
         }
         let how = match &status {
@@ -242,12 +300,20 @@ impl Supervisor<'_> {
             },
             Err(error) => format!("is lost: {error}"),
         };
+        let is_misconfigured = status.as_ref().is_ok_and(|status| status.code() == Some(exit::USAGE.into()));
+        // A server fails for a wrong setting only at its start. Later, its other processes go on while the file is corrected.
+        if self.layout.server.is_some() && (!self.wishes.restart || is_misconfigured && child.restarts == 0) {
+            self.failure =
+                Some(DevError::ChildFailed { name: child.spec.name.clone(), how, is_misconfigured });
+            return;
+        }
         let next = match self.wishes.restart {
             true => format!("starting it again in {} ms", pause.as_millis()),
             false => "not restarting it".to_owned(),
         };
         print_line(&format!("{} {how}; {next}", child.spec.name));
-        if status.is_ok_and(|status| status.signal().is_none())
+        if self.layout.server.is_none()
+            && status.is_ok_and(|status| status.signal().is_none())
             && let Some(line) = last_line(&child.spec.log)
         {
             print_line(&format!("  last log line: {line}"));
@@ -289,63 +355,12 @@ impl Supervisor<'_> {
     fn watch_sql(&mut self) {
         let (events, sql) = (self.events.clone(), self.layout.sql());
         let watch = tokio::spawn(async move {
-            while !events.is_closed() {
-                if sql_port::probe(sql, Duration::from_secs(1)).await.is_ok() {
-                    // Ignore a send error, which only means that the supervisor is stopping.
-                    let _ = events.send(Event::Ready).await;
-                    return;
-                }
-                sleep(PROBE_EVERY).await;
-            }
+            wait_for_sql(sql).await;
+            // Ignore a send error, which only means that the supervisor is stopping.
+            let _ = events.send(Event::Ready).await;
         });
         if let Some(former) = self.sql_watch.replace(watch) {
             former.abort();
-        }
-    }
-
-    /// Stops the processes one role at a time, and kills those that do not stop in time.
-    async fn stop_all(
-        &mut self,
-        controller: controller::ControllerThread,
-        exited: &mut mpsc::Receiver<Exited>,
-    ) {
-        self.ready = false;
-        let mut controller = Some(controller);
-        for role in [Role::Router, Role::Engine, Role::Segment, Role::Meta] {
-            for child in self.children.iter().filter(|child| child.spec.role == role) {
-                child.signal(libc::SIGTERM);
-                // Send SIGCONT too, because a process stopped by SIGSTOP cannot handle the termination
-                // signal.
-                child.signal(libc::SIGCONT);
-            }
-            if let Some(controller) = controller.take_if(|_| role == Role::Engine) {
-                controller.stop().await;
-            }
-            if timeout(STOP_TIMEOUT, self.all_ended(role, exited)).await.is_err() {
-                for child in self.children.iter().filter(|child| child.spec.role == role) {
-                    if child.pid.is_some() {
-                        print_line(&format!("{} did not stop in time; killing it", child.spec.name));
-                    }
-                    child.signal(libc::SIGKILL);
-                }
-                self.all_ended(role, exited).await;
-            }
-        }
-    }
-
-    async fn kill_all(&mut self, exited: &mut mpsc::Receiver<Exited>) {
-        print_line("killing all processes");
-        self.children.iter().for_each(|child| child.signal(libc::SIGKILL));
-        for role in [Role::Router, Role::Engine, Role::Segment, Role::Meta] {
-            self.all_ended(role, exited).await;
-        }
-    }
-
-    async fn all_ended(&mut self, role: Role, exited: &mut mpsc::Receiver<Exited>) {
-        while self.children.iter().any(|child| child.spec.role == role && child.pid.is_some()) {
-            if let Some(Exited { index, .. }) = exited.recv().await {
-                self.children[index].ended();
-            }
         }
     }
 
@@ -375,7 +390,14 @@ impl Supervisor<'_> {
             archive_url: self.layout.archive_url.clone(),
             tls_dir: self.layout.tls_dir.clone(),
             supervisor_pid,
-            ready: self.ready,
+            ready: *self.ready.borrow(),
+            is_server: self.is_server(),
+            other_members: self
+                .layout
+                .server
+                .iter()
+                .flat_map(|server| server.other_members.clone())
+                .collect(),
             children: children.collect(),
         };
         Ok(file.write(self.dir)?)
@@ -430,9 +452,26 @@ impl Supervisor<'_> {
     }
 }
 
+/// Waits until a server answers at an SQL port. It asks for GSSAPI encryption, which is always declined, because a request for TLS
+/// would be logged as a failed handshake.
+pub(crate) async fn wait_for_sql(address: std::net::SocketAddr) {
+    const GSSENC_REQUEST: [u8; 8] = [0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x30];
+    let ask = async || {
+        let mut stream = tokio::net::TcpStream::connect(address).await?;
+        stream.write_all(&GSSENC_REQUEST).await?;
+        stream.read_u8().await
+    };
+    while !matches!(timeout(Duration::from_secs(1), ask()).await, Ok(Ok(_))) {
+        sleep(PROBE_EVERY).await;
+    }
+}
+
 /// Returns the libpq connection URL of the cluster.
 pub(crate) fn postgres_url(layout: &Layout) -> String {
-    format!("postgresql://postgres@{}/postgres", layout.sql())
+    match layout.server {
+        Some(_) => layout.router_url(),
+        None => format!("postgresql://postgres@{}/postgres", layout.sql()),
+    }
 }
 
 /// Checks that all ports are free before starting anything. The error names the process that needs the port.

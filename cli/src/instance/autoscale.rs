@@ -95,6 +95,8 @@ pub(crate) enum AutoscaleError {
     OtherVolume { volume: String },
     #[error("--instances: {why}")]
     Names { why: String },
+    #[error("`sextant serve` runs no replicas. Grow it to several hosts first")]
+    OneHost,
     #[error(transparent)]
     Wish(#[from] PolicyFileError),
 }
@@ -180,6 +182,9 @@ pub(super) async fn run(asked: Autoscale) -> Result<(), InstanceError> {
     }
     let file = ClusterFile::read(dir).map_err(TargetError::from)?;
     let file = file.ok_or_else(|| TargetError::NoCluster { dir: dir.to_owned() })?;
+    if file.is_server {
+        return Err(AutoscaleError::OneHost.into());
+    }
     let before = AutoscalePolicy::read(dir);
     let (autoscale, mut state) = if asked.changes_nothing() {
         (before.map_err(AutoscaleError::from)?, State::Kept)

@@ -155,27 +155,38 @@ pub(crate) async fn run(verb: Verb) -> Result<(), InstanceError> {
         took_ms: 0,
     };
     if !autoscale_args.change.dry_run {
-        done.epoch = wait(&client, &done, began).await?;
+        done.epoch = wait(&client, &done.volume, &done.to, began).await?;
         done.state = State::Done;
         done.took_ms = u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX);
     }
     Ok(autoscale_args.change.ask.output.print(&done)?)
 }
 
+/// Hands a volume over to the standby `to`, and waits until that serves it.
+pub(crate) async fn switch_over(client: &MetaClient, volume: &str, to: &str) -> Result<(), InstanceError> {
+    let began = Instant::now();
+    client.switch_over(client.volume(volume).await?.id, Some(to), false, false).await?;
+    wait(client, volume, to, began).await.map(drop)
+}
+
 /// Waits until the new writer serves the volume, and returns its epoch.
-async fn wait(client: &MetaClient, wished: &Done, began: Instant) -> Result<VolumeEpoch, InstanceError> {
+async fn wait(
+    client: &MetaClient,
+    volume: &str,
+    to: &str,
+    began: Instant,
+) -> Result<VolumeEpoch, InstanceError> {
     loop {
-        let writer = client.volume(&wished.volume).await?.writer;
-        if let Some(WriterInfo { epoch, http, .. }) =
-            writer.as_ref().filter(|writer| writer.instance == wished.to)
+        let writer = client.volume(volume).await?.writer;
+        if let Some(WriterInfo { epoch, http, .. }) = writer.as_ref().filter(|writer| writer.instance == to)
             && serves(http).await
         {
             return Ok(*epoch);
         }
         if began.elapsed() >= TIMEOUT {
             return Err(InstanceError::NotDone {
-                volume: wished.volume.clone(),
-                to: wished.to.clone(),
+                volume: volume.to_owned(),
+                to: to.to_owned(),
                 now: writer.map_or_else(|| "nobody".to_owned(), |writer| writer.instance),
                 seconds: TIMEOUT.as_secs(),
             });

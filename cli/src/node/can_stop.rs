@@ -104,7 +104,15 @@ pub(crate) async fn answer(ask: &Ask, nodes: &[u64], az: Option<AzId>) -> Result
 
 /// Samples the cluster twice and evaluates the effect of the stop.
 pub(super) async fn evaluate_stop(ask: &Ask, nodes: &[u64], az: Option<AzId>) -> Result<Answer, NodeError> {
-    let meta = ask.target.addresses()?;
+    evaluate_at(ask.target.addresses()?, nodes, az).await
+}
+
+/// Whether the storage nodes can be stopped together, in the cluster with these metadata members.
+pub(crate) async fn can_stop_nodes(meta: Vec<SocketAddr>, nodes: &[NodeId]) -> Result<bool, NodeError> {
+    Ok(evaluate_at(meta, &Vec::from_iter(nodes.iter().map(|node| node.0)), None).await?.can_stop)
+}
+
+async fn evaluate_at(meta: Vec<SocketAddr>, nodes: &[u64], az: Option<AzId>) -> Result<Answer, NodeError> {
     let before = collect::collect(meta.clone()).await?;
     tokio::time::sleep(APART).await;
     let now = collect::collect(meta).await?;

@@ -12,6 +12,7 @@ use clap::{Args, Subcommand};
 use sextant_meta::{ClusterView, MetaError, NodeInfo};
 use sextant_redo::{AzId, NodeId};
 
+pub(crate) use self::can_stop::can_stop_nodes;
 use crate::inventory;
 use crate::replace::ReplaceError;
 use crate::status::StatusError;

@@ -29,14 +29,17 @@ pub(crate) fn initial_verifier(file: Option<&Path>) -> Result<Option<Verifier>, 
     if password.is_empty() {
         return Err(RoleError::Wrong(format!("{place} is empty: it has to hold a password")));
     }
-    // As in CREATE ROLE, the text may already be a verifier.
+    verifier_of(password).map(Some).map_err(RoleError::Wrong)
+}
+
+/// Hashes a password. As in CREATE ROLE, the text may already be a verifier.
+pub(crate) fn verifier_of(password: &str) -> Result<Verifier, String> {
     if let Some(verifier) = Verifier::parse(password) {
-        return Ok(Some(verifier));
+        return Ok(verifier);
     }
     let mut salt = [0; SALT_BYTES];
-    getrandom::fill(&mut salt)
-        .map_err(|error| RoleError::Wrong(format!("cannot generate a random salt: {error}")))?;
-    Ok(Some(Verifier::new(password, salt)))
+    getrandom::fill(&mut salt).map_err(|error| format!("cannot generate a random salt: {error}"))?;
+    Ok(Verifier::new(password, salt))
 }
 
 #[cfg(test)]

@@ -7,6 +7,7 @@
 //! | [`values_layers`] | the layers of the modules of `engine/values` |
 //! | [`dropping`] | dropping a volume frees its storage and stops its engine |
 //! | [`dev`] | starting, stopping and restarting with `sextant dev` |
+//! | [`serving`], [`rolling_upgrade`] | `sextant serve` and `sextant upgrade` |
 //! | [`deploying`] | `sextant deploy plan`, the installation of its files, and `sextant doctor` |
 //! | [`status`] | the output of `sextant status` |
 //! | [`health`], [`disasters`] | findings while every process runs; the commands of the manual's page on disasters |
@@ -128,6 +129,7 @@ mod recovery;
 mod regions;
 mod replacing;
 mod replicas;
+mod rolling_upgrade;
 mod router_tls;
 mod routes;
 mod routing;
@@ -135,6 +137,7 @@ mod salvage;
 mod scaling;
 mod scheduled_jobs;
 mod server_settings;
+mod serving;
 mod status;
 mod stuck_writes;
 mod tails;

@@ -1,4 +1,4 @@
-//! Runs the operator's commands that start and stop replicas outside a development cluster.
+//! Runs the operator's commands that start, stop or restart processes outside a development cluster.
 //!
 //! Invariants: no shell is involved unless the command invokes one. The instance name is passed in the environment, never
 //! interpolated. A command that hangs is killed together with its children.
@@ -46,7 +46,14 @@ impl Command {
         cluster: &[(&str, String)],
         max_wait: Duration,
     ) -> Result<(), String> {
-        let mut child = self.start(task, cluster).map_err(|error| format!("{}: {error}", self.program))?;
+        let instance =
+            [("SEXTANT_INSTANCE", task.instance.clone()), ("SEXTANT_NUMBER", task.number.to_string())];
+        self.run_with(&[&instance[..], cluster].concat(), max_wait).await
+    }
+
+    /// Runs the command with these environment variables, and kills it after `max_wait`. Its output goes to stderr.
+    pub async fn run_with(&self, variables: &[(&str, String)], max_wait: Duration) -> Result<(), String> {
+        let mut child = self.start(variables).map_err(|error| format!("{}: {error}", self.program))?;
         match timeout(max_wait, child.wait()).await {
             Ok(Ok(status)) if status.success() => Ok(()),
             Ok(status) => Err(format!("{}: {}", self.program, ended(status))),
@@ -61,13 +68,11 @@ impl Command {
         }
     }
 
-    fn start(&self, task: &Task, cluster: &[(&str, String)]) -> io::Result<Child> {
+    fn start(&self, variables: &[(&str, String)]) -> io::Result<Child> {
         let out = io::stderr().as_fd().try_clone_to_owned()?;
         Process::new(&self.program)
             .args(&self.arguments)
-            .env("SEXTANT_INSTANCE", &task.instance)
-            .env("SEXTANT_NUMBER", task.number.to_string())
-            .envs(cluster.iter().map(|(name, value)| (name, value)))
+            .envs(variables.iter().map(|(name, value)| (name, value)))
             .stdin(Stdio::null())
             // Keep stdout for this program's own output, which may be parsed.
             .stdout(out)

@@ -39,7 +39,7 @@ impl Supervisor<'_> {
         let client = MetaClient::new(meta.collect()).with_operator("controller");
         let controller = Controller {
             http: self.layout.controller(),
-            http_token: None,
+            http_token: self.layout.server.as_ref().map(|server| server.http_token.clone()),
             manager: Manager {
                 client,
                 archive: archive.clone(),
@@ -51,13 +51,13 @@ impl Supervisor<'_> {
         let mut arguments = self.layout.endpoint_arguments();
         arguments.extend(self.wishes.log_arguments().map(Into::into));
         let (logs, events, (stop, stopped)) =
-            (self.dir.join("logs"), self.events.clone(), oneshot::channel());
+            ((!self.is_server()).then(|| self.dir.join("logs")), self.events.clone(), oneshot::channel());
         let spawn = |runtime: tokio::runtime::Runtime| {
             std::thread::Builder::new().name("controller".to_owned()).spawn(move || {
                 // If the queue is full, the next change reports again.
                 let on_volumes = || _ = events.try_send(Event::Branches);
                 let stop = Box::pin(async { _ = stopped.await });
-                let engines = Engines::Processes(Processes::new(arguments, Some(logs)), Host::default());
+                let engines = Engines::Processes(Processes::new(arguments, logs), Host::default());
                 if let Err(error) =
                     runtime.block_on(controller::start(controller, engines, &on_volumes, stop))
                 {
