@@ -63,6 +63,9 @@ pub(crate) struct ClusterFile {
     /// Whether `sextant serve` runs the cluster.
     #[serde(default)]
     pub(crate) is_server: bool,
+    /// The folder of a server's Unix-domain socket, which has the number of the router's port.
+    #[serde(default)]
+    pub(crate) socket_dir: Option<PathBuf>,
     /// The metadata members on other hosts, once the server runs only its router.
     #[serde(default)]
     pub(crate) other_members: Vec<SocketAddr>,

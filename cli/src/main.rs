@@ -219,7 +219,8 @@ enum SegmentVerb {
 fn main() -> ExitCode {
     sextant_meta::set_runbooks(include_str!("../../docs/operations.md"));
     let program = Cli::command();
-    let given = program.clone().get_matches();
+    let given =
+        program.clone().get_matches_from(serve::postgres_flags::translate(&program, std::env::args_os()));
     roles::settings::record_flags(&program, &given);
     let cli = Cli::from_arg_matches(&given).unwrap_or_else(|error| error.exit());
     if let Some(parent) = cli.supervisor

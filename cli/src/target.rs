@@ -33,7 +33,7 @@ pub(crate) struct Target {
 }
 
 /// Returns the folder of a server that was started without `--data` in this environment, if there is one, or else the usual default.
-fn default_data() -> &'static str {
+pub(crate) fn default_data() -> &'static str {
     static FOUND: LazyLock<Option<String>> = LazyLock::new(|| {
         let has_cluster = |dir: &Path| ClusterFile::read(dir).is_ok_and(|file| file.is_some());
         let dir = Some(serve::default_dir())

@@ -1,6 +1,6 @@
 //! Finds the engine of a volume, and opens read-only SQL sessions on it.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::Args;
@@ -10,6 +10,8 @@ use tokio_postgres::{Client, Config, NoTls};
 
 use super::tls::Tls;
 use super::{CheckError, describe};
+use crate::cluster_file::{ClusterFile, Role};
+use crate::serve::State;
 use crate::target::Target;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
@@ -29,9 +31,10 @@ pub(crate) struct Server {
     /// Connect to this engine, replica or router instead of the volume's writer
     #[arg(long, value_name = "HOST:PORT", conflicts_with = "volume")]
     engine: Option<String>,
-    /// Superuser to connect as. The password, if one is needed, is taken from PGPASSWORD
-    #[arg(long, value_name = "NAME", default_value = "postgres")]
-    user: String,
+    /// Superuser to connect as. The password, if one is needed, is taken from PGPASSWORD. Default: postgres, or the first superuser of
+    /// `sextant serve`
+    #[arg(long, value_name = "NAME")]
+    user: Option<String>,
     /// Use TLS for SQL, and verify the engine's certificate against the authorities in this PEM file
     #[arg(long, value_name = "FILE")]
     sql_ca: Option<PathBuf>,
@@ -51,11 +54,18 @@ impl Engine {
             None => writer_of(&server.volume, target).await?,
         };
         let mut config = Config::new();
-        match address.rsplit_once(':').and_then(|(host, port)| Some((host, port.parse().ok()?))) {
-            Some((host, port)) => config.host(host.trim_matches(['[', ']'])).port(port),
-            None => config.host(&address),
+        let dir = target.folder().filter(|_| server.engine.is_none());
+        let socket = dir.filter(|_| server.volume == "main" && server.sql_ca.is_none()).and_then(socket_of);
+        match (socket, address.rsplit_once(':').and_then(|(host, port)| Some((host, port.parse().ok()?)))) {
+            (Some((dir, port)), _) => config.host_path(dir).port(port),
+            (None, Some((host, port))) => config.host(host.trim_matches(['[', ']'])).port(port),
+            (None, None) => config.host(&address),
         };
-        config.user(&server.user).application_name("sextant check").connect_timeout(CONNECT_TIMEOUT);
+        let user = server.user.clone().or_else(|| Some(State::read(dir?).ok()??.user));
+        config
+            .user(user.as_deref().unwrap_or("postgres"))
+            .application_name("sextant check")
+            .connect_timeout(CONNECT_TIMEOUT);
         if let Ok(password) = std::env::var("PGPASSWORD") {
             config.password(password);
         }
@@ -88,6 +98,14 @@ impl Engine {
         client.batch_execute(SESSION).await?;
         Ok(client)
     }
+}
+
+/// Returns the folder and the port number of a server's socket, unless its cluster has grown and may have another writer.
+fn socket_of(dir: &Path) -> Option<(PathBuf, u16)> {
+    State::read(dir).ok()?.filter(|state| state.advertise.is_none())?;
+    let file = ClusterFile::read(dir).ok()??;
+    let router = file.children.iter().find(|child| child.role == Role::Router)?;
+    Some((file.socket_dir?, router.address.port()))
 }
 
 /// Returns the SQL address of the volume's writer, or of its paused engine, which resumes on connection.

@@ -111,6 +111,7 @@ pub(crate) struct ServerProfile {
     pub(crate) further_ports: Vec<(SocketAddr, String)>,
     /// The URL at which clients reach the router.
     pub(crate) url: String,
+    pub(crate) socket_dir: PathBuf,
     pub(crate) http_token: String,
     /// The metadata members, if none is a child.
     pub(crate) other_members: Vec<SocketAddr>,

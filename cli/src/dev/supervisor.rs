@@ -153,7 +153,8 @@ pub(crate) async fn run<T>(
         // A second signal kills all processes immediately. Acknowledged commits survive without a clean shutdown.
         () = shutdown::wait_for_signal(), if is_signalled => supervisor.kill_all(&mut exited).await,
     }
-    let written = supervisor.write_file(None);
+    let written =
+        supervisor.write_file(None).or_else(|error| if supervisor.is_server() { Ok(()) } else { Err(error) });
     outcome.and_then(|outcome| written.map(|()| outcome))
 }
 
@@ -179,7 +180,8 @@ impl Supervisor<'_> {
         if let Some(other) = self.wishes.follow.clone() {
             self.follow(other);
         }
-        self.changed()
+        // A server must start on a full disk, where its processes release their reserves. The next event writes the file again.
+        self.changed().or_else(|error| if self.is_server() { Ok(()) } else { Err(error) })
     }
 
     async fn replace_processes(
@@ -392,6 +394,7 @@ impl Supervisor<'_> {
             supervisor_pid,
             ready: *self.ready.borrow(),
             is_server: self.is_server(),
+            socket_dir: self.layout.server.as_ref().map(|server| server.socket_dir.clone()),
             other_members: self
                 .layout
                 .server

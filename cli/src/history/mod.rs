@@ -29,7 +29,6 @@ use sextant_node::encryption::KeyError;
 use sextant_redo::{ClusterId, NodeId, VolumeId};
 
 use crate::archive_key_flags::ArchiveKeyFlags;
-use crate::cluster_file::DEFAULT_DATA;
 use crate::table::{Table, bytes, or_dash};
 use crate::target::{Output, TargetError};
 use volumes::Summary;
@@ -63,7 +62,7 @@ pub(crate) struct Options {
     #[arg(long, value_name = "URL")]
     archive: Option<String>,
     /// Use the archive of the `sextant dev` cluster in this folder
-    #[arg(long, value_name = "DIR", default_value = DEFAULT_DATA)]
+    #[arg(long, value_name = "DIR", default_value = crate::target::default_data())]
     data: PathBuf,
     #[command(flatten)]
     keys: ArchiveKeyFlags,

@@ -115,10 +115,13 @@ impl Environment {
                 "--lc-messages" | "--lc-monetary" | "--lc-numeric" | "--lc-time" => {
                     self.settings.push(format!("{}={}", name[2..].replace('-', "_"), argument()?));
                 }
+                "-T" | "--text-search-config" => {
+                    self.settings.push(format!("default_text_search_config={}", argument()?))
+                }
                 "-c" | "--set" => self.settings.push(argument()?),
                 "-A" | "--auth" => {
-                    self.host_method = method(&argument()?, &[])?;
-                    self.local_method = self.host_method.clone();
+                    self.local_method = method(&argument()?, &["peer"])?;
+                    self.host_method = self.local_method.replace("peer", METHODS[0]);
                 }
                 "--auth-host" => self.host_method = method(&argument()?, &[])?,
                 "--auth-local" => self.local_method = method(&argument()?, &["peer"])?,
@@ -129,6 +132,9 @@ impl Environment {
                     ));
                 }
             }
+        }
+        if provider.as_deref() == Some("icu") && self.icu_locale.is_none() {
+            self.icu_locale = locale.take();
         }
         self.collation = collation.or(locale.clone()).or(self.collation.take());
         self.ctype = ctype.or(locale).or(self.ctype.take());

@@ -11,8 +11,12 @@ use super::environment::Environment;
 use super::{Serve, ServeError, file_error, processes, settings};
 use crate::cluster_file::DEFAULT_DATA;
 use crate::private_file;
+use crate::roles::password::verifier_of;
 
 const STATE_FILE: &str = "serve.json";
+const ARCHIVE_DIR: &str = "archive";
+/// The verifier of the first password, which the superuser of a volume without any gets, as in an empty branch.
+pub(super) const PASSWORD_FILE: &str = "superuser-password";
 pub(crate) const CERTS_DIR: &str = "certs";
 pub(crate) const HBA_FILE: &str = "pg_hba.conf";
 pub(crate) const TOKEN_FILE: &str = "http-token";
@@ -94,6 +98,20 @@ pub(super) fn refuse_postgres(dir: &Path) -> Result<(), ServeError> {
     }
 }
 
+/// Returns the error for a folder that is not a server's, but has the file `entry`.
+pub(super) fn not_empty(dir: &Path, entry: &str) -> ServeError {
+    let (name, archive) = (dir.display(), dir.join(ARCHIVE_DIR));
+    let restore = if archive.is_dir() {
+        format!(". To restore its backups there, add `--restore {}`", archive.display())
+    } else {
+        String::new()
+    };
+    ServeError::Usage(format!(
+        "{name} is neither empty nor the folder of a server: it holds \"{entry}\"; nothing was changed. Give an empty folder with --data \
+         or PGDATA{restore}"
+    ))
+}
+
 /// A data folder that this process has locked.
 pub(super) struct Folder {
     /// The absolute path.
@@ -115,12 +133,16 @@ impl Folder {
             IdentityError::Io { ref source, .. } if source.kind() == ErrorKind::PermissionDenied => {
                 ServeError::Usage(format!("{error}. Give the folder to the server's user, or start the server as root with --user"))
             }
+            IdentityError::NotOurs { entry, .. } => not_empty(dir, &entry),
             IdentityError::Io { .. } => ServeError::Failed(error.to_string()),
             other => ServeError::Usage(other.to_string()),
         })?;
         let dir = dir.canonicalize().map_err(file_error("use", dir))?;
         let stored = State::read(&dir)?;
-        if stored.is_none() && dir.join(processes::META_DIR).exists() {
+        let has_data = || {
+            processes::node_dirs().chain([processes::META_DIR.to_owned()]).any(|name| dir.join(name).exists())
+        };
+        if stored.is_none() && has_data() {
             return Err(ServeError::Usage(format!(
                 "{} has data but no {STATE_FILE}; nothing was changed. Restore that file, or restore the archive into an empty folder",
                 dir.display()
@@ -138,9 +160,17 @@ impl Folder {
         if let Some(wanted) = serve.base_port.filter(|wanted| *wanted != state.base_port) {
             return Err(crate::dev::DevError::OtherBasePort { dir, kept: state.base_port, wanted }.into());
         }
-        state.advertise = serve.advertise.map(super::growth::check_address).transpose()?.or(state.advertise);
-        if let Some(archive) = &serve.archive {
-            state.archive = Some(super::backup::prepare_archive(archive)?);
+        state.advertise = serve.advertise.or(state.advertise);
+        if let Some(ip) = state.advertise.filter(|_| state.other_members.is_empty()) {
+            super::growth::check_address(ip)?;
+        }
+        match &serve.archive {
+            Some(archive) => state.archive = Some(super::backup::prepare_archive(archive)?),
+            None if !state.is_initialised => {
+                let path = dir.join(ARCHIVE_DIR);
+                create_private_dir(&path).map_err(file_error("create", &path))?;
+            }
+            None => {}
         }
         Ok(Folder { dir, state, stored, _lock: lock })
     }
@@ -159,11 +189,11 @@ impl Folder {
         Ok(())
     }
 
-    /// Removes what an unfinished first start has left, and creates the files of a new server.
+    /// Removes what an unfinished first start has left, and creates the files of a new server. The archive is never removed.
     pub(super) fn reset(&mut self, environment: &Environment) -> Result<(), ServeError> {
         (self.state.user, self.state.database) = (environment.user.clone(), environment.database.clone());
         self.save()?;
-        for name in processes::data_dirs().chain(["archive".to_owned()]) {
+        for name in processes::data_dirs() {
             let path = self.dir.join(name);
             match std::fs::remove_dir_all(&path) {
                 Err(error) if error.kind() != ErrorKind::NotFound => {
@@ -189,6 +219,12 @@ impl Folder {
             (PRIVATE_HBA_FILE.to_owned(), "localowner all all trust\n".to_owned()),
             (settings::FILE.to_owned(), conf),
         ];
+        let verifier =
+            environment.password.as_deref().map(verifier_of).transpose().map_err(ServeError::Failed)?;
+        files.push((
+            PASSWORD_FILE.to_owned(),
+            verifier.map(|verifier| format!("{verifier}\n")).unwrap_or_default(),
+        ));
         for name in processes::CONFIG_FILES {
             let token = if ["segment", "router"].contains(&name) {
                 String::new()
@@ -208,7 +244,7 @@ impl Folder {
 }
 
 pub(super) fn archive_of(dir: &Path, state: &State) -> String {
-    state.archive.clone().unwrap_or_else(|| dir.join("archive").display().to_string())
+    state.archive.clone().unwrap_or_else(|| dir.join(ARCHIVE_DIR).display().to_string())
 }
 
 fn rules(Environment { host_method, local_method, .. }: &Environment) -> String {

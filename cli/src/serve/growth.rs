@@ -23,7 +23,8 @@ pub(super) fn check_address(ip: IpAddr) -> Result<IpAddr, ServeError> {
     match !ip.is_unspecified() && TcpListener::bind((ip, 0)).is_ok() {
         true => Ok(ip),
         false => Err(ServeError::Usage(format!(
-            "--advertise: {ip} is not an address of this host; nothing was changed. A container needs the host's network"
+            "the advertised address {ip} does not belong to this host; nothing was changed. Give the present one with --advertise. A \
+             container needs the host's network"
         ))),
     }
 }

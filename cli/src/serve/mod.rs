@@ -3,7 +3,7 @@
 //! | module | purpose |
 //! | --- | --- |
 //! | [`environment`] | the `POSTGRES_*` variables |
-//! | [`settings`] | `-c name=value` and `postgresql.conf` |
+//! | [`settings`], [`postgres_flags`] | `-c name=value` and `postgresql.conf`; the other flags of PostgreSQL |
 //! | [`sizes`] | divides the memory and the disk among the processes |
 //! | [`folder`] | finds, locks and resets the data folder, and keeps its state |
 //! | [`processes`] | the processes and their command lines |
@@ -40,6 +40,7 @@ pub(crate) mod folder;
 mod growth;
 pub(crate) mod init_process;
 pub(crate) mod os_user;
+pub(crate) mod postgres_flags;
 pub(crate) mod processes;
 mod running;
 mod settings;
@@ -141,8 +142,8 @@ pub(crate) async fn run(serve: Serve, logs: Logs) -> Result<(), ServeError> {
     folder::refuse_postgres(&dir)?;
     if let Some(user) = &serve.user {
         let socket_dir = serve.socket_dir.as_deref().unwrap_or(Path::new(settings::SOCKET_DIR));
-        let archive = serve.archive.as_deref().filter(|archive| !archive.contains("://")).map(Path::new);
-        os_user::hand_over(user, [Some(dir.as_path()), archive].into_iter().flatten(), socket_dir)?;
+        let archives = serve.archive.iter().chain(&serve.restore).map(Path::new);
+        os_user::hand_over(user, &dir, archives, socket_dir)?;
     }
     let mut folder = Folder::open(&dir, &serve)?;
     shutdown::ignore_hangups();
@@ -175,9 +176,7 @@ async fn initialise(
     let environment = environment.map_err(ServeError::Usage)?;
     let source = serve.restore.clone().map(|from| if from.is_empty() { folder.archive() } else { from });
     if source.is_none() {
-        if let Some(archive) = &folder.state.archive {
-            backup::refuse_used_archive(archive).await?;
-        }
+        backup::refuse_used_archive(&folder.archive()).await?;
         environment.check_password().map_err(ServeError::Usage)?;
     }
     folder.reset(&environment)?;

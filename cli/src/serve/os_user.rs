@@ -1,6 +1,6 @@
 //! Gives up root, and gives the server's folders to its user.
 
-use std::ffi::CString;
+use std::ffi::{CStr, CString, OsStr};
 use std::io;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::{MetadataExt, lchown};
@@ -20,10 +20,11 @@ pub(super) fn can_write(dir: &Path) -> bool {
     dir.is_dir() && CString::new(dir.as_os_str().as_bytes()).is_ok_and(may)
 }
 
-/// If this process is root, gives `dirs` with their contents to the user, creates the socket's folder, and becomes that user.
+/// If this process is root, gives the data folder and the archives to the user, creates the socket's folder, and becomes that user.
 pub(super) fn hand_over<'a>(
     name: &str,
-    dirs: impl Iterator<Item = &'a Path>,
+    data: &Path,
+    archives: impl Iterator<Item = &'a Path>,
     socket_dir: &Path,
 ) -> Result<(), ServeError> {
     if !is_root() {
@@ -33,22 +34,23 @@ pub(super) fn hand_over<'a>(
     let found = CString::new(name).ok().and_then(|name| unsafe { libc::getpwnam(name.as_ptr()).as_ref() });
     let ids = found.map(|user| (user.pw_uid, user.pw_gid));
     let ids = ids.ok_or_else(|| ServeError::Usage(format!("--user: there is no user \"{name}\"")))?;
-    for dir in dirs {
-        // A folder with other files is refused later, and must keep its owner.
-        let is_usable = || {
-            let is_foreign = |entry: io::Result<std::fs::DirEntry>| {
-                !entry.is_ok_and(|entry| entry.file_name() == "lost+found")
-            };
-            dir.join("identity.json").exists()
-                || dir.read_dir().is_ok_and(|mut entries| !entries.any(is_foreign))
-        };
-        std::fs::create_dir_all(dir).map_err(file_error("create", dir))?;
-        if is_usable() {
-            dir.canonicalize()
-                .and_then(|dir| give(&dir, ids))
-                .map_err(file_error("change the owner of", dir))?;
-        }
+    std::fs::create_dir_all(data).map_err(file_error("create", data))?;
+    // A folder with other files keeps its owner.
+    let other_entry = |dir: &Path, is_own: fn(&OsStr) -> bool| {
+        let mut names = dir.read_dir().ok()?.flatten().map(|entry| entry.file_name());
+        names.find(|name| name != "lost+found" && !is_own(name))
+    };
+    if let Some(name) =
+        other_entry(data, |name| name == "lock").filter(|_| !data.join("identity.json").exists())
+    {
+        return Err(super::folder::not_empty(data, &name.to_string_lossy()));
     }
+    let is_cluster = |name: &OsStr| name.len() == 32 && name.as_bytes().iter().all(u8::is_ascii_hexdigit);
+    for dir in archives.filter(|dir| dir.is_dir() && other_entry(dir, is_cluster).is_none()) {
+        // A read-only archive can be restored from, and any other is checked later.
+        let _ = dir.canonicalize().and_then(|dir| give(&dir, ids));
+    }
+    data.canonicalize().and_then(|dir| give(&dir, ids)).map_err(file_error("change the owner of", data))?;
     // A folder that exists is shared with others. Without one, the server uses /tmp.
     let _ = std::fs::create_dir(socket_dir).and_then(|()| give(socket_dir, ids));
     switch_to(ids)
@@ -75,6 +77,12 @@ pub(crate) fn become_owner_of(dir: &Path) -> Result<(), ServeError> {
 }
 
 fn switch_to((uid, gid): (u32, u32)) -> Result<(), ServeError> {
+    // SAFETY: the entry's folder is a C string. A command calls this before it starts a thread that reads the environment.
+    unsafe {
+        if let Some(user) = libc::getpwuid(uid).as_ref() {
+            std::env::set_var("HOME", OsStr::from_bytes(CStr::from_ptr(user.pw_dir).to_bytes()));
+        }
+    }
     // SAFETY: the list has one group. The C library applies each call to all threads.
     match unsafe {
         libc::setgroups(1, &raw const gid) == 0 && libc::setgid(gid) == 0 && libc::setuid(uid) == 0

@@ -228,6 +228,7 @@ impl Server {
             endpoint_arguments: self.endpoint_line(&tls_dir).0,
             further_ports: (1..NODES).flat_map(further_node).collect(),
             url: self.url(),
+            socket_dir: self.socket_dir.clone(),
             http_token: std::fs::read_to_string(&token)
                 .map_err(file_error("read", &token))?
                 .trim()
@@ -329,6 +330,10 @@ impl Server {
     fn add_client_flags(&self, line: &mut Line, tls_dir: &Path) {
         line.path("--hba-file", self.hba_file());
         line.value("--archive", self.archive());
+        let password = self.dir.join(folder::PASSWORD_FILE);
+        if password.metadata().is_ok_and(|file| file.len() > 0) {
+            line.path("--superuser-password-file", password);
+        }
         for router in [Some(LOOPBACK), self.state.advertise].into_iter().flatten() {
             line.value("--proxy-protocol-networks", router);
         }

@@ -61,9 +61,14 @@ fn start_message(server: &Server) -> String {
     let archive = server.archive();
     let device =
         |path: &std::path::Path| path.metadata().ok().map(|file| std::os::unix::fs::MetadataExt::dev(&file));
-    let after_loss = match device(archive.as_ref()) == device(&server.dir) {
-        true => "The loss of the disk loses ALL data: give --archive a bucket or another disk",
-        false => "The loss of the disk loses at most a minute of them",
+    let after_loss = match device(archive.as_ref()) {
+        None if !archive.contains("://") => {
+            "The loss of the disk loses ALL data, because the folder of the backups is missing"
+        }
+        of_archive if of_archive == device(&server.dir) => {
+            "The loss of the disk loses ALL data: give --archive a bucket or another disk"
+        }
+        _ => "While `sextant health` finds no problem, the loss of the disk loses at most a minute of them",
     };
     format!(
         "Sextant {version} on 1 host and 1 disk, with {memory} of memory\n  \

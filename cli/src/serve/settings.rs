@@ -67,7 +67,11 @@ impl Settings {
             "port" => self.port = Some(number()?),
             "listen_addresses" => {
                 self.listen = match value.trim() {
-                    "*" => None,
+                    list if list.split(',').any(|one| ["*", "0.0.0.0", "::"].contains(&one.trim()))
+                        && list != "0.0.0.0" =>
+                    {
+                        None
+                    }
                     "localhost" => Some(Ipv4Addr::LOCALHOST.into()),
                     one => Some(one.parse().map_err(|_| "give *, localhost or one IP address")?),
                 }
@@ -96,6 +100,7 @@ impl Settings {
                         .to_owned(),
                 );
             }
+            "data_directory" if Path::new(value).canonicalize().is_ok_and(|named| named == dir) => {}
             "data_directory" => return Err("give the folder with --data or PGDATA".to_owned()),
             _ => match sextant_engine::check_session_default(name, value) {
                 Ok(()) => self.engine_flags.push(("--set", format!("{name}={value}"))),

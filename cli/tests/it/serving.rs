@@ -120,7 +120,7 @@ impl Server {
 
 #[tokio::test]
 async fn a_first_start_that_fails_or_is_killed_is_repeated_from_nothing() {
-    if !installed("psql") || !installed("bash") {
+    if !installed("psql") || !installed("pg_dumpall") || !installed("bash") {
         return;
     }
     let server = Server::new();
@@ -163,6 +163,14 @@ async fn a_first_start_that_fails_or_is_killed_is_repeated_from_nothing() {
         text(&client, "SELECT string_agg(rolname, ' ') FROM pg_roles WHERE rolcanlogin").await,
         "o'app"
     );
+    let (is_intact, printed) = server.sextant(&["check"]);
+    assert!(is_intact, "{printed}");
+    let mut copy = tool_command(program());
+    copy.args(["branch", "create", "bare", "--schema-only", "--data"]).arg(server.path("data"));
+    let (status, printed) = output(copy.env("PGPASSWORD", PASSWORD.1));
+    assert!(status.success(), "{printed}");
+    let branch = server.by_tcp("o'app", PASSWORD.1, "o'app--bare").await.expect("logged in");
+    assert_eq!(text(&branch, "SELECT count(*) FROM words").await, "0");
     process.stop_with(libc::SIGINT);
 }
 
@@ -200,6 +208,18 @@ async fn only_the_owner_of_the_socket_needs_no_password_and_commits_survive_a_ki
     assert_eq!(server.log().matches(READY).count(), 1);
     let client = server.by_tcp("postgres", PASSWORD.1, "postgres").await.expect("logged in");
     assert_eq!(text(&client, "TABLE kept").await, "7");
+    assert!(server.sextant(&["history", "keep", "main", "--name", "all"]).0);
+    process.stop();
+
+    // The backups in the data folder outlast its other contents.
+    std::fs::remove_dir_all(server.path("data/meta-1")).expect("removed");
+    std::fs::remove_file(server.path("data/serve.json")).expect("removed");
+    server.fails(&[PASSWORD], &["--restore"], (2, "has data but no serve.json"));
+    (1..=6)
+        .for_each(|n| std::fs::remove_dir_all(server.path(&format!("data/segment-{n}"))).expect("removed"));
+    server.fails(&[PASSWORD], &[], (2, "--restore"));
+    let process = server.start(&[], &["--restore"]);
+    assert_eq!(text(&server.by_socket("postgres").await.expect("trusted"), "TABLE kept").await, "7");
     process.stop();
 }
 

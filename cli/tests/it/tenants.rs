@@ -446,8 +446,9 @@ async fn distinct_counts_of_long_texts_keep_a_tight_memory_limit() {
     let values = columns.map(|name| format!("repeat('{name}', 300) || g AS {name}")).join(", ");
     let counts = columns.map(|name| format!("count(DISTINCT {name})")).join(" + ");
     let steps = [
-        ("SET sextant.statement_memory_limit = '16MB'", ""),
+        ("RESET sextant.statement_memory_limit", ""),
         (&format!("CREATE TABLE six AS SELECT {values} FROM generate_series(1, 12000) g; ANALYZE six"), ""),
+        ("SET sextant.statement_memory_limit = '16MB'", ""),
         (&format!("SELECT {counts} FROM six"), "72000"),
     ];
     expect(&client, &steps).await;

@@ -158,7 +158,7 @@ impl Manager {
         let target = url::once_reachable(&controller.url, name, &self.notices).await;
         let script = schema::dump(&url::with_settings(&controller.url, &parent.name, &as_of)).await?;
         self.create_empty(name, Some(parent)).await?;
-        schema::load(&target, script).await?;
+        schema::load(&url::as_first_superuser(&target, &controller.url), script).await?;
         let limits = match self.client.volume_summary(&parent.name).await {
             Err(MetaError::NotKnownYet { .. }) => VolumeLimits::default(),
             summary => summary?.limits,

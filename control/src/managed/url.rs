@@ -93,6 +93,13 @@ pub(super) async fn without_router(
     })
 }
 
+/// Makes the URL of an empty volume log in with the only role that it has. The database is its only one too, unless the
+/// routers' URL, `template`, needs its database to name the volume.
+pub(super) fn as_first_superuser(url: &str, template: &str) -> String {
+    let database = if template.contains(PLACEHOLDER) { "" } else { "&dbname=postgres" };
+    format!("{url}{}user=postgres{database}", if url.contains('?') { '&' } else { '?' })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

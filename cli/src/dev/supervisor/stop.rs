@@ -3,14 +3,14 @@
 use std::time::Duration;
 
 use tokio::sync::mpsc;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout, timeout_at};
 
 use super::{Exited, Role, Supervisor, print_line};
 
 /// How long a process of a development cluster may take to stop before it is killed.
 const STOP_TIMEOUT: Duration = Duration::from_secs(10);
-/// How long the caller's work between the engines and storage may take.
-const AFTER_ENGINES_TIMEOUT: Duration = Duration::from_millis(2500);
+/// How long the engines and the caller's work after them may take together.
+const BEFORE_STORAGE_TIMEOUT: Duration = Duration::from_millis(6500);
 
 /// Returns how long a process of a server may take. All steps together stay below the ten seconds after which a container is killed.
 fn server_timeout(role: Role) -> Duration {
@@ -36,6 +36,7 @@ impl Supervisor<'_> {
         exited: &mut mpsc::Receiver<Exited>,
         after_engines: impl Future<Output = ()>,
     ) {
+        let deadline = Instant::now() + BEFORE_STORAGE_TIMEOUT;
         self.ready.send_replace(false);
         self.sql_watch.take().inspect(|watch| watch.abort());
         let (controller, limit) = (self.controller.take(), self.stop_timeout(Role::Engine));
@@ -46,7 +47,7 @@ impl Supervisor<'_> {
             }
         };
         tokio::join!(self.stop_role(Role::Engine, exited), endpoints);
-        if timeout(AFTER_ENGINES_TIMEOUT, after_engines).await.is_err() {
+        if timeout_at(deadline, after_engines).await.is_err() {
             print_line("the newest log is not archived yet; the next start does that");
         }
         self.stop_role(Role::Segment, exited).await;
