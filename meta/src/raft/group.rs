@@ -130,7 +130,8 @@ impl Group {
                 members.nodes().count() == 1 && members.voter_ids().eq([metrics.id])
             });
             let leadership = self.leadership();
-            if is_alone && leadership.role == "follower" {
+            let last_index = self.read_metrics(|metrics| metrics.last_log_index);
+            if is_alone && leadership.role == "follower" && self.is_electable(last_index) {
                 // `stopped` reports it if Raft has shut down.
                 let _ = self.raft.trigger().elect(false).await;
             }
