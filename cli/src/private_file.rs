@@ -1,4 +1,4 @@
-//! Writes files that only their owner can read, such as keys.
+//! Writes files that only their owner can read, such as keys, and generates secrets for them.
 
 use std::fs::OpenOptions;
 use std::io::{ErrorKind, Result, Write};
@@ -17,4 +17,11 @@ pub(crate) fn write(path: &Path, text: &str) -> Result<()> {
     file.write_all(text.as_bytes())?;
     file.sync_all()?;
     std::fs::rename(&new, path)
+}
+
+/// Returns a new password or token: 20 random bytes in hexadecimal.
+pub(crate) fn random_secret() -> std::result::Result<String, getrandom::Error> {
+    let mut bytes = [0; 20];
+    getrandom::fill(&mut bytes)?;
+    Ok(bytes.iter().map(|byte| format!("{byte:02x}")).collect())
 }

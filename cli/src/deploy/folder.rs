@@ -26,7 +26,6 @@ pub(super) const RECOVERY_FILE: &str = "recovery.txt";
 const LAYOUT_FILE: &str = "plan.json";
 const TOKEN_FILE: &str = "http-token";
 const ID_FILE: &str = "plan-id";
-const SECRET_BYTES: usize = 20;
 
 /// The folder of a plan. It is locked from the time that it exists until this value is dropped.
 pub(super) struct PlanFolder {
@@ -166,9 +165,7 @@ impl PlanFolder {
 
     /// Returns the first line of a file that starts as a random secret.
     fn secret(&self, name: &str, wanted: &str, is_valid: fn(&str) -> bool) -> Result<String, DeployError> {
-        let mut bytes = [0; SECRET_BYTES];
-        getrandom::fill(&mut bytes).map_err(DeployError::Random)?;
-        let random: String = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
+        let random = private_file::random_secret().map_err(DeployError::Random)?;
         let text = self.keep(name, &format!("{random}\n"))?;
         text.lines().next().filter(|line| is_valid(line)).map(str::to_owned).ok_or_else(|| {
             DeployError::Refused {

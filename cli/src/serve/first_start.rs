@@ -1,4 +1,4 @@
-//! Creates the superuser and the database of a new server, and runs its init scripts, over a socket that nobody else can reach.
+//! Creates the superuser and the database of a new server, and runs its init scripts, over a private socket.
 
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
@@ -11,6 +11,7 @@ use tokio_postgres::{Client, NoTls};
 use super::environment::Environment;
 use super::processes::{SOCKET_PATH_BYTES_MAX, Server};
 use super::{READY_LINE, ServeError, file_error};
+use crate::check::describe;
 use crate::dev::supervisor::Handle;
 use crate::roles::password::verifier_of;
 
@@ -83,10 +84,6 @@ fn literal(text: &str) -> String {
     format!("E'{}'", text.replace('\\', "\\\\").replace('\'', "''"))
 }
 
-fn failed(error: &tokio_postgres::Error) -> String {
-    error.as_db_error().map_or_else(|| error.to_string(), |error| error.message().to_owned())
-}
-
 /// The private socket.
 struct Socket<'a> {
     dir: &'a Path,
@@ -101,10 +98,10 @@ impl Socket<'_> {
         config.options("-c statement_timeout=0 -c default_transaction_read_only=off");
         let connected =
             config.host_path(self.dir).port(self.port).user(user).dbname(database).connect(NoTls).await;
-        let (client, connection) = connected.map_err(|error| failed(&error))?;
+        let (client, connection) = connected.map_err(|error| describe(&error))?;
         let run = async move |client: Client| {
             for statement in statements {
-                client.batch_execute(statement).await.map_err(|error| failed(&error))?;
+                client.batch_execute(statement).await.map_err(|error| describe(&error))?;
             }
             Ok(())
         };

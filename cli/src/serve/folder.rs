@@ -202,10 +202,8 @@ impl Folder {
                 _ => create_private_dir(&path).map_err(file_error("create", &path))?,
             }
         }
-        let mut secret = [0; 20];
-        getrandom::fill(&mut secret)
+        let token = private_file::random_secret()
             .map_err(|error| ServeError::Failed(format!("cannot generate a token: {error}")))?;
-        let token: String = secret.iter().map(|byte| format!("{byte:02x}")).collect();
         let mut conf =
             "# Settings of PostgreSQL, such as work_mem = '64MB'. They are read when the server starts.\n"
                 .to_owned();
