@@ -182,6 +182,7 @@ slice runbooks release as_root deploy/runbooks "$sextant"
 slice systemd release as_root systemd
 slice kubernetes release as_root kubernetes
 slice side-by-side last_release .ci/side-by-side "$target/$last_release/target/release/sextant" "$sextant"
+slice rolling-upgrade last_release as_root deploy/rehearse --short --hosts 3 "$target/$last_release/target/release/sextant" "$sextant"
 slice upgraded-archive last_release .ci/upgraded-archive "$target/$last_release/target/release/sextant" "$sextant"
 slice features features cargo clippy --workspace --all-targets --all-features -- --deny warnings
 

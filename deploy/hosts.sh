@@ -163,6 +163,17 @@ sextant() { command sextant "$@" --meta "$(planned .meta)" --tls-dir "$work/cert
 healthy() { sextant health --disk-free 1; }
 sql() { timeout 120 psql -X -qAt -v ON_ERROR_STOP=1 -c "$1"; }
 
+# longest_wait SINCE: reads the logs that pgbench has written to $work/latencies.*, from a Unix time on. Prints the milliseconds of the
+# longest transaction or, if that is longer, of the longest time without a commit, which includes reconnecting.
+longest_wait() {
+    sort -k5,5n -k6,6n "$work"/latencies.* | awk -v since="$1" '$5 >= since {
+        at = $5 * 1000 + $6 / 1000
+        if (last && at - last > most) most = at - last
+        if ($3 / 1000 > most) most = $3 / 1000
+        last = at
+    } END { printf "%d\n", most }'
+}
+
 # --- Services.
 
 # If this is set, a service that exits is started again, as its unit says.

@@ -217,6 +217,12 @@ impl Target {
     }
 }
 
+/// Parses the value of a flag that is a length of time.
+pub(crate) fn parse_seconds(text: &str) -> Result<u32, String> {
+    let seconds = sextant_control::moment::parse_duration_seconds(text);
+    seconds.ok_or_else(|| format!("\"{text}\" is not a valid time: write 90s, 30m, 2h or 1d"))
+}
+
 #[cfg(test)]
 mod tests {
     #[test]

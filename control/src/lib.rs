@@ -17,6 +17,7 @@
 //! | [`health`] | gathers the facts for the health check, and repeats it for the alerts and the console |
 //! | [`segment_states`] | asks the storage nodes which segments they have |
 //! | [`archive_key`] | loads the key that encrypts the archive |
+//! | [`kubernetes_api`] | lists, creates and deletes pods |
 //! | [`log_file`] | opens the log of a child process |
 //! | [`moment`] | parses and formats points in time |
 //! | [`notices`] | passes warnings and progress to the caller |
@@ -32,6 +33,7 @@ pub mod branch;
 pub mod caretaker;
 pub mod controller;
 pub mod health;
+pub mod kubernetes_api;
 pub mod log_file;
 pub mod managed;
 pub mod moment;

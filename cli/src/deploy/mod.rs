@@ -36,6 +36,7 @@ mod adoption;
 mod folder;
 mod layout;
 mod names;
+pub(crate) mod peers;
 mod recovery;
 pub(crate) mod render;
 mod report;

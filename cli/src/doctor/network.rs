@@ -12,8 +12,8 @@ use tokio::sync::Semaphore;
 use tokio::task::spawn_local;
 use tokio::time::timeout;
 
-use super::setup::Process;
 use crate::address::Address;
+use crate::deploy::peers::Process;
 use crate::roles::Role;
 
 const TIMEOUT: Duration = Duration::from_secs(4);

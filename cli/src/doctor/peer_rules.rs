@@ -121,7 +121,7 @@ fn clocks<'a>(peers: impl Iterator<Item = &'a Probed>) -> Option<Finding> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::doctor::setup::Process;
+    use crate::deploy::peers::Process;
     use crate::roles::Role;
 
     fn probed(host: &str, reach: Reach, clock_ahead_ms: Option<(i64, i64)>) -> Probed {

@@ -12,25 +12,10 @@ use sextant_node::cluster_transport::{Mode, PRIVATE_KEY_FILE};
 use sextant_node::config::{self, ConfigError};
 
 use crate::address::Address;
+use crate::deploy::peers::{PeersFile, Process};
 use crate::deploy::render::{CACHE_DIR, PEERS_FILE, STATE_DIR};
 use crate::roles::meta::Peer;
 use crate::roles::{self, Role};
-
-/// A process of the cluster, or one drive of a storage host.
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
-pub(super) struct Process {
-    pub(super) host: String,
-    pub(super) role: Role,
-    pub(super) ports: Vec<Address>,
-    pub(super) http: Option<Address>,
-}
-
-#[derive(Deserialize)]
-struct PeersFile {
-    host: String,
-    address: IpAddr,
-    process: Vec<Process>,
-}
 
 /// The keys of any role that say something about the host.
 #[derive(Default, Deserialize)]

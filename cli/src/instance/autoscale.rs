@@ -8,7 +8,6 @@ use std::fmt::{Display, Formatter};
 use clap::Args;
 use serde::Serialize;
 use sextant_control::autoscale::{AutoscalePolicy, Command, PolicyFileError, Scaler, Step};
-use sextant_control::moment::parse_duration_seconds;
 use sextant_node::shutdown;
 
 use super::InstanceError;
@@ -34,13 +33,13 @@ pub(crate) struct Autoscale {
     #[arg(long, value_name = "PERCENT", value_parser = clap::value_parser!(u8).range(1..=100))]
     load: Option<u8>,
     /// How long the load must exceed the target before replicas are started. Default: the current setting, or 3s
-    #[arg(long, value_name = "TIME", value_parser = time)]
+    #[arg(long, value_name = "TIME", value_parser = crate::target::parse_seconds)]
     up_after: Option<u32>,
     /// How long fewer replicas must suffice before one is stopped. Default: the current setting, or 5m
-    #[arg(long, value_name = "TIME", value_parser = time)]
+    #[arg(long, value_name = "TIME", value_parser = crate::target::parse_seconds)]
     down_after: Option<u32>,
     /// Timeout for a new replica to serve reads, and for a start or stop command. Default: the current setting, or 2m
-    #[arg(long, value_name = "TIME", value_parser = time)]
+    #[arg(long, value_name = "TIME", value_parser = crate::target::parse_seconds)]
     start_within: Option<u32>,
     /// Turn off autoscaling in a development cluster, leaving the current replicas running
     #[arg(long, conflicts_with_all = ["meta", "min", "max", "load", "up_after", "down_after", "start_within"])]
@@ -70,10 +69,6 @@ struct Elsewhere {
     /// graceful shutdown
     #[arg(long, value_name = "COMMAND", requires = "meta", requires = "start_command")]
     stop_command: Option<Command>,
-}
-
-fn time(text: &str) -> Result<u32, String> {
-    parse_duration_seconds(text).ok_or_else(|| format!("\"{text}\" is not a valid time: write 10s, 5m or 1h"))
 }
 
 /// An invalid autoscaling request, or a failure to access the policy file.

@@ -8,7 +8,6 @@ use std::fmt::{self, Display, Formatter};
 
 use clap::Args;
 use serde::Serialize;
-use sextant_control::moment::parse_duration_seconds;
 use sextant_node::units::Since;
 use sextant_redo::{AzId, NodeId};
 
@@ -29,8 +28,9 @@ pub(crate) struct Pause {
 }
 
 fn time(text: &str) -> Result<u32, String> {
-    let time = parse_duration_seconds(text).filter(|time| *time > 0);
-    time.ok_or_else(|| format!("\"{text}\" is not a valid time: write 90s, 30m, 2h or 1d"))
+    Some(crate::target::parse_seconds(text)?)
+        .filter(|time| *time > 0)
+        .ok_or_else(|| "the time must be above zero, such as 30m".to_owned())
 }
 
 /// The JSON output of the maintenance commands.

@@ -8,6 +8,7 @@ use serde::Deserialize;
 use sextant_control::archive_key::ArchiveKeys;
 use sextant_control::branch::ArchiveLocation;
 use sextant_control::controller::{self, Controller, Engines, Host, Kubernetes, Processes};
+use sextant_control::kubernetes_api::SERVICE_ACCOUNT_DIR;
 use sextant_control::managed::{Manager, check_router_url};
 use sextant_meta::MetaClient;
 use sextant_meta::managed::ControllerInfo;
@@ -20,9 +21,6 @@ use super::{RoleError, address, required, settings, token};
 use crate::address::Address;
 use crate::archive_key_flags::ArchiveKeyFlags;
 use crate::progress::notices;
-
-/// Where Kubernetes mounts a pod's service account.
-const ACCOUNT_DIR: &str = "/var/run/secrets/kubernetes.io/serviceaccount";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -138,8 +136,10 @@ pub(crate) async fn run(options: Options) -> Result<(), RoleError> {
         RunnerKind::Kubernetes => {
             let template = required(options.pod_template.or(file.pod_template), "pod_template")?;
             super::present(&template, "pod_template")?;
-            let account =
-                options.kubernetes_account_dir.or(file.kubernetes_account_dir).unwrap_or(ACCOUNT_DIR.into());
+            let account = options
+                .kubernetes_account_dir
+                .or(file.kubernetes_account_dir)
+                .unwrap_or(SERVICE_ACCOUNT_DIR.into());
             let runner = Kubernetes::new(&template, account).map_err(RoleError::Wrong)?;
             Engines::Kubernetes(runner)
         }

@@ -5,7 +5,6 @@ use std::net::SocketAddr;
 use std::path::Path;
 use std::time::Duration;
 
-use serde::Deserialize;
 use sextant_meta::ClusterView;
 use sextant_node::{config, http_get};
 use tokio::task::JoinSet;
@@ -13,6 +12,7 @@ use tokio::task::JoinSet;
 use super::steps::{Build, Duty, Process};
 use crate::address::Address;
 use crate::cluster_file::{self, ClusterFile};
+use crate::deploy::peers::{self, PeersFile};
 use crate::roles::Role;
 
 const TIMEOUT: Duration = Duration::from_secs(2);
@@ -24,34 +24,24 @@ pub(super) struct Listed {
     pub(super) host: String,
     pub(super) ports: Vec<SocketAddr>,
     pub(super) http: Vec<SocketAddr>,
-}
-
-#[derive(Deserialize)]
-struct PeersFile {
-    process: Vec<Entry>,
-}
-
-#[derive(Deserialize)]
-struct Entry {
-    host: String,
-    role: Role,
-    ports: Vec<Address>,
-    http: Address,
+    /// Whether it is a pod whose StatefulSet has changed since its start.
+    pub(super) has_old_template: bool,
 }
 
 /// Reads the `peers.toml` of a plan.
 pub(super) fn of_peers(path: &Path) -> Result<Vec<Listed>, String> {
     let file: PeersFile = config::load(path).map_err(|error| error.to_string())?;
     let mut all = BTreeMap::new();
-    for Entry { host, role, ports, http } in file.process {
+    for peers::Process { host, role, ports, http } in file.process {
         let listed = all.entry((host.clone(), role)).or_insert(Listed {
             role,
             host,
             ports: Vec::new(),
             http: Vec::new(),
+            has_old_template: false,
         });
         listed.ports.extend(ports.iter().map(Address::look_up_or_wait));
-        listed.http.push(http.look_up_or_wait());
+        listed.http.extend(http.as_ref().map(Address::look_up_or_wait));
     }
     Ok(all.into_values().collect())
 }
@@ -65,7 +55,13 @@ pub(super) fn of_folder(file: ClusterFile) -> Vec<Listed> {
             cluster_file::Role::Engine => Role::Engine,
             cluster_file::Role::Router => Role::Router,
         };
-        Listed { role, host: child.name, ports: vec![child.address], http: vec![child.http] }
+        Listed {
+            role,
+            host: child.name,
+            ports: vec![child.address],
+            http: vec![child.http],
+            has_old_template: false,
+        }
     };
     file.children.into_iter().map(listed).collect()
 }
@@ -129,6 +125,7 @@ pub(super) async fn survey(listed: &[Listed], view: &ClusterView) -> Vec<Process
         host: one.host.clone(),
         duty: one.duty(view),
         build,
+        has_old_template: one.has_old_template,
     };
     listed.iter().zip(builds.into_values()).map(process).collect()
 }

@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | here | waits until a step is safe, takes it, and checks its effect |
 //! | [`inventory`] | lists the processes, and asks for their builds |
+//! | [`release`] | lists and deletes the pods of the Helm chart |
 //! | [`steps`] | chooses the next step (pure) |
 //!
 //! Invariants: a step begins only in a healthy cluster. The first failure ends the command. It never raises the feature level, so
@@ -17,7 +18,6 @@ use clap::Args;
 use serde_json::json;
 use sextant_control::autoscale::Command;
 use sextant_control::health::Inspector;
-use sextant_control::moment::parse_duration_seconds;
 use sextant_health::{Kind, Limits};
 use sextant_meta::{ClusterView, MetaClient, MetaError};
 use sextant_node::build_info;
@@ -26,14 +26,16 @@ use sextant_redo::{FeatureLevel, NodeId};
 use tokio::time::sleep;
 
 use self::inventory::Listed;
+use self::release::Release;
 use self::steps::{Build, Duty, Process, Step};
 use crate::cluster_file::ClusterFile;
 use crate::deploy::render::PEERS_FILE;
 use crate::roles::Role;
 use crate::table::printable;
-use crate::target::{Change, Output, operator};
+use crate::target::{Change, Output, operator, parse_seconds};
 
 mod inventory;
+mod release;
 mod steps;
 
 /// Restarts a unit of a planned host.
@@ -52,24 +54,22 @@ pub(crate) struct Upgrade {
     /// File that lists the processes, in the format of a planned host's /etc/sextant/peers.toml
     #[arg(long, value_name = "FILE", conflicts_with = "data")]
     peers: Option<PathBuf>,
+    /// Name of a release of the Helm chart, whose pods are deleted one at a time. Run the command in its controller's pod, after `helm
+    /// upgrade`
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["plan", "peers", "data", "restart_command"])]
+    release: Option<String>,
     /// Program and arguments that restart a process, without a shell. It gets SEXTANT_ROLE, SEXTANT_HOST (the name) and
     /// SEXTANT_ADDRESS (the IP address). Default for planned hosts: `sudo systemctl restart` over ssh
-    #[arg(long, value_name = "COMMAND", required_unless_present_any = ["plan", "peers", "dry_run"])]
+    #[arg(long, value_name = "COMMAND", required_unless_present_any = ["plan", "peers", "release", "dry_run"])]
     restart_command: Option<Command>,
     /// How long each step may wait for the cluster and for its process: 90s, 30m or 2h
-    #[arg(long, value_name = "TIME", default_value = "10m", value_parser = time)]
+    #[arg(long, value_name = "TIME", default_value = "10m", value_parser = |text: &str| parse_seconds(text).map(|seconds| Duration::from_secs(seconds.into())))]
     timeout: Duration,
     /// Kind of a problem of `sextant health` that does not stop the upgrade, such as disk_low; repeat for each
     #[arg(long, value_name = "KIND", value_delimiter = ',', value_parser = kind)]
     ignore: Vec<Kind>,
     #[command(flatten)]
     change: Change,
-}
-
-fn time(text: &str) -> Result<Duration, String> {
-    let seconds = parse_duration_seconds(text)
-        .ok_or(format!("\"{text}\" is not a valid time: write 90s, 30m or 2h"))?;
-    Ok(Duration::from_secs(seconds.into()))
 }
 
 fn kind(name: &str) -> Result<Kind, String> {
@@ -94,9 +94,32 @@ impl From<MetaError> for UpgradeError {
     }
 }
 
+/// What lists the processes.
+enum Source {
+    Fixed(Vec<Listed>),
+    /// A pod's address changes with each restart.
+    Release(Release),
+}
+
+impl Source {
+    async fn list(&self) -> Result<Vec<Listed>, String> {
+        match self {
+            Source::Fixed(listed) => Ok(listed.clone()),
+            Source::Release(release) => release.list().await,
+        }
+    }
+}
+
+/// The cluster at one moment. Both lists have the same order.
+struct Survey {
+    view: ClusterView,
+    listed: Vec<Listed>,
+    processes: Vec<Process>,
+}
+
 struct Rollout {
     options: Upgrade,
-    listed: Vec<Listed>,
+    source: Source,
     members: Vec<SocketAddr>,
     client: MetaClient,
     target: Build,
@@ -104,7 +127,8 @@ struct Rollout {
 
 /// Runs `sextant upgrade`.
 pub(crate) async fn run(options: Upgrade) -> Result<(), UpgradeError> {
-    let listed = list(&options).map_err(UpgradeError::Refused)?;
+    let source = open_source(&options).map_err(UpgradeError::Refused)?;
+    let listed = source.list().await.map_err(UpgradeError::Refused)?;
     let members = listed
         .iter()
         .filter(|one| one.role == Role::Meta)
@@ -114,15 +138,18 @@ pub(crate) async fn run(options: Upgrade) -> Result<(), UpgradeError> {
     let target =
         target.ok_or_else(|| UpgradeError::Refused("this program has no valid version".to_owned()))?;
     let client = MetaClient::new(members.clone()).with_operator(&operator());
-    let rollout = Rollout { options, listed, members, client, target };
-    let (view, processes) =
-        rollout.survey().await.map_err(|error| UpgradeError::Refused(error.to_string()))?;
-    if let Some(address) = inventory::find_unlisted(&rollout.listed, &view) {
+    let rollout = Rollout { options, source, members, client, target };
+    let Survey { view, processes, .. } = rollout.survey().await.map_err(UpgradeError::Refused)?;
+    // A storage node whose pod is being replaced is still registered with its former address.
+    if let (Source::Fixed(_), Some(address)) = (&rollout.source, inventory::find_unlisted(&listed, &view)) {
         return Err(UpgradeError::Refused(format!(
             "the cluster has a process at {address} that is not listed. Use the newest plan"
         )));
     }
-    if let Some(newer) = processes.iter().find(|process| process.build > Some(target)) {
+    // After `helm rollback`, the outdated pods are the newer ones.
+    if let Some(newer) =
+        processes.iter().find(|process| process.build > Some(target) && !process.has_old_template)
+    {
         return Err(UpgradeError::Refused(format!(
             "{newer} is newer than this program, {target}. Run the command with the newest version"
         )));
@@ -134,10 +161,13 @@ pub(crate) async fn run(options: Upgrade) -> Result<(), UpgradeError> {
     Ok(())
 }
 
-/// Lists the processes, and enables TLS if they use it.
-fn list(options: &Upgrade) -> Result<Vec<Listed>, String> {
+/// Finds what lists the processes, and enables TLS if they use it.
+fn open_source(options: &Upgrade) -> Result<Source, String> {
     let target = &options.change.ask.target;
     target.certificate().map_err(|error| error.to_string())?;
+    if let Some(name) = &options.release {
+        return Release::open(name).map(Source::Release);
+    }
     let peers = match (&options.plan, &options.peers) {
         (Some(plan), _) => {
             let hosts = plan.join("hosts").read_dir().into_iter().flatten().flatten();
@@ -147,13 +177,14 @@ fn list(options: &Upgrade) -> Result<Vec<Listed>, String> {
         (None, Some(peers)) => peers.clone(),
         (None, None) => {
             let file = target.folder().and_then(|dir| ClusterFile::read(dir).ok()?);
-            return match file.ok_or("give the cluster's processes with --plan or --peers")? {
+            return match file.ok_or("give the cluster's processes with --plan, --peers or --release")? {
                 file if file.is_server => {
                     Err("`sextant serve` is upgraded by starting it with the new program".to_owned())
                 }
-                file => {
-                    target.addresses().map(|_| inventory::of_folder(file)).map_err(|error| error.to_string())
-                }
+                file => target
+                    .addresses()
+                    .map(|_| Source::Fixed(inventory::of_folder(file)))
+                    .map_err(|error| error.to_string()),
             };
         }
     };
@@ -161,14 +192,15 @@ fn list(options: &Upgrade) -> Result<Vec<Listed>, String> {
     if tls_dir.is_dir() {
         cluster_transport::enable_tls(&tls_dir, Mode::Require).map_err(|error| error.to_string())?;
     }
-    inventory::of_peers(&peers)
+    inventory::of_peers(&peers).map(Source::Fixed)
 }
 
 impl Rollout {
-    async fn survey(&self) -> Result<(ClusterView, Vec<Process>), MetaError> {
-        let view = self.client.cluster().await?;
-        let processes = inventory::survey(&self.listed, &view).await;
-        Ok((view, processes))
+    async fn survey(&self) -> Result<Survey, String> {
+        let listed = self.source.list().await?;
+        let view = self.client.cluster().await.map_err(|error| error.to_string())?;
+        let processes = inventory::survey(&listed, &view).await;
+        Ok(Survey { view, listed, processes })
     }
 
     /// Prints one line of the output. In JSON, each is an object.
@@ -194,16 +226,16 @@ impl Rollout {
     }
 
     async fn roll(&self) -> Result<(), UpgradeError> {
-        while let Some((step, processes)) = self.wait_for_safe_step().await? {
+        while let Some((step, Survey { listed, processes, .. })) = self.wait_for_safe_step().await? {
             self.report("step", &describe(&step, &processes));
             match step {
-                Step::Restart(index) => self.restart(&self.listed[index], &processes[index]).await?,
+                Step::Restart(index) => self.restart(&listed[index], &processes[index]).await?,
                 Step::SwitchOver { volume, to } => crate::instance::switch_over(&self.client, &volume, &to)
                     .await
                     .map_err(|error| UpgradeError::Stopped(error.to_string()))?,
             }
         }
-        let (view, processes) = self.survey().await?;
+        let Survey { view, processes, .. } = self.survey().await.map_err(UpgradeError::Stopped)?;
         for process in processes.iter().filter(|process| process.build.is_none()) {
             self.report(
                 "skipped",
@@ -228,14 +260,15 @@ impl Rollout {
     }
 
     /// Waits until the cluster is healthy and can spare what the next step stops. Returns `None` if no step is left.
-    async fn wait_for_safe_step(&self) -> Result<Option<(Step, Vec<Process>)>, UpgradeError> {
+    async fn wait_for_safe_step(&self) -> Result<Option<(Step, Survey)>, UpgradeError> {
         let (began, mut said) = (Instant::now(), String::new());
         loop {
+            self.replace_stuck_pods().await?;
             let obstacle = match self.survey().await {
-                Err(error) => error.to_string(),
-                Ok((_, processes)) => match self.obstacle(&processes).await {
+                Err(why) => why,
+                Ok(survey) => match self.obstacle(&survey.processes).await {
                     Some(obstacle) => obstacle,
-                    None => return Ok(steps::next(&processes, self.target).map(|step| (step, processes))),
+                    None => return Ok(steps::next(&survey.processes, self.target).map(|step| (step, survey))),
                 },
             };
             if began.elapsed() >= self.options.timeout {
@@ -252,10 +285,29 @@ impl Rollout {
         }
     }
 
+    /// Deletes the outdated pods that do not run, as after a wrong image. They serve nothing, and Kubernetes would keep them.
+    async fn replace_stuck_pods(&self) -> Result<(), UpgradeError> {
+        // The survey reports a failure to list them.
+        for pod in self
+            .source
+            .list()
+            .await
+            .iter()
+            .flatten()
+            .filter(|one| one.has_old_template && one.http.is_empty())
+        {
+            self.report("step", &format!("replace the pod {}, which does not run", pod.host));
+            self.request_restart(pod).await.map_err(UpgradeError::Stopped)?;
+        }
+        Ok(())
+    }
+
     /// Says why the next step must wait.
     async fn obstacle(&self, processes: &[Process]) -> Option<String> {
         // An autoscaled replica may be stopped on purpose.
-        let must_run = |process: &&Process| process.role != Role::Engine || process.duty != Duty::None;
+        let is_release = matches!(self.source, Source::Release(_));
+        let must_run =
+            |process: &&Process| is_release || process.role != Role::Engine || process.duty != Duty::None;
         if let Some(silent) = processes.iter().filter(must_run).find(|process| process.build.is_none()) {
             return Some(format!("{silent} does not answer at its HTTP port"));
         }
@@ -295,16 +347,8 @@ impl Rollout {
                 .set_maintenance_window(*node, Some(2 * timeout.as_secs().clamp(1, 12 * 3600)))
                 .await?;
         }
-        let command =
-            self.options.restart_command.clone().map_or_else(|| SSH_COMMAND.parse(), Ok).map_err(stopped)?;
-        let address = listed.http.first().map(|http| http.ip().to_string()).unwrap_or_default();
-        let variables = [
-            ("SEXTANT_ROLE", listed.role.to_string()),
-            ("SEXTANT_HOST", listed.host.clone()),
-            ("SEXTANT_ADDRESS", address),
-        ];
         let restarted = async {
-            command.run_with(&variables, timeout).await.map_err(|why| format!("was not restarted: {why}"))?;
+            self.request_restart(listed).await.map_err(|why| format!("was not restarted: {why}"))?;
             self.wait_for_target(listed).await
         };
         let restarted = restarted.await.map_err(stopped);
@@ -314,10 +358,30 @@ impl Rollout {
         restarted
     }
 
+    async fn request_restart(&self, listed: &Listed) -> Result<(), String> {
+        if let Source::Release(release) = &self.source {
+            return release.restart(listed).await;
+        }
+        let command = self.options.restart_command.clone().map_or_else(|| SSH_COMMAND.parse(), Ok)?;
+        let address = listed.http.first().map(|http| http.ip().to_string()).unwrap_or_default();
+        let variables = [
+            ("SEXTANT_ROLE", listed.role.to_string()),
+            ("SEXTANT_HOST", listed.host.clone()),
+            ("SEXTANT_ADDRESS", address),
+        ];
+        command.run_with(&variables, self.options.timeout).await
+    }
+
+    /// Returns the build that a process runs now, at whatever address.
+    async fn build_of(&self, before: &Listed) -> Option<Build> {
+        let listed = self.source.list().await.ok()?;
+        listed.iter().find(|one| (one.role, &one.host) == (before.role, &before.host))?.build().await
+    }
+
     async fn wait_for_target(&self, listed: &Listed) -> Result<(), String> {
         let began = Instant::now();
         loop {
-            match listed.build().await {
+            match self.build_of(listed).await {
                 Some(build) if build >= self.target => return Ok(()),
                 Some(build) if began.elapsed() >= OLD_BUILD_GRACE.min(self.options.timeout) => {
                     return Err(format!(

@@ -69,6 +69,15 @@ pub(super) struct Process {
     pub(super) duty: Duty,
     /// `None` if it does not answer.
     pub(super) build: Option<Build>,
+    /// Whether it is a pod whose StatefulSet has changed since its start.
+    pub(super) has_old_template: bool,
+}
+
+impl Process {
+    /// Whether it answers, and needs a restart.
+    pub(super) fn is_outdated(&self, target: Build) -> bool {
+        self.build.is_some_and(|build| build < target || self.has_old_template)
+    }
 }
 
 impl Display for Process {
@@ -101,15 +110,14 @@ pub(super) fn next(processes: &[Process], target: Build) -> Option<Step> {
         (Role::Controller, _) => (4, 0),
         (Role::Router, _) => (5, 0),
     };
-    let outdated =
-        processes.iter().enumerate().filter(|(_, process)| process.build.is_some_and(|build| build < target));
+    let outdated = processes.iter().enumerate().filter(|(_, process)| process.is_outdated(target));
     let (index, process) = outdated.min_by_key(|(_, process)| rank(process))?;
     let Duty::Engine { volume, is_writer: true, .. } = &process.duty else {
         return Some(Step::Restart(index));
     };
     let successor = processes.iter().find_map(|other| match &other.duty {
         Duty::Engine { volume: of, instance, is_writer: false }
-            if of == volume && other.build == Some(target) =>
+            if of == volume && other.build.is_some() && !other.is_outdated(target) =>
         {
             Some(instance)
         }
@@ -133,7 +141,9 @@ pub(super) fn all(processes: &[Process], target: Build) -> Vec<Step> {
 
 fn apply(processes: &mut [Process], step: &Step, target: Build) {
     match step {
-        Step::Restart(index) => processes[*index].build = Some(target),
+        Step::Restart(index) => {
+            (processes[*index].build, processes[*index].has_old_template) = (Some(target), false)
+        }
         Step::SwitchOver { volume, to } => {
             for process in processes {
                 if let Duty::Engine { volume: of, instance, is_writer } = &mut process.duty
@@ -174,6 +184,7 @@ mod tests {
             host: String::new(),
             duty,
             build: Build::parse(version, "38"),
+            has_old_template: false,
         })
         .into()
     }
@@ -195,6 +206,16 @@ mod tests {
         let mut processes = cluster("0.3.0");
         processes[2].build = None;
         assert_eq!(all(&processes, NEW), [0, 6, 5, 4, 3, 1, 7].map(Step::Restart));
+    }
+
+    #[test]
+    fn a_changed_template_restarts_its_pods_without_a_new_build() {
+        let mut processes = cluster("0.10.0");
+        for process in &mut processes {
+            (process.build, process.has_old_template) = (Some(NEW), process.role == Role::Engine);
+        }
+        let switch = Step::SwitchOver { volume: "main".to_owned(), to: "b".to_owned() };
+        assert_eq!(all(&processes, NEW), [Step::Restart(2), switch, Step::Restart(1)]);
     }
 
     #[test]

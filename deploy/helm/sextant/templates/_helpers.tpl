@@ -224,7 +224,11 @@ volumes:
 {{/* The selector and the pod template of a workload. Takes the dictionary of "sextant.pod", with optional additional `labels`. */}}
 {{- define "sextant.workload" -}}
 {{- $labels := merge (include "sextant.labels" (list .root .component) | fromYaml) (.labels | default dict) -}}
-{{- $checksum := include (print .root.Template.BasePath "/config.yaml") .root | sha256sum -}}
+{{- $files := (include (print .root.Template.BasePath "/config.yaml") .root | fromYaml).data -}}
+{{- $read := list (get $files (printf "%s.toml" .component)) -}}
+{{- if eq .component "engine" }}{{ $read = append $read (get $files "pg_hba.conf") }}{{ end -}}
+{{- if eq .component "controller" }}{{ $read = append $read (get $files "branch-engine.json") }}{{ end -}}
+{{- $checksum := toJson $read | sha256sum -}}
 selector:
   matchLabels: {{ toJson $labels }}
 template:

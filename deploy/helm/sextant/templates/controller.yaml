@@ -16,6 +16,10 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     verbs: [list, create, delete]
+  # `sextant upgrade` runs in the controller's pod, and compares the pods with their StatefulSets.
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    verbs: [list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
