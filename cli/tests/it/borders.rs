@@ -266,7 +266,7 @@ async fn cross(borders: Borders) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "ci tier"]
+#[ignore = "long tier"]
 async fn a_volume_of_few_groups_passes_2_to_the_32() {
     // The page after the border is also the first of a new group.
     cross(Borders { geometry: Geometry { pages_per_pg: 1 << 29 }, ..Borders::at(1 << 32) }).await;
