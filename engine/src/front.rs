@@ -29,6 +29,7 @@ use crate::prewarm::Prewarmer;
 use crate::region::RegionStatus;
 use crate::replica::{ReplicationSource, Takeover, expect_replicas};
 use crate::run::EngineError;
+use crate::run::EngineOptions;
 use crate::server::activity::SessionActivity;
 use crate::server::{Names, Server};
 use crate::session::TerminationReason;
@@ -93,7 +94,7 @@ pub struct EngineStatus {
     capacity: Arc<Capacity>,
     /// The load history, which outlasts a change between writer and replica.
     load_history: Arc<Mutex<LoadHistory>>,
-    session_defaults: Arc<[(String, String)]>,
+    options: Arc<EngineOptions>,
 }
 
 #[derive(Default)]
@@ -143,12 +144,12 @@ impl EngineStatus {
             authenticator,
             capacity,
             load_history: Arc::default(),
-            session_defaults: Arc::default(),
+            options: Arc::default(),
         }
     }
 
-    pub(crate) fn with_session_defaults(self, defaults: &[(String, String)]) -> EngineStatus {
-        EngineStatus { session_defaults: defaults.into(), ..self }
+    pub(crate) fn with_options(self, options: &EngineOptions) -> EngineStatus {
+        EngineStatus { options: Arc::new(options.clone()), ..self }
     }
 
     /// Creates the server for a database that the engine has opened.
@@ -157,11 +158,11 @@ impl EngineStatus {
         database: Arc<Database>,
         config: &EngineConfig,
     ) -> std::io::Result<Arc<Server>> {
-        Server::with_session_defaults(
+        Server::with_options(
             Arc::clone(&self.authenticator),
             database,
             config.limits(),
-            &self.session_defaults,
+            Arc::clone(&self.options),
         )
     }
 

@@ -44,7 +44,7 @@ pub mod wire;
 
 pub use config::EngineConfig;
 pub use run::{EngineError, EngineOptions, run, run_with_create_policy, run_with_options};
-pub use session::check_session_default;
+pub use session::{check_session_default, conf_line};
 pub use sextant_pages::{btree, buffer, mtr, space};
 pub use sextant_sql as sql;
 pub use sextant_sql::catalog;

@@ -89,6 +89,10 @@ pub struct EngineOptions {
     pub unix_socket: Option<PathBuf>,
     /// The names and values of settings for all sessions. ALTER SYSTEM overrides them.
     pub session_defaults: Vec<(String, String)>,
+    /// The names and values that SHOW reports for settings of the server, which have no effect on the engine.
+    pub reported_settings: Vec<(String, String)>,
+    /// The file in which ALTER SYSTEM stores the settings of the server. With it, other settings without an effect give a warning.
+    pub auto_conf_file: Option<PathBuf>,
 }
 
 impl EngineOptions {
@@ -100,6 +104,9 @@ impl EngineOptions {
         config.check()?;
         if self.unix_socket.is_some() && config.pause_after_s.is_some() {
             return Err("unix_socket cannot be combined with pause_after_s, because only TCP clients resume an engine".to_owned());
+        }
+        for (name, value) in &self.reported_settings {
+            crate::session::canonical_reported(name, value).map_err(|why| format!("report: {why}"))?;
         }
         self.session_defaults.iter().try_for_each(|(name, value)| {
             crate::check_session_default(name, value).map_err(|error| format!("set: {}", error.message))
@@ -167,8 +174,8 @@ async fn run_until(
     let authenticator = authenticator.map_err(EngineError::Config)?;
     let meta = MetaClient::new(config.meta.clone());
     let capacity = Capacity::new(&config);
-    let probe = EngineStatus::with_capacity(Arc::clone(&authenticator), Arc::clone(&capacity))
-        .with_session_defaults(&options.session_defaults);
+    let probe =
+        EngineStatus::with_capacity(Arc::clone(&authenticator), Arc::clone(&capacity)).with_options(&options);
     let ended = tokio::select! {
         ended = serve(config, &options, &meta, probe, &mut stop) => ended,
         never = authenticator.watch_files() => match never {},

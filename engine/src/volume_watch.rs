@@ -6,11 +6,12 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
+use sextant_node::tick;
 use sextant_redo::{PageId, PgId};
 use sextant_resources::sync::Mutex;
 use sextant_volume::progress::{Progress, ProgressWatch};
 use sextant_volume::{LogStore, Volume};
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 
 use crate::front::DescribeVolume;
 
@@ -51,7 +52,7 @@ impl VolumeWatch {
     async fn watch_log(&self) -> Infallible {
         let (began, mut watch) = (Instant::now(), ProgressWatch::default());
         loop {
-            sleep(SAMPLE_INTERVAL).await;
+            tick::next(SAMPLE_INTERVAL).await;
             let progress =
                 watch.observe(began.elapsed(), &self.volume.status_of_active_groups(), self.volume.last());
             *self.progress.lock() = progress;
@@ -61,7 +62,7 @@ impl VolumeWatch {
     /// Waits for the bound on loss between regions as the newest commit does.
     async fn watch_region(&self) -> Infallible {
         loop {
-            sleep(SAMPLE_INTERVAL).await;
+            tick::next(SAMPLE_INTERVAL).await;
             let Some(feed) = self.volume.feed() else { continue };
             *self.region_wait.lock() = Some(Instant::now());
             feed.lag_bound().wait_until_within(self.volume.vdl(), || self.volume.vdl()).await;
@@ -74,7 +75,7 @@ impl VolumeWatch {
     async fn watch_reads(&self) -> Infallible {
         let (mut pg, mut failed) = (0, None::<PageId>);
         loop {
-            sleep(if failed.is_some() { SAMPLE_INTERVAL } else { READ_INTERVAL }).await;
+            tick::next(if failed.is_some() { SAMPLE_INTERVAL } else { READ_INTERVAL }).await;
             pg = (pg + 1) % self.volume.group_count().max(1);
             let page = failed.or_else(|| self.volume.take_unreadable_page());
             let page = page.unwrap_or_else(|| self.volume.geometry().first_page(PgId(pg as u32)));

@@ -377,9 +377,10 @@ impl Engines {
     }
 
     async fn measure(&self) {
+        let mut changes = self.known.subscribe();
         loop {
             let (writer, standbys) = {
-                let known = self.known.borrow();
+                let known = changes.borrow_and_update();
                 (known.writer.clone(), known.standbys.clone())
             };
             let is_there = !standbys.is_empty() && self.state.borrow().writer.is_some();
@@ -408,6 +409,7 @@ impl Engines {
                 replica.is_known = replica.is_near(self.lag_max) && has_role(&replica.http, "replica").await;
                 has_come |= replica.is_known;
             }
+            let has_replicas = !replicas.is_empty() || !leaving.is_empty();
             // Wake existing sessions only when a replica joins or leaves. New sessions always read the current state.
             let has_changed = has_come
                 || names(&before.replicas) != names(&replicas)
@@ -419,7 +421,12 @@ impl Engines {
                 }
                 has_changed
             });
-            sleep(MEASURE).await;
+            if has_replicas {
+                sleep(MEASURE).await;
+            } else {
+                // Waiting cannot fail, because `self` owns the sender.
+                let _ = changes.changed().await;
+            }
         }
     }
 

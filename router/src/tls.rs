@@ -17,6 +17,7 @@ use sextant_node::conditions::{self, Kind};
 use sextant_node::pem::{self, FileStamp, TlsError};
 use sextant_node::sql_certificates::{Presented, ServerPolicy, common_name, server_verifier};
 use sextant_node::sql_startup::server_config;
+use sextant_node::tick;
 
 /// The interval between checks for changed files.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
@@ -112,7 +113,7 @@ impl WatchedTls {
     /// Reloads the files whenever they change. Never returns.
     pub(crate) async fn watch(self: Arc<WatchedTls>) {
         loop {
-            tokio::time::sleep(POLL_INTERVAL).await;
+            tick::next(POLL_INTERVAL).await;
             let watched = Arc::clone(&self);
             // A hung file system must not stall sessions. The task fails only while the process shuts down.
             let _ = tokio::task::spawn_blocking(move || watched.reload_if_changed()).await;

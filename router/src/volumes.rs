@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use parking_lot::Mutex;
 use sextant_meta::client::CALL_DEADLINE;
 use sextant_meta::{MetaClient, MetaError, VolumeInfo};
+use sextant_node::tick;
 use sextant_redo::{VolumeEpoch, VolumeId};
 use tokio::task::AbortHandle;
 
@@ -143,7 +144,7 @@ impl Volumes {
     /// Forgets the volumes that have had no client for a while. Never returns.
     pub(crate) async fn sweep(&self) {
         loop {
-            tokio::time::sleep(SWEEP_INTERVAL).await;
+            tick::next(SWEEP_INTERVAL).await;
             self.all().iter().for_each(|volume| volume.pools.sweep());
             self.others.lock().retain(|_, (volume, used)| {
                 if Arc::strong_count(volume) > 1 {

@@ -23,7 +23,8 @@ use sextant_node::http::{self, Health};
 use sextant_redo::AzId;
 use tokio::sync::{mpsc, watch};
 
-use crate::run::{FILES_TIMEOUT, run_until, runtime};
+use crate::disk::SharedFlusher;
+use crate::run::{FILES_TIMEOUT, Sharing, run_until, runtime};
 use crate::{NodeError, SegmentConfig};
 
 /// How often to look for a missing folder.
@@ -102,15 +103,16 @@ pub fn run_drives(
     drives: &Drives,
     shutdown: impl Future<Output = ()>,
 ) -> Result<(), NodeError> {
-    supervise(config, drives, &[], pin!(shutdown))
+    supervise(config, drives, &[], None, pin!(shutdown))
 }
 
 /// Like [`run_drives`], with the zone of each further drive. The process then fails with its first drive, because no other host has
-/// the copies that its volumes would lack.
+/// the copies that its volumes would lack. With `shares_flushes`, drives on one file system flush their logs together.
 pub fn run_drives_in_zones(
     config: &SegmentConfig,
     drives: &Drives,
     zones: &[AzId],
+    shares_flushes: bool,
     shutdown: impl Future<Output = ()>,
 ) -> Result<(), NodeError> {
     if zones.len() != drives.folders.len() {
@@ -118,22 +120,29 @@ pub fn run_drives_in_zones(
     }
     let device = |path: &Path| path.ancestors().find_map(|path| path.metadata().ok()).map(|file| file.dev());
     let is_shared = |path: &Path| device(path) == device(&config.data);
+    let mut flusher = None;
     if drives.folders.iter().all(|folder| is_shared(folder)) {
         let is_local = |archive: &str| !archive.contains("://") && is_shared(Path::new(archive));
         let archive = config.archive.as_deref().map(|archive| archive.trim_start_matches("file://"));
         ONE_DISK_WITH_ARCHIVE.get_or_init(|| archive.is_none_or(is_local));
+        // A folder that is missing now may later be mounted from another device.
+        if shares_flushes && drives.folders.iter().chain([&config.data]).all(|folder| folder.exists()) {
+            let warn = |error: &io::Error| tracing::warn!(%error, "the storage nodes cannot share their flushes, so commits are slower");
+            flusher = SharedFlusher::start().inspect_err(warn).ok();
+        }
     }
-    supervise(config, drives, zones, pin!(shutdown))
+    supervise(config, drives, zones, flusher, pin!(shutdown))
 }
 
 fn supervise(
     config: &SegmentConfig,
     drives: &Drives,
     zones: &[AzId],
+    flusher: Option<SharedFlusher>,
     mut shutdown: Pin<&mut dyn Future<Output = ()>>,
 ) -> Result<(), NodeError> {
     if drives.folders.is_empty() {
-        return run_until(config, 1, shutdown);
+        return run_until(config, &Sharing::NONE, shutdown);
     }
     config.check()?;
     let (mut configs, runtime) = (drives.configs(config)?, runtime()?);
@@ -141,8 +150,9 @@ fn supervise(
     let (count, sizes_log) = (configs.len(), drives.sizes_logs);
     let ((stop, _), (reports, mut reported)) = (watch::channel(false), mpsc::unbounded_channel());
     for (index, config) in configs.into_iter().enumerate() {
+        let sharing = Sharing { drives: count, flusher: flusher.clone() };
         let drive =
-            Drive { config, index, count, sizes_log, stop: stop.subscribe(), reports: reports.clone() };
+            Drive { config, index, sharing, sizes_log, stop: stop.subscribe(), reports: reports.clone() };
         let thread = std::thread::Builder::new().name(format!("drive-{index}")).stack_size(STACK_BYTES);
         thread.spawn(move || drive.run()).map_err(NodeError::Runtime)?;
     }
@@ -183,7 +193,7 @@ fn is_fault_of_drive(error: &NodeError) -> bool {
 struct Drive {
     config: SegmentConfig,
     index: usize,
-    count: usize,
+    sharing: Sharing,
     sizes_log: bool,
     stop: watch::Receiver<bool>,
     /// Takes the drive's index with the reason why it is out of service, or with `None` when it starts.
@@ -204,9 +214,9 @@ impl Drive {
             let _ = self.reports.send((self.index, None));
         }
         if self.sizes_log {
-            self.config.log_budget_bytes = self.config.log_budget_for_disk(self.count);
+            self.config.log_budget_bytes = self.config.log_budget_for_disk(self.sharing.drives);
         }
-        let serve = || run_until(&self.config, self.count, pin!(self.stopped()));
+        let serve = || run_until(&self.config, &self.sharing, pin!(self.stopped()));
         let ended = catch_unwind(AssertUnwindSafe(serve)).unwrap_or_else(|_| {
             Err(NodeError::disk("serving the drive")(io::Error::other("its thread panicked")))
         });

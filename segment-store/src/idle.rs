@@ -1,14 +1,15 @@
-//! Slows a node's periodic checks while it writes no log. They then share one wake-up a second, and the next write wakes them at once.
+//! Slows a node's periodic checks while it writes nothing. They then share one wake-up a second, and the next write wakes them at once.
 
 use std::cell::Cell;
 use std::time::Duration;
 
 use tokio::sync::Notify;
 
-use crate::host::{self, Host};
+use crate::host::Host;
 
-/// A node is idle when it has written no log for this long.
+/// A node is idle when it has written neither log nor pages for this long.
 const IDLE_AFTER: Duration = Duration::from_secs(5);
+const IDLE_INTERVAL: Duration = Duration::from_secs(1);
 
 #[derive(Default)]
 pub(crate) struct IdleTimer {
@@ -25,14 +26,16 @@ impl IdleTimer {
         }
     }
 
-    /// Sleeps for `interval`, or on an idle node until the next whole second or the next write.
+    /// Sleeps for `interval`, or on an idle node until the next tick of a second or the next write.
     pub(crate) async fn sleep(&self, host: &dyn Host, interval: Duration) {
-        let now = host.now();
-        if now < self.written_at.get() + IDLE_AFTER {
+        if host.now() < self.written_at.get() + IDLE_AFTER {
             return host.sleep(interval).await;
         }
         self.has_sleepers.set(true);
-        let rest = Duration::from_secs(now.as_secs() + 1).saturating_sub(now);
-        host::timeout(host, rest, self.written.notified()).await;
+        tokio::select! {
+            biased;
+            () = self.written.notified() => {}
+            () = host.tick(IDLE_INTERVAL) => {}
+        }
     }
 }

@@ -7,6 +7,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use sextant_meta::{MetaClient, MetaError};
+use sextant_node::tick;
 use sextant_redo::{AzId, ClusterId, NodeId};
 
 /// The heartbeat interval.
@@ -73,7 +74,7 @@ impl Registration {
         let (mut reachable, mut untold, mut beats) = (true, self.encrypts, 0u32);
         loop {
             while has_failed() {
-                tokio::time::sleep(HEARTBEAT).await;
+                tick::next(HEARTBEAT).await;
             }
             match self.meta.heartbeat(node).await {
                 Ok(()) => {
@@ -99,7 +100,7 @@ impl Registration {
                 }
                 Err(_) => {}
             }
-            tokio::time::sleep(HEARTBEAT).await;
+            tick::next(HEARTBEAT).await;
         }
     }
 }

@@ -16,7 +16,7 @@ use sextant_node::{cluster_transport, disk_space, drive_scope, http, net, open_f
 use sextant_redo::{ClusterId, NodeId};
 use tokio::task::{LocalSet, spawn_local};
 
-use crate::disk::EncryptedDisk;
+use crate::disk::{EncryptedDisk, SharedFlusher};
 use crate::folder_witness::MetaWitness;
 use crate::health::HealthOptions;
 use crate::host::TokioHost;
@@ -36,24 +36,36 @@ pub(crate) const FILES_TIMEOUT: Duration = Duration::from_secs(2);
 /// The most worker threads of one drive. Its serving thread cannot keep more of them busy.
 const WORKERS_MAX: usize = 4;
 
+/// What a node shares with the other drives of its process.
+#[derive(Clone)]
+pub(crate) struct Sharing {
+    /// The number of drives that divide the processors and the file descriptors among them.
+    pub(crate) drives: usize,
+    pub(crate) flusher: Option<SharedFlusher>,
+}
+
+impl Sharing {
+    pub(crate) const NONE: Sharing = Sharing { drives: 1, flusher: None };
+}
+
 /// Runs a storage node until `shutdown` resolves or a fatal error occurs. It creates its own runtime, so the calling thread must
 /// not be inside one. On error, the process must exit with a non-zero code.
 pub fn run(config: SegmentConfig, shutdown: impl Future<Output = ()>) -> Result<(), NodeError> {
-    run_until(&config, 1, pin!(shutdown))
+    run_until(&config, &Sharing::NONE, pin!(shutdown))
 }
 
 /// This function is not generic, so that the storage node is compiled in this crate rather than in the
-/// caller's. The node shares the processors and file descriptors of a process with `drives` drives.
+/// caller's.
 pub(crate) fn run_until(
     config: &SegmentConfig,
-    drives: usize,
+    sharing: &Sharing,
     shutdown: Pin<&mut dyn Future<Output = ()>>,
 ) -> Result<(), NodeError> {
     config.check()?;
     let runtime = runtime()?;
     let until_stopped = async {
         tokio::select! {
-            failed = serve(config, drives) => failed.map(|never| match never {}),
+            failed = serve(config, sharing) => failed.map(|never| match never {}),
             () = shutdown => Ok(()),
         }
     };
@@ -80,8 +92,8 @@ fn end(runtime: tokio::runtime::Runtime) {
     runtime.shutdown_timeout(FILES_TIMEOUT);
 }
 
-async fn serve(config: &SegmentConfig, drives: usize) -> Result<std::convert::Infallible, NodeError> {
-    let connections_max = config.connections_max(open_files::limit() / drives as u64)?;
+async fn serve(config: &SegmentConfig, sharing: &Sharing) -> Result<std::convert::Infallible, NodeError> {
+    let connections_max = config.connections_max(open_files::limit() / sharing.drives as u64)?;
     let mut data = DataDir::open(&config.data, "segment")?;
     let key = folder_key::open(config).await?;
     let reserve = DiskReserve::new(&config.data, space::RESERVE_FILES * config.log_file_bytes);
@@ -114,7 +126,7 @@ async fn serve(config: &SegmentConfig, drives: usize) -> Result<std::convert::In
     };
     let identity = LogIdentity { cluster, node: id };
     sole_process::claim(&config.data, identity, registration.addr).await?;
-    let node = open(config, drives, identity, key).await?;
+    let node = open(config, sharing, identity, key).await?;
     node.materializer.reader.cache.replace(PageCache::new(config.page_cache_bytes));
     watch_disk(&node, config, reserve)?;
     node.start();
@@ -170,12 +182,13 @@ fn watch_disk(node: &Rc<Node>, config: &SegmentConfig, reserve: DiskReserve) -> 
 
 async fn open(
     config: &SegmentConfig,
-    drives: usize,
+    sharing: &Sharing,
     identity: LogIdentity,
     key: Option<DataKey>,
 ) -> Result<Rc<Node>, NodeError> {
     let place = |doing: &str| format!("{doing} {}", config.data.display());
-    let mut disk = disk::open(&config.data).map_err(NodeError::disk(place("opening")))?;
+    let mut disk = disk::open_sharing(&config.data, sharing.flusher.as_ref())
+        .map_err(NodeError::disk(place("opening")))?;
     if let Some(key) = &key {
         disk = EncryptedDisk::new(disk, key).map_err(NodeError::disk(place("encrypting")))?;
     }
@@ -189,7 +202,7 @@ async fn open(
         "selected the flush method for this device"
     );
     METRICS.backend.with_label_values(&[disk.name(), flush.name()]).set(1);
-    let cores = std::thread::available_parallelism().map_or(1, usize::from) / drives;
+    let cores = std::thread::available_parallelism().map_or(1, usize::from) / sharing.drives;
     let host = TokioHost::with_workers(cores.saturating_sub(1).clamp(1, WORKERS_MAX));
     Node::open(disk, Rc::new(host), flush, identity, config.options()).await
 }

@@ -9,6 +9,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 use sextant_node::http::Health;
+use sextant_node::tick;
 use sextant_redo::{Lsn, SegmentId, VolumeEpoch};
 
 use crate::drives::{DRIVES_DOWN, ONE_DISK_WITH_ARCHIVE};
@@ -147,7 +148,7 @@ pub(crate) async fn keep_fresh(node: Rc<Node>, health: SharedHealth, listen: Soc
             skips = if is_quiet { shown.len() / QUIET_SEGMENTS_PER_REFRESH } else { 0 };
             position = node.log_position();
         }
-        tokio::time::sleep(REFRESH).await;
+        tick::next(REFRESH).await;
     }
 }
 

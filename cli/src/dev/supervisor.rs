@@ -10,11 +10,10 @@ use sextant_meta::MetaClient;
 use sextant_node::cluster_transport::Mode;
 pub(crate) use sextant_node::logging::print_line;
 use sextant_node::{cluster_transport, exit, net, shutdown};
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::runtime::Builder;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
-use tokio::time::{sleep, timeout};
+use tokio::time::sleep;
 
 use super::child::{Child, Exited, last_line};
 use super::layout::Layout;
@@ -455,16 +454,9 @@ impl Supervisor<'_> {
     }
 }
 
-/// Waits until a server answers at an SQL port. It asks for GSSAPI encryption, which is always declined, because a request for TLS
-/// would be logged as a failed handshake.
+/// Waits until a server answers at an SQL port.
 pub(crate) async fn wait_for_sql(address: std::net::SocketAddr) {
-    const GSSENC_REQUEST: [u8; 8] = [0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x30];
-    let ask = async || {
-        let mut stream = tokio::net::TcpStream::connect(address).await?;
-        stream.write_all(&GSSENC_REQUEST).await?;
-        stream.read_u8().await
-    };
-    while !matches!(timeout(Duration::from_secs(1), ask()).await, Ok(Ok(_))) {
+    while sextant_node::sql_port::probe(address, Duration::from_secs(1)).await.is_err() {
         sleep(PROBE_EVERY).await;
     }
 }

@@ -143,6 +143,13 @@ pub(crate) struct Options {
     /// Default: none
     #[arg(long, value_name = "NAME=VALUE")]
     set: Vec<String>,
+    /// Value that SHOW reports for a setting of the server, such as the port=5432 of a router; repeat for each (a list in the file).
+    /// It has no other effect. Default: none
+    #[arg(long, value_name = "NAME=VALUE")]
+    report: Vec<String>,
+    /// File in which ALTER SYSTEM stores the settings of the server, for `sextant serve`. Default: none, so they are refused
+    #[arg(long, value_name = "FILE")]
+    auto_conf_file: Option<PathBuf>,
     /// Maximum number of concurrent SQL sessions. Default 1000; beyond that, a connection pooler is faster
     #[arg(long, value_name = "SESSIONS")]
     connections_max: Option<usize>,
@@ -198,11 +205,16 @@ impl Options {
         let mut options = EngineOptions::default();
         options.must_exist = self.must_exist || file.must_exist;
         options.unix_socket = self.unix_socket.clone().or(file.unix_socket);
-        for entry in file.set.iter().chain(&self.set) {
-            let wrong = || RoleError::Wrong(format!("set: \"{entry}\" is not of the form NAME=VALUE"));
-            let (name, value) = entry.split_once('=').ok_or_else(wrong)?;
-            options.session_defaults.push((name.to_owned(), value.to_owned()));
-        }
+        options.auto_conf_file = self.auto_conf_file.clone().or(file.auto_conf_file);
+        let split = |key: &str, entries: [&Vec<String>; 2]| {
+            let pair = |entry: &String| match entry.split_once('=') {
+                Some((name, value)) => Ok((name.to_owned(), value.to_owned())),
+                None => Err(RoleError::Wrong(format!("{key}: \"{entry}\" is not of the form NAME=VALUE"))),
+            };
+            entries.into_iter().flatten().map(pair).collect::<Result<_, _>>()
+        };
+        options.session_defaults = split("set", [&file.set, &self.set])?;
+        options.reported_settings = split("report", [&file.report, &self.report])?;
         Ok(options)
     }
 

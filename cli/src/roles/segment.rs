@@ -49,6 +49,9 @@ pub(crate) struct Options {
     /// Default: all have the zone of --az
     #[arg(long, value_name = "AZ", value_delimiter = ',')]
     drive_az: Vec<u16>,
+    /// Whether the drives of --drive-az flush their logs together, if they are on one ext4 file system. Default true
+    #[arg(long, value_name = "BOOL")]
+    share_flushes: Option<bool>,
     /// Label of the machine. Nodes with the same label get two copies of a protection group only if their
     /// zone has no other host. Default: the host name; set it in containers and virtual machines
     #[arg(long, value_name = "NAME")]
@@ -195,7 +198,9 @@ pub(crate) fn run(options: Options) -> Result<(), RoleError> {
     drop(runtime);
     let file = options.config.clone();
     let drives = options.drives()?;
-    let zones = list(options.drive_az.clone(), from_file::<Options>(file.path())?.drive_az);
+    let in_file: Options = from_file(file.path())?;
+    let shares_flushes = options.share_flushes.or(in_file.share_flushes).unwrap_or(true);
+    let zones = list(options.drive_az.clone(), in_file.drive_az);
     let zones: Vec<AzId> = zones.into_iter().map(AzId).collect();
     if !zones.is_empty() {
         // Each node's heap is small, and would be mostly empty in huge pages. A failure costs only memory.
@@ -214,6 +219,6 @@ pub(crate) fn run(options: Options) -> Result<(), RoleError> {
     let stop = shutdown::wait_for_server_signal();
     Ok(match zones.is_empty() {
         true => sextant_segment_store::run_drives(&config, &drives, stop),
-        false => sextant_segment_store::run_drives_in_zones(&config, &drives, &zones, stop),
+        false => sextant_segment_store::run_drives_in_zones(&config, &drives, &zones, shares_flushes, stop),
     }?)
 }

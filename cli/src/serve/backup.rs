@@ -105,7 +105,7 @@ impl Source {
         })?;
         let time = restored.at.map(|at| format!(" as of {at} UTC")).unwrap_or_default();
         print_line(&format!(
-            "restored the data of cluster {}{time}, with its roles and passwords. Keep {} until the engine has copied all pages",
+            "restored the data of cluster {}{time}, with its roles and passwords, but not the settings of its server. Keep {} until the engine has copied all pages",
             self.cluster, self.place.address
         ));
         Ok(())

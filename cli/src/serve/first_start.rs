@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
+use postgres_protocol::escape::{escape_identifier, escape_literal};
 use sextant_node::logging::print_line;
 use tempfile::TempDir;
 use tokio::process::Command;
@@ -54,7 +55,7 @@ pub(super) async fn run(
     if !scripts.is_empty() {
         socket.run_scripts(server, environment, &scripts).await?;
     }
-    print_line("the first start has succeeded; restarting for clients");
+    print_line("the first start is done; restarting for clients");
     Ok(())
 }
 
@@ -74,14 +75,6 @@ fn list_scripts(dir: &Path) -> Result<Vec<PathBuf>, ServeError> {
     scripts.retain(|path| path.file_name().is_some_and(|name| !name.as_encoded_bytes().starts_with(b".")));
     scripts.sort();
     Ok(scripts)
-}
-
-fn identifier(name: &str) -> String {
-    format!("\"{}\"", name.replace('"', "\"\""))
-}
-
-fn literal(text: &str) -> String {
-    format!("E'{}'", text.replace('\\', "\\\\").replace('\'', "''"))
 }
 
 /// The private socket.
@@ -117,8 +110,9 @@ impl Socket<'_> {
         }
         let options =
             [("LC_COLLATE", collation), ("LC_CTYPE", ctype), ("LOCALE_PROVIDER icu ICU_LOCALE", icu_locale)];
-        let options =
-            options.iter().filter_map(|(name, value)| Some(format!(" {name} {}", literal(value.as_ref()?))));
+        let options = options
+            .iter()
+            .filter_map(|(name, value)| Some(format!(" {name} {}", escape_literal(value.as_ref()?))));
         let create = format!("CREATE DATABASE {SCRATCH} TEMPLATE template0{}", String::from_iter(options));
         self.execute("postgres", "postgres", &[create]).await.map_err(|why| {
             ServeError::Usage(format!(
@@ -151,18 +145,22 @@ impl Socket<'_> {
                 self.execute(
                     SCRATCH,
                     "postgres",
-                    &[format!("ALTER ROLE postgres RENAME TO {}", identifier(user))],
+                    &[format!("ALTER ROLE postgres RENAME TO {}", escape_identifier(user))],
                 )
                 .await?;
                 statements.push(format!("DROP ROLE {SCRATCH}"));
             }
             if let Some(password) = password {
                 let verifier = verifier_of(password)?.to_string();
-                statements.push(format!("ALTER ROLE {} PASSWORD {}", identifier(user), literal(&verifier)));
+                statements.push(format!(
+                    "ALTER ROLE {} PASSWORD {}",
+                    escape_identifier(user),
+                    escape_literal(&verifier)
+                ));
             }
             match database.as_str() {
                 "postgres" | "template1" => {}
-                other => statements.push(format!("CREATE DATABASE {}", identifier(other))),
+                other => statements.push(format!("CREATE DATABASE {}", escape_identifier(other))),
             }
             self.execute(user, "postgres", &statements).await
         };

@@ -209,13 +209,17 @@ impl Folder {
                 .to_owned();
         for entry in &environment.settings {
             let (name, value) = settings::split_entry(entry).map_err(ServeError::Usage)?;
-            conf += &settings::line(&name, &value);
+            conf += &sextant_engine::conf_line(&name, &value);
         }
         let mut files = vec![
             (TOKEN_FILE.to_owned(), format!("{token}\n")),
             (HBA_FILE.to_owned(), rules(environment)),
             (PRIVATE_HBA_FILE.to_owned(), "localowner all all trust\n".to_owned()),
             (settings::FILE.to_owned(), conf),
+            (
+                settings::AUTO_FILE.to_owned(),
+                "# ALTER SYSTEM stores the settings of the server here.\n".to_owned(),
+            ),
         ];
         let verifier =
             environment.password.as_deref().map(verifier_of).transpose().map_err(ServeError::Failed)?;
@@ -224,13 +228,15 @@ impl Folder {
             verifier.map(|verifier| format!("{verifier}\n")).unwrap_or_default(),
         ));
         for name in processes::CONFIG_FILES {
-            let token = if ["segment", "router"].contains(&name) {
-                String::new()
-            } else {
-                format!("http_token = \"{token}\"\n")
+            let keys = match name {
+                "segment" | "router" => String::new(),
+                "meta" => format!(
+                    "http_token = \"{token}\"\n# No replica waits to take over, so the engine may renew its lease less often.\nlease_ms = 1500\n"
+                ),
+                _ => format!("http_token = \"{token}\"\n"),
             };
             let text = format!(
-                "# Further configuration keys. Those that `sextant serve` passes as flags cannot be changed here.\n{token}"
+                "# Further configuration keys. Those that `sextant serve` passes as flags cannot be changed here.\n{keys}"
             );
             files.push((format!("{name}.toml"), text));
         }

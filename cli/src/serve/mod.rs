@@ -154,9 +154,9 @@ pub(crate) async fn run(serve: Serve, logs: Logs) -> Result<(), ServeError> {
         print_line("the first start was interrupted; the next start begins it again");
         return Ok(());
     }
-    folder.save()?;
-    // An init script may have changed postgresql.conf.
+    // An init script may have changed the settings. If they are wrong, the first start has failed.
     let server = Server::new(&folder, &serve)?;
+    folder.save()?;
     let layout = server.layout(&Stage::Serve)?;
     server.settings.warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
     let work = async |handle| running::attend(&server, handle).await;

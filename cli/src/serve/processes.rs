@@ -2,16 +2,18 @@
 //!
 //! The internal ports have the offsets of [`crate::dev::layout`].
 
+use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 
+use serde::de::IgnoredAny;
 use sextant_node::cluster_transport::{CA_FILE, CERTIFICATE_FILE, PRIVATE_KEY_FILE};
-use sextant_node::{disk_space, host_memory};
+use sextant_node::{config, disk_space, host_memory};
 use sextant_redo::SegmentLayout;
 
 use super::folder::{self, CERTS_DIR, Folder, HBA_FILE, PRIVATE_HBA_FILE, State, TOKEN_FILE};
-use super::settings::{SOCKET_DIR, Settings};
+use super::settings::{AUTO_FILE, SOCKET_DIR, Settings};
 use super::sizes::{LOG_FILE_BYTES, NODES, Sizes};
 use super::{Serve, ServeError, file_error, os_user};
 use crate::certs;
@@ -132,6 +134,17 @@ impl Server {
                 "cannot create the socket {}: its folder must exist and be writable, and its path have at most \
                  {SOCKET_PATH_BYTES_MAX} bytes. Give another with --socket-dir",
                 socket.display()
+            )));
+        }
+        // The nodes would refuse their folders, and advise emptying them.
+        let path = self.dir.join("segment.toml");
+        let keys: BTreeMap<String, IgnoredAny> = config::load(&path).unwrap_or_default();
+        if let Some(key) =
+            ["encryption_key_file", "encryption_key_command"].iter().find(|key| keys.contains_key(**key))
+        {
+            return Err(ServeError::Usage(format!(
+                "a server cannot encrypt its data folder. Remove {key} from {}, and put the folder on an encrypted disk",
+                path.display()
             )));
         }
         // An init script may create these files.
@@ -316,7 +329,20 @@ impl Server {
 
     fn add_writer_flags(&self, line: &mut Line, socket_dir: &Path) {
         line.value("--instance", INSTANCE).path("--unix-socket", self.socket_in(socket_dir));
-        line.value("--cache-bytes", self.sizes.page_cache);
+        line.value("--cache-bytes", self.sizes.page_cache).path("--auto-conf-file", self.dir.join(AUTO_FILE));
+        let text = |path: &Path| path.display().to_string();
+        let addresses =
+            if self.listen.ip().is_unspecified() { "*".to_owned() } else { self.listen.ip().to_string() };
+        let reported = [
+            ("config_file", text(&self.settings.config_file)),
+            ("data_directory", text(&self.dir)),
+            ("hba_file", text(&self.hba_file())),
+            ("listen_addresses", addresses),
+            ("port", self.listen.port().to_string()),
+            ("shared_buffers", (self.sizes.page_cache >> 13).min(1 << 29).to_string()),
+            ("unix_socket_directories", text(socket_dir)),
+        ];
+        reported.iter().for_each(|(name, value)| _ = line.value("--report", format!("{name}={value}")));
         self.add_engine_flags(line);
     }
 

@@ -1,4 +1,4 @@
-//! Translates PostgreSQL's settings, from `postgresql.conf` and `-c name=value`, into those of the server's processes.
+//! Translates PostgreSQL's settings, from `postgresql.conf`, ALTER SYSTEM and `-c name=value`, into those of the server's processes.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr};
@@ -11,9 +11,12 @@ use super::sizes;
 /// Where Debian's clients look for the socket.
 pub(super) const SOCKET_DIR: &str = "/var/run/postgresql";
 pub(super) const FILE: &str = "postgresql.conf";
+/// The file in which ALTER SYSTEM stores the settings of the server.
+pub(super) const AUTO_FILE: &str = "postgresql.auto.conf";
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Settings {
+    pub(super) config_file: PathBuf,
     pub(super) port: Option<u16>,
     pub(super) listen: Option<IpAddr>,
     pub(super) socket_dir: Option<PathBuf>,
@@ -29,22 +32,20 @@ pub(super) struct Settings {
 }
 
 impl Settings {
-    /// Combines the `given` entries with the file, whose relative paths start at `dir`.
+    /// Combines the `given` entries with the files, whose relative paths start at `dir`.
     pub(super) fn read(dir: &Path, given: &[String]) -> Result<Settings, String> {
         let mut given =
             given.iter().map(|entry| split_entry(entry)).collect::<Result<BTreeMap<_, _>, _>>()?;
         let named = given.remove("config_file");
-        let path = dir.join(named.as_deref().unwrap_or(FILE));
-        let text = match std::fs::read(&path) {
-            Err(error) if error.kind() == std::io::ErrorKind::NotFound && named.is_none() => {
-                Ok(String::new())
-            }
-            read => read.map_err(|error| error.to_string()).and_then(|bytes| crate::deploy::decode(&bytes)),
-        };
-        let mut all =
-            text.and_then(|text| parse_file(&text)).map_err(|why| format!("{}: {why}", path.display()))?;
+        let config_file = dir.join(named.as_deref().unwrap_or(FILE));
+        let mut all = read_file(&config_file, named.is_some())?;
+        all.extend(read_file(&dir.join(AUTO_FILE), false)?);
         all.extend(given);
-        Settings::of(dir, all)
+        let place = |why| {
+            format!("{why}. Correct it in -c, {} or {}", config_file.display(), dir.join(AUTO_FILE).display())
+        };
+        let settings = Settings::of(dir, all).map_err(place)?;
+        Ok(Settings { config_file, ..settings })
     }
 
     fn of(dir: &Path, mut all: BTreeMap<String, String>) -> Result<Settings, String> {
@@ -61,25 +62,25 @@ impl Settings {
     }
 
     fn apply(&mut self, dir: &Path, name: &str, value: &str) -> Result<(), String> {
-        let number =
-            || value.parse::<u16>().map_err(|_| format!("\"{value}\" is not a number from 0 to 65535"));
+        let number = || value.parse::<u32>().map_err(|_| format!("\"{value}\" is not a number"));
         match name {
-            "port" => self.port = Some(number()?),
-            "listen_addresses" => {
-                self.listen = match value.trim() {
-                    list if list.split(',').any(|one| ["*", "0.0.0.0", "::"].contains(&one.trim()))
-                        && list != "0.0.0.0" =>
-                    {
-                        None
-                    }
-                    "localhost" => Some(Ipv4Addr::LOCALHOST.into()),
-                    one => Some(one.parse().map_err(|_| "give *, localhost or one IP address")?),
+            "port" => self.port = Some(u16::try_from(number()?).map_err(|_| "give 1 to 65535")?),
+            "listen_addresses" => self.listen = listen_address(value)?,
+            "unix_socket_directories" => {
+                let (first, rest) = value.split_once(',').unwrap_or((value, ""));
+                let first = Path::new(first.trim().trim_matches('"'));
+                if !first.is_absolute() {
+                    return Err("give an absolute path".to_owned());
+                }
+                self.socket_dir = Some(first.into());
+                if !rest.is_empty() {
+                    self.warnings.push(format!(
+                        "the server has one socket, in {}, and none in {}",
+                        first.display(),
+                        rest.trim()
+                    ));
                 }
             }
-            "unix_socket_directories" if value.starts_with('/') && !value.contains(',') => {
-                self.socket_dir = Some(value.into())
-            }
-            "unix_socket_directories" => return Err("give one absolute path".to_owned()),
             "shared_buffers" => {
                 let in_pages = value.parse::<u32>().map(|pages| u64::from(pages) << 13);
                 self.page_cache = Some(in_pages.or_else(|_| sizes::parse(value))?);
@@ -90,8 +91,8 @@ impl Settings {
             }
             "hba_file" => self.hba_file = Some(dir.join(value)),
             "ssl" => match value.to_lowercase().as_str() {
-                "on" | "true" | "yes" | "1" => {}
-                "off" | "false" | "no" | "0" => self.is_tls_off = true,
+                "on" | "true" | "t" | "yes" | "y" | "1" => {}
+                "off" | "false" | "f" | "no" | "n" | "0" => self.is_tls_off = true,
                 _ => return Err("give on or off".to_owned()),
             },
             "ssl_ca_file" | "ssl_crl_file" if !value.is_empty() => {
@@ -118,6 +119,19 @@ impl Settings {
     }
 }
 
+/// Returns the address for a list of `listen_addresses`, or `None` for all of the host's. The router always has a TCP port.
+fn listen_address(list: &str) -> Result<Option<IpAddr>, &'static str> {
+    let entries: Vec<&str> = list.split(',').map(str::trim).collect();
+    match entries[..] {
+        [one] if one != "::" && one.parse::<IpAddr>().is_ok() => Ok(one.parse().ok()),
+        _ if entries.iter().any(|one| ["*", "0.0.0.0", "::"].contains(one)) => Ok(None),
+        _ if entries.iter().all(|one| ["", "localhost", "127.0.0.1", "::1"].contains(one)) => {
+            Ok(Some(Ipv4Addr::LOCALHOST.into()))
+        }
+        _ => Err("give *, localhost or one IP address"),
+    }
+}
+
 /// Splits `name=value`, and gives the name its canonical spelling.
 pub(super) fn split_entry(entry: &str) -> Result<(String, String), String> {
     let (name, value) =
@@ -125,9 +139,12 @@ pub(super) fn split_entry(entry: &str) -> Result<(String, String), String> {
     Ok((name.trim().to_lowercase().replace('-', "_"), value.to_owned()))
 }
 
-/// Formats a line of `postgresql.conf`.
-pub(super) fn line(name: &str, value: &str) -> String {
-    format!("{name} = '{}'\n", value.replace('\\', "\\\\").replace('\'', "''").replace('\n', "\\n"))
+fn read_file(path: &Path, must_exist: bool) -> Result<BTreeMap<String, String>, String> {
+    let text = match std::fs::read(path) {
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound && !must_exist => Ok(String::new()),
+        read => read.map_err(|error| error.to_string()).and_then(|bytes| crate::deploy::decode(&bytes)),
+    };
+    text.and_then(|text| parse_file(&text)).map_err(|why| format!("{}: {why}", path.display()))
 }
 
 /// Parses `postgresql.conf`, in which the last line for a name counts.
@@ -184,12 +201,21 @@ mod tests {
     #[test]
     fn settings_are_translated_passed_on_or_reported() {
         let text = "# a comment\r\nport 1\nPort=2 # later\nshared_buffers = 1024\nhba_file = 'rules'\nfsync = off\nwork_mem = 8MB\n";
-        let settings = of(&(text.to_owned() + &line("search_path", "\"it's #1\", b\\c"))).unwrap();
+        let settings =
+            of(&(text.to_owned() + &sextant_engine::conf_line("search_path", "\"it's #1\", b\\c"))).unwrap();
         assert_eq!((settings.port, settings.page_cache), (Some(2), Some(8 << 20)));
         assert_eq!(settings.hba_file, Some("/d/rules".into()));
         let passed: Vec<&str> = settings.engine_flags.iter().map(|(_, value)| value.as_str()).collect();
         assert_eq!(passed, ["search_path=\"it's #1\", b\\c", "work_mem=8MB"]);
         assert!(matches!(&settings.warnings[..], [one] if one.contains("fsync")), "{:?}", settings.warnings);
+    }
+
+    #[test]
+    fn a_list_of_addresses_never_opens_more_than_it_names() {
+        let address = |list| listen_address(list).map(|ip| ip.map(|ip| ip.to_string()));
+        assert_eq!(["", "localhost, ::1"].map(address), [(); 2].map(|()| Ok(Some("127.0.0.1".to_owned()))));
+        assert_eq!(address("localhost,*"), Ok(None));
+        assert!(address("localhost,10.0.0.1").is_err());
     }
 
     #[test]

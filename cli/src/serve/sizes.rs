@@ -42,7 +42,8 @@ impl Sizes {
         }
         if let Some(size) = [Some(memory), page_cache].into_iter().flatten().find(|size| *size > available) {
             return Err(format!(
-                "{} of memory is configured, but the host or the container has {}. Lower --memory or shared_buffers",
+                "{} of memory is configured, but the host or the container has {}. Lower --memory, or shared_buffers in -c, postgresql.conf or \
+                 postgresql.auto.conf",
                 bytes(size),
                 bytes(available)
             ));

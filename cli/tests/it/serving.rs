@@ -1,10 +1,11 @@
-//! Tests `sextant serve`: its first start, its socket, its stops, and the restore of a lost folder.
+//! Tests `sextant serve`: its first start, its socket, its stops, a full disk, and the restore of a lost folder.
 
 use std::os::unix::fs::PermissionsExt;
 use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
 
 use sextant_testkit::cluster::StandaloneProcess;
+use sextant_testkit::faults::{FileSystem, SmallDisk};
 use sextant_testkit::{
     Ports, installed, output, program, scratch_folder, signal, tool_command, wait_for, wait_for_log,
     wait_until,
@@ -134,7 +135,12 @@ async fn a_first_start_that_fails_or_is_killed_is_repeated_from_nothing() {
     server.write("scripts/2.sql", "SELECT 1 / 0");
     server.fails(&env, &[], (1, "scripts/2.sql has failed"));
 
-    server.write("scripts/2.sql", "");
+    server.write("scripts/2.sql", "ALTER SYSTEM SET ssl_key_file = 'alone'");
+    server.fails(&env, &[], (2, "postgresql.auto.conf"));
+
+    let tuning = "ALTER SYSTEM SET shared_buffers = '32MB'; ALTER SYSTEM SET max_connections = 50; ALTER SYSTEM SET port = 1;
+                  ALTER SYSTEM RESET port; ALTER SYSTEM SET shared_preload_libraries = 'pg_stat_statements', 'auto_explain'";
+    server.write("scripts/2.sql", tuning);
     let hold = server.text_of("hold");
     server.write("hold", "");
     server.write(
@@ -152,7 +158,11 @@ async fn a_first_start_that_fails_or_is_killed_is_repeated_from_nothing() {
     let process = server.start(&env, &["-c", "fsync=off", "-c", "max_connections=77"]);
     let log = server.log();
     assert!(log.matches(READY).count() == 2 && log.contains("\"fsync\" has no effect"), "{log}");
+    assert!(log.contains("\"shared_preload_libraries\" has no effect"), "{log}");
     let client = server.by_tcp("o'app", PASSWORD.1, "o'app").await.expect("logged in");
+    assert_eq!(text(&client, "SHOW shared_buffers").await, "32MB");
+    assert_eq!(text(&client, "SHOW port").await, server.public.base.to_string());
+    assert_eq!(text(&client, "SHOW hba_file").await, server.text_of("data/pg_hba.conf"));
     assert_eq!(text(&client, "SELECT string_agg(a, '' ORDER BY a) FROM words").await, "aBc");
     assert_eq!(
         text(&client, "SELECT current_setting('work_mem') || '|' || current_setting('max_connections')")
@@ -257,6 +267,66 @@ async fn a_lost_folder_is_restored_only_on_request_and_from_its_newest_cluster()
         let client = server.by_tcp("postgres", PASSWORD.1, "postgres").await.expect("logged in");
         assert_eq!(text(&client, "SELECT count(*) FROM rounds").await, round.to_string());
     }
+    process.stop();
+}
+
+#[tokio::test]
+#[ignore = "ci tier"]
+async fn transfers_survive_a_kill_and_a_full_disk() {
+    if !installed("pgbench") {
+        return;
+    }
+    let server = Server::new();
+    let Some(disk) = SmallDisk::mount_or_skip(FileSystem::Ext4, &server.path("data"), 1 << 30) else {
+        return;
+    };
+    let pgbench = |words: &[&str]| {
+        let mut command = tool_command("pgbench");
+        command.env("PGDATABASE", "postgres");
+        command
+            .args(["-h", &server.text_of(""), "-p", &server.public.base.to_string(), "-U", "postgres"])
+            .args(words);
+        command
+    };
+    let mut process = server.start(&[PASSWORD], &[]);
+    let (status, printed) = output(&mut pgbench(&["-iq"]));
+    assert!(status.success(), "{printed}");
+    let transfers = async |client: &Client| -> u64 {
+        text(client, "SELECT count(*) FROM pgbench_history").await.parse().expect("a number")
+    };
+    for fills_disk in [false, true] {
+        let client = server.by_socket("postgres").await.expect("trusted");
+        let (before, mut command) = (transfers(&client).await, pgbench(&["-n", "-c", "4", "-T", "600"]));
+        let load = std::thread::spawn(move || output(&mut command).1);
+        while transfers(&client).await < before + 200 {
+            assert!(!load.is_finished(), "{}", load.join().expect("no panic"));
+            tokio::time::sleep(std::time::Duration::from_millis(50)).await;
+        }
+        if fills_disk {
+            run(&client, "CREATE TABLE ballast (a text)").await;
+            let grow = "INSERT INTO ballast SELECT gen_random_uuid()::text FROM generate_series(1, 20000)";
+            let error = loop {
+                disk.fill().expect("filled");
+                if let Err(error) = client.simple_query(grow).await {
+                    break error;
+                }
+            };
+            assert_eq!(error.code().map(|code| code.code()), Some("53100"), "{error:?}");
+        }
+        server.kill(process);
+        let printed = load.join().expect("no panic");
+        let acknowledged =
+            printed.lines().find_map(|line| line.strip_prefix("number of transactions actually processed: "));
+        let acknowledged: u64 = acknowledged.and_then(|count| count.parse().ok()).expect(&printed);
+        process = server.start(&[], &[]);
+        let client = server.by_socket("postgres").await.expect("trusted");
+        assert!(transfers(&client).await >= before + acknowledged);
+        let is_balanced =
+            "SELECT (SELECT sum(delta) FROM pgbench_history) = (SELECT sum(abalance) FROM pgbench_accounts)";
+        assert_eq!(text(&client, is_balanced).await, "t");
+    }
+    disk.remove_ballast().expect("removed");
+    wait_until("the tables grow again", || output(&mut pgbench(&["-iq", "-s", "2"])).0.success());
     process.stop();
 }
 

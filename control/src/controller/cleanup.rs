@@ -11,9 +11,10 @@ use sextant_history::retention::ArchivedVolume;
 use sextant_history::timeline;
 use sextant_meta::managed::{DeletedVolume, ManagedVolume, ManagedVolumes, Phase, VolumeChange};
 use sextant_meta::{ClusterView, MetaError};
+use sextant_node::tick;
 use sextant_redo::VolumeId;
 use sextant_volume::past::live_volumes;
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 
 use super::{Desired, FailureLog};
 use crate::archive_space::SpaceError;
@@ -36,7 +37,7 @@ type Schedule = BTreeMap<VolumeId, Instant>;
 pub(super) async fn run(manager: &Manager, desired: Desired) {
     let (mut schedule, mut failures) = (Schedule::new(), [FailureLog::default(), FailureLog::default()]);
     loop {
-        sleep(INTERVAL).await;
+        tick::next(INTERVAL).await;
         let (volumes, mut outcome) = (desired.borrow().clone(), Ok(()));
         let may_expire =
             |record: &ManagedVolume| record.expires_ms.is_some() || record.phase == Phase::Creating;

@@ -33,6 +33,7 @@ use sextant_meta::MetaError;
 use sextant_meta::managed::{ControllerInfo, ManagedVolumes};
 use sextant_meta::registry::{Process, Reporter};
 use sextant_node::http::{self, Health};
+use sextant_node::tick;
 use tokio::sync::watch;
 use tokio::task::LocalSet;
 use tokio::time::{sleep, timeout};
@@ -177,6 +178,6 @@ async fn run_engines<R: Runner>(runner: &mut R, host: Host, mut desired: Desired
         if let Err(error) = runner::restart_lost(&*runner, &wanted, &manager.client).await {
             tracing::warn!(target: "sextant::controller", %error, "cannot restart an endpoint; the controller tries again");
         }
-        let _ = timeout(R::CHECK_INTERVAL, desired.changed()).await;
+        let _ = timeout(tick::until_next(R::CHECK_INTERVAL), desired.changed()).await;
     }
 }

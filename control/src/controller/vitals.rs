@@ -6,7 +6,8 @@ use std::time::Duration;
 use sextant_meta::MetaClient;
 use sextant_meta::vitals::{ControllerHost, VitalsRequest};
 use sextant_node::conditions::{self, Kind};
-use tokio::time::{sleep, timeout};
+use sextant_node::tick;
+use tokio::time::timeout;
 
 const REPORT_INTERVAL: Duration = Duration::from_secs(2);
 /// A pass of the runner that takes this long counts as hung.
@@ -36,7 +37,7 @@ pub(super) async fn watch(pass: impl Future<Output = Result<(), String>>) -> Res
 /// Reports the process's conditions until it is dropped.
 pub(super) async fn report(client: &MetaClient, name: String, host: ControllerHost) {
     loop {
-        sleep(REPORT_INTERVAL).await;
+        tick::next(REPORT_INTERVAL).await;
         let mut conditions = conditions::current();
         conditions.retain(|one| one.kind != Kind::RunnerFailing || one.for_s >= REPORTED_AFTER_S);
         // The controller's main loop logs an unreachable metadata group.

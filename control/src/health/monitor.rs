@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use sextant_health::{Kind, Limits, Severity, summarise};
 use sextant_meta::vitals::VitalsRequest;
 use sextant_node::conditions;
+use sextant_node::tick;
 
 use super::{Inspector, Verdict};
 
@@ -65,9 +66,10 @@ pub fn start(members: Vec<SocketAddr>, member: u64) -> io::Result<()> {
 }
 
 async fn run(members: Vec<SocketAddr>, member: u64, gauges: &Gauges) {
+    let (is_alone, mut problem_count) = (members.len() == 1, 0);
     let (mut inspector, mut pause) = (Inspector::new(members, Limits::default()), PAUSE.0);
     loop {
-        tokio::time::sleep(pause).await;
+        tick::next(pause).await;
         // A member whose disk hangs sends no replies, so this thread tells the leader why it is silent.
         let mut conditions = conditions::current();
         conditions.retain(|condition| condition.kind == conditions::Kind::DiskHung);
@@ -80,7 +82,10 @@ async fn run(members: Vec<SocketAddr>, member: u64, gauges: &Gauges) {
         }
         let verdict = inspector.check().await;
         gauges.show(Some(&verdict));
-        pause = PAUSE_PER_GROUP.saturating_mul(verdict.group_count as u32).clamp(PAUSE.0, PAUSE.1);
+        // On a server of one host, the checks would be a quarter of the idle load, so they back off while nothing changes.
+        let is_same = std::mem::replace(&mut problem_count, verdict.problems.len()) == verdict.problems.len();
+        let least = if is_alone && is_same { 2 * pause } else { PAUSE.0 };
+        pause = PAUSE_PER_GROUP.saturating_mul(verdict.group_count as u32).max(least).min(PAUSE.1);
         let published = for_console(&verdict);
         if let Err(error) = inspector.client.vitals(VitalsRequest::Publish(published)).await {
             tracing::debug!(target: "sextant::health", %error, "cannot publish the findings for the console");

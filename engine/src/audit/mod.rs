@@ -24,6 +24,7 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use sextant_meta::{AuditClass, AuditRecord, MetaClient, MetaError};
+use sextant_node::tick;
 use sextant_resources::sync::Mutex;
 
 use classes::AuditClasses;
@@ -145,7 +146,7 @@ impl Trail {
                     AGAIN
                 }
             };
-            tokio::time::sleep(pause).await;
+            tick::next(pause).await;
         }
     }
 

@@ -41,6 +41,7 @@ use sextant_node::certificate_expiry::{Purpose, record_loaded};
 use sextant_node::conditions::{self, Kind};
 use sextant_node::pem;
 use sextant_node::pem::FileStamp;
+use sextant_node::tick;
 use sextant_resources::sync::{Mutex, RwLock};
 use sextant_sql::{Database, HostRule};
 use sextant_values::password::Key;
@@ -189,7 +190,7 @@ impl Authenticator {
             let asked = tokio::select! {
                 _ = hangup => true,
                 () = self.reload_request.notified() => true,
-                () = tokio::time::sleep(CERTIFICATE_POLL_INTERVAL) => false,
+                () = tick::next(CERTIFICATE_POLL_INTERVAL) => false,
             };
             let authenticator = Arc::clone(&self);
             let before = seen.clone();

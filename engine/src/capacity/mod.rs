@@ -17,13 +17,13 @@ use std::time::{Duration, Instant};
 
 use prometheus::{Gauge, IntCounterVec, register_gauge, register_int_counter_vec};
 use serde::Serialize;
+use sextant_node::tick;
 use sextant_node::usage;
 use sextant_pages::buffer::BufferPool;
 use sextant_redo::PAGE_SIZE;
 use sextant_resources::sync::Mutex;
 use sextant_volume::follow::WriterState;
 use tokio::task::spawn_blocking;
-use tokio::time::sleep;
 
 use crate::config::EngineConfig;
 use crate::replica::ReplicationSource;
@@ -169,7 +169,7 @@ impl Capacity {
         let mut applied = None;
         self.apply(&mut applied, pool, server).await;
         loop {
-            sleep(POLL_INTERVAL).await;
+            tick::next(POLL_INTERVAL).await;
             let now = Measured::now(pool, server);
             let used = now.since(&before);
             before = now;

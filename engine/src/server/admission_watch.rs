@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 use serde_json::{Value, json};
 
 use super::Server;
+use sextant_node::tick;
 
 const INTERVAL: Duration = Duration::from_secs(2);
 
@@ -20,7 +21,7 @@ impl Server {
     pub(crate) async fn watch_admission(&self) {
         let mut slots_full = None;
         loop {
-            tokio::time::sleep(INTERVAL).await;
+            tick::next(INTERVAL).await;
             let now = Instant::now();
             slots_full = self.registry.is_full().then_some(slots_full.unwrap_or(now));
             *self.waits.lock() = Waits { slots_full, threads_asked: Some(now) };

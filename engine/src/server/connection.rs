@@ -215,6 +215,7 @@ async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, parameters: Pa
     let opened = entered.and_then(|(database, ticket)| {
         let mut session = open(server, &database, &parameters, &login, &ticket)?;
         session.set_server_address(here);
+        server.report_settings(&mut session);
         Ok((session, database, ticket))
     });
     let (mut session, database, ticket) = match opened {
@@ -336,6 +337,8 @@ pub(super) fn open(
     if server.authenticator.tls().is_some() {
         session.set_server_setting("ssl", "on");
     }
+    server.report_settings(&mut session);
+    session.set_auto_conf_file(server.options.auto_conf_file.as_deref());
     // Role settings override the server's defaults, and the client's startup parameters override both.
     session.log_in(login)?;
     if parameters.is_replication {

@@ -32,6 +32,7 @@ pub(crate) use load_sampler::unix_time;
 pub(crate) use metrics::register as register_metrics;
 use registry::Registry;
 use sextant_node::net::{AcceptOutcome, Acceptor};
+use sextant_node::tick;
 use sextant_resources::sync::Mutex;
 use sextant_sql::Database;
 use threads::Threads;
@@ -43,6 +44,7 @@ pub(crate) use workers::WorkerSession;
 
 use crate::auth::Authenticator;
 use crate::auth::grant::GrantSecret;
+use crate::run::EngineOptions;
 use crate::session::{NotificationHub, SettingsLoader, TerminationReason};
 use crate::time_travel::TimeTravel;
 
@@ -89,6 +91,7 @@ pub struct Server {
     database: Arc<Database>,
     registry: Arc<Registry>,
     settings: Arc<SettingsLoader>,
+    options: Arc<EngineOptions>,
     /// The shared state for LISTEN and NOTIFY.
     hub: Arc<NotificationHub>,
     authenticator: Arc<Authenticator>,
@@ -134,20 +137,24 @@ impl Server {
         database: Arc<Database>,
         limits: Limits,
     ) -> std::io::Result<Arc<Server>> {
-        Server::with_session_defaults(authenticator, database, limits, &[])
+        Server::with_options(authenticator, database, limits, Arc::default())
     }
 
-    /// Like [`Server::with_authenticator`], with settings for all sessions that ALTER SYSTEM can override.
-    pub(crate) fn with_session_defaults(
+    /// Like [`Server::with_authenticator`], with the settings of the engine's configuration.
+    pub(crate) fn with_options(
         authenticator: Arc<Authenticator>,
         database: Arc<Database>,
         limits: Limits,
-        defaults: &[(String, String)],
+        options: Arc<EngineOptions>,
     ) -> std::io::Result<Arc<Server>> {
         let slow =
             |limit: Duration| ("log_min_duration_statement".to_owned(), format!("{}ms", limit.as_millis()));
-        let configured =
-            limits.log_min_duration.map(slow).into_iter().chain(defaults.iter().cloned()).collect();
+        let configured = limits
+            .log_min_duration
+            .map(slow)
+            .into_iter()
+            .chain(options.session_defaults.iter().cloned())
+            .collect();
         let settings = Arc::new(SettingsLoader::new(&database, configured));
         let registry = Registry::new(
             limits.connections_max,
@@ -162,6 +169,7 @@ impl Server {
             database,
             registry,
             settings,
+            options,
             hub: Arc::default(),
             waits: Mutex::default(),
             authenticator,
@@ -320,7 +328,17 @@ impl Server {
                 );
             }
             reported = open;
-            tokio::time::sleep(MEASURE).await;
+            tick::next(MEASURE).await;
+        }
+    }
+
+    /// Gives a session the values that the configuration makes SHOW report. They override the engine's own port.
+    fn report_settings(&self, session: &mut crate::session::Session) {
+        for (name, value) in &self.options.reported_settings {
+            // The engine has checked them at its start.
+            if let Ok(value) = crate::session::canonical_reported(name, value) {
+                session.set_server_setting(name, &value);
+            }
         }
     }
 

@@ -78,7 +78,8 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-pub use self::settings::check_session_default;
+pub(crate) use self::settings::canonical_reported;
+pub use self::settings::{check_session_default, conf_line};
 use block::Block;
 use bytes::BytesMut;
 use channels::Mailbox;
@@ -153,6 +154,8 @@ pub struct Session {
     statement_log: Option<Box<StatementLog>>,
     /// Whether the keepalive or encoding settings have changed since the connection was configured.
     has_stale_connection: bool,
+    /// Where ALTER SYSTEM stores the settings of the server.
+    auto_conf_file: Option<Arc<std::path::Path>>,
     /// The time travel state (`sextant.as_of`).
     travel: Travel,
     /// The state last reported to a router, if one requested reports.
@@ -217,6 +220,7 @@ impl Session {
             stopwatch: Stopwatch::default(),
             log,
             statement_log: None,
+            auto_conf_file: None,
             has_stale_connection: false,
             travel: Travel::default(),
             routed: None,

@@ -152,6 +152,7 @@ impl Session {
             log: _,
             statement_log: _,
             has_stale_connection: _,
+            auto_conf_file: _,
             routed: _,
             outcomes: _,
             pooled: _,

@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 
 use crate::conditions::{self, Kind};
 use crate::identity::LOCK;
+use crate::tick;
 
 /// A disk counts as failed while a write has taken longer than this.
 pub const HUNG_AFTER: Duration = Duration::from_secs(10);
@@ -105,7 +106,7 @@ fn is_working(dir: &Path, lock: Option<(u64, u64)>) -> bool {
 
 fn run_probes(dir: &Path, lock: Option<(u64, u64)>, timer: &Weak<Mutex<Option<Instant>>>) {
     loop {
-        std::thread::sleep(PROBE_INTERVAL);
+        std::thread::sleep(tick::until_next(PROBE_INTERVAL));
         let Some(timer) = timer.upgrade().map(WriteTimer) else { return };
         timer.begin();
         if is_working(dir, lock) {
@@ -118,7 +119,7 @@ fn run_probes(dir: &Path, lock: Option<(u64, u64)>, timer: &Weak<Mutex<Option<In
 pub async fn report(is_hung: impl Fn() -> bool) {
     let mut was_hung = false;
     loop {
-        tokio::time::sleep(REPORT_INTERVAL).await;
+        tick::next(REPORT_INTERVAL).await;
         if is_hung() == was_hung {
             continue;
         }

@@ -1,4 +1,4 @@
-//! Allocates disk space for a file without writing it.
+//! Allocates disk space for a file without writing it, and tells whether a file has all its space.
 //!
 //! XFS wants free space for the whole range of a `fallocate` call, even where the range is allocated already. This module therefore
 //! asks only for the parts that are missing. It finds them with FIEMAP, because `SEEK_HOLE` takes allocated space that was never
@@ -14,6 +14,9 @@ const EXTENTS_AT_ONCE: usize = 64;
 /// The request's number contains the size of `struct fiemap` without its extents.
 const FS_IOC_FIEMAP: libc::Ioctl = libc::_IOWR::<[u64; 4]>(b'f' as u32, 11);
 
+/// The flag of a file's last extent.
+const FIEMAP_EXTENT_LAST: u32 = 1;
+
 /// The kernel's `struct fiemap_extent`.
 #[repr(C)]
 #[derive(Clone, Copy, Default)]
@@ -21,7 +24,15 @@ struct Extent {
     logical: u64,
     _physical: u64,
     length: u64,
-    _flags_and_reserved: [u64; 4],
+    _reserved: [u64; 2],
+    flags: u32,
+    _padding: [u32; 3],
+}
+
+impl Extent {
+    fn range(&self) -> Range<u64> {
+        self.logical..self.logical.saturating_add(self.length)
+    }
 }
 
 /// The kernel's `struct fiemap`.
@@ -37,7 +48,7 @@ struct ExtentMap {
 }
 
 /// Returns the first extents that overlap a range, in order. Returns none if the file system cannot list them.
-fn first_extents(file: &File, range: &Range<u64>) -> Vec<Range<u64>> {
+fn first_extents(file: &File, range: &Range<u64>) -> Vec<Extent> {
     let mut map = ExtentMap {
         _start: range.start,
         _length: range.end - range.start,
@@ -51,8 +62,25 @@ fn first_extents(file: &File, range: &Range<u64>) -> Vec<Range<u64>> {
     if unsafe { libc::ioctl(file.as_raw_fd(), FS_IOC_FIEMAP, &raw mut map) } != 0 {
         return Vec::new();
     }
-    let mapped = map.extents.iter().take(map.mapped as usize);
-    mapped.map(|extent| extent.logical..extent.logical.saturating_add(extent.length)).collect()
+    map.extents.iter().take(map.mapped as usize).copied().collect()
+}
+
+/// Whether all of `range` lies in plain blocks of the device that have been written: none is a hole, merely allocated, delayed or shared.
+#[must_use]
+pub fn is_written(file: &File, mut range: Range<u64>) -> bool {
+    while !range.is_empty() {
+        let before = range.start;
+        for extent in first_extents(file, &range) {
+            if extent.logical > range.start || extent.flags & !FIEMAP_EXTENT_LAST != 0 {
+                return false;
+            }
+            range.start = extent.range().end;
+        }
+        if range.start == before {
+            return false;
+        }
+    }
+    true
 }
 
 /// Gives disk space to the parts of `range` that have none, which may lie beyond the end of the file. The file's length and contents
@@ -63,7 +91,7 @@ fn first_extents(file: &File, range: &Range<u64>) -> Vec<Range<u64>> {
 pub fn allocate(file: &File, mut range: Range<u64>) -> io::Result<()> {
     while !range.is_empty() {
         let before = range.start;
-        for extent in first_extents(file, &range) {
+        for extent in first_extents(file, &range).iter().map(Extent::range) {
             fallocate(file, range.start..extent.start.min(range.end))?;
             range.start = range.start.max(extent.end);
         }

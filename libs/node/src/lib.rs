@@ -55,6 +55,7 @@ pub mod sql_startup;
 pub mod statement;
 #[doc(hidden)]
 pub mod testing;
+pub mod tick;
 pub mod tries;
 pub mod units;
 pub mod usage;

@@ -7,17 +7,17 @@ use tokio::net::{TcpStream, ToSocketAddrs};
 
 use crate::net::NetError;
 
-/// The length and code of PostgreSQL's SSLRequest, which is the shortest message that a server answers.
-const SSL_REQUEST: [u8; 8] = [0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f];
+/// The length and code of PostgreSQL's GSSENCRequest. A server with TLS would log an abandoned SSLRequest as a failed handshake.
+const GSSENC_REQUEST: [u8; 8] = [0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x30];
 
-/// Sends an SSLRequest and waits up to `within` for the response.
+/// Sends a GSSENCRequest and waits up to `within` for the response.
 ///
 /// # Errors
 /// The connection fails, or the server does not respond in time.
 pub async fn probe(address: impl ToSocketAddrs, within: Duration) -> Result<(), NetError> {
     let asked = async {
         let mut stream = TcpStream::connect(address).await?;
-        stream.write_all(&SSL_REQUEST).await?;
+        stream.write_all(&GSSENC_REQUEST).await?;
         stream.read_u8().await
     };
     tokio::time::timeout(within, asked).await.map_err(|_| NetError::TimedOut { after: within })??;
@@ -45,7 +45,7 @@ mod tests {
             let (mut client, _) = listener.accept().await.expect("comes");
             let mut request = [0; 8];
             client.read_exact(&mut request).await.expect("whole");
-            assert_eq!(i32::from_be_bytes([request[4], request[5], request[6], request[7]]), 80_877_103);
+            assert_eq!(i32::from_be_bytes([request[4], request[5], request[6], request[7]]), 80_877_104);
             client.write_u8(b'N').await.expect("sent");
         };
         let (asked, ()) = tokio::join!(probe(address, Duration::from_secs(5)), answers);

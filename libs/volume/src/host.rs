@@ -64,6 +64,11 @@ pub trait Host {
     /// Resolves when `time` has passed.
     fn sleep(&self, time: Duration) -> LocalFuture<'static, ()>;
 
+    /// Resolves at the next tick of periodic work with this interval. A real host [aligns](sextant_node::tick) its ticks.
+    fn tick(&self, interval: Duration) -> LocalFuture<'static, ()> {
+        self.sleep(interval)
+    }
+
     /// Spawns a task on the same thread. It does not start until the caller yields.
     fn spawn(&self, task: LocalFuture<'static, ()>);
 
@@ -128,6 +133,10 @@ impl Host for TokioHost {
 
     fn sleep(&self, time: Duration) -> LocalFuture<'static, ()> {
         Box::pin(tokio::time::sleep(time))
+    }
+
+    fn tick(&self, interval: Duration) -> LocalFuture<'static, ()> {
+        Box::pin(sextant_node::tick::next(interval))
     }
 
     fn spawn(&self, task: LocalFuture<'static, ()>) {

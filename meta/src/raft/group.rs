@@ -13,6 +13,7 @@ use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse};
 use openraft::{BasicNode, Config, Instant as _, RaftMetrics, ReadPolicy, ServerState, SnapshotPolicy};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use sextant_node::tick;
 use sextant_redo::FeatureLevel;
 
 use super::acknowledgements::Acknowledgements;
@@ -31,7 +32,7 @@ use crate::{MetaError, Result};
 /// The number of ticks of [`Group::run_timers`] between the leader's heartbeats, which gives one heartbeat every 100 ms.
 const HEARTBEAT_PROBES: u32 = 2;
 /// The only member of a group lets this many ticks pass at once.
-const LONE_PROBES: u32 = 5;
+const LONE_PROBES: u32 = 10;
 /// The timeout for a heartbeat's reply, in milliseconds. openraft derives it from its heartbeat interval, so that interval is set
 /// to this value and [`Group::run_timers`] sends more frequent heartbeats.
 const HEARTBEAT_LIMIT_MS: u64 = 500;
@@ -124,7 +125,7 @@ impl Group {
     pub(crate) async fn run_timers(&self, now: impl Fn() -> MonotonicTime) {
         let mut probes = 0_u32;
         loop {
-            // The only member has nobody to send heartbeats to, and need not wait for another's election.
+            // The only member sends no heartbeats, and need not wait for another member's election.
             let is_alone = self.read_metrics(|metrics| {
                 let members = &metrics.membership_config;
                 members.nodes().count() == 1 && members.voter_ids().eq([metrics.id])
@@ -135,7 +136,8 @@ impl Group {
                 // `stopped` reports it if Raft has shut down.
                 let _ = self.raft.trigger().elect(false).await;
             }
-            let pause = if is_alone && leadership.leads { PROBE * LONE_PROBES } else { PROBE };
+            let pause =
+                if is_alone && leadership.leads { tick::until_next(PROBE * LONE_PROBES) } else { PROBE };
             let due = now() + pause;
             tokio::time::sleep(pause).await;
             let may_stand = {

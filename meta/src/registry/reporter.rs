@@ -3,6 +3,7 @@
 use std::convert::Infallible;
 use std::time::Duration;
 
+use sextant_node::tick;
 use sextant_node::{BoxFuture, conditions, shutdown};
 
 use super::watch::bounded;
@@ -48,7 +49,7 @@ impl Reporter {
                     // The process's own work logs an unreachable group, and an older leader has no registry.
                     Err(_) => {}
                 }
-                tokio::time::sleep(REPORT_INTERVAL).await;
+                tick::next(REPORT_INTERVAL).await;
             }
         })
     }

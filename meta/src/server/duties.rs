@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use sextant_node::conditions::{self, Kind};
+use sextant_node::tick;
 use sextant_redo::{ClusterId, FeatureLevel};
 
 use super::Member;
@@ -99,7 +100,7 @@ pub(super) async fn follow_leadership(member: &Member, group: &Group) {
         }
         tokio::select! {
             () = group.changed() => {}
-            () = tokio::time::sleep(pause) => {}
+            () = tick::next(pause) => {}
         }
     }
 }

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use sextant_node::tick;
 use sextant_redo::VolumeEpoch;
 use tokio::time::sleep;
 
@@ -10,7 +11,7 @@ use crate::api::Reply;
 use crate::raft::Group;
 use crate::{MetaError, Result, VolumeEngines};
 
-/// The maximum time that a long poll is held open, so that the caller notices an unresponsive leader and learns of new replicas.
+/// A long poll ends at the next tick of this interval, so that the caller notices an unresponsive leader and learns of new replicas.
 const HANG: Duration = Duration::from_millis(500);
 
 impl Member {
@@ -22,7 +23,7 @@ impl Member {
         known: Option<VolumeEpoch>,
     ) -> Result<Reply> {
         group.read_barrier().await?;
-        let ends = self.now() + HANG;
+        let ends = self.now() + tick::until_next(HANG);
         loop {
             let granted = self.attending.notified();
             tokio::pin!(granted);

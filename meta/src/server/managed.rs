@@ -3,6 +3,7 @@
 use std::sync::PoisonError;
 use std::time::Duration;
 
+use sextant_node::tick;
 use tokio::time::sleep;
 
 use super::Member;
@@ -13,7 +14,7 @@ use crate::managed::{ControllerInfo, ManagedReply, Phase, VolumeChange, is_endpo
 use crate::raft::Group;
 use crate::state::Command;
 
-/// The maximum time that a long poll is held open.
+/// A long poll ends at the next tick of this interval.
 const HANG: Duration = Duration::from_secs(1);
 /// The silence after which a controller counts as gone.
 const CONTROLLER_SILENCE: Duration = Duration::from_secs(10);
@@ -27,7 +28,7 @@ impl Member {
         caller: Option<ControllerInfo>,
     ) -> Result<Reply> {
         group.read_barrier().await?;
-        let (began, controller) = (self.now(), {
+        let (ends, controller) = (self.now() + tick::until_next(HANG), {
             let mut last = self.controller.lock().unwrap_or_else(PoisonError::into_inner);
             if let Some(caller) = caller {
                 *last = Some((caller, self.now()));
@@ -39,7 +40,7 @@ impl Member {
             let volumes = self
                 .store
                 .read(|state| (known != Some(state.managed.version)).then(|| state.managed.clone()));
-            let left = (began + HANG).saturating_sub(self.now());
+            let left = ends.saturating_sub(self.now());
             if volumes.is_some() || left.is_zero() {
                 return Ok(Reply::Managed(ManagedReply { volumes, controller }));
             }

@@ -4,6 +4,7 @@ use std::sync::PoisonError;
 use std::time::Duration;
 
 use sextant_node::conditions::{self, Kind};
+use sextant_node::tick;
 use sextant_redo::{ClusterId, FeatureLevel};
 
 use super::Member;
@@ -14,7 +15,7 @@ use crate::state::MetaState;
 use crate::witness::{LeaderId, WitnessPoll, WitnessReply};
 use crate::{MetaError, Result};
 
-/// The maximum time that a long poll is held open, so that the node notices an unresponsive leader.
+/// A long poll ends at the next tick of this interval, so that the node notices an unresponsive leader.
 const HANG: Duration = Duration::from_millis(500);
 /// The age at which a backup is renewed after mere bookkeeping, which includes the generations of folders.
 const RENEWAL: Duration = Duration::from_secs(2);
@@ -62,7 +63,8 @@ impl Member {
                 // A leader that is cut off must not keep the node from finding the next one.
                 group.read_barrier().await?;
             }
-            let (mut progress, deadline) = (self.store.progress(), tokio::time::Instant::now() + HANG);
+            let (mut progress, deadline) =
+                (self.store.progress(), tokio::time::Instant::now() + tick::until_next(HANG));
             while !(poll.wants_changes && self.is_outdated(verdict.index)) {
                 if !matches!(tokio::time::timeout_at(deadline, progress.changed()).await, Ok(Ok(()))) {
                     return Ok(Reply::Witness(WitnessReply::Unchanged));

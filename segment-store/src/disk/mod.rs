@@ -9,10 +9,12 @@
 //! | [`uring`] | whenever the kernel allows: the node's thread submits, and epoll wakes it for completions |
 //! | [`threads`] | if `io_uring_setup` is forbidden: the same calls on tokio's blocking threads |
 //! | [`stream`] | background reads, on a separate ring if the kernel allows |
+//! | [`shared_flush`] | log writes of either backend, if all zones are on one file system |
 //! | [`encrypted`] | wraps either backend in an encrypted folder |
 //!
 //! The simulator supplies its own backend.
 
+mod aio;
 mod aligned;
 mod encrypted;
 mod files;
@@ -22,6 +24,7 @@ mod pace;
 mod probe;
 mod registered;
 mod ring;
+mod shared_flush;
 mod slab;
 mod stream;
 mod threads;
@@ -39,6 +42,7 @@ pub use aligned::{ALIGN, AlignedBuf, align_down, align_up};
 pub use encrypted::EncryptedDisk;
 pub use pace::{ZeroFillLimit, ZeroFillPacer};
 pub use probe::choose_flush;
+pub(crate) use shared_flush::SharedFlusher;
 pub(crate) use slab::SLAB_BYTES;
 pub use slab::SlabAllocator;
 pub use threads::ThreadDisk;
@@ -204,14 +208,19 @@ pub trait Disk {
 
 /// Opens the folder `dir` with the best available backend. Must be called inside the node's runtime.
 pub fn open(dir: &Path) -> io::Result<Rc<dyn Disk>> {
-    match UringDisk::open(dir) {
+    open_sharing(dir, None)
+}
+
+/// Like [`open`], with the thread that flushes the logs of all nodes on the folder's file system.
+pub(crate) fn open_sharing(dir: &Path, flusher: Option<&SharedFlusher>) -> io::Result<Rc<dyn Disk>> {
+    match UringDisk::with_files(ThreadDisk::open_sharing(dir, flusher)?) {
         Ok(disk) => Ok(disk),
         Err(error) => {
             tracing::warn!(
                 %error,
                 "io_uring is not available here; disk I/O goes through a pool of threads and will be slower"
             );
-            Ok(Rc::new(ThreadDisk::open(dir)?))
+            Ok(Rc::new(ThreadDisk::open_sharing(dir, flusher)?))
         }
     }
 }

@@ -1,6 +1,7 @@
 //! The fallback disk backend for hosts where io_uring is forbidden. It runs I/O on tokio's blocking threads, and also provides the
 //! blocking file operations of the io_uring backend.
 
+use std::cell::Cell;
 use std::io;
 use std::os::fd::AsRawFd;
 use std::os::unix::fs::FileExt;
@@ -8,19 +9,40 @@ use std::path::Path;
 use std::sync::Arc;
 
 use super::files::{Files, create_zeroed, extend, release, reserve, sync_parent};
+use super::shared_flush::{SharedFlusher, can_share};
 use super::{AlignedBuf, Disk, FileId, FlushMethod, LocalFuture, TransferResult, ZeroFillLimit};
 
 /// A disk that runs each operation on one of tokio's blocking threads.
 #[derive(Debug)]
 pub struct ThreadDisk {
     files: Files,
+    flusher: Option<SharedFlusher>,
+    /// The file of the last append, and whether it can share flushes.
+    appended: Cell<Option<(FileId, bool)>>,
 }
 
 impl ThreadDisk {
     /// Opens the data folder `dir`.
     pub fn open(dir: &Path) -> io::Result<ThreadDisk> {
+        ThreadDisk::open_sharing(dir, None)
+    }
+
+    pub(super) fn open_sharing(dir: &Path, flusher: Option<&SharedFlusher>) -> io::Result<ThreadDisk> {
         std::fs::metadata(dir)?;
-        Ok(ThreadDisk { files: Files::new(dir) })
+        Ok(ThreadDisk { files: Files::new(dir), flusher: flusher.cloned(), appended: Cell::new(None) })
+    }
+
+    /// Returns the flusher and the open file, if the next append to the file can share a flush. The first one cannot, because the
+    /// extents of a copied file may not be durable yet.
+    pub(super) fn flusher_for(&self, id: FileId) -> Option<(&SharedFlusher, Arc<std::fs::File>)> {
+        let (flusher, file) = (self.flusher.as_ref()?, self.files.get(id).ok()?);
+        match self.appended.get() {
+            Some((last, shares)) if last == id => shares.then_some((flusher, file)),
+            _ => {
+                self.appended.set(Some((id, can_share(&file))));
+                None
+            }
+        }
     }
 
     pub(super) fn files(&self) -> &Files {
@@ -186,6 +208,9 @@ impl Disk for ThreadDisk {
         bytes: AlignedBuf,
         flush: FlushMethod,
     ) -> LocalFuture<'_, TransferResult> {
+        if let Some((flusher, file)) = self.flusher_for(file) {
+            return Box::pin(flusher.append(file, offset, bytes));
+        }
         self.transfer(file, bytes, move |file, bytes| match flush {
             FlushMethod::DsyncWrite => write_dsync(file, bytes, offset),
             FlushMethod::LinkedFdatasync => {

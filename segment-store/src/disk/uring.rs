@@ -45,7 +45,10 @@ pub struct UringDisk {
 impl UringDisk {
     /// Opens the data folder `dir`. Must run inside a tokio `LocalSet`, because it spawns a local task to process completions.
     pub fn open(dir: &Path) -> io::Result<Rc<UringDisk>> {
-        let files = ThreadDisk::open(dir)?;
+        UringDisk::with_files(ThreadDisk::open(dir)?)
+    }
+
+    pub(super) fn with_files(files: ThreadDisk) -> io::Result<Rc<UringDisk>> {
         let ring = Rc::new(Ring::new()?);
         let fd = ring.fd();
         let watched = RingFd { ring: ring.clone(), fd };
@@ -223,6 +226,9 @@ impl Disk for UringDisk {
         bytes: AlignedBuf,
         flush: FlushMethod,
     ) -> LocalFuture<'_, TransferResult> {
+        if let Some((flusher, file)) = self.files.flusher_for(file) {
+            return Box::pin(flusher.append(file, offset, bytes));
+        }
         self.transfer(file, offset, bytes, SubmitTiming::Now, move |to, offset| match flush {
             FlushMethod::DsyncWrite => (write(to, offset, libc::RWF_DSYNC), None),
             FlushMethod::LinkedFdatasync => {

@@ -42,7 +42,7 @@ pub(super) async fn run(health: Rc<Health>) {
     let (mut after, mut seen, mut unchecked) = (None, None, 0usize);
     let mut quarantine = Quarantine::load(&*health.context.disk);
     while !health.context.has_failed() {
-        health.context.host.sleep(POLL_INTERVAL).await;
+        health.context.host.tick(POLL_INTERVAL).await;
         let count = health.segments.borrow().segments().len();
         let now = health.peers.membership_changes().map(|changes| (changes, count));
         if now.is_none() || now != seen {

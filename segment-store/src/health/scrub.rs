@@ -37,7 +37,7 @@ pub(super) async fn run(health: Rc<Health>) {
         scrub_log_files(&health).await;
         METRICS.scrub_passes.inc();
         let left = health.options.scrub_period.saturating_sub(health.context.host.now() - started);
-        health.context.host.sleep(left.min(IDLE).max(Duration::from_millis(10))).await;
+        health.context.host.tick(left.min(IDLE).max(Duration::from_millis(10))).await;
     }
 }
 

@@ -13,6 +13,7 @@ use sextant_redo::{NodeId, SegmentId, SegmentKind};
 use super::Health;
 use super::dropped_copies::drop_copies;
 use super::generation::{FolderWitness, own_groups};
+use crate::context::Context;
 use crate::core::Entry;
 use crate::core::trust::{RepairTarget, Staleness};
 use crate::disk::{LocalFuture, join_all};
@@ -41,7 +42,12 @@ struct Repair {
 pub(super) async fn run(health: Rc<Health>, witness: Rc<dyn FolderWitness>) {
     let repair = Repair { health: health.clone(), targets: RefCell::default(), silent: RefCell::default() };
     while !health.context.has_failed() {
-        health.context.host.sleep(PAUSE).await;
+        let Context { host, idle, .. } = &*health.context;
+        if health.segments.borrow().trust().stale.is_empty() {
+            idle.sleep(&**host, PAUSE).await;
+        } else {
+            host.sleep(PAUSE).await;
+        }
         let stale: Vec<SegmentId> = health.segments.borrow().trust().stale.keys().copied().collect();
         if stale.is_empty() {
             continue;

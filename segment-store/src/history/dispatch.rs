@@ -29,7 +29,7 @@ impl Archiver {
         let (host, hold) = (&self.node.context.host, &self.node.log.hold);
         let is_checking = Cell::new(false);
         let mut tasks = FuturesUnordered::<LocalFuture<'_, ()>>::new();
-        let (mut tick, mut must_look) = (host.sleep(POLL_INTERVAL), true);
+        let (mut tick, mut must_look) = (host.tick(POLL_INTERVAL), true);
         while !self.node.context.has_failed() {
             if tasks.is_empty() {
                 self.report().set_active(self.now());
@@ -53,7 +53,7 @@ impl Archiver {
                 () = self.turn_ended.notified() => false,
                 () = hold.archiving_requested() => true,
                 () = &mut tick => {
-                    tick = host.sleep(POLL_INTERVAL);
+                    tick = host.tick(POLL_INTERVAL);
                     true
                 }
             };

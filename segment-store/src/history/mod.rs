@@ -595,7 +595,7 @@ async fn watch_space(node: Rc<Node>, has_room: Box<dyn Fn() -> bool>) {
         if hold.is_urgent(first, &node.context.options) {
             hold.postpone_merges();
         }
-        node.context.host.sleep(POLL_INTERVAL).await;
+        node.context.host.tick(POLL_INTERVAL).await;
     }
 }
 

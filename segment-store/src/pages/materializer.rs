@@ -22,7 +22,6 @@ use tokio::sync::Notify;
 use crate::NodeError;
 use crate::admission::Admission;
 use crate::context::Context;
-use crate::host;
 use crate::log::NodeLog;
 use crate::metrics::METRICS;
 use crate::node::{NodeOptions, Segments};
@@ -141,9 +140,13 @@ impl Materializer {
     /// Runs the background work until the node fails.
     pub(crate) async fn run(self: Rc<Self>) {
         while !self.context.has_failed() {
-            let woken = host::timeout(&*self.context.host, IDLE, self.wake.notified()).await;
+            let is_woken = tokio::select! {
+                biased;
+                () = self.wake.notified() => true,
+                () = self.context.idle.sleep(&*self.context.host, IDLE) => false,
+            };
             let made = self.images_made.get();
-            if let Err(error) = self.run_once(woken.is_none()).await {
+            if let Err(error) = self.run_once(!is_woken).await {
                 self.context.fail(error);
             } else if self.exceeded_bounds().record_index && self.images_made.get() > made {
                 // The record index is still too full, and the last round made progress, so start another

@@ -201,6 +201,7 @@ impl NodePages {
         }
         let (file, at) = self.store.borrow().locate(offset).map_err(failed)?;
         METRICS.page_store_written.inc_by(buffer.len() as u64);
+        self.context.idle.record_write(self.context.host.now());
         let (result, _) = self.context.disk.write(file, at, buffer).await;
         result.inspect_err(|error| *self.write_error.borrow_mut() = Some(error.to_string())).map_err(failed)
     }

@@ -13,6 +13,7 @@ use sextant_meta::topology::{GroupMembers, KnownGroups};
 use sextant_node::cluster_transport;
 use sextant_node::cluster_transport::{ReadHalf, WriteHalf};
 use sextant_node::net::FrameReader;
+use sextant_node::tick;
 use sextant_redo::wire::{PeerKind, Reply, Request};
 use sextant_redo::{
     ClusterId, FeatureLevel, MembershipEpoch, NodeId, SegmentId, SegmentKind, VolumeId, frame,
@@ -126,9 +127,9 @@ impl TcpPeers {
             while let Some(peers) = weak.upgrade() {
                 peers.look().await;
                 let pause = (REFRESH_PER_GROUP * peers.view.borrow().group_count).clamp(REFRESH_MIN, REFRESH);
-                tokio::time::sleep(pause).await;
-                let stale = peers.stale.notified();
-                let _ = tokio::time::timeout(REFRESH - pause, stale).await;
+                let earliest = tokio::time::Instant::now() + pause;
+                let _ = tokio::time::timeout(tick::until_next(REFRESH), peers.stale.notified()).await;
+                tokio::time::sleep_until(earliest).await;
             }
         });
         peers

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use sextant_pages::buffer::StorageError;
 use sextant_redo::Lsn;
+use sextant_volume_interface::tick;
 use tokio::sync::Notify;
 
 use super::ChangeLog;
@@ -23,7 +24,7 @@ const FREED_AT_ONCE: usize = 16;
 pub(super) async fn run(log: Weak<ChangeLog>, wanted: Arc<Notify>) {
     let mut has_published = false;
     loop {
-        let _ = tokio::time::timeout(INTERVAL, wanted.notified()).await;
+        let _ = tokio::time::timeout(tick::until_next(INTERVAL), wanted.notified()).await;
         let Some(log) = log.upgrade() else { break };
         let directory = log.directory.lock().await;
         let Some(directory) = *directory else { continue };

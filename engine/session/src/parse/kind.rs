@@ -348,8 +348,15 @@ fn modes(given: &ast::TransactionModes) -> TransactionModes {
 }
 
 /// The settings that take a list of values.
-const LISTS: [&str; 4] =
-    ["datestyle", "log_destination", "synchronous_standby_names", "wal_consistency_checking"];
+const LISTS: [&str; 7] = [
+    "datestyle",
+    "listen_addresses",
+    "log_destination",
+    "shared_preload_libraries",
+    "synchronous_standby_names",
+    "unix_socket_directories",
+    "wal_consistency_checking",
+];
 /// The settings that take a list of identifiers, which are quoted where necessary.
 const LISTS_OF_NAMES: [&str; 4] =
     ["search_path", "temp_tablespaces", "session_preload_libraries", "local_preload_libraries"];

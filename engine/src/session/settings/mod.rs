@@ -5,6 +5,7 @@
 //! | `table` | every setting with its type, range and default |
 //! | `value`, `number` | validate values and format them as PostgreSQL does |
 //! | `shared` | access to the settings from SQL functions |
+//! | `auto_conf` | the file for the settings of `sextant serve` |
 //! | `system`, `reload` | the values of ALTER SYSTEM, and how they reach the sessions |
 //! | `role_names` | keeps the identity settings on the same roles when those are renamed |
 //! | `routed` | reports changed settings to a router |
@@ -12,6 +13,7 @@
 //! Invariants: SET is undone when its transaction rolls back, and SET LOCAL when its transaction ends. Values are validated before
 //! they are stored. An unknown name is an error (42704), except that setting a name with a dot creates a custom setting.
 
+pub(super) mod auto_conf;
 mod number;
 mod reload;
 mod role_names;
@@ -31,10 +33,12 @@ use std::time::Duration;
 use sextant_sql::{Identity, SessionInfo, SettingInfo, SettingSource, TransactionModes};
 use sextant_values::{FormatSettings, SqlError, SqlResult, sqlstate};
 
+pub use auto_conf::conf_line;
 pub(crate) use reload::SettingsLoader;
 pub(super) use routed::ReportedSettings;
 pub(super) use shared::SharedSettings;
 use system::SystemValues;
+pub(crate) use system::canonical_reported;
 pub use system::check_session_default;
 pub use table::SERVER_VERSION;
 use table::{Context, Kind, Setting, TABLE, Unit};

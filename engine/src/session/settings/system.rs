@@ -80,9 +80,29 @@ pub fn check_session_default(name: &str, value: &str) -> SqlResult<()> {
     })
 }
 
+/// Checks a value that an engine's configuration makes SHOW report for a setting of the server, and returns its canonical form.
+pub(crate) fn canonical_reported(name: &str, value: &str) -> Result<String, String> {
+    let setting = key(name).ok().and_then(|key| key.setting()).filter(|it| it.context == Context::Postmaster);
+    let setting =
+        setting.ok_or(format!("\"{name}\" is not a setting that PostgreSQL reads only at its start"))?;
+    value::canonical(setting, name, value, &setting.default).map_err(|error| error.message.clone())
+}
+
+fn statistics_setting(name: &str) -> Option<(&'static str, Option<&'static str>)> {
+    STATEMENT_STATISTICS.into_iter().find(|(own, _)| own.eq_ignore_ascii_case(name))
+}
+
 /// Returns the key and the canonical value of an entry of ALTER SYSTEM.
 fn validate(name: &str, value: &str) -> SqlResult<(Key, Value)> {
     let key = key(name)?;
+    if let Some((_, fixed)) = statistics_setting(name) {
+        let is_off = value::boolean(value) == Some(false);
+        if !fixed.is_some_and(|fixed| fixed.eq_ignore_ascii_case(if is_off { "off" } else { value })) {
+            let hint = "Leave it out. pg_stat_statements always counts queries and changes of rows, \
+                        also those inside routines, until the engine restarts.";
+            return Err(without_effect(name, hint.to_owned()));
+        }
+    }
     let Some(setting) = key.setting() else { return Ok((key, Cow::Owned(value.to_owned()))) };
     check_storable(setting)?;
     let value = value::canonical(setting, name, value, &setting.default)?;
@@ -191,18 +211,9 @@ impl Settings {
     /// means RESET.
     pub(in crate::session) fn check_system(&self, name: &str, value: Option<&str>) -> SqlResult<String> {
         let key = key(name)?;
-        let of_statistics = STATEMENT_STATISTICS.iter().find(|(own, _)| own.eq_ignore_ascii_case(name));
-        if let Some(((_, fixed), value)) = of_statistics.zip(value) {
-            let is_off = value::boolean(value) == Some(false);
-            if !fixed.is_some_and(|fixed| fixed.eq_ignore_ascii_case(if is_off { "off" } else { value })) {
-                let hint = "Leave it out. pg_stat_statements always counts queries and changes of rows, \
-                            also those inside routines, until the engine restarts.";
-                return Err(without_effect(name, hint.to_owned()));
-            }
-        }
         match key.setting() {
             Some(setting) => check_storable(setting)?,
-            None if of_statistics.is_some() => {}
+            None if statistics_setting(name).is_some() => {}
             // As in PostgreSQL 15, the session must know a custom setting.
             None if !self.values.contains_key(&key) => return Err(unrecognized(name)),
             None => {}

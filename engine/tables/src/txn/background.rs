@@ -11,6 +11,7 @@ use sextant_redo::Lsn;
 use super::TransactionSystem;
 use super::clock::log_current_second;
 use super::metrics::METRICS;
+use super::pace::Pace;
 use crate::table::Purge;
 
 const INTERVAL: Duration = Duration::from_millis(250);
@@ -34,9 +35,9 @@ pub(super) fn spawn(system: &Arc<TransactionSystem>) {
 /// Advances the minimum read point. This must not wait for a write, because a storage node that is short of space
 /// accepts more log only after the point has let it free some.
 async fn advance_read_floor(system: Weak<TransactionSystem>) {
-    let mut before = Lsn::ZERO;
+    let (mut pace, mut before) = (Pace::new(INTERVAL), Lsn::ZERO);
     loop {
-        tokio::time::sleep(INTERVAL).await;
+        tokio::time::sleep(pace.pause(&system)).await;
         let Some(system) = system.upgrade() else { return };
         // Pages are always read at the VDL, and old snapshots use undo records. The point can therefore advance
         // to the VDL of the previous pass: earlier reads have been answered by now, or are retried at a newer one.
@@ -47,9 +48,9 @@ async fn advance_read_floor(system: Weak<TransactionSystem>) {
 }
 
 async fn tidy(system: Weak<TransactionSystem>) {
-    let mut clock = None;
+    let (mut pace, mut clock) = (Pace::new(INTERVAL), None);
     loop {
-        tokio::time::sleep(INTERVAL).await;
+        tokio::time::sleep(pace.pause(&system)).await;
         let Some(system) = system.upgrade() else {
             return;
         };
@@ -67,9 +68,10 @@ async fn tidy(system: Weak<TransactionSystem>) {
 }
 
 async fn reclaim(system: Weak<TransactionSystem>) {
-    let (mut pause, mut has_failed) = (INTERVAL, false);
+    let (mut pace, mut has_more, mut has_failed) = (Pace::new(INTERVAL), false, false);
     loop {
-        tokio::time::sleep(std::mem::replace(&mut pause, INTERVAL)).await;
+        tokio::time::sleep(if std::mem::take(&mut has_more) { Duration::ZERO } else { pace.pause(&system) })
+            .await;
         let Some(system) = system.upgrade() else { return };
         system.stalls.lock().begin_pass();
         let result = using_reserve(system.reclaim_undo()).await;
@@ -77,8 +79,7 @@ async fn reclaim(system: Weak<TransactionSystem>) {
             system.stalls.lock().complete_pass();
         }
         match &result {
-            Ok(report) if report.has_more => pause = Duration::ZERO,
-            Ok(_) => {}
+            Ok(report) => has_more = report.has_more,
             Err(StorageError::Volume(error)) if !error.is_retryable() => return,
             Err(_) if has_failed => METRICS.purge_failures.inc(),
             Err(error) => {
@@ -90,8 +91,9 @@ async fn reclaim(system: Weak<TransactionSystem>) {
 }
 
 async fn free(system: Weak<TransactionSystem>) {
+    let mut pace = Pace::new(INTERVAL);
     loop {
-        tokio::time::sleep(INTERVAL).await;
+        tokio::time::sleep(pace.pause(&system)).await;
         let Some(system) = system.upgrade() else {
             return;
         };

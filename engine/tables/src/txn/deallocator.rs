@@ -7,6 +7,7 @@ use std::time::Duration;
 use sextant_pages::buffer::{StorageError, using_reserve};
 use sextant_pages::deallocate::{Deallocation, Progress};
 use sextant_pages::space;
+use sextant_volume_interface::tick;
 
 use super::TransactionSystem;
 use super::background::ends;
@@ -37,7 +38,7 @@ impl FreeListHistory {
 pub(super) async fn run(system: Weak<TransactionSystem>) {
     let (mut history, mut pause) = (FreeListHistory::default(), INTERVAL);
     while system.strong_count() > 0 {
-        tokio::time::sleep(pause).await;
+        tick::next(pause).await;
         pause = match using_reserve(pass(&system, &mut history)).await {
             Ok(Progress::Finished) => INTERVAL,
             Err(error) if ends(&error, "deallocation of free pages") => return,

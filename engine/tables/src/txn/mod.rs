@@ -65,6 +65,7 @@ mod lookaside;
 mod metrics;
 mod moves;
 mod own;
+pub(crate) mod pace;
 mod prepared;
 mod receipt;
 mod redefined;

@@ -6,6 +6,7 @@ use std::sync::Weak;
 use std::time::{Duration, Instant};
 
 use sextant_redo::{Lsn, PageId};
+use sextant_volume_interface::tick;
 
 use super::{Readers, TransactionSystem, TreeOwner};
 
@@ -59,7 +60,7 @@ impl Stalls {
 /// Runs until the transaction system is dropped.
 pub(super) async fn run(system: Weak<TransactionSystem>) {
     loop {
-        tokio::time::sleep(INTERVAL).await;
+        tick::next(INTERVAL).await;
         let Some(system) = system.upgrade() else { return };
         system.observe_stalls().await;
     }

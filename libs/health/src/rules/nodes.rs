@@ -29,7 +29,7 @@ pub(super) fn find(report: &Report, limits: Limits) -> Vec<Problem> {
     }
     let of_node = |node: &Node| {
         let copies = held.get(&node.id).map_or(&[][..], Vec::as_slice);
-        [out_of_service(node, copies), low_space(node, limits), damage(node)]
+        [out_of_service(node, copies), low_space(node, limits, report.has_one_disk()), damage(node)]
     };
     report
         .nodes
@@ -152,13 +152,19 @@ fn restart_advice(node: &Node, copies: &[Held<'_>]) -> String {
 }
 
 /// Reports low disk space, unless the node already reports a problem itself.
-fn low_space(node: &Node, limits: Limits) -> Option<Problem> {
+fn low_space(node: &Node, limits: Limits, is_only_disk: bool) -> Option<Problem> {
     let what = limits.low_space(node.disk).filter(|_| node.problem.is_none())?;
-    let texts = [
-        "Writes continue. Once the disk is full, the growth of volumes relies on the other copies",
-        "Nothing is lost: a full node keeps and serves what it has",
-        "Free disk space, or move the node to another disk: stop it, copy its data folder and start it there",
-    ];
+    let [writes, action] = match is_only_disk {
+        true => [
+            "Writes continue. Once the disk is full, statements that need new pages fail",
+            "Free disk space, or move the server to a larger disk: stop it, copy its data folder and start it there",
+        ],
+        false => [
+            "Writes continue. Once the disk is full, the growth of volumes relies on the other copies",
+            "Free disk space, or move the node to another disk: stop it, copy its data folder and start it there",
+        ],
+    };
+    let texts = [writes, "Nothing is lost: a full node keeps and serves what it has", action];
     Some(Kind::DISK_LOW.warning(node.name(), what, texts))
 }
 

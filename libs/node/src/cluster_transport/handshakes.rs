@@ -3,7 +3,7 @@
 //! A metadata member and a storage node each serve on one thread. When many peers connect at once, their key
 //! exchanges and signatures would delay its heartbeats and replies, and so cause still more peers to reconnect.
 
-use std::io;
+use std::io::{self, ErrorKind};
 use std::sync::LazyLock;
 
 use rustls::ServerConnection;
@@ -41,8 +41,11 @@ async fn handshake(
     if socket.ready(Interest::READABLE).await?.is_read_closed() {
         return Err(NetError::Closed);
     }
-    let stream =
-        acceptor.accept(socket).await.map_err(|error| NetError::Stranger { why: error.to_string() })?;
+    let stream = acceptor.accept(socket).await.map_err(|error| match error.kind() {
+        // A peer that exits during the handshake has not been refused.
+        ErrorKind::ConnectionReset | ErrorKind::BrokenPipe | ErrorKind::UnexpectedEof => NetError::Io(error),
+        _ => NetError::Stranger { why: error.to_string() },
+    })?;
     let (socket, session) = stream.into_inner();
     Ok((socket.into_std()?, session))
 }

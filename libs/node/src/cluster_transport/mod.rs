@@ -107,7 +107,7 @@ pub fn enable_tls(dir: &Path, mode: Mode) -> Result<(), TlsError> {
         let watch = move || {
             let mut seen = inside.stamps();
             loop {
-                std::thread::sleep(POLL_INTERVAL);
+                std::thread::sleep(crate::tick::until_next(POLL_INTERVAL));
                 seen = inside.look(seen);
             }
         };

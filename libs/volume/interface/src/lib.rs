@@ -25,5 +25,5 @@ pub use feed::{Feed, FeedCursor, FollowerLagError};
 pub use images::{FilteredPagesFuture, PageImage};
 pub use lag_bound::LagBound;
 pub use lease::Lease;
-pub use sextant_node::{BoxFuture, statement};
+pub use sextant_node::{BoxFuture, statement, tick};
 pub use store::{LogStore, OpenTransaction, Reservation};

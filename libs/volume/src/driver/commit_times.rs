@@ -51,7 +51,7 @@ impl Driver {
         let driver = Rc::clone(self);
         self.host.spawn(Box::pin(async move {
             while driver.lost.reason().is_none() {
-                driver.host.sleep(COMPARE_INTERVAL).await;
+                driver.host.tick(COMPARE_INTERVAL).await;
                 let times = driver.directory.agreed_micros().await;
                 driver.follow_agreed_time(times, driver.host_time());
             }

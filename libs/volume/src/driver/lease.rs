@@ -25,7 +25,7 @@ impl Driver {
         let pulses = async {
             loop {
                 self.pulse.send_modify(|pulse| pulse.at = self.host.now());
-                self.host.sleep(PULSE).await;
+                self.host.tick(PULSE).await;
             }
         };
         tokio::select! {

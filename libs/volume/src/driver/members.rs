@@ -60,7 +60,7 @@ impl Driver {
             let pause = if self.host.now() < changing_until { CHANGING } else { REFRESH };
             tokio::select! {
                 biased;
-                () = self.host.sleep(pause) => {}
+                () = self.host.tick(pause) => {}
                 () = self.ask_members.notified() => adopted = None,
             }
             let digest = self.refresh_limits().await;

@@ -378,7 +378,7 @@ impl Driver {
     pub(crate) async fn serve(self: &Rc<Self>, commands: &mut mpsc::UnboundedReceiver<Command>) {
         let Some(shared) = self.shared.get().cloned() else { return };
         let mut lost = std::pin::pin!(self.lost.wait());
-        let mut tick = self.host.sleep(TICK);
+        let mut tick = self.host.tick(TICK);
         let mut ticks = 0u32;
         loop {
             let due = self.core.borrow().round_due;
@@ -387,7 +387,7 @@ impl Driver {
                 biased;
                 _ = &mut lost => return self.tick(false),
                 () = &mut tick => {
-                    tick = self.host.sleep(TICK);
+                    tick = self.host.tick(TICK);
                     ticks = ticks.wrapping_add(1);
                     self.tick(ticks.is_multiple_of(SECOND_TICKS));
                 }

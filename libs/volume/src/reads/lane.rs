@@ -108,13 +108,13 @@ impl Lane {
     /// Serves commands until all their senders are dropped, or the volume is lost.
     pub(super) async fn serve(self: Rc<Self>, mut commands: mpsc::UnboundedReceiver<Command>) {
         let mut lost = std::pin::pin!(self.setup.lost.wait());
-        let mut second = self.host.sleep(SECOND);
+        let mut second = self.host.tick(SECOND);
         loop {
             tokio::select! {
                 biased;
                 _ = &mut lost => break,
                 () = &mut second => {
-                    second = self.host.sleep(SECOND);
+                    second = self.host.tick(SECOND);
                     self.close_silent_links();
                 }
                 command = commands.recv() => match command {

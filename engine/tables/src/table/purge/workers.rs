@@ -12,6 +12,7 @@ use tokio::time::{Instant, sleep_until, timeout_at};
 
 use super::{CleanupTarget, Sweep, TableLookup};
 use crate::table::{Index, VacuumReport};
+use crate::txn::pace::Pace;
 use crate::txn::undo::{Batch, Queue};
 use crate::txn::{METRICS, TransactionSystem, TxnError};
 
@@ -34,8 +35,9 @@ struct Workers {
 pub(super) async fn run(system: Weak<TransactionSystem>) {
     let limit = std::thread::available_parallelism().map_or(1, usize::from).clamp(WORKERS_MIN, WORKERS_MAX);
     let mut workers = Workers { limit, running: JoinSet::new(), ready: VecDeque::new() };
+    let mut pace = Pace::new(INTERVAL);
     for interval in 0_u64.. {
-        let end = Instant::now() + INTERVAL;
+        let end = Instant::now() + pace.pause(&system);
         let Some(system) = system.upgrade() else { return };
         workers.refill(&system, interval % INTERVALS_PER_SAMPLE == 0);
         while Instant::now() < end {

@@ -16,6 +16,7 @@ use sextant_pages::buffer::{StorageError, using_reserve};
 use sextant_pages::mtr::MiniTxn;
 use sextant_pages::space::RootSlots;
 use sextant_redo::{Lsn, PageId};
+use sextant_volume_interface::tick;
 
 use super::settled::AbortedIds;
 use super::{IDS_PER_PAGE, LINK, slot_in};
@@ -59,7 +60,7 @@ fn ids_of(block: u64) -> impl Iterator<Item = TxId> {
 pub(in crate::txn) async fn run(system: Weak<TransactionSystem>) {
     let mut pause = INTERVAL;
     loop {
-        tokio::time::sleep(pause).await;
+        tick::next(pause).await;
         let Some(system) = system.upgrade() else { return };
         let forgettable = system.commits.settled.watermark().saturating_sub(REMEMBERED_IDS);
         let pass = system.truncate_commit_table(system.purged_below().min(TxId(forgettable)));
