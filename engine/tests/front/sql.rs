@@ -416,6 +416,27 @@ async fn an_acknowledged_commit_survives_and_one_on_its_way_waits() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_connection_waits_until_the_creation_of_its_database_is_durable() {
+    let store = crate::prepared::prepared_store();
+    let database = sextant_sql::Database::open(store.clone(), 32 << 20).await.unwrap();
+    let front = Front::serving(database.clone(), store, Limits::default()).await;
+    front.connect().await.batch_execute(TABLE).await.unwrap();
+    front.store.hold_vdl(true);
+    let connect = async {
+        while !database.catalog.view(None).has_database_list() {
+            tokio::task::yield_now().await;
+        }
+        let mut connecting = database.connect("template1", true);
+        let early = tokio::time::timeout(std::time::Duration::from_millis(100), &mut connecting).await;
+        assert!(early.is_err(), "{:?}", early.map(|connected| connected.map(drop)));
+        front.store.hold_vdl(false);
+        connecting.await.map(drop)
+    };
+    let both = in_time(async { tokio::join!(database.create_database_list("postgres"), connect) }).await;
+    assert!(matches!(both, (Ok(()), Ok(()))), "{both:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn simple_queries_seen_again_use_their_plan_until_the_catalog_changes() {
     let front = Front::start().await;
     let client = front.connect().await;

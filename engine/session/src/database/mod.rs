@@ -137,6 +137,10 @@ impl OpenDatabase {
         first: &Arc<OpenDatabase>,
         database: &DatabaseInfo,
     ) -> SqlResult<Arc<OpenDatabase>> {
+        // The list of databases shows a commit as soon as it is logged, but the catalog is loaded from the durable rows.
+        if !first.is_replica() {
+            first.catalog.wait_until_durable().await?;
+        }
         let txns = first.txns.for_database(database.oid).ok_or_else(|| {
             SqlError::new(sqlstate::PROGRAM_LIMIT, "too many databases are open")
                 .hint("Restart the engine. It reopens only the databases that still exist.")
