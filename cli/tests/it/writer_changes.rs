@@ -42,10 +42,10 @@ impl Stage {
         Stage { volume, writer, report, cursor, stopped }
     }
 
-    /// Writes more log than the stopped replica's socket takes.
+    /// Writes more log than the stopped replica's socket takes. The rows are few and wide, because the metadata group forgets a replica
+    /// that is silent for long.
     async fn overflow_stream(&self) {
-        let rows =
-            "create table filler as select md5(g::text) || md5((-g)::text) from generate_series(1, 200000) g";
+        let rows = "create extension pgcrypto; create table filler as select gen_random_bytes(1000) from generate_series(1, 15000)";
         run(&self.writer, rows).await;
     }
 
